@@ -30,7 +30,7 @@ try {
   console.log(`${written} writes passed without ${away}; the log begins at index ${firstIndex}`);
   const start = performance.now();
   cluster.boot(away);
-  await until('the image is installed', () => cluster.output(away).includes('caught up by an image'), 120_000);
+  await until('the image is installed', () => cluster.output(away).includes('installed a Raft snapshot'), 120_000);
   console.log(`image installed after ${Math.round(performance.now() - start)} ms, ${written} writes so far`);
   writing = false;
   await Promise.all(callers);

@@ -1,4 +1,4 @@
-/** The state of this member and the two ways in which it moves on: committed entries, and an image that takes its place. */
+/** Owns the state machine and advances it, by applying committed entries or by installing a Raft snapshot. */
 
 import { ExitCode, FatalError } from '../base/errors.js';
 import type { Boundary, Faults } from '../base/faults.js';
@@ -23,10 +23,10 @@ import type { ZnodeListener } from './types.js';
 import type { Hub } from './watch/hub.js';
 import type { Proposals } from './writes/proposals.js';
 
-/** Applying goes on in the next turn after this long, so that heartbeats and callers get their turn. */
+/** Applying yields to the event loop after this long, so that heartbeats and requests are not starved. */
 const applySliceMs = 5;
 
-/** Those who hear of what is applied. */
+/** The components that are notified of applied entries. */
 export interface ApplierParts {
   readonly persister: Persister;
   readonly peers: Peers;
@@ -37,16 +37,16 @@ export interface ApplierParts {
 }
 
 export class Applier {
-  /** An image brings another one. */
+  /** Replaced when a Raft snapshot is installed. */
   machine: Machine;
   readonly hub: Hub;
   readonly rightsListeners = new Set<() => void>();
   readonly znodeListeners = new Set<ZnodeListener>();
-  /** What the store holds of the machine; undefined: nothing yet. */
+  /** Metadata of the persisted state machine. Undefined if nothing has been persisted yet. */
   private meta: MachineMeta | undefined;
   private waiting: Entry[] = [];
   private replacing = false;
-  /** In the order of their indexes. */
+  /** Sorted by index. */
   private readonly awaitingStore: { readonly index: Index; readonly resolve: () => void }[] = [];
   private readonly installer: Installer;
   private readonly watches: Boundary;
@@ -69,12 +69,12 @@ export class Applier {
     );
   }
 
-  /** An image is taking the place of the state: nothing is written or applied until it is there. */
+  /** True while a Raft snapshot is being installed. Nothing is written or applied during that time. */
   get installing(): boolean {
     return this.replacing;
   }
 
-  /** The store holds something that was applied. */
+  /** True once any applied state has been persisted. */
   get hasPersisted(): boolean {
     return this.meta !== undefined;
   }
@@ -84,9 +84,9 @@ export class Applier {
   }
 
   /**
-   * Applies what was committed, at most for a slice of time.
-   * @param turnStart when this turn of the loop began
-   * @returns whether something was applied
+   * Applies committed entries for at most one time slice.
+   * @param turnStart when this turn of the loop started
+   * @returns whether anything was applied
    */
   run(turnStart: number): boolean {
     if (this.replacing || this.waiting.length === 0) return false;
@@ -136,7 +136,7 @@ export class Applier {
     for (const listener of this.rightsListeners) listener();
   }
 
-  /** The last guard: nobody sends such an entry to a member that does not know its level. */
+  /** A last line of defense: a member should never receive a feature level that it does not support. */
   private mustKnow(level: number): void {
     const { knownLevel = KNOWN_LEVEL, identity } = this.options;
     if (level > knownLevel) throw new FatalError(tooOld(identity.memberName, knownLevel, level), ExitCode.DATA);
@@ -145,35 +145,35 @@ export class Applier {
   private readonly isOwn = (member: MemberId, incarnation: number): boolean =>
     member === this.options.identity.memberId && incarnation === this.options.incarnation;
 
-  /** The store holds the machine as it was then. */
+  /** Called when the state machine has been persisted up to `meta`. */
   onPersisted(meta: MachineMeta): void {
     this.meta = meta;
     this.machine.persisted(meta.appliedIndex);
     this.release(meta.appliedIndex);
   }
 
-  /** Resolves when the store holds all that is applied now: that reaches it a moment later (persister.ts). */
+  /** Resolves once everything applied so far is in the store, which lags slightly behind (persister.ts). */
   stored(): Promise<void> {
     const index = this.machine.appliedIndex;
     if (index <= (this.meta?.appliedIndex ?? 0)) return Promise.resolve();
     return new Promise((resolve) => this.awaitingStore.push({ index, resolve }));
   }
 
-  /** Lets those go on who wait for the store to hold no more than this. */
+  /** Resolves the stored() promises for indexes up to `upTo`. */
   release(upTo: number): void {
     const { awaitingStore } = this;
     while (awaitingStore[0] !== undefined && awaitingStore[0].index <= upTo) awaitingStore.shift()?.resolve();
   }
 
-  /** Receives an image. `offer` asks Raft whether it is wanted. */
+  /** Receives a Raft snapshot. `offer` asks Raft whether to accept it. */
   receive(snapshot: IncomingSnapshot, offer: () => boolean): Promise<boolean> {
     if (this.replacing) return Promise.resolve(false);
     return this.installer.receive(snapshot, offer);
   }
 
   /**
-   * Raft wants the image that was received to be the state. Reads go on from the old state until the new one is loaded.
-   * @param onInstalled the image is the state, and commands and watches know
+   * Installs the received Raft snapshot. Reads are served from the old state until the new state is loaded.
+   * @param onInstalled called once the new state is live, and pending writes and watches have been notified
    */
   async install(meta: SnapshotMeta, hardState: HardState, onInstalled: () => void): Promise<void> {
     const { persister, peers, trimmer } = this.parts;
@@ -196,7 +196,7 @@ export class Applier {
     return done();
   }
 
-  /** The image holds commands of ours whose outcomes we did not see being made. */
+  /** Settles this member's pending writes that the Raft snapshot already includes. Their outcomes are unknown. */
   private settleOwn(machine: Machine): void {
     const { identity, incarnation } = this.options;
     const origin = machine.originState(identity.memberId);

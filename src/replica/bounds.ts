@@ -1,4 +1,7 @@
-/** The limits (src/base/limits.ts) that decide which paths a replica takes, not what its state is. Only tests set others, to make rare paths common. */
+/**
+ * The limits (src/base/limits.ts) that affect a replica's code paths but not its state. Tests lower them to exercise
+ * rare paths.
+ */
 import { limits } from '../base/limits.js';
 import type { ProposalBounds } from './writes/proposals.js';
 
@@ -13,7 +16,10 @@ export interface ReplicaBounds extends ProposalBounds {
   readonly compareBytes: number;
   readonly comparePauseMs: number;
   readonly levelWaitMs: number;
-  /** Log entries, or bytes, between two points at which the log may be trimmed, and points that are passed before it is. */
+  /**
+   * The distance between two log trim points, in entries or bytes, and the number of points that accumulate before a
+   * trim.
+   */
   readonly trimEntries: number;
   readonly trimBytes: number;
   readonly trimPoints: number;
@@ -21,7 +27,7 @@ export interface ReplicaBounds extends ProposalBounds {
 
 export const replicaBounds: ReplicaBounds = { ...limits, trimEntries: 256, trimBytes: 1024 * 1024, trimPoints: 8 };
 
-/** With a small heap less is kept in memory that can be read again. */
+/** Shrinks the caches to fit a small heap. */
 export function boundsFor(heapBytes: number): ReplicaBounds {
   const most = Math.floor(heapBytes / 16);
   return {

@@ -1,6 +1,6 @@
 /**
- * Callers that wait until the subscribers of a service act by its state at a revision. All members are asked, again and again, which of their
- * subscribers do; each answers from memory.
+ * Tracks drain requests, which wait until all subscribers of a service have acknowledged a revision. Every member is
+ * polled for the state of its subscribers, and responds from memory.
  */
 import type { QuorateError } from '../base/errors.js';
 import type { MemberId, Revision } from '../base/ids.js';
@@ -10,20 +10,20 @@ import type { SubscribersMessage, Transport } from './transport/transport.js';
 import type { SubscribersKnown, Waiting } from './types.js';
 import type { Subscribers, SubscribersQuery, SubscribersState } from './watch/subscribers.js';
 
-/** An answer that takes longer is asked for again. */
+/** A query is resent if its response takes longer than this. */
 const patienceMs = 250;
 
-/** The member, as far as drains are concerned. */
+/** The part of the member that drains use. */
 export interface DrainsHost {
   readonly memberId: MemberId;
   readonly members: readonly { readonly id: MemberId }[];
   readonly subscribers: Subscribers;
 }
 
-/** The last time that a member got out of reach. It may be back. */
+/** The most recent disconnect from a member, which may have reconnected since. */
 interface Loss {
   readonly since: number;
-  /** Its process is gone. */
+  /** The connection was refused, so the member's process is not running. */
   readonly refused: boolean;
 }
 
@@ -39,7 +39,7 @@ interface Pending {
   readonly query: Omit<SubscribersQuery, 'sought'>;
   readonly deadline: number;
   readonly done: Done;
-  /** What each other member said last and when, and when it was asked. */
+  /** The latest response from each peer, and when each peer was last queried. */
   readonly answers: Map<MemberId, Answer>;
   readonly askedAt: Map<MemberId, number>;
 }
@@ -48,14 +48,14 @@ export class Drains {
   private readonly pending = new Map<number, Pending>();
   private newest = 0;
   private readonly losses = new Map<MemberId, Loss>();
-  /** Who the members were when it was looked last, and who was one before, each with the time until when it counts. */
+  /** The member list at the last check, and the removed members with the time until which each still counts. */
   private listed: DrainsHost['members'];
   private readonly former = new Map<MemberId, number>();
   private readonly began: number;
 
   /**
-   * @param now milliseconds of a clock that never goes back
-   * @param livedBefore this member has been stopped or killed: who was subscribed to it may not have come back to anybody yet
+   * @param now a monotonic clock in milliseconds
+   * @param restarted true if this member has run before, so its former subscribers may not have reconnected yet
    */
   constructor(
     private readonly host: DrainsHost,
@@ -68,7 +68,7 @@ export class Drains {
     if (livedBefore) this.losses.set(host.memberId, { since: this.began, refused: true });
   }
 
-  /** @param deadline then `done` gets what is known; milliseconds of the host's clock */
+  /** @param deadline when `done` is called with a partial result, on the `now` clock */
   add(query: Omit<SubscribersQuery, 'sought'>, deadline: number, done: Done): Waiting {
     const token = ++this.newest;
     const pending: Pending = { token, query, deadline, done, answers: new Map(), askedAt: new Map() };
@@ -99,7 +99,7 @@ export class Drains {
     const now = this.now();
     this.losses.set(peer, { since: now, refused });
     if (refused && this.former.has(peer)) this.former.set(peer, now + limits.subscriberReturnMs);
-    // What it said is void: its clients go elsewhere now.
+    // The peer's responses are now stale, because its clients will reconnect to other members.
     for (const { answers, askedAt } of this.pending.values()) {
       answers.delete(peer);
       askedAt.delete(peer);
@@ -118,7 +118,7 @@ export class Drains {
     }
   }
 
-  /** Asks whoever is due to be asked. */
+  /** Queries the peers whose next poll is due. */
   private look(pending: Pending): void {
     const now = this.now();
     const sought = vanishedIn(this.states(pending));
@@ -132,7 +132,10 @@ export class Drains {
     this.settle(pending);
   }
 
-  /** Who leaves the cluster leaves its clients to the others when it hears of that; until then it serves on, where nobody can tell it for long. */
+  /**
+   * Tracks removed members. A removed member keeps serving clients until it learns of its removal, which can take long
+   * if it is unreachable.
+   */
   private noteMembers(): void {
     const { members } = this.host;
     if (members === this.listed) return;
@@ -147,7 +150,7 @@ export class Drains {
 
   private settle(pending: Pending): void {
     this.noteMembers();
-    // One reading of the clock: with two, a member could be reported as silent and yet not be waited for.
+    // Read the clock once. With two readings, a member could be reported as silent and yet not be waited for.
     const now = this.now();
     const members = this.membersAt(now);
     const known = this.known(pending, members, now);
@@ -173,13 +176,13 @@ export class Drains {
     return { subscribers, acknowledged, missing, silent };
   }
 
-  /** What this member knows, and what the others said last. */
+  /** Returns the local state followed by the latest state from each peer. */
   private states({ query, answers }: Pending): SubscribersState[] {
     const others = this.peers.flatMap((peer) => answers.get(peer)?.state ?? []);
     return [this.host.subscribers.state({ ...query, sought: vanishedIn(others) }), ...others];
   }
 
-  /** A member that has been unreachable for long is not waited for: its clients have moved to other members. */
+  /** A member that has long been unreachable is not waited for, because its clients have moved to other members. */
   private isAwaited(id: MemberId, pending: Pending, now: number): boolean {
     if (this.isLost(id, now)) return true;
     if (this.hasAnswered(id, pending, now)) return false;
@@ -188,21 +191,24 @@ export class Drains {
     return !refused && now - since < limits.memberAwayMs;
   }
 
-  /** What its subscribers do nobody knows until they have had the time to come back to somebody, even if it is back itself: it has forgotten them. */
+  /**
+   * After a disconnect, a member's subscribers are unaccounted for until they have had time to reconnect somewhere.
+   * That holds even if the member is back, because it has forgotten them.
+   */
   private isLost(id: MemberId, now: number): boolean {
     if (this.former.has(id)) return true;
     const loss = this.losses.get(id);
     return loss !== undefined && now - loss.since < limits.subscriberReturnMs;
   }
 
-  /** What it said a while ago does not count: a subscriber may have moved to it since, and be forgotten where it was. */
+  /** Only a recent response counts, because a subscriber may have moved between members since an older one. */
   private hasAnswered(id: MemberId, { answers }: Pending, now: number): boolean {
     if (id === this.host.memberId) return true;
     const answer = answers.get(id);
     return answer !== undefined && now - answer.at < limits.drainAnswerMs;
   }
 
-  /** Also those that are none any more, as long as their clients may not have come to another one. */
+  /** Returns the current members, plus removed members whose clients may not have reconnected elsewhere yet. */
   private membersAt(now: number): MemberId[] {
     const present = this.host.members.map(({ id }) => id);
     if (this.former.size === 0) return present;

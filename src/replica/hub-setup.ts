@@ -1,4 +1,4 @@
-/** The watch hub of a replica: what it needs to know of the machine and the store. */
+/** Creates a replica's watch hub and connects it to the state machine and the store. */
 import type { Boundary } from '../base/faults.js';
 import type { Revision } from '../base/ids.js';
 import type { Machine } from '../core/machine/machine.js';
@@ -7,7 +7,7 @@ import type { ReplicaOptions } from './options.js';
 import { StoredHistory } from './watch/history.js';
 import { Hub } from './watch/hub.js';
 
-/** @param machine the present one: an image may bring another */
+/** @param machine returns the current state machine, which installing a Raft snapshot replaces */
 export function createHub(
   { store, bounds = replicaBounds, scheduler, log }: ReplicaOptions,
   machine: () => Machine,

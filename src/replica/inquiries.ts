@@ -1,4 +1,7 @@
-/** Members ask each other what only one of them knows, such as its subscribers. What questions and answers mean is the protocols' matter. */
+/**
+ * Peer queries: request/response messages for data that only one member has, such as its subscribers. The payloads are
+ * opaque to this layer.
+ */
 import type { MemberId } from '../base/ids.js';
 import { since } from '../base/levels.js';
 import type { InquiryMessage, Transport } from './transport/transport.js';
@@ -11,11 +14,11 @@ export interface InquiriesOptions {
   readonly clock: { now(): number; wall(): number };
 }
 
-/** This member's connection to another. */
+/** The state of this member's connection to a peer. */
 export interface Link {
-  /** `refused`: its process is gone. */
+  /** `refused` means that the peer's process is not running. */
   readonly connection: 'open' | 'refused' | 'none';
-  /** By the wall clock. */
+  /** When the connection was lost, by the wall clock. */
   readonly lostAtMs?: number;
 }
 
@@ -26,18 +29,18 @@ interface Pending {
 }
 
 export class Inquiries {
-  /** Must not reject. Until it is set this member is silent. */
+  /** Handles incoming queries and must not reject. Queries are ignored until it is set. */
   answer: ((question: Uint8Array) => Promise<Uint8Array>) | undefined;
   private readonly pending = new Map<number, Pending>();
   private readonly lost = new Map<MemberId, Link>();
   private token: number;
 
   constructor(private readonly options: InquiriesOptions) {
-    // A late answer to an earlier run of this member fits no question of this one.
+    // Tokens include the incarnation, so a late response to a previous process never matches a new query.
     this.token = (options.incarnation % 2 ** 20) * 2 ** 32;
   }
 
-  /** False: there may be members that do not know the message. */
+  /** False if the feature level is too low to guarantee that all members support peer queries. */
   get reachOthers(): boolean {
     return this.options.level() >= since.inquiries;
   }
@@ -48,7 +51,9 @@ export class Inquiries {
     return this.lost.get(member) ?? { connection: 'none' };
   }
 
-  /** Asks a member, which may be this one. Undefined: it cannot be asked, or has not answered in time. */
+  /**
+   * Queries a member, which may be this one. Resolves to undefined if it is unreachable or does not respond in time.
+   */
   ask(to: MemberId, data: Uint8Array, waitMs: number): Promise<Uint8Array | undefined> {
     const { memberId, transport, clock } = this.options;
     if (to !== memberId && !(this.reachOthers && transport.isConnected(to))) return Promise.resolve(undefined);
@@ -61,7 +66,7 @@ export class Inquiries {
 
   onMessage({ from, token, answer, data }: InquiryMessage): void {
     if (!answer) void this.answer?.(data).then((reply) => this.send(from, token, true, reply));
-    // The data are a view of what the transport has read.
+    // Copy the data, because it is a view of the transport's buffer.
     else if (this.pending.get(token)?.to === from) this.settle(token, Buffer.from(data));
   }
 

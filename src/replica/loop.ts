@@ -1,13 +1,17 @@
 import type { Scheduler } from './options.js';
 
-/** When the steps of a replica run: a turn for everything that arrived since the last, and after it the disk's part. Ends with the first that fails. */
+/**
+ * Schedules a replica's work: one turn handles all new input, and then the disk write starts. The loop stops at the
+ * first error.
+ */
 export class Loop {
   stopped = false;
   private scheduled = false;
 
   /**
-   * @param turn handles what has arrived
-   * @param persist begins to write what the turn gathered; laying out a batch takes as long as many answers, so these go first
+   * @param turn handles new input
+   * @param persist starts writing the turn's output. It runs after responses are sent, because encoding a batch is
+   * slow.
    */
   constructor(
     private readonly scheduler: Scheduler,
@@ -16,7 +20,7 @@ export class Loop {
     private readonly onFatal: (error: unknown) => void,
   ) {}
 
-  /** There is something to do. */
+  /** Schedules a turn, unless one is already scheduled. */
   schedule(): void {
     if (this.scheduled || this.stopped) return;
     this.scheduled = true;
@@ -31,13 +35,13 @@ export class Loop {
 
   private readonly runPersist = (): void => this.attempt(this.persist);
 
-  /** Takes a step. Whatever it throws ends the member, not who called, such as the connection from which a message came. */
+  /** Runs a step. An exception stops the member instead of reaching the caller, such as a peer connection. */
   attempt(step: () => void): void {
     if (this.stopped) return;
     try {
       step();
     } catch (error) {
-      // No step may follow one that failed half way.
+      // A step that failed halfway may have left the state inconsistent, so no further step may run.
       this.stopped = true;
       this.onFatal(error);
     }

@@ -1,4 +1,4 @@
-/** What a replica is made of; the shell (member.ts, or a simulator) gives it. */
+/** The dependencies of a replica, supplied by the member process (member.ts) or by the simulator. */
 import type { Log } from '../base/log.js';
 import type { Random } from '../base/random.js';
 import type { BoundsAt } from '../core/machine/bounds.js';
@@ -7,57 +7,58 @@ import type { ReplicaBounds } from './bounds.js';
 import type { Transport } from './transport/transport.js';
 import type { MemberInfo } from './types.js';
 
-/** Time and turns, given by the shell so that a simulator can be the shell. */
+/** Clocks and scheduling, injected so that the simulator can control them. */
 export interface Scheduler {
   /** Monotonic milliseconds (performance.now). */
   now(): number;
-  /** Wall clock, milliseconds since 1970 (Date.now). */
+  /** Unix time in milliseconds (Date.now). */
   wall(): number;
-  /** Runs the callback once the events that wait now have been handled (setImmediate). */
+  /** Runs the callback after pending I/O events have been handled (setImmediate). */
   defer(callback: () => void): void;
-  /** Runs the callback when what was answered so far has been handed to the sockets (process.nextTick). */
+  /** Runs the callback after the responses so far have been written to their sockets (process.nextTick). */
   afterAnswers(callback: () => void): void;
-  /** Runs the callback after so many milliseconds, and returns what takes that back. Undefined: by timers of the runtime. */
+  /** Runs the callback after a delay, and returns a function that cancels it. Defaults to the runtime's timers. */
   readonly after?: (milliseconds: number, callback: () => void) => () => void;
 }
 
 export interface ReplicaOptions {
   readonly identity: Identity;
-  /** Of the settings, or those that a newcomer was told of; what the log says later goes before. */
+  /** The initial members, from the settings or the join response. The membership in the log takes precedence. */
   readonly members: readonly MemberInfo[];
-  /** The settings found the cluster: before anything else is known, these members are its voters. False for a newcomer. */
+  /** Whether `members` are the initial voters of a new cluster. False for a joining member. */
   readonly bootstraps?: boolean;
   readonly incarnation: number;
   readonly store: Store;
-  /** What store.open() found. */
+  /** The result of store.open(). */
   readonly stored: StoredState;
   readonly transport: Transport;
   readonly tickMs: number;
   readonly heartbeatTicks: number;
   readonly electionTicks: number;
-  /** Undefined: history is compacted only by hand. */
+  /** Age at which revisions are compacted. Undefined disables automatic compaction. */
   readonly retentionMs: number | undefined;
-  /** Most of the log that is kept for members that lack it. */
+  /** Maximum size of the Raft log retained for lagging members. */
   readonly keepLogBytes: number;
-  /** Bytes of data that this member can hold, as the machine reckons them (core/machine/footprint.ts). Undefined: however many. */
+  /** This member's memory quota, in estimated bytes (core/machine/footprint.ts). Undefined means unlimited. */
   readonly quotaBytes?: number | undefined;
-  /** And those that it has memory for. */
+  /** The maximum data size that this member's heap can hold. */
   readonly mostBytes?: number | undefined;
-  /** Raises the alarm `clock` (wall-clocks.ts). */
+  /** Enables the clock skew alarm (wall-clocks.ts). */
   readonly comparesClocks?: boolean;
   readonly random: Random;
   readonly scheduler: Scheduler;
-  /** Only tests set them: smaller bounds, and what other versions know and do (base/levels.ts). */
+  /** For tests only: smaller limits, and the feature level and limits of other versions (base/levels.ts). */
   readonly bounds?: ReplicaBounds;
   readonly knownLevel?: number;
   readonly boundsAt?: BoundsAt;
   readonly log: Log;
-  /** The member cannot go on. */
+  /** Called on an error that must stop the member. */
   readonly onFatal: (error: unknown) => void;
   /**
-   * The member has lost data, and no majority is left that could make it whole: `others` lost some, too. It should stop; called again and again until it does.
+   * Called when this member has lost data and no intact majority remains to recover from; `others` have also lost data.
+   * It is called repeatedly until the member stops.
    */
   readonly onHopeless?: (others: readonly string[]) => void;
-  /** The member was removed from the cluster and should stop. May be called more than once. */
+  /** Called, possibly more than once, when this member has been removed from the cluster and should stop. */
   readonly onRemoved?: () => void;
 }

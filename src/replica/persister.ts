@@ -1,17 +1,16 @@
 /**
- * Gathers what must reach the disk and writes it, one atomic batch at a time: while a batch is under way the next one fills, so that the cost of a
- * sync is shared by everything that waits. Machine writes are not urgent, for the log can repeat them: a few of them do not hold up an entry that
- * somebody waits for, they gather.
+ * Group commit: writes one atomic batch at a time while the next one accumulates, so that all waiting writes share one
+ * sync. State machine writes can be replayed from the log, so they are deferred and do not delay log entries.
  */
 import type { Index } from '../base/ids.js';
 import type { MachineMeta, Write } from '../core/machine/types.js';
 import type { Entry, HardState, Membership, RaftMessage, Ready } from '../core/raft/types.js';
 import type { AppliedWrites, Store } from '../storage/store.js';
 
-/** Machine writes go with a batch that is written anyway when there are so many, or the first of them has waited so long. */
+/** Deferred state machine writes join a log batch once there are this many, or the oldest has waited this long. */
 const companyWrites = 64;
 const companyMs = 25;
-/** Without such a batch they go by themselves. */
+/** Without a log batch, deferred writes are flushed on their own at these thresholds. */
 const aloneWrites = 2_000;
 const aloneMs = 50;
 
@@ -21,18 +20,18 @@ interface Gathered {
   syncHardState: boolean;
   applied: AppliedWrites[];
   appliedWrites: number;
-  /** When the first of `applied` came. */
+  /** When the first element of `applied` was added. */
   appliedSince: number;
   token: number | undefined;
   messages: RaftMessage[];
 }
 
 export interface PersisterEvents {
-  /** Everything of these Readies is on disk. */
+  /** Called when all Ready batches up to `token` are on disk. */
   onPersisted(token: number | undefined, messages: readonly RaftMessage[]): void;
-  /** The machine's writes up to this index can be read from the store. */
+  /** Called when the state machine's writes up to this index are readable from the store. */
   onAppliedPersisted(meta: MachineMeta): void;
-  /** A write that began then has ended. */
+  /** Called when a disk write completes, with its start time. */
   onSynced?(startedAt: number): void;
 }
 
@@ -41,7 +40,7 @@ export class Persister {
   private writing: Gathered | undefined;
   private startedAt = 0;
   private whenIdle: (() => void)[] = [];
-  /** A batch ends at this index, so that the machine can be read from the store as it was there. */
+  /** If set, a batch ends at this applied index, so that the store can be read exactly as of that index. */
   endAt: Index | undefined;
 
   constructor(
@@ -49,22 +48,22 @@ export class Persister {
     private readonly events: PersisterEvents,
   ) {}
 
-  /** A batch is under way. */
+  /** True while a batch is being written. */
   get busy(): boolean {
     return this.writing !== undefined;
   }
 
-  /** Entries are gathered for the next batch. */
+  /** True if the next batch has log entries. */
   get hasEntries(): boolean {
     return this.next.entries.length > 0;
   }
 
-  /** Something is gathered that no batch under way will take care of. */
+  /** True if there is data that the in-flight batch does not cover. */
   get isWaiting(): boolean {
     return this.next.applied.length > 0 || this.next.entries.length > 0 || this.next.hardState !== undefined;
   }
 
-  /** How long the batch under way has taken so far, ms. */
+  /** Milliseconds that the in-flight batch has taken so far. */
   busyFor(now: number): number {
     return this.writing ? now - this.startedAt : 0;
   }
@@ -73,7 +72,7 @@ export class Persister {
     const next = this.next;
     const first = ready.entries[0];
     if (first) {
-      // A new leader's entries may replace some that have not even been written yet.
+      // A new leader's entries may overwrite entries that have not been written yet.
       let last = next.entries.at(-1);
       while (last && last.index >= first.index) {
         next.entries.pop();
@@ -96,7 +95,7 @@ export class Persister {
     next.appliedWrites += writes.length;
   }
 
-  /** Starts the next write if there is reason to. `force`: also for lazy machine writes. */
+  /** Starts the next write if one is due. `force` also flushes deferred state machine writes. */
   flush(now: number, force: boolean): void {
     if (this.writing) return;
     const batch = this.next;
@@ -117,7 +116,10 @@ export class Persister {
     this.store.write(batch, () => this.onWritten(batch));
   }
 
-  /** Leaves what is not urgent for a later batch, the news of a commit too, so that on disk it is never behind what was applied. */
+  /**
+   * Defers the state machine writes to a later batch. The commit index moves with them, so that on disk it never lags
+   * behind the applied index.
+   */
   private keepApplied(batch: Gathered): void {
     const { next } = this;
     next.applied = batch.applied;
@@ -129,7 +131,7 @@ export class Persister {
     batch.hardState = undefined;
   }
 
-  /** Leaves what was applied after an index for the next batch. */
+  /** Defers the writes applied after `endAt` to the next batch. */
   private keepAfter(endAt: Index, batch: Gathered): void {
     const end = batch.applied.findIndex(({ meta }) => meta.appliedIndex > endAt);
     if (end <= 0) return;
@@ -139,7 +141,7 @@ export class Persister {
     for (const { writes } of next.applied) next.appliedWrites += writes.length;
   }
 
-  /** Nothing has to be on disk for these messages that is not there. */
+  /** Releases messages that depend only on data that is already on disk. */
   private finishWithoutWrite(batch: Gathered): void {
     const { token, messages } = batch;
     batch.token = undefined;
@@ -159,15 +161,15 @@ export class Persister {
     for (const callback of waiting) callback();
   }
 
-  /** Resolves when no batch is under way. */
+  /** Resolves when no batch is in flight. */
   idle(): Promise<void> {
     if (!this.writing) return Promise.resolve();
     return new Promise((resolve) => this.whenIdle.push(resolve));
   }
 
   /**
-   * An image replaces log and machine: what was gathered of the old ones is void. Its messages are dropped too, for they may acknowledge entries
-   * that are not to be written any more; Raft repeats what matters.
+   * Discards the pending batch before a Raft snapshot replaces the log and the state machine. Its messages are dropped
+   * too, because they may acknowledge entries that will never be written. Raft resends what it needs.
    */
   dropForInstall(): void {
     this.next = gather();

@@ -1,4 +1,4 @@
-/** The consensus core as the store and the settings have it. */
+/** Creates the Raft core from the stored state and the settings. */
 
 import { Raft } from '../core/raft/raft.js';
 import type { HardState } from '../core/raft/types.js';
@@ -6,7 +6,7 @@ import { membershipCodec } from '../wire/proto/membership.js';
 import { replicaBounds } from './bounds.js';
 import type { ReplicaOptions } from './options.js';
 
-/** @param hardState the stored one, or one that says that this member recovers */
+/** @param hardState the stored hard state, or one that marks this member as recovering */
 export function createRaft(
   { identity, members, bootstraps, stored, ...options }: ReplicaOptions,
   hardState: HardState,

@@ -1,6 +1,6 @@
 /**
- * Callers that wait for this member's applied state: linearizable reads, which share quorum rounds (dissertation §6.4: all that arrive while a round is
- * under way share the next), and reads that wait for a revision.
+ * Reads that wait for this member's applied state: linearizable reads, and reads at a minimum revision. Linearizable
+ * reads are batched, so all that arrive during one read index round share the next round (Raft dissertation §6.4).
  */
 import { QuorateError } from '../base/errors.js';
 import type { Index, Revision } from '../base/ids.js';
@@ -9,7 +9,7 @@ import type { Waiting } from './types.js';
 
 export type ReadCallback = (error: QuorateError | undefined) => void;
 
-/** How many callers wait. */
+/** The shared count of waiting reads. */
 interface Count {
   waiting: number;
 }
@@ -34,8 +34,8 @@ class Reader implements Waiting {
 }
 
 /**
- * Rounds of reads between one incarnation and the next, which is a millisecond later at least. The tokens of a run begin after those of earlier ones, or a
- * late answer of the leader to a run that is gone could pass for one of today's.
+ * Each incarnation gets its own range of read index tokens, so a late response to a previous process cannot match a
+ * current read. This is the number of tokens per incarnation number; incarnations are at least a millisecond apart.
  */
 const roundsPerIncarnation = 1_024;
 
@@ -46,26 +46,26 @@ export class Reads {
   private confirmed: { index: Index; readers: Reader[] }[] = [];
   private forRevision: { revision: Revision; reader: Reader }[] = [];
   private readonly count: Count = { waiting: 0 };
-  /** Callers that were refused. */
+  /** Number of reads rejected by load shedding. */
   shedCalls = 0;
 
-  /** @param nextToken first of the tokens that rounds get; an answer to an earlier run of this member must not name one of them */
+  /** @param nextToken the first read index token. It must be above any token that a previous process used. */
   constructor(
     private nextToken = 1,
     private readonly bound: number = limits.pendingReads,
   ) {}
 
-  /** Those of a member's run. */
+  /** Creates the read tracker for one incarnation of a member. */
   static ofRun(incarnation: number): Reads {
     return new Reads(incarnation * roundsPerIncarnation);
   }
 
-  /** Callers that wait. */
+  /** Number of waiting reads. */
   get waiting(): number {
     return this.count.waiting;
   }
 
-  /** A new linearizable read. Fails the caller at once with OVERLOADED when too many wait. */
+  /** Adds a linearizable read. It fails immediately with OVERLOADED if too many reads are waiting. */
   add(deadline: number, done: ReadCallback): Waiting {
     const reader = new Reader(this.count, deadline, done);
     if (this.refuse(reader)) return reader;
@@ -86,7 +86,7 @@ export class Reads {
     return true;
   }
 
-  /** Token of the next round to ask Raft for; undefined when none is wanted or one is under way. */
+  /** Returns the token for the next read index round, or undefined if no read is waiting or a round is in flight. */
   nextRound(): number | undefined {
     if (this.asked || this.arriving.length === 0) return undefined;
     this.asked = { token: this.nextToken++, readers: this.arriving };
@@ -94,7 +94,7 @@ export class Reads {
     return this.asked.token;
   }
 
-  /** Raft's answer to a round. A failed round is asked again with whoever has arrived meanwhile. */
+  /** Handles the result of a read index round. The reads of a failed round are retried in the next one. */
   onReadState(token: number, at: Index, failed: boolean, applied: Index): void {
     const round = this.asked;
     if (round?.token !== token) return;
@@ -104,7 +104,7 @@ export class Reads {
     else this.confirmed.push({ index: at, readers: round.readers });
   }
 
-  /** The machine has applied up to here. */
+  /** Completes the reads that the applied index and revision now satisfy. */
   onApplied(applied: Index, revision: Revision): void {
     if (this.confirmed.length > 0) {
       const ready = this.confirmed.filter((round) => round.index <= applied);
@@ -131,7 +131,7 @@ export class Reads {
     }
     if (this.forRevision.length > 0) {
       for (const { revision, reader } of this.forRevision)
-        expireOne(reader, now, `this member has not reached revision ${revision} before the deadline`);
+        expireOne(reader, now, `this member did not reach revision ${revision} before the deadline`);
       this.forRevision = this.forRevision.filter(({ reader }) => reader.done !== undefined);
     }
   }
@@ -159,7 +159,7 @@ function finishAll(readers: readonly Reader[]): void {
 function expireOne(
   reader: Reader,
   now: number,
-  why = 'no quorum of members confirmed the read before the deadline',
+  why = 'the read was not confirmed by a quorum before the deadline',
 ): void {
   if (reader.done !== undefined && reader.deadline <= now) reader.finish(new QuorateError('NO_QUORUM', why));
 }

@@ -1,6 +1,6 @@
 /**
- * The loop of a member: takes what Raft wants done, persists, sends and applies it, and answers the callers that wait. One turn handles
- * everything that arrived since the last one, so batches grow with load.
+ * A member's main loop: it takes Raft's output, persists, sends and applies it, and responds to waiting requests. Each
+ * turn handles everything that arrived since the previous one, so batches grow with load.
  */
 import type { Index, MemberId } from '../base/ids.js';
 import { MEMBER } from '../base/ids.js';
@@ -21,7 +21,7 @@ export class MemberReplica extends ServingReplica {
   private readonly slowDisk: SlowDisk;
   private readonly clocks: WallClocks | undefined;
 
-  /** Loads the machine from the store. Call start() afterwards. */
+  /** Loads the state machine from the store. Call start() afterwards. */
   static async open(options: ReplicaOptions): Promise<MemberReplica> {
     const { store, stored, bounds = replicaBounds, boundsAt, mostBytes } = options;
     return new MemberReplica(options, await loadMachine(store, stored, bounds.valueCacheBytes, boundsAt, mostBytes));
@@ -34,13 +34,13 @@ export class MemberReplica extends ServingReplica {
     if (options.comparesClocks) this.clocks = new WallClocks(this.memberId, options, this.peers, this.warnings);
   }
 
-  /** Begins to talk to the other members. member.ts calls tick() every tickMs from now on. */
+  /** Connects to the peers. The owner must call tick() every tickMs from now on. */
   async start(): Promise<void> {
     const { loop } = this;
     this.peers.upgrade.speak(this.machine);
     await this.options.transport.start({
       onMessage: (message) => loop.attempt(() => this.onMessage(message)),
-      // What Raft has to say to that goes with the next tick.
+      // No turn is scheduled, because any resulting Raft output can wait for the next tick.
       onSending: (peer) => loop.attempt(() => this.raft.peerSending(peer)),
       onConnected: (peer, standing) => loop.attempt(() => this.onConnected(peer, standing)),
       onDisconnected: (peer, refused) => loop.attempt(() => this.onDisconnected(peer, refused)),
@@ -51,14 +51,17 @@ export class MemberReplica extends ServingReplica {
     this.schedule();
   }
 
-  /** Stops the loop, fails everyone who still waits and flushes what was applied. Transport and store are the caller's to close. */
+  /**
+   * Stops the loop, fails all pending requests and flushes the applied state. The caller closes the transport and the
+   * store.
+   */
   async stop(): Promise<void> {
     if (this.stopped) return;
     this.loop.stopped = true;
     const error = stopping();
     this.proposals.failAll(error);
     this.reads.failAll(error);
-    this.transfers.failAll('this member stops');
+    this.transfers.failAll('this member is stopping');
     this.peers.failAll(error);
     this.drains.failAll(error);
     this.inquiries.expire(Number.POSITIVE_INFINITY);
@@ -72,7 +75,7 @@ export class MemberReplica extends ServingReplica {
 
   // ---- events ----
 
-  /** Time has passed. */
+  /** Advances all timers by one tick. */
   tick(): void {
     this.loop.attempt(() => this.onTick());
   }
@@ -98,7 +101,7 @@ export class MemberReplica extends ServingReplica {
     this.quota.update(this.members, this.machine);
     this.compactOld(now);
     this.trim();
-    // An idle member has nothing to do in most ticks, and should cost next to nothing.
+    // Schedule a turn only if there is work, so that an idle member uses almost no CPU time.
     const busy = this.raft.hasReady() || this.proposals.hasUnsent || this.persister.isWaiting;
     if (busy || this.peers.isBusy) this.schedule();
   }
@@ -111,7 +114,7 @@ export class MemberReplica extends ServingReplica {
 
   private compactOld(now: number): void {
     const { clock, revision, compactedRevision } = this.machine;
-    // Every member remembers how old revisions are, so that the retention does not begin anew with a new leader.
+    // Followers track revision ages too, so that a leader change does not restart the retention period.
     const old = this.retention?.sample(clock, revision, compactedRevision);
     if (!this.retention || this.raftStatus.role !== 'leader') return;
     const upTo = this.quota.needsCompaction(this.machine, now) ? revision : old;
@@ -138,7 +141,7 @@ export class MemberReplica extends ServingReplica {
 
   private onConnected(peer: MemberId, standing: Standing): void {
     if (this.firstContact.onConnected(peer, standing.founded) && !this.raftStatus.recovering) {
-      this.options.log.info({}, 'new to a cluster that has been running: catching up before voting');
+      this.options.log.info({}, 'empty data directory in an existing cluster: catching up before voting');
       this.raft = createRaft(this.options, { ...this.options.stored.hardState, recovering: true });
       this.raftStatus = this.raft.status();
     }
@@ -183,13 +186,14 @@ export class MemberReplica extends ServingReplica {
     const token = this.reads.nextRound();
     if (token !== undefined) this.raft.readIndex(token);
     while (this.raft.hasReady()) this.handleReady(this.raft.ready());
-    // A leader that has no entries for the others tells them what is committed; its own callers hear of that first, and persist() flushes then.
+    // A leader without new entries only has commit notices to send. It responds to its own clients first, and persist()
+    // flushes the notices.
     if (this.raftStatus.role !== 'leader' || this.persister.hasEntries) this.options.transport.flush();
     if (this.applier.run(now)) this.onApplied();
   }
 
   protected persist(): void {
-    // The others write entries to their disks while this member writes them to its own.
+    // Send first, so that the followers write to their disks in parallel with this member.
     this.options.transport.flush();
     if (!this.applier.installing) this.persister.flush(this.now(), false);
   }
@@ -271,11 +275,11 @@ export class MemberReplica extends ServingReplica {
     );
   }
 
-  // ---- images and trimming ----
+  // ---- Raft snapshots and log trimming ----
 
   private sendSnapshot(to: MemberId): void {
     const { term, membership } = this.raftStatus;
-    // This member's data differ from the majority's, so its image must not spread; the next leader has another one.
+    // This member's data has diverged, so its snapshot must not spread. The next leader will send a correct one.
     if (this.differsFromMajority) this.raft.snapshotSent(to, false, { index: 0 as Index, term, membership });
     else
       void this.sender.send(to, this.raftStatus, (ok, meta) => {
@@ -286,8 +290,8 @@ export class MemberReplica extends ServingReplica {
   }
 
   /**
-   * What Raft asks to write meanwhile is kept back until the image is in place, and so are the messages that go with it.
-   * @param token stands for the image and the hard state that goes with it
+   * Installs a Raft snapshot. Further writes and their messages are held back until it is in place.
+   * @param token the persist token that covers the snapshot and its hard state
    */
   private install(meta: SnapshotMeta, token: number | undefined): void {
     this.applier

@@ -1,4 +1,4 @@
-/** What a replica says of itself to the protocols. */
+/** Builds the status and load reports that a replica exposes to the protocols. */
 import type { Machine } from '../core/machine/machine.js';
 import type { RaftStatus } from '../core/raft/types.js';
 import type { Stages } from './monitor/stages.js';

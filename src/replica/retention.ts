@@ -1,7 +1,10 @@
-/** Automatic compaction: remembers which revision was current when, and says up to where history is older than the retention. */
+/**
+ * Automatic compaction. Samples the revision over time to find the newest revision that is older than the retention
+ * period.
+ */
 import type { ClusterTime, Revision } from '../base/ids.js';
 
-/** Samples in one retention time: history is kept this much longer at most. */
+/** Samples per retention period. History outlives the period by at most one sampling interval. */
 const samplesPerRetention = 20;
 
 export class Retention {

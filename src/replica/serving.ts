@@ -1,6 +1,6 @@
 /**
- * The base of MemberReplica: what a replica is made of, and what protocols ask of it (commands, reads, changes of the membership, how it is). Events and the loop,
- * which answers those who wait, are in replica.ts.
+ * The base class of MemberReplica. It constructs the components and implements the API that protocols use: writes,
+ * reads, membership changes and status. Event handling and the main loop are in replica.ts.
  */
 
 import { QuorateError } from '../base/errors.js';
@@ -55,7 +55,7 @@ import { Proposals } from './writes/proposals.js';
 import { maxGrowthOf, QuotaGate, type Rejection } from './writes/quota-gate.js';
 import { refuseUnlessKnown } from './writes/refusal.js';
 
-/** Election timeouts for which a member that has lost data looks for a majority that has not. */
+/** Number of election timeouts for which a member that has lost data waits for an intact majority. */
 const patienceElections = 5;
 
 export abstract class ServingReplica implements Replica {
@@ -76,14 +76,14 @@ export abstract class ServingReplica implements Replica {
   protected readonly persister: Persister;
   protected readonly proposals: Proposals;
   protected readonly stages = new Stages(() => this.now());
-  /** For what the member itself wants done. */
+  /** The queue for the member's own commands. */
   protected readonly ownQueue = new CommandQueue(true);
   protected readonly reads: Reads;
   protected readonly transfers: Transfers;
   protected readonly peers: Peers;
   readonly warnings: Alarms;
   readonly faults: Faults;
-  /** Callers' callbacks run inside the loop, where an exception would stop the member. */
+  /** An error boundary for request callbacks. They run inside the loop, where an exception would stop the member. */
   private readonly callbacks: Boundary;
   protected readonly quota: Quota;
   protected readonly contents: Contents;
@@ -168,7 +168,7 @@ export abstract class ServingReplica implements Replica {
     this.hub = this.applier.hub;
   }
 
-  // ---- the loop, which goes on with what callers bring ----
+  // ---- the loop, implemented in replica.ts ----
 
   protected abstract turn(): void;
   protected abstract persist(): void;
@@ -186,7 +186,7 @@ export abstract class ServingReplica implements Replica {
     return this.options.scheduler.now();
   }
 
-  // ---- what protocols ask for ----
+  // ---- the API for protocols ----
 
   get machine(): Machine {
     return this.applier.machine;
@@ -213,14 +213,14 @@ export abstract class ServingReplica implements Replica {
   }
 
   /**
-   * The cluster has had a leader: a peer with an empty directory may have forgotten a vote then. A candidacy alone is no sign: in a cluster that is being
-   * bootstrapped it would bar the others from the very election it needs.
+   * True once the cluster has had a leader, which means that a peer with an empty data directory may have lost a vote.
+   * A candidacy alone does not count, because that would keep the other members out of a new cluster's first election.
    */
   get founded(): boolean {
     return this.raft.status().lastIndex > 0;
   }
 
-  /** What the others are told when they connect. */
+  /** The status that this member sends to peers in the handshake. */
   get standing(): Standing {
     const { founded, raftStatus, peers, quota } = this;
     return { founded, recovering: raftStatus.recovering, ...peers.upgrade.version, quota: quota.own };
@@ -249,7 +249,7 @@ export abstract class ServingReplica implements Replica {
 
   private onRejected(pending: Pending, { error, requestId, principal }: Rejection): void {
     const { bytes, deadline } = pending;
-    // Looked up late, because the caller may cancel in the meantime.
+    // `pending.done` is read at call time, because the caller may cancel in the meantime.
     const done: OutcomeCallback = (...answer) => pending.done?.(...answer);
     const repeat = (): Waiting => this.propose(bytes, deadline, done, undefined, 0);
     refuseUnlessKnown(this, error, requestId, deadline, done, repeat, principal);
@@ -280,7 +280,7 @@ export abstract class ServingReplica implements Replica {
     return waiting;
   }
 
-  /** A member that recovers may do so for long: then callers are better off elsewhere. */
+  /** Recovery can take long, so the read fails after one election timeout and the client can try another member. */
   private readSoon(deadlineMs: number, done: ReadCallback): Waiting {
     const soon = Math.min(deadlineMs, this.now() + this.electionMs);
     return this.reads.add(soon, (error) => done(error?.reason === 'NO_QUORUM' ? behind() : error));
@@ -352,5 +352,5 @@ export abstract class ServingReplica implements Replica {
 }
 
 export function stopping(): QuorateError {
-  return new QuorateError('MEMBER_STOPPING', 'this member is stopping; ask another one');
+  return new QuorateError('MEMBER_STOPPING', 'this member is stopping; try another member');
 }

@@ -1,7 +1,7 @@
 /**
- * Turns a timer that may come late into ticks. A member that is busy has its timer called late, once for all calls that were missed. For a follower that is
- * as it should be: it gives its leader more time, as what the leader sent waits, too. A leader that is late must not be late with its heartbeats also, or
- * it would be deposed for being busy; so its missed ticks are made up for, as many as make a heartbeat. It never counts faster than time passes.
+ * Converts a timer that may fire late into Raft ticks. On a busy member, one late callback replaces all missed ones. A
+ * follower drops the missed ticks, because the leader's messages were delayed too. A leader makes up for them, up to
+ * one heartbeat interval, so that it is not deposed for being busy. Ticks never run faster than real time.
  */
 export class Ticker {
   private last: number;
@@ -14,7 +14,7 @@ export class Ticker {
     this.last = now;
   }
 
-  /** The timer's call: how many ticks that is. */
+  /** Returns the number of ticks to run for this timer callback. */
   due(now: number, isLeader: boolean): number {
     const passed = Math.floor((now - this.last) / this.tickMs);
     this.last = now;

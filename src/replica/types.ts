@@ -1,4 +1,4 @@
-/** What protocols see of a member. */
+/** The interface through which protocols use a member. */
 
 import type { QuorateError } from '../base/errors.js';
 import type { Faults } from '../base/faults.js';
@@ -20,30 +20,33 @@ import type { ShedCalls } from './writes/fair-queue.js';
 
 export interface MemberInfo {
   readonly id: MemberId;
-  /** Empty, like its client address, until it is started for the first time; only one that was added by its peer address alone is like that. */
+  /** Empty, like `clientAddress`, for a member that was added by peer address only and has not been started yet. */
   readonly name: string;
   readonly clientAddress: string;
   readonly peerAddress: string;
-  /** It gets the log and answers watches and serializable reads, but does not vote. */
+  /** A learner replicates the log and serves watches and serializable reads, but does not vote. */
   readonly learner?: boolean;
 }
 
-/** A change of the membership that a caller may ask for. */
+/** A membership change that a client can request. */
 export type MemberChange =
   | {
       readonly kind: 'add';
-      /** Empty, like the client address: it will say who it is when it starts, and whoever is added with its peer address then is this one. */
+      /**
+       * May be empty, along with `clientAddress`. The member that later joins with this peer address then fills them
+       * in.
+       */
       readonly name: string;
       readonly clientAddress: string;
       readonly peerAddress: string;
-      /** It becomes a voter once it has caught up. */
+      /** Promote the member to voter once it has caught up. */
       readonly promote: boolean;
-      /** The voter that leaves when this one becomes a voter. */
+      /** The voter to remove when this member is promoted. */
       readonly replaces: MemberId | undefined;
     }
   | { readonly kind: 'promote'; readonly id: MemberId }
   | { readonly kind: 'remove'; readonly id: MemberId }
-  /** What is said of a member. Undefined stays as it is. */
+  /** Updates a member's name or addresses. Undefined fields are unchanged. */
   | {
       readonly kind: 'describe';
       readonly id: MemberId;
@@ -63,75 +66,88 @@ export interface ReplicaStatus {
   readonly leaderContactAgeMs: number;
   readonly clusterClock: ClusterTime;
   readonly recovering: boolean;
-  /** Of the cluster, as far as this member has applied its log (base/levels.ts). */
+  /** The cluster's feature level at this member's applied index (base/levels.ts). */
   readonly level: number;
 }
 
-/** What a member is busy with. */
+/** A member's load statistics. */
 export interface ReplicaLoad {
-  /** Commands of callers of this member, and bytes of them, that wait to be handed to the leader; commands on their way; and those applied since the start. */
+  /** This member's writes: queued for the leader (count and bytes), in flight, and applied since startup. */
   readonly writesWaiting: number;
   readonly writesWaitingBytes: number;
   readonly writesUnderWay: number;
   readonly writesApplied: number;
-  /** Commands whose deadline passed first, and leaders that this member has learnt of, since the start. */
+  /** Writes that timed out, and leader changes seen, since startup. */
   readonly writesExpired: number;
   readonly leadersSeen: number;
-  /** Reads that wait for the leader's word or for a revision. */
+  /** Reads that are waiting for a read index or a revision. */
   readonly readsWaiting: number;
-  /** Callers that were told OVERLOADED since the start, by cause. */
+  /** Requests rejected with OVERLOADED since startup, by cause. */
   readonly shedCalls: ShedCalls & { readonly reads: number };
   readonly stages: Stages;
 }
 
-/** A call that waits. cancel() forgets the caller; a command that is already on its way may still be applied. */
+/**
+ * A handle for a pending request. cancel() drops the callback, but a command that is already in flight may still be
+ * applied.
+ */
 export interface Waiting {
   cancel(): void;
 }
 
-/** Either an outcome (which may hold an ErrorResult of the machine) or a failure of the member itself. Called exactly once unless cancelled. */
+/**
+ * Receives either an outcome, which may be an ErrorResult from the state machine, or an error from the member itself.
+ * Called exactly once unless canceled.
+ */
 export type OutcomeCallback = (error: QuorateError | undefined, outcome: Outcome | undefined) => void;
 
-/** How far the subscribers of a service are. */
+/** The progress of a service's subscribers. */
 export interface SubscribersKnown {
-  /** Live ones, and how many of them act by the state that was asked about. */
+  /** Number of live subscribers, and how many of them have acknowledged the requested revision. */
   readonly subscribers: number;
   readonly acknowledged: number;
-  /** Names of some that do not. */
+  /** Names of some subscribers that have not acknowledged it. */
   readonly missing: readonly string[];
-  /** Members that did not say what theirs do. */
+  /** Members that did not report on their subscribers. */
   readonly silent: readonly MemberId[];
 }
 
-/** Is told in the turn in which the state changes, before any caller is. */
+/** Notified synchronously when the state changes, before any client gets a response. */
 export interface ZnodeListener {
   onEvents(events: readonly ZnodeEvent[]): void;
-  /** An image has taken the place of the state. */
+  /** Called when events were missed, such as when a Raft snapshot replaced the state. */
   onEventsLost(): void;
 }
 
 export interface Replica {
   readonly clusterId: ClusterId;
   readonly memberId: MemberId;
-  /** The newest that this member knows of. */
+  /** The latest term that this member has seen. */
   readonly term: Term;
   readonly memberName: string;
   readonly members: readonly MemberInfo[];
-  /** Another one for every set of members, and once more when one of them is started for the first time; never 0. */
+  /** A nonzero hash of the member list. It also changes when a member is started for the first time. */
   readonly membersHash: number;
-  /** Applied state of this member. Do not keep a reference across turns: installing an image replaces it. */
+  /**
+   * This member's applied state. Do not keep a reference across turns, because installing a Raft snapshot replaces it.
+   */
   readonly machine: Machine;
   readonly hub: WatchHub;
-  /** Are called when users or rights may have changed, before the hub hands out anything that came after that. */
+  /** Called when users or permissions may have changed, before watches receive any later change. */
   readonly rightsListeners: Set<() => void>;
   readonly znodeListeners: Set<ZnodeListener>;
-  /** It recovers from a loss, so its applied state may be older than what it has shown before: only what waits for readBarrier may be answered from it. */
+  /**
+   * True while this member is recovering from data loss. Its state may be older than what it served before, so every
+   * read must go through readBarrier().
+   */
   readonly isBehind: boolean;
   /**
-   * Replicates a command. `deadlineMs` is in performance.now() milliseconds; past it the caller gets NO_QUORUM. Commands of one queue wait for each other,
-   * not for those of other queues; without one they share a queue. OVERLOADED: the queue, or the member, takes no more for now, and nothing was done. NO_SPACE: nor was it
-   * done, and it will not be taken before room is made.
-   * @param principal who asks for it; by default a caller without a name
+   * Replicates a command. It fails with:
+   * - NO_QUORUM once `deadlineMs` (performance.now() time) has passed;
+   * - OVERLOADED, without effect, if the queue or the member is shedding load;
+   * - NO_SPACE, without effect, until memory is freed.
+   * @param queue commands in one queue wait only for each other; by default they share a common queue
+   * @param principal the caller; anonymous by default
    */
   submit(
     command: Command,
@@ -141,48 +157,58 @@ export interface Replica {
     queue?: CommandQueue,
     principal?: Principal,
   ): Waiting;
-  /** The quota is used up, so new records are rejected. */
+  /** True if the memory quota is exhausted, so new records are rejected. */
   readonly isFull: boolean;
-  /** submit() for an encoded bulk command (bulk-codec.ts). Its operations are rejected one by one, in the outcome. */
+  /** Like submit(), for an encoded bulk command (bulk-codec.ts). The outcome reports rejections per operation. */
   submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback, queue?: CommandQueue): Waiting;
-  /** Calls done(undefined) when this member's applied state reflects everything acknowledged before the call (read index, Raft §6.4 of the dissertation). */
+  /**
+   * Calls done(undefined) once this member's applied state reflects every write acknowledged before the call (read
+   * index, Raft dissertation §6.4).
+   */
   readBarrier(deadlineMs: number, done: (error: QuorateError | undefined) => void): Waiting;
   /** Calls done(undefined) when this member has applied the revision. */
   waitForRevision(revision: Revision, deadlineMs: number, done: (error: QuorateError | undefined) => void): Waiting;
-  /** Whose watches this member serves. */
+  /** The subscribers whose watches this member serves. */
   readonly subscribers: Subscribers;
-  /** Calls done when all live subscribers of the service, on whichever member, act by its state at the revision, or when the time is up. */
+  /**
+   * Calls `done` once all live subscribers of the service, on any member, have acknowledged the revision, or at the
+   * deadline.
+   */
   awaitSubscribers(
     query: { readonly namespace: string; readonly service: string; readonly revision: Revision },
     deadlineMs: number,
     done: (error: QuorateError | undefined, known: SubscribersKnown | undefined) => void,
   ): Waiting;
   readonly inquiries: Pick<Inquiries, 'ask' | 'answer' | 'linkTo' | 'reachOthers'>;
-  /** By the wall clock; undefined: it does not lead. */
+  /** When this member became leader, by the wall clock. Undefined if it is not the leader. */
   readonly leadsSinceMs?: number;
   status(): ReplicaStatus;
-  /** Of all members, as far as this one has heard. */
+  /** The alarms of all members, as far as this member knows. */
   readonly alarms: readonly Alarm[];
   /** Error boundaries for the code that runs around the replica. */
   readonly faults: Faults;
-  /** How much the data take, and may take. */
+  /** Memory quota usage. */
   readonly space: Space;
-  /** A majority holds something else than this member: what it would answer is not what the cluster holds. */
+  /** True if this member's data has diverged from the majority, so its responses could be wrong. */
   readonly differsFromMajority: boolean;
   load(): ReplicaLoad;
-  /** Hands leadership over; works on any member. Rejects with TRANSFER_FAILED or MEMBER_NOT_FOUND. */
+  /** Transfers leadership. Can be called on any member. Rejects with TRANSFER_FAILED or MEMBER_NOT_FOUND. */
   transferLeadership(to: MemberId | undefined): Promise<MemberId>;
   /**
-   * Changes the membership; works on any member. Resolves with the member that it is about when it counts (an added one is a learner then). A change that is so already
-   * is no error. Rejects with MEMBER_NOT_FOUND, MEMBER_EXISTS, MEMBER_NOT_READY, QUORUM_AT_RISK, TOO_MANY_MEMBERS, CHANGE_IN_PROGRESS or NO_QUORUM.
+   * Changes the membership. Can be called on any member, and is idempotent. Resolves with the affected member's ID once
+   * the change takes effect; an added member is a learner at that point. Rejects with MEMBER_NOT_FOUND, MEMBER_EXISTS,
+   * MEMBER_NOT_READY, QUORUM_AT_RISK, TOO_MANY_MEMBERS, CHANGE_IN_PROGRESS or NO_QUORUM.
    */
   changeMembership(change: MemberChange, deadlineMs: number): Promise<MemberId>;
   /**
-   * Raises the level of the cluster to the highest that a member knows; works on any member. Resolves with it. Rejects with LEVEL_NOT_KNOWN, which names who stands
-   * in the way, or with NO_QUORUM.
+   * Raises the cluster's feature level to the highest that any member supports, and resolves with it. Can be called on
+   * any member. Rejects with LEVEL_NOT_KNOWN, which names the blocking members, or with NO_QUORUM.
    */
   raiseLevel(deadlineMs: number): Promise<number>;
-  /** Holds at least what is applied now. Rejects with MEMBER_STARTING while nothing is. */
+  /**
+   * Opens a Raft snapshot that includes everything applied so far. Rejects with MEMBER_STARTING if nothing is applied
+   * yet.
+   */
   openImage(): Promise<Image>;
   diskBytes(): Promise<number>;
 }

@@ -107,7 +107,7 @@ export class World {
   async removed(name: string): Promise<void> {
     this.expectEnd(name);
     const code = await Promise.race([this.cluster.exitCode(name), delay(endWithinMs, 'none' as const)]);
-    const said = this.cluster.output(name).includes(`${name} was removed from the cluster, so it stops`);
+    const said = this.cluster.output(name).includes(`${name} was removed from the cluster and is stopping`);
     if (code !== 0 || !said)
       this.problem(
         `${name}, which was removed, ${code === 'none' ? 'goes on' : `ended with ${code}`}: ${lastLine(this.cluster.output(name))}`,

@@ -443,7 +443,10 @@ describe('cluster and status', () => {
     expect(promoted.code).toBe(4);
     expect(promoted.errors).toMatch(/n9 has not caught up: it has 0 of \d+ entries of the log, and it does not answer/);
     const again = await quorate('cluster add n8 --client 127.0.0.1:1 --peer 127.0.0.1:3');
-    expect(again).toMatchObject({ code: 4, errors: expect.stringContaining('127.0.0.1:1 is an address of member n9') });
+    expect(again).toMatchObject({
+      code: 4,
+      errors: expect.stringContaining('127.0.0.1:1 is already used by member n9'),
+    });
     expect((await quorate('cluster remove n9')).output).toBe('n9 is removed\n');
     expect(await quorate('cluster remove n9')).toMatchObject({ code: 3 });
     const last = await quorate('cluster remove n1');

@@ -41,14 +41,14 @@ test('asks members that its CA has signed', async () => {
   expect(await ask({ endpoints: address, tls: { ca: ca.cert } })).toBeGreaterThan(0);
   const { cert } = await authority();
   await expect(ask({ endpoints: address, tls: { ca: cert } })).rejects.toThrow(/certificate/);
-  await expect(ask({ endpoints: address })).rejects.toThrow(/speaks without TLS.*use https/);
+  await expect(ask({ endpoints: address })).rejects.toThrow(/does not use TLS.*use https/);
 });
 
 test('shows its own certificate where members ask for one', async () => {
   const address = await serve('required');
   const { cert, key } = await clientTexts(ca);
   expect(await ask({ endpoints: address, tls: { ca: ca.cert, cert, key } })).toBeGreaterThan(0);
-  await expect(ask({ endpoints: address, tls: { ca: ca.cert } })).rejects.toThrow(/shows no certificate/);
+  await expect(ask({ endpoints: address, tls: { ca: ca.cert } })).rejects.toThrow(/presented no certificate/);
 });
 
 test('finds the CA of https:// endpoints in the environment', async () => {

@@ -108,7 +108,7 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
 
   test('a founder that has lost its volume is restored by the others', async () => {
     await loseVolume('quorate-0');
-    await soon('it is whole', async () => (await logOf('quorate-0')).includes('whole again'));
+    await soon('it is whole', async () => (await logOf('quorate-0')).includes('has recovered and is voting again'));
   });
 
   test('new pods join by themselves', async () => {

@@ -112,5 +112,5 @@ test('and from an image', async () => {
   ({ leader, followers, term } = await members.settled(all));
   follower = followers[0] ?? '';
   await catchUp(12, 10);
-  expect((await site.logs()).match(/sending an image/g)).toHaveLength(1);
+  expect((await site.logs()).match(/sending a Raft snapshot/g)).toHaveLength(1);
 });

@@ -189,17 +189,17 @@ describe('a stream to the peer port', () => {
     [
       'of another cluster',
       () => handshakeMetadata({ ...handshake(), clusterId: clusterIdOf('other') as ClusterId }),
-      /this member belongs to cluster [0-9a-f]+, the caller to cluster [0-9a-f]+/,
+      /this member belongs to cluster [0-9a-f]+, but the caller belongs to cluster [0-9a-f]+/,
     ],
     [
       'of a newer cluster',
       () => handshakeMetadata({ ...handshake(), level: 99 }),
-      /the cluster has level 99, and n1 runs a version of Quorate that knows only level \d+: update n1/,
+      /the cluster is at feature level 99, but n1 runs a version of Quorate that supports only feature level \d+: upgrade n1/,
     ],
     [
       'of an older version',
       () => handshakeMetadata({ ...handshake(), level: 1, knows: 1 }),
-      /the cluster has level \d+, and n2 runs a version of Quorate that knows only level 1: update n2/,
+      /the cluster is at feature level \d+, but n2 runs a version of Quorate that supports only feature level 1: upgrade n2/,
     ],
     [
       'for another member',
@@ -209,14 +209,14 @@ describe('a stream to the peer port', () => {
     [
       'of a stranger',
       () => handshakeMetadata({ ...handshake(), from: 12_345 as MemberId }),
-      /member 3039 is not in the cluster as member [0-9a-f]+ knows it/,
+      /member 3039 is not in the membership known to member [0-9a-f]+/,
     ],
     [
       'of an earlier run of a member',
       () => handshakeMetadata({ ...handshake(), address: cluster.member('n2').peer }),
-      /a newer run of this member is connected/,
+      /a newer incarnation of this member is already connected/,
     ],
-    ['without a handshake', () => ({}), /this port is for the members of a Quorate cluster/],
+    ['without a handshake', () => ({}), /this is the peer port, which only members of a Quorate cluster can use/],
   ])('%s is refused, and the log says why', async (_title, metadata, sentence) => {
     const { peer } = cluster.members[0] ?? { peer: '' };
     const { call, ended } = rawStream(peer, metadata(), cleanups);
@@ -231,7 +231,7 @@ describe('a stream to the peer port', () => {
     );
     expect(JSON.parse(line)).toMatchObject({
       level: 'warn',
-      msg: expect.stringMatching(/^refused a peer connection: /),
+      msg: expect.stringMatching(/^rejected a peer connection: /),
     });
   });
 

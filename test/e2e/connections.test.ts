@@ -57,7 +57,9 @@ async function metric(name: string): Promise<number> {
 }
 
 it('says at its start that there are few files', () => {
-  expect(cluster.output('n1')).toMatch(/may open only 256 files, which leaves room for 96 connections.*ulimit -n/);
+  expect(cluster.output('n1')).toMatch(
+    /the open file limit is only 256, which allows 96 client connections.*ulimit -n/,
+  );
 });
 
 it('goes on with 300 idle connections to each of its ports, and serves who works', async () => {
@@ -84,6 +86,6 @@ it('goes on with 300 idle connections to each of its ports, and serves who works
   expect(await metric('process_max_fds')).toBe(openFiles);
   expect(await metric('quorate_connections_room_used')).toBeLessThanOrEqual(96);
   expect(await metric('quorate_connections_closed_total{cause="silent"}')).toBeGreaterThan(300);
-  expect(cluster.output('n1').match(/there is room for 96 connections/g)).toHaveLength(1);
+  expect(cluster.output('n1').match(/reached the limit of 96 connections/g)).toHaveLength(1);
   expect(await cluster.signal('n1', 'SIGTERM')).toBe(0);
 }, 120_000);

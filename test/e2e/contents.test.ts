@@ -41,7 +41,7 @@ it('a value that was changed on the disk of one is found, and healed the way the
   cluster.boot(odd);
   const alarmsOf = async (name: string) => (await cluster.pinned(name).cluster.status()).alarms;
   const { message } = await until('it is found', async () => (await alarmsOf(odd).catch(() => []))[0], 60_000);
-  expect(message).toContain(`stop ${odd}, move its data directory away and start it again`);
+  expect(message).toContain(`stop ${odd}, move its data directory away and restart it`);
   for (const { name } of cluster.members)
     await until('everybody tells of it', async () => (await alarmsOf(name)).some(({ member }) => member === odd));
   const readyz = async () => (await fetch(`http://${cluster.member(odd).client}/readyz`)).status;
@@ -51,7 +51,7 @@ it('a value that was changed on the disk of one is found, and healed the way the
   await cluster.signal(odd, 'SIGTERM');
   await cluster.removeData(odd);
   cluster.boot(odd);
-  await until('the alarm is over', async () => (await alarmsOf(odd).catch(() => [undefined])).length === 0, 60_000);
+  await until('alarm cleared', async () => (await alarmsOf(odd).catch(() => [undefined])).length === 0, 60_000);
   await until('it is ready', async () => (await readyz()) === 200);
 }, 180_000);
 

@@ -130,7 +130,9 @@ describe('an exception at the edge', () => {
     await register('web');
     await untilFailing(Object.keys(atStart));
     await until('the alarm names the snapshots', async () =>
-      (await client.cluster.status()).alarms.some(({ message }) => message.includes('scheduled snapshots of n1 fail')),
+      (await client.cluster.status()).alarms.some(({ message }) =>
+        message.includes('scheduled snapshots are failing on n1'),
+      ),
     );
     await cluster.injectFaults([atStart.audit]);
     await untilFailing(['audit']);

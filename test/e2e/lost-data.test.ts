@@ -69,7 +69,7 @@ it('one of three is made whole by the others; when all lose data they refuse, an
   const three = await startWithData(3);
   await loseLogs(three, 'n2');
   three.boot('n2');
-  await until('it is whole again', () => three.output('n2').includes('this member is whole again'));
+  await until('it is whole again', () => three.output('n2').includes('this member has recovered'));
   await expectEqualStates(three);
   await Promise.all(three.members.map(({ name }) => loseLogs(three, name)));
   await expectRefusals(three);
@@ -91,7 +91,7 @@ it('a founder that forgets who joined it is made whole by them, and leads no sec
   await client.config.put('test/x', '1');
   await loseLogs(cluster, 'n1');
   cluster.boot('n1');
-  await until('it is whole again', () => cluster?.output('n1').includes('this member is whole again'));
+  await until('it is whole again', () => cluster?.output('n1').includes('this member has recovered'));
   await loseLogs(cluster, 'n1');
   // It was not needed.
   const directory = cluster.dataDirectory('n1');

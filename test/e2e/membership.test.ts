@@ -64,7 +64,7 @@ describe('members', { timeout: 60_000 }, () => {
     const leader = await cluster.leader();
     await client.cluster.removeMember(leader);
     expect(await cluster.exitCode(leader)).toBe(0);
-    expect(cluster.output(leader)).toContain(`${leader} was removed from the cluster, so it stops`);
+    expect(cluster.output(leader)).toContain(`${leader} was removed from the cluster and is stopping`);
     const follower = cluster.others(await cluster.leader()).find((name) => name !== leader) ?? '';
     await client.cluster.removeMember(follower);
     expect(await cluster.exitCode(follower)).toBe(0);

@@ -70,5 +70,5 @@ it('the smallest member counts, a learner too; deletions make room, also after a
   await first?.call(kvService.deleteRange, { key: Buffer.from('0'), range_end: Buffer.from('05') });
   for (const door of protocols)
     await until('it takes writes again', () => door.call(kvService.put, put).then(Boolean, () => false));
-  await until('the alarm is over', async () => (await first?.call(maintenanceService.alarm, {}))?.alarms.length === 0);
+  await until('alarm cleared', async () => (await first?.call(maintenanceService.alarm, {}))?.alarms.length === 0);
 });

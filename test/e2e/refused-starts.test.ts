@@ -30,7 +30,7 @@ describe('settings', () => {
     [
       'an unknown field',
       (t) => `${t}colour: red\n`,
-      /cluster\.yml:\d+:1: colour is not a known field; the fields here/,
+      /cluster\.yml:\d+:1: colour is not a known field; valid fields are/,
     ],
     [
       'an unknown field of a member',
@@ -43,7 +43,7 @@ describe('settings', () => {
       (t) => t.replaceAll(/"client":"[^"]+"/g, '"client":"127.0.0.1:7"'),
       /:4:.*which is the client/,
     ],
-    ['an address for all', (t) => t.replace('127.0.0.1', '10.0.0.1'), /:3:.*other machines can reach.*insecure: true/],
+    ['an address for all', (t) => t.replace('127.0.0.1', '10.0.0.1'), /:3:.*other hosts can reach.*insecure: true/],
     ['text that is no YAML', (t) => `${t}log: [\n`, /cluster\.yml:\d+:\d+: not valid YAML/],
     ['nothing', () => '', /cluster\.yml:1:1: cluster is missing/],
   ])('with %s', async (_title, change, sentence) => {
@@ -51,7 +51,7 @@ describe('settings', () => {
   });
 
   it('without the member', async () => {
-    expect(await refused(text, 'n9')).toMatch(/cluster\.yml has no member "n9"; it has n1, n2, n3/);
+    expect(await refused(text, 'n9')).toMatch(/cluster\.yml has no member "n9"; its members are n1, n2, n3/);
   });
 
   it('that are not there', async () => {

@@ -104,14 +104,14 @@ describe.skipIf(!canMakeMachines)('three machines', { timeout: 120_000 }, () => 
     expect(await shell(second, `curl -s http://${first}:7101/readyz`)).toContain('use https://');
     expect(await shell(second, `quorate config get a/b --endpoints ${first}:7101 --timeout 2s`)).toMatch(/^error: /);
     expect(await shell(second, `curl -sS https://${first}:7101/readyz`)).toMatch(/certificate/);
-    await until('the log tells of them', () => /10.0.0.2:\d+ speaks without TLS/.test(outputs.get(first) ?? ''));
+    await until('the log tells of them', () => /10.0.0.2:\d+ does not use TLS/.test(outputs.get(first) ?? ''));
   });
 
   test('take nothing on the port for members but from members', async () => {
     await shell(first, 'quorate certs client eve');
     const own = '--cert certs/client-eve.crt --key certs/client-eve.key';
     const answered = await shell(first, `curl -sS --cacert certs/ca.crt ${own} https://${second}:7201/ 2>&1`);
-    expect(answered).toMatch(/a certificate that is not a member's/);
+    expect(answered).toMatch(/a certificate that is not a member certificate/);
     expect(await shell(first, `curl -sS http://${second}:7201/`)).toContain('use https://');
   });
 

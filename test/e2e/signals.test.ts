@@ -121,7 +121,7 @@ describe.skipIf(noNamespaces)('as process 1', () => {
     );
     await until('it has a data directory', () => existsSync(file('data/n4/LOCK')));
     await expectStop(run, 0);
-    expect(run.output).toContain('stopped while it was starting');
+    expect(run.output).toContain('stopped during startup');
     cluster.leave('n4');
   });
 

@@ -68,11 +68,11 @@ describe('snapshots', { timeout: 120_000 }, () => {
     const flipped = Buffer.from(whole);
     flipped[100] = (flipped[100] ?? 0) ^ 1;
     const wrongs: [string, Buffer, string][] = [
-      ['flipped', flipped, 'is damaged: the SHA-256'],
-      ['cut', whole.subarray(0, 700), 'is cut off or no snapshot'],
-      ['empty', Buffer.alloc(0), 'is cut off or no snapshot'],
-      ['longer', Buffer.concat([whole, Buffer.of(0)]), 'is cut off or no snapshot'],
-      ['middle', Buffer.concat([whole.subarray(0, 200), whole.subarray(712)]), 'is damaged'],
+      ['flipped', flipped, 'is corrupt: its SHA-256'],
+      ['cut', whole.subarray(0, 700), 'is truncated or is not a snapshot'],
+      ['empty', Buffer.alloc(0), 'is truncated or is not a snapshot'],
+      ['longer', Buffer.concat([whole, Buffer.of(0)]), 'is truncated or is not a snapshot'],
+      ['middle', Buffer.concat([whole.subarray(0, 200), whole.subarray(712)]), 'is corrupt'],
     ];
     for (const [name, bytes, sentence] of wrongs) {
       const wrong = path.join(old.directory, name);
@@ -97,7 +97,7 @@ describe('snapshots', { timeout: 120_000 }, () => {
       'x',
     );
     expect(code).toBe(ExitCode.SETTINGS);
-    expect(errors).toContain('change "cluster:" there to a new name');
+    expect(errors).toContain('change "cluster:" in that file');
   });
 
   it('begin a new cluster that goes on from them', async () => {

@@ -78,7 +78,7 @@ describe('a wrong step', { timeout: 120_000 }, () => {
       text.replace(client, ownClient).replace(peer, ownPeer).replace('data: data', 'data: second'),
     );
     expect(await refusal(ExitCode.SETTINGS, '--name', leader, '--settings', settings)).toContain(
-      `${leader} is running at ${peer}, and a second ${leader} was started at ${ownPeer}: give that one a name of its own`,
+      `${leader} is already running at ${peer}, and a second ${leader} was started at ${ownPeer}: give the second one its own name`,
     );
   });
 
@@ -104,7 +104,7 @@ describe('a wrong step', { timeout: 120_000 }, () => {
     const stranger = member('--name', follower, '--settings', settings);
     await until('both sides say what to do', () =>
       [stranger.output + stranger.errors, cluster.output(leader)].every((said) =>
-        /no CA has signed which this member trusts .* make their certificates with the same CA/.test(said),
+        /not signed by a CA that this member trusts .* issue their certificates from the same CA/.test(said),
       ),
     );
     stranger.signal('SIGTERM');
@@ -142,13 +142,13 @@ describe('a wrong step', { timeout: 120_000 }, () => {
     term += 2;
     await cluster.kill(follower);
     cluster.boot(follower);
-    await until('the alarm is over', async () => (await admin.status()).alarms.length === 0);
+    await until('alarm cleared', async () => (await admin.status()).alarms.length === 0);
 
     // Without its directory it has only the clock, which is behind its last run now: its callers would wait in vain.
     await cluster.kill(follower);
     await cluster.removeData(follower);
     expect(await refusal(ExitCode.SETTINGS, '--name', follower)).toContain(
-      'takes no writes from this one: set the clock',
+      "rejects writes from this process: correct this host's clock",
     );
     cluster.boot(follower, { clockAheadMs: hour });
   });

@@ -38,7 +38,7 @@ describe('nothing new is taken', () => {
     const { client } = api;
     expect(await client.failure(configService.put, { ...document, key: 'new' })).toMatchObject({
       ...own,
-      text: expect.stringContaining('delete what is not needed'),
+      text: expect.stringContaining('delete unneeded data'),
     });
     const changes = ['a', 'b'].map((name) => ({ namespace: 'prod', key: name, put: { value: other } }));
     expect(await client.failure(configService.publish, { changes, requestId: 'r' })).toMatchObject(own);

@@ -1,4 +1,4 @@
-/** The data of a log entry: runs of commands under one stamp of the cluster clock. */
+/** Encodes the payload of a log entry: runs of commands with one cluster clock timestamp. */
 import { asBuffer } from '../../base/bytes.js';
 import type { ClusterTime, MemberId, Principal } from '../../base/ids.js';
 import type { Batch, Request, Run } from '../../core/machine/batch.js';
@@ -12,7 +12,7 @@ import { principalTag } from './principal-codec.js';
 import { putTag, REQUEST_ID, readPut } from './put-codec.js';
 import { readTxn, txnTag } from './txn-codec.js';
 
-/** Consecutive encoded commands of one origin on their way into the log. */
+/** Consecutive encoded commands from one member, ready to be appended to the log. */
 export interface EncodedRun {
   readonly member: MemberId;
   readonly incarnation: number;
@@ -20,12 +20,12 @@ export interface EncodedRun {
   readonly commands: readonly Uint8Array[];
 }
 
-/** Fields of Batch, and of a run. */
+/** Protobuf field numbers of Batch and Run. */
 const field = { clock: 1, run: 2, wall: 3 } as const;
 const ofRun = { member: 1, incarnation: 2, firstSequence: 3, command: 4 } as const;
 const fixed64Bytes = 9;
 
-/** The bytes of the message Batch, by hand: the commands are many, and only copied. */
+/** Encodes a Batch message by hand, because it has many commands that only need to be copied. */
 export function encodeBatch(clock: ClusterTime, wallMs: number, runs: readonly EncodedRun[]): Uint8Array {
   const lengths = runs.map(runLength);
   let total = 2 * fixed64Bytes;
@@ -58,7 +58,7 @@ function writeRun(writer: WireWriter, { member, incarnation, firstSequence, comm
 
 const noCommands = { clock: 0 as ClusterTime, wallMs: 0, runs: [] };
 
-/** Decodes a committed entry for the machine. Those without commands (no-op, membership, level) leave the clock. */
+/** Decodes a committed entry. Entries without commands (no-op, membership, feature level) do not advance the clock. */
 export function decodeBatch(entry: Entry): Batch {
   const { index, term, data } = entry;
   if (entry.kind === 'level') return { ...noCommands, index, term, level: Level.decode(data).level };
@@ -136,7 +136,9 @@ const incarnationTag = ofRun.incarnation << 3;
 const sequenceTag = ofRun.firstSequence << 3;
 const commandTag = (ofRun.command << 3) | BYTES;
 
-/** Who is in an entry up to which sequence, and its stamp: what a new leader reads from entries that are not applied yet. */
+/**
+ * Returns an entry's timestamp and each member's last sequence number. A new leader reads these from unapplied entries.
+ */
 export function inspectBatch(entry: Entry): {
   clock: ClusterTime;
   origins: { member: MemberId; incarnation: number; lastSequence: number }[];

@@ -1,4 +1,4 @@
-/** Bulk commands between the machine's types and the bytes in the log. Read by hand: there are hundreds of operations in each. */
+/** Encodes and decodes bulk commands. Decoding is hand-written, because each command has hundreds of operations. */
 import { asBuffer } from '../../base/bytes.js';
 import { type Reason, reasons } from '../../base/errors.js';
 import { type Key, keyBytes, type LeaseId, type Principal, type Revision } from '../../base/ids.js';
@@ -13,7 +13,7 @@ import { varintLength } from '../../wire/proto/varint.js';
 import { WireWriter } from '../../wire/proto/wire-writer.js';
 import { principalTag } from './principal-codec.js';
 
-/** What a bulk command says beside its operations. */
+/** The fields of a bulk command other than its operations. */
 export interface BulkHead {
   readonly stream: string;
   readonly first: number;
@@ -23,14 +23,14 @@ export interface BulkHead {
   readonly publishedAtMs: number;
 }
 
-/** The field `bulk` of a Command with its tag, and the tag of the field `count` of a Bulk. */
+/** The field number and tag of Command.bulk, and the tag of Bulk.count. */
 const BULK = 16;
 const bulkTag = Buffer.of(0x82, 0x01);
 const countTag = (1 << 3) | 5;
 
 /**
- * Puts a command together from encoded operations.
- * @param pieces fields `operations` with their tags
+ * Builds a bulk command from encoded operations.
+ * @param pieces encoded `operations` fields, including their tags
  */
 export function packBulk(head: BulkHead, count: number, pieces: readonly Uint8Array[]): Buffer {
   const start = wire.Bulk.encode({ count, ...head });
@@ -43,15 +43,15 @@ export function packBulk(head: BulkHead, count: number, pieces: readonly Uint8Ar
   return writer.written;
 }
 
-/** One operation with its tag, a piece for packBulk. */
+/** Encodes one operation, including its tag, for packBulk(). */
 export function encodeOperation(operation: wire.BulkOperationIn): Buffer {
   return wire.Bulk.encode({ operations: [operation] });
 }
 
-/** Field 41 of Command, which begins with its count as Bulk does. */
+/** The tag of Command field 41 (a znode write), which starts with a count just as Bulk does. */
 const znodeWriteTag = [0xca, 0x02];
 
-/** How many writes a command stands for, told from its first bytes. */
+/** Returns the number of writes in an encoded command, reading only its first bytes. */
 export function writesOf(command: Uint8Array): number {
   if (!isBulk(command) && (command[0] !== znodeWriteTag[0] || command[1] !== znodeWriteTag[1])) return 1;
   let at = bulkTag.length;
@@ -92,7 +92,7 @@ function operationToWire(operation: BulkOperation): wire.BulkOperationIn {
   }
 }
 
-/** Of one change. */
+/** Encodes a publication that has a single change. */
 export function publicationToWire({ changes: [change], preparedAt }: Publication): wire.BulkOperationIn {
   if (change === undefined) return {};
   const { namespace, key, content, ifVersion } = change;
@@ -106,7 +106,7 @@ export function refusalToWire({ reason, message, metadata }: Omit<ErrorResult, '
   return { reason, message, metadata: { ...metadata } };
 }
 
-/** @throws DecodeError: the log holds bytes that no member wrote */
+/** @throws DecodeError if the bytes are not a valid bulk command */
 export function decodeBulk(bytes: Buffer): Request & { readonly command: BulkCommand } {
   return reading('bulk command', () => new Decoder(bytes).request());
 }
@@ -186,7 +186,7 @@ class Decoder {
     const { namespace, contentType, sha256, ifVersion } = fields;
     const value = bytes.subarray(fields.valueStart, fields.valueEnd);
     const content = fields.action === bulkActions.publish ? { value, contentType, sha256 } : ('delete' as const);
-    // A prepared operation already has the type with which it was checked.
+    // A prepared operation already has the content type that it was validated with.
     const keepsType = content !== 'delete' && contentType === '' && fields.preparedAt === undefined;
     const changes = [{ namespace, key, content, ifVersion, defaultType: keepsType ? '' : undefined }];
     return {

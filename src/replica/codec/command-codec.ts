@@ -1,4 +1,4 @@
-/** Commands to and from the bytes in the log (proto/quorate/internal/command.proto). */
+/** Encodes and decodes the commands in the Raft log (proto/quorate/internal/command.proto). */
 import { asBuffer } from '../../base/bytes.js';
 import { ANONYMOUS, type Principal } from '../../base/ids.js';
 import type { Request } from '../../core/machine/batch.js';
@@ -9,7 +9,7 @@ import { withPrincipal } from './principal-codec.js';
 import { encodePut } from './put-codec.js';
 import { emptyTxn, encodeTxn } from './txn-codec.js';
 
-/** A command that does nothing: takes the place of one whose caller has gone, so that the sequence has no gap. */
+/** A no-op that replaces a canceled command, so that the sequence numbers have no gap. */
 export const voidCommand: Uint8Array = Buffer.alloc(0);
 const nothing: Request = { command: emptyTxn, requestId: '' };
 
@@ -23,7 +23,7 @@ export function encodeCommand(command: Command, requestId: string, principal = A
   return wire.Command.encode(message);
 }
 
-/** @throws DecodeError: the log holds bytes that no member wrote */
+/** @throws DecodeError if the bytes are not a valid command */
 export function decodeCommand(bytes: Uint8Array): Request {
   if (bytes.length === 0) return nothing;
   if (isBulk(bytes)) return decodeBulk(asBuffer(bytes));

@@ -1,4 +1,7 @@
-/** The last field of a Command: who has asked for it. It is left out for callers without a name, so a command that lacks it gets the fewest rights. */
+/**
+ * The last field of a Command identifies the caller. It is omitted for anonymous callers, so a command without it gets
+ * the fewest permissions.
+ */
 import { ANONYMOUS, type Principal } from '../../base/ids.js';
 import { varintLength } from '../../wire/proto/varint.js';
 import { WireWriter } from '../../wire/proto/wire-writer.js';

@@ -1,6 +1,6 @@
 /**
- * Encodes and decodes the message Put by hand, because src/replica/codec/txn-codec.ts needs that for the puts in a txn.
- * Single puts use the same code, which saves 1.9 µs of their 54 µs of CPU time (docs/internals/performance.md).
+ * Encodes and decodes the Put message by hand, because txn-codec.ts needs that for the puts in a txn. Single puts use
+ * the same code, which saves 1.9 µs of their 54 µs of CPU time.
  */
 import { asBuffer } from '../../base/bytes.js';
 import { ANONYMOUS, type Key, type LeaseId } from '../../base/ids.js';
@@ -10,10 +10,10 @@ import { sectionSize } from '../../wire/proto/varint.js';
 import { BYTES, WireWriter } from '../../wire/proto/wire-writer.js';
 import { principalBytes, writePrincipal } from './principal-codec.js';
 
-/** Fields of Command. */
+/** Protobuf field numbers of Command. */
 const PUT = 1;
 export const REQUEST_ID = 15;
-/** Of Put. */
+/** Protobuf field numbers of Put. */
 const field = { key: 1, value: 2, lease: 3, prevKv: 4, ignoreValue: 5, ignoreLease: 6 } as const;
 const flagBytes = 2;
 
@@ -65,7 +65,7 @@ export function writePut(
   writer.flagField(field.ignoreLease, ignoreLease);
 }
 
-/** The reader stands at its length. @throws DecodeError or RangeError when it is none */
+/** Reads a Put; the reader must be at its length prefix. @throws DecodeError or RangeError if it is malformed */
 export function readPut(reader: Reader): PutCommand {
   let key = '';
   let value: Uint8Array = nothing;

@@ -1,6 +1,6 @@
 /**
- * Encodes and decodes the message Txn by hand, without protobufjs's intermediate objects. A txn is encoded once and
- * decoded by each of three members, and this saves 5.4 µs of its 76 µs of CPU time (docs/internals/performance.md).
+ * Encodes and decodes the Txn message by hand, without protobufjs's intermediate objects. A txn is encoded once and
+ * decoded by each of three members, and this saves 5.4 µs of its 76 µs of CPU time.
  */
 
 import { unreachable } from '../../base/assert.js';
@@ -87,7 +87,7 @@ function writeCompare({ operator, key, end, target }: Compare): void {
   out.numberField(ofCompare.operator, operators.indexOf(operator));
   out.latin1Field(ofCompare.key, key);
   out.latin1Field(ofCompare.end, end ?? '');
-  // Written when it is empty or 0, too: it tells what is compared.
+  // The target is written even if it is empty or 0, because its field number selects what is compared.
   if (target.kind === 'value') {
     out.section(ofCompare.value, target.value.length);
     out.bytes(target.value);
@@ -149,7 +149,7 @@ const none: readonly never[] = [];
 const missing: CompareTarget = { kind: 'version', value: 0 };
 export const emptyTxn: TxnCommand = { kind: 'txn', compares: none, success: none, failure: none };
 
-/** The reader stands at its length. @throws DecodeError or RangeError when it is none */
+/** Reads a Txn; the reader must be at its length prefix. @throws DecodeError or RangeError if it is malformed */
 export function readTxn(reader: Reader): TxnCommand {
   let compares: Compare[] | undefined;
   let success: Operation[] | undefined;
@@ -176,7 +176,7 @@ export function readTxn(reader: Reader): TxnCommand {
   return rare ? { ...txn, ...rare } : txn;
 }
 
-/** Most lists have one element, and an empty array that grows takes room for seventeen. */
+/** Most lists have one element, and pushing to an empty array allocates seventeen slots. */
 function appended<T>(list: T[] | undefined, element: T): T[] {
   if (!list) return [element];
   list.push(element);

@@ -1,9 +1,10 @@
 /**
- * Members compare what they hold. The leader names an entry of the log, every member answers with its chain hash after that entry once it has got there, and
- * what the leader makes of it (differences.ts) goes to all of them with the next question. Members of version 0.1.0 pass over the question: they are compared
- * once they are of a later one.
+ * Detects divergence between members. The leader picks a log index, and each member responds with its chain hash at
+ * that index once it has applied it. The leader's conclusion (differences.ts) is sent to all members with the next
+ * query. Version 0.1.0 ignores the query, so such members are compared only after an upgrade.
  *
- * The entry is the last one in the log, so nobody has gone past it yet: each can read its disk as it is right after that entry.
+ * The leader picks the last index in its log, which no member has passed yet. Each member can therefore read its disk
+ * exactly as of that entry.
  */
 import type { Index, MemberId, Term } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -17,25 +18,28 @@ import type { MemberInfo } from '../types.js';
 import { type Difference, type Held, judge, type Slice } from './differences.js';
 import { DiskPass } from './disk-pass.js';
 
-/** A question of this member, which leads. */
+/** One comparison round, on the leader. */
 interface Round {
   readonly term: Term;
   readonly token: number;
   readonly index: Index;
   readonly slice: Slice | undefined;
   readonly began: number;
-  /** What the others were told with it. */
+  /** The differences that were sent to the peers with this round's query. */
   readonly differences: readonly Difference[];
   readonly heard: Set<MemberId>;
-  /** Who knew; the others ask for another round. */
+  /** The hashes of the members that had one for the index. The others need another round. */
   readonly held: Map<MemberId, Held>;
-  /** What those have on disk who could read it, and the furthest that one of them went; undefined: to the end. */
+  /**
+   * The on-disk hashes of the members that could read the slice. `to` is the furthest key that any of them reached, or
+   * undefined for the end of the data.
+   */
   readonly stored: Map<MemberId, Held>;
   to: Uint8Array | undefined;
   judged: boolean;
 }
 
-/** A question to this member, also one of its own. */
+/** A query that this member must respond to, possibly from itself. */
 interface Asked {
   readonly leader: MemberId;
   readonly term: Term;
@@ -46,21 +50,21 @@ interface Asked {
 
 export class Contents {
   private differences: readonly Difference[] = [];
-  /** The last entry after which this member was seen to hold the same as the others. */
+  /** The last index at which this member was seen to match the others. */
   private agreedIndex = 0 as Index;
   private round: Round | undefined;
   private tokens = 0;
-  /** The last question, and whether it waits for its answer. */
+  /** The latest query, and whether the response is still outstanding. */
   private asked: Asked | undefined;
   private waits = false;
   private readonly agreed = new Map<MemberId, Index>();
   private readonly pass: DiskPass;
 
   /**
-   * @param members in whose list everybody is who holds anything
-   * @param raft as it is now
-   * @param persister writes the machine to the store
-   * @param onDifferences hears when another thing is known of who differs
+   * @param members lists every member that stores data
+   * @param raft returns the current Raft status
+   * @param persister writes the state machine to the store
+   * @param onDifferences called when the set of diverged members changes
    */
   constructor(
     private readonly options: Pick<
@@ -82,24 +86,24 @@ export class Contents {
     return this.options.bounds ?? replicaBounds;
   }
 
-  /** A majority holds something else than this member. */
+  /** True if this member's data has diverged from the majority. */
   get differsFromMajority(): boolean {
     return this.differences.some(({ member, side }) => member === this.self && side === 0);
   }
 
-  /** @param leads this member does */
+  /** @param isLeader whether this member is the leader */
   tick(leads: boolean): void {
     if (leads) this.lead();
     else this.round = undefined;
     if (this.waits) this.answer();
   }
 
-  /** The store holds the machine as it is after this entry, and nothing else is being written. */
+  /** Called when the state machine is persisted up to `index` and no other write is in flight. */
   onPersisted(index: Index): void {
     if (this.waits && this.asked?.index === index) this.answer();
   }
 
-  /** It may have been started again since it was told and asked anything. */
+  /** The peer may have restarted, so its part in the current round is discarded. */
   onConnected(peer: MemberId): void {
     const { round } = this;
     if (round?.judged) this.round = undefined;
@@ -155,7 +159,7 @@ export class Contents {
     if (chainHash !== '') round.held.set(from, { hash: chainHash, agreedIndex: agreedIndex as Index });
     if (slice) {
       round.stored.set(from, { hash: `${slice.hash} ${slice.to.toString('hex')}`, agreedIndex: agreedIndex as Index });
-      // What is missing here or there lies before the furthest end.
+      // A record that is missing on any member lies before the furthest end key.
       if (slice.to.length === 0) round.to = undefined;
       else if (round.to && Buffer.compare(slice.to, round.to) > 0) round.to = slice.to;
     }
@@ -187,12 +191,12 @@ export class Contents {
     if (!slice || stored.size === 0) return known;
     const compared = { from: slice.from, to: to ?? slice.to };
     const { differences } = judge({ ...comparison, held: stored, slice: compared }, known);
-    // Who could not read it is asked again, about the same records.
+    // Advance only if every member could read the slice. Otherwise the same slice is compared again.
     if (differences.length === 0 && stored.size === held.size) this.pass.passed(to, this.options.scheduler.now());
     return differences;
   }
 
-  /** Everybody has answered who can. */
+  /** True if every reachable member has responded. */
   private isComplete({ heard }: Round): boolean {
     return heard.has(this.self) && this.peers.every((id) => heard.has(id) || !this.options.transport.isConnected(id));
   }
@@ -205,7 +209,10 @@ export class Contents {
     );
   }
 
-  /** A member that is alone has nobody to compare its disk with, nor to catch up from if a record is damaged that nobody may ever read. */
+  /**
+   * A single member skips the disk scan: it has no peer to compare with, or to recover from if the scan hit a corrupt
+   * record that might never have been read.
+   */
   private nextSlice(now: number): Slice | undefined {
     return this.peers.length > 0 ? this.pass.next(now, this.differences) : undefined;
   }
@@ -220,7 +227,7 @@ export class Contents {
     const { term: ofLeader, index, slice, agreedIndex, differences } = Query.decode(data);
     const term = ofLeader as Term;
     const { asked } = this;
-    // Of a leader that was deposed, or it came late, or twice.
+    // Ignore queries from a deposed leader, and late or duplicate ones.
     if (term < this.raft().term || (asked && (term < asked.term || (term === asked.term && token <= asked.token))))
       return;
     if (agreedIndex > this.agreedIndex) this.agreedIndex = agreedIndex as Index;
@@ -244,7 +251,7 @@ export class Contents {
     this.answer();
   }
 
-  /** Says what this member holds, if it has got there. */
+  /** Responds with this member's hashes, once it has reached the queried index. */
   private answer(): void {
     const { asked } = this;
     const { store, onFatal } = this.options;
@@ -261,7 +268,7 @@ export class Contents {
       );
   }
 
-  /** Undefined: the disk has gone on meanwhile. */
+  /** Returns undefined if the store has already moved past `index`. */
   private async read(index: Index, { from, to }: Slice): Promise<ContentsStateIn['slice']> {
     const image = await this.options.store.openImage();
     try {

@@ -1,10 +1,10 @@
-/** The sentences for members that hold something else than others. */
+/** Builds the alarms for members whose data has diverged. */
 import type { MemberId } from '../../base/ids.js';
 import type { Alarm } from '../monitor/alarms.js';
 import type { Difference } from './differences.js';
 
 export function corruptAlarms(known: readonly Difference[], nameOf: (member: MemberId) => string): Alarm[] {
-  // Who applies something else has something else on disk, too: that is one matter.
+  // A member whose applied state has diverged also differs on disk, so only the former is reported.
   const differences = known.filter(
     ({ member, slice }) => !slice || !known.some((other) => other.member === member && !other.slice),
   );
@@ -20,28 +20,29 @@ export function corruptAlarms(known: readonly Difference[], nameOf: (member: Mem
 
 function oddMessage(difference: Difference, name: string): string {
   const what = difference.slice
-    ? `has something else on its disk than the majority of the members (found at ${time(difference)})`
-    : `holds something else than the majority of the members since ${place(difference)}`;
-  return `${name} ${what}, and answers nothing that depends on it: stop ${name}, move its data directory away and start it again; it catches up from the others while it does not vote`;
+    ? `has data on disk that differs from the majority (detected at ${time(difference)})`
+    : `has diverged from the majority since ${place(difference)}`;
+  return `${name} ${what}, and rejects requests that depend on its data: stop ${name}, move its data directory away and restart it; it then catches up from the other members and does not vote until it has recovered`;
 }
 
 function sidesMessage(differences: readonly Difference[], nameOf: (member: MemberId) => string): string {
   const sides = new Map<number, string[]>();
   for (const { member, side } of differences) sides.set(side, [...(sides.get(side) ?? []), nameOf(member)]);
-  const names = [...sides.values()].map((side) => side.join(' and ')).join(', and ');
+  const names = [...sides.values()].map((side) => side.join(' and ')).join(' versus ');
   const [first] = [...differences].sort((a, b) => a.index - b.index);
   const since = first ? ` since ${place(first)}` : '';
-  return `members hold different things${since}, and no side is a majority: ${names}; if a member is down, start it, for it may decide; otherwise choose the side that is right, make one of its members the leader (quorate cluster transfer-leader NAME), then stop the members of the other sides one at a time, move the data directory away and start again`;
+  return `the members' data has diverged${since}, and no group has a majority: ${names}; if a member is down, start it, because it may break the tie; otherwise decide which group is correct, make one of its members the leader (quorate cluster transfer-leader NAME), then for each member of the other groups, one at a time, stop it, move its data directory away and restart it`;
 }
 
 function time({ foundAt }: Difference): string {
   return new Date(foundAt).toISOString();
 }
 
-/** Where in the log it began, and when that was found. */
+/** Describes where in the log the divergence started, and when it was detected. */
 function place(difference: Difference): string {
   const { agreedIndex, index, slice } = difference;
-  if (slice) return `some time before ${time(difference)}, on their disks`;
-  const entry = agreedIndex > 0 ? `an entry from ${agreedIndex + 1} to ${index}` : `entry ${index} or before`;
-  return `${entry} of the log (found at ${time(difference)})`;
+  if (slice) return `some time before ${time(difference)} (on disk)`;
+  const entry =
+    agreedIndex > 0 ? `a log entry between ${agreedIndex + 1} and ${index}` : `log entry ${index} or earlier`;
+  return `${entry} (detected at ${time(difference)})`;
 }

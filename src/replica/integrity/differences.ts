@@ -1,54 +1,58 @@
-/** Who holds something else than the others: pure judgement of what members said they hold after one and the same entry. */
+/** Pure functions that decide which members have diverged, from the hashes they report for the same log index. */
 import type { Index, MemberId } from '../../base/ids.js';
 import { isQuorum } from '../../core/raft/quorum.js';
 import type { Membership } from '../../core/raft/types.js';
 
-/** Keys within the machine's image: from ≤ key < to. */
+/** A range of state machine record keys: from ≤ key < to. */
 export interface Slice {
   readonly from: Uint8Array;
-  /** Empty: as far as a slice goes. */
+  /** If empty, the range extends to the maximum slice size. */
   readonly to: Uint8Array;
 }
 
 export interface Difference {
   readonly member: MemberId;
-  /** 0: a majority of the voters holds something else. Otherwise none has a majority; members with the same number hold the same. */
+  /**
+   * 0 if the member differs from a majority of the voters. Otherwise there is no majority, and members with the same
+   * number have the same data.
+   */
   readonly side: number;
-  /** The last entry after which it was seen to hold the same as the others (0: not known), and the first after which it did not. */
+  /** The last index at which the member matched the others (0 if unknown), and the first at which it did not. */
   readonly agreedIndex: Index;
   readonly index: Index;
-  /** Wall clock of the leader that found it. */
+  /** When the divergence was detected, by the leader's wall clock. */
   readonly foundAt: number;
-  /** It applied the same, but has something else on its disk, among these records. */
+  /** Set if the member applied the same changes, but its records on disk differ within this range. */
   readonly slice?: Slice | undefined;
 }
 
-/** What a member said. */
+/** The hash that one member reported. */
 export interface Held {
   readonly hash: string;
   readonly agreedIndex: Index;
 }
 
-/** What members hold after the entry at `index`. */
+/** The hashes that the members reported for the log entry at `index`. */
 export interface Comparison {
   readonly index: Index;
   readonly held: ReadonlyMap<MemberId, Held>;
   readonly membership: Pick<Membership, 'voters' | 'outgoing'>;
   readonly wall: number;
-  /** Compared is what is on disk. */
+  /** Set if the hashes cover this range of on-disk records. */
   readonly slice?: Slice | undefined;
 }
 
 export interface Judgement {
-  /** The same array as before if nothing has changed. */
+  /** The same array instance as before if nothing has changed. */
   readonly differences: readonly Difference[];
-  /** Those that hold what is right, as far as anybody can tell. */
+  /** The members whose data is considered correct. */
   readonly right: readonly MemberId[];
 }
 
 /**
- * Only a majority of all voters tells who is right: members that are down, or of a version that does not compare, may side with either. Once it has told,
- * whoever agrees with it speaks for it while others are away. What is known of members that said nothing stays.
+ * Only a majority of all voters can decide which data is correct, because members that are down or too old to compare
+ * could be on either side. After such a decision, members that matched the majority stand in for it while others are
+ * down. Earlier findings about members that did not respond are kept.
  */
 export function judge(comparison: Comparison, known: readonly Difference[]): Judgement {
   const groups = groupsOf(comparison.held);
@@ -76,7 +80,7 @@ function rightOf(
   if (quorum) return quorum;
   const named = known.map(({ member }) => member);
   if (known.some(({ side }) => side > 0)) {
-    // Nobody knows who was right, but when all of them hold the same now, it does not matter any more.
+    // It is unknown which side was correct, but that no longer matters if all of them match now.
     const [first, ...others] = groups;
     return others.length === 0 && named.every((id) => first?.includes(id)) ? first : undefined;
   }
@@ -90,7 +94,7 @@ function decided(comparison: Comparison, right: readonly MemberId[], known: read
   const differences: Difference[] = [];
   for (const difference of known) {
     if (held.has(difference.member)) continue;
-    // It was on a side before there was a majority, and now that says which side was right.
+    // This member was on one side of a tie, and the new majority shows whether that side was correct.
     if (difference.side === 0 || rightSides.size === 0) differences.push(difference);
     else if (!rightSides.has(difference.side)) differences.push({ ...difference, side: 0 });
   }

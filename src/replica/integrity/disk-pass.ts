@@ -1,6 +1,7 @@
 /**
- * The slow comparison of what is on disk: with each question a slice of the records, from the first to the last, then a pause. A slice is short, because what is
- * read must stay as it was, and the database can give back nothing that is deleted meanwhile.
+ * Paces the background comparison of on-disk data. Each round compares one slice of the records, and a pause follows
+ * each full pass. Slices are short, because reading one pins a database snapshot, which prevents LevelDB from
+ * reclaiming deleted data.
  */
 import type { Difference, Slice } from './differences.js';
 
@@ -17,14 +18,17 @@ export class DiskPass {
     this.nextAt = now + pauseMs;
   }
 
-  /** What to compare next. Where members differ the pass waits until they hold the same there; and while they apply differently all records may differ. */
+  /**
+   * Returns the next slice to compare. A slice that differs is repeated until it matches. The pass is suspended while
+   * the applied state has diverged, because then any record may differ.
+   */
   next(now: number, known: readonly Difference[]): Slice | undefined {
     const differing = known.find(({ slice }) => slice);
     if (differing) return differing.slice;
     return known.length === 0 && now >= this.nextAt ? { from: this.from, to: nothing } : undefined;
   }
 
-  /** Those who answered hold the same up to here; undefined: to the end. */
+  /** Records that the responding members match up to key `to`, or to the end if it is undefined. */
   passed(to: Uint8Array | undefined, now: number): void {
     this.from = to ?? nothing;
     if (!to) this.nextAt = now + this.pauseMs;

@@ -1,4 +1,4 @@
-/** A change of the membership as members ask for it, and what the leader makes of it. */
+/** Membership change requests: their wire format, and how the leader decides on them. */
 import { createHash } from 'node:crypto';
 import { type ClusterId, index, type MemberId } from '../../base/ids.js';
 import type { Raft } from '../../core/raft/raft.js';
@@ -8,16 +8,16 @@ import type { MemberChange } from '../types.js';
 
 export type Refusal = ChangeRefusal | 'exists' | 'levelNotKnown';
 
-/** What members ask of whoever leads. */
+/** A change that a member requests from the leader. */
 export type Change = MemberChange | { readonly kind: 'raiseLevel'; readonly level: number };
 
 type Description = Omit<MemberChange & { kind: 'describe' }, 'kind' | 'id'>;
 
 export interface Answer {
-  /** Undefined: it is under way, or so already. */
+  /** Undefined if the change is in progress or already in effect. */
   readonly refused: Refusal | undefined;
   readonly why: string;
-  /** Entry after which the change counts. */
+  /** The log index at which the change takes effect. */
   readonly index: number;
 }
 
@@ -33,7 +33,7 @@ export function encodeRequest(change: Change): Uint8Array {
   return ChangeRequest.encode({ add: { id: 0, name, clientAddress, peerAddress, promote, replaces: replaces ?? 0 } });
 }
 
-/** Undefined: a change of a kind that this version does not know. */
+/** Returns undefined for a kind of change that this version does not support. */
 export function decodeRequest(data: Uint8Array): Change | undefined {
   const { add, promote, remove, describe, raiseLevel } = ChangeRequest.decode(data);
   if (raiseLevel) return { kind: 'raiseLevel', level: raiseLevel };
@@ -50,7 +50,7 @@ export function decodeRequest(data: Uint8Array): Change | undefined {
   return remove ? { kind: 'remove', id: remove as MemberId } : undefined;
 }
 
-/** Those that are not empty. */
+/** Drops the empty fields. */
 function said(fields: { readonly [name in keyof Description]-?: string }): Description {
   const { name, clientAddress, peerAddress } = fields;
   return {
@@ -69,7 +69,7 @@ export function decodeAnswer(data: Uint8Array): Answer {
   return { refused: refused === '' ? undefined : (refused as Refusal), why, index };
 }
 
-/** Whom the change is about, if the membership is as it wants it. */
+/** Returns the ID of the affected member if the membership already reflects the change. */
 export function madeSo(
   change: MemberChange,
   { voters, outgoing, records = [], removed = [] }: Membership,
@@ -102,23 +102,23 @@ function isSame(record: MemberRecord, change: MemberChange & { kind: 'add' }): b
   );
 }
 
-/** What the leader does when it is asked. */
+/** Handles a membership change request on the leader. */
 export function decide(raft: Raft, clusterId: ClusterId, change: MemberChange): Answer {
   const { membership, membershipIndex, role, id, term, lastIndex } = raft.status();
-  if (role !== 'leader') return { refused: 'notLeader', why: 'this member does not lead', index: 0 };
-  // The bootstrap names the first members; a change made before it would leave them out.
+  if (role !== 'leader') return { refused: 'notLeader', why: 'this member is not the leader', index: 0 };
+  // The bootstrap entry records the initial members, and an earlier change would omit them.
   if (membership.records === undefined)
-    return { refused: 'inProgress', why: 'the first members are not in the log yet', index: 0 };
+    return { refused: 'inProgress', why: 'the initial membership is not in the log yet', index: 0 };
   if (madeSo(change, membership) !== undefined) return { refused: undefined, why: '', index: membershipIndex };
-  // It may be this very change.
+  // The change in progress may be this same one.
   if (membership.outgoing.length > 0)
-    return { refused: 'inProgress', why: 'another change of the membership is not finished', index: 0 };
+    return { refused: 'inProgress', why: 'another membership change is in progress', index: 0 };
   if (change.kind === 'add') {
     const unstarted = unstartedAt(change, membership);
     const why = conflict(change, membership, unstarted?.id);
     if (why) return { ...why, index: 0 };
     const { name, clientAddress, peerAddress, promote, replaces } = change;
-    // It was added before it had a name: what was asked for then stays.
+    // The member was added without a name. Keep its ID and the options it was added with.
     if (unstarted) {
       const { id: same } = unstarted;
       return answerOf(raft.changeMembership({ kind: 'describe', id: same, name, clientAddress, peerAddress }));
@@ -132,9 +132,9 @@ export function decide(raft: Raft, clusterId: ClusterId, change: MemberChange): 
     );
   }
   if (change.kind === 'remove' && change.id === id && membership.voters.length > 1) {
-    // Whoever leads next removes it: so nobody waits for an election.
+    // Transfer leadership and let the next leader remove this member, which avoids an election timeout.
     raft.transferLeadership(undefined);
-    return { refused: 'notLeader', why: 'the leader hands over before it is removed', index: 0 };
+    return { refused: 'notLeader', why: 'the leader is transferring leadership before it is removed', index: 0 };
   }
   if (change.kind !== 'describe') return answerOf(raft.changeMembership(change));
   const record = membership.records.find((each) => each.id === change.id);
@@ -145,7 +145,9 @@ export function decide(raft: Raft, clusterId: ClusterId, change: MemberChange): 
   return answerOf(raft.changeMembership({ kind: 'describe', id: change.id, name, clientAddress, peerAddress }));
 }
 
-/** The learner without a name that a member at this peer address is: nobody has started it yet, so it has promised nothing. */
+/**
+ * Finds the unnamed learner at this peer address. It has never been started, so a new process can safely take its ID.
+ */
 function unstartedAt(
   { name, peerAddress, replaces }: MemberChange & { kind: 'add' },
   { learners, records = [] }: Membership,
@@ -156,7 +158,7 @@ function unstartedAt(
   );
 }
 
-/** @param self the one that the change is about already */
+/** @param self the existing member that the change applies to, if any */
 function conflict(
   change: MemberChange & { kind: 'add' },
   { voters, records = [] }: Membership,
@@ -168,7 +170,7 @@ function conflict(
   return taken(change, records, self ?? replaces);
 }
 
-/** Which name or address another member has. */
+/** Returns a rejection if another member already uses the name or one of the addresses. */
 function taken(
   { name, clientAddress, peerAddress }: Description,
   records: readonly MemberRecord[],
@@ -177,23 +179,26 @@ function taken(
   for (const record of records) {
     if (record.id === except) continue;
     if (name && record.name.toLowerCase() === name.toLowerCase())
-      return { refused: 'exists', why: `the cluster has a member ${record.name} already, at other addresses` };
+      return {
+        refused: 'exists',
+        why: `the cluster already has a member named ${record.name}, with different addresses`,
+      };
     for (const address of [clientAddress, peerAddress])
       if (address && (record.clientAddress === address || record.peerAddress === address))
-        return { refused: 'exists', why: `${address} is an address of ${nameOf(record)}` };
+        return { refused: 'exists', why: `${address} is already used by ${nameOf(record)}` };
   }
   return undefined;
 }
 
 function nameOf({ id, name }: MemberRecord): string {
-  return name === '' ? `member ${id.toString(16)}, which was not started yet` : `member ${name}`;
+  return name === '' ? `member ${id.toString(16)}, which has not been started yet` : `member ${name}`;
 }
 
 function answerOf({ index: at, refused, why }: ReturnType<Raft['changeMembership']>): Answer {
   return { refused, why, index: at ?? index(0) };
 }
 
-/** 48 bits that no member before had: the place in the log at which it is added is part of them. */
+/** Returns a 48-bit ID that no earlier member had, because the hash includes the log position of the change. */
 function newMemberId(clusterId: ClusterId, name: string, place: string): MemberId {
   const hash = createHash('sha256').update(`member\0${clusterId}\0${name}\0${place}`, 'utf8').digest();
   return (hash.readUIntBE(0, 6) || 1) as MemberId;

@@ -1,13 +1,13 @@
 /**
- * Changes of the membership, and of the level, that callers of this member wait for. Each is asked of whoever leads, again and again until it counts: a
- * change that is so already is answered like one that was just made, so asking twice does no harm.
+ * Pending membership and feature level changes that this member's clients are waiting for. Each request is resent to
+ * the current leader until it takes effect. That is safe because changes are idempotent.
  */
 import { QuorateError, type Reason } from '../../base/errors.js';
 import type { Index } from '../../base/ids.js';
 import type { Membership } from '../../core/raft/types.js';
 import type { Answer, Change, Refusal } from './change-request.js';
 
-/** What this member has applied. */
+/** This member's applied state. */
 export interface Applied {
   readonly index: Index;
   readonly membership: Membership;
@@ -15,23 +15,23 @@ export interface Applied {
 }
 
 interface Pending {
-  /** Of the questions since the last leader, the newest last. A refusal of an earlier one says nothing: the leader may grant the next. */
+  /** Tokens of the requests sent to the current leader, newest last. Only a rejection of the newest one counts. */
   tokens: number[];
   readonly change: Change;
   readonly deadline: number;
   readonly began: number;
-  /** Undefined: to be asked as soon as somebody leads. */
+  /** Undefined if the request should be sent as soon as there is a leader. */
   askedAt: number | undefined;
   isAnswered: boolean;
-  /** The leader has it in its log at this index. */
+  /** The log index at which the leader appended the change. */
   index: number | undefined;
   last: Answer | undefined;
-  /** Answers the caller if the change counts. */
+  /** Resolves the caller's promise and returns true if the change has taken effect. */
   readonly arrives: (applied: Applied) => boolean;
   readonly reject: (error: QuorateError) => void;
 }
 
-/** Refusals that a caller is told of at once or, where a moment may mend them, after an election timeout. */
+/** The error reason for each rejection. Rejections without one are retried until the deadline. */
 const reasonOf: Readonly<Record<Refusal, Reason | undefined>> = {
   notLeader: undefined,
   inProgress: undefined,
@@ -42,21 +42,21 @@ const reasonOf: Readonly<Record<Refusal, Reason | undefined>> = {
   losesQuorum: 'QUORUM_AT_RISK',
   levelNotKnown: 'LEVEL_NOT_KNOWN',
 };
-/** A new leader knows of the others only what they have said since. */
+/** Rejections that are retried for one election timeout, because a new leader has not heard from every member yet. */
 const mayPass: readonly Refusal[] = ['notCaughtUp', 'losesQuorum', 'levelNotKnown'];
 
 export class Changes {
   private pending: Pending[] = [];
   private newest = 0;
 
-  /** @param patienceMs an election timeout */
+  /** @param electionMs the election timeout */
   constructor(private readonly patienceMs: number) {}
 
   get isEmpty(): boolean {
     return this.pending.length === 0;
   }
 
-  /** @param made what the caller is told when the change counts; undefined: it does not */
+  /** @param resultOf returns the caller's result once the change has taken effect, and undefined until then */
   add<T>(change: Change, made: (applied: Applied) => T | undefined, deadline: number, now: number): Promise<T> {
     return new Promise((resolve, reject) => {
       const arrives = (applied: Applied): boolean => {
@@ -69,10 +69,10 @@ export class Changes {
     });
   }
 
-  /** Those that should be asked now. */
+  /** Returns the requests that should be sent now. */
   due(now: number): readonly { readonly token: number; readonly change: Change }[] {
     const due = this.pending.filter(({ askedAt, isAnswered, index }) => {
-      // Without an answer the question may be lost.
+      // Resend an unanswered request too, because it may have been lost.
       const pauseMs = isAnswered ? this.patienceMs / 4 : this.patienceMs;
       return index === undefined && (askedAt === undefined || now - askedAt >= pauseMs);
     });
@@ -85,7 +85,7 @@ export class Changes {
     });
   }
 
-  /** There is another leader: what the old one said may be void. */
+  /** Resends all requests after a leader change, because the old leader's responses may no longer hold. */
   askAgain(): void {
     for (const pending of this.pending) {
       pending.tokens = [];
@@ -111,7 +111,7 @@ export class Changes {
   onApplied(applied: Applied): void {
     const due = this.pending.filter(({ index }) => index !== undefined && index <= applied.index);
     const arrived = due.filter(({ arrives }) => arrives(applied));
-    // The entry of the others was lost with a leader, or the joint membership is not over.
+    // Retry the rest: their entry was lost in a leader change, or joint consensus has not finished yet.
     for (const pending of due) pending.index = undefined;
     this.settle(arrived, () => {});
   }
@@ -123,7 +123,7 @@ export class Changes {
       reject(
         inProgress
           ? new QuorateError('CHANGE_IN_PROGRESS', `${last.why}; try again later`)
-          : new QuorateError('NO_QUORUM', 'no quorum of members confirmed the change before the deadline'),
+          : new QuorateError('NO_QUORUM', 'the change was not confirmed by a quorum before the deadline'),
       );
     });
   }

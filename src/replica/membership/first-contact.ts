@@ -1,6 +1,7 @@
 /**
- * A member with an empty directory must take no part before it knows whether the others took part in a cluster already: then it may have voted there and
- * forgotten it, so it first catches up (docs/internals/design-decisions.md).
+ * A member with an empty data directory must not take part in Raft until it knows whether the cluster already exists.
+ * If it does, the member may have voted before and lost that record, so it must catch up first
+ * (docs/internals/design-decisions.md).
  */
 import type { MemberId } from '../../base/ids.js';
 import type { Ready } from '../../core/raft/types.js';
@@ -8,15 +9,15 @@ import type { Ready } from '../../core/raft/types.js';
 export class FirstContact {
   private readonly heard = new Set<MemberId>();
 
-  /** @param pristine nothing was ever voted or appended here */
+  /** @param pristine true if this member has no stored vote and no log entries */
   constructor(private pristine: boolean) {}
 
-  /** Whether messages of this peer are too early. */
+  /** Whether messages from this peer must be ignored because its handshake has not been seen yet. */
   isStranger(peer: MemberId): boolean {
     return this.pristine && !this.heard.has(peer);
   }
 
-  /** A connection to a peer is there. Returns whether it shows that this member may have forgotten something. */
+  /** Records a connection to a peer. Returns true if it shows that this member may have lost data. */
   onConnected(peer: MemberId, founded: boolean): boolean {
     this.heard.add(peer);
     return this.pristine && founded;

@@ -1,7 +1,7 @@
 /**
- * Who the members are and where they are. Who they are says the log once the cluster is founded, and the settings before. Where they are says the log
- * too, but a member whose own settings name an address for another goes by that: networks may look different from different places. What a newcomer
- * was told counts only until the log names it.
+ * The member list and its addresses. The list comes from the settings until the cluster is bootstrapped, and from the
+ * log after that. An address in the local settings overrides the one in the log, because networks can look different
+ * from different hosts. A joining member uses the list from its join response until it appears in the log.
  */
 import { createHash } from 'node:crypto';
 import type { MemberId } from '../../base/ids.js';
@@ -12,16 +12,16 @@ import type { PeerAddress } from '../transport/transport.js';
 import type { MemberInfo } from '../types.js';
 
 export class Members {
-  /** As of the applied index: part of the machine's state, equal on all members. */
+  /** The membership at the applied index. It is part of the replicated state. */
   applied: Membership;
-  /** The newest in the log, which is what Raft acts by. */
+  /** The latest membership in the log, which is the one that Raft uses. */
   private effective: Membership = noMembers;
   private infos: readonly MemberInfo[];
   private infosHash: number;
 
   /**
-   * @param first members of the settings, or those that a newcomer was told of
-   * @param bootstraps they are of the settings
+   * @param initial the members from the settings or from the join response
+   * @param bootstraps true if `initial` comes from the settings
    */
   constructor(
     private readonly self: MemberId,
@@ -42,7 +42,7 @@ export class Members {
     return this.infosHash;
   }
 
-  /** Returns whether it is another one than before. */
+  /** Returns whether the membership changed. */
   setEffective(membership: Membership): boolean {
     if (membership === this.effective) return false;
     this.effective = membership;
@@ -61,12 +61,16 @@ export class Members {
     return this.applied.removed?.includes(this.self) ?? false;
   }
 
-  /** To talk to: also those whose removal is not applied yet. Undefined before the bootstrap: the transport knows the first ones. */
+  /**
+   * The peers to connect to, including those whose removal is not applied yet. Undefined before the bootstrap, when the
+   * transport uses the initial list.
+   */
   get peers(): readonly PeerAddress[] | undefined {
     if (!this.effective.records && !this.applied.records) return undefined;
     const peers = new Map<MemberId, PeerAddress>();
     const known = [...(this.applied.records ?? []), ...(this.effective.records ?? [])];
-    // A newcomer goes through old memberships before it comes to one that names it: those that it was told of, the leader among them, know more.
+    // A joining member replays old memberships first. Until one includes it, keep the peers from the join response,
+    // which include the leader.
     const told = known.some(({ id }) => id === this.self) ? [] : this.first;
     for (const record of [...told, ...known]) {
       const { id, name, peerAddress } = this.known(record, known);
@@ -75,13 +79,16 @@ export class Members {
     return [...peers.values()];
   }
 
-  /** What is said of a member here: by the settings, by those who told a newcomer of it, or else by the log. */
+  /** Returns a member's details from the settings or the join response, falling back to the log. */
   private known(record: MemberInfo, records: readonly MemberInfo[]): MemberInfo {
     if (!this.bootstraps && records.some(({ id }) => id === this.self)) return record;
     return this.first.find(({ id }) => id === record.id) ?? record;
   }
 
-  /** What the first leader writes into the log. Undefined when there is nothing to write, or a member is unknown here. */
+  /**
+   * Returns the records for the first leader's bootstrap entry. Returns undefined if the cluster is already
+   * bootstrapped or a member is unknown.
+   */
   toBootstrap(): readonly MemberRecord[] | undefined {
     if (this.effective.records) return undefined;
     const records: MemberRecord[] = [];
@@ -96,11 +103,11 @@ export class Members {
 }
 
 /**
- * Equal for the same members in any order (a member is never the same again once it left). One that was not started yet becomes another when it is:
- * programs can call it from then on.
+ * Hashes the member IDs regardless of order; IDs are never reused. The hash also changes when an unstarted member
+ * starts, because clients can connect to it from then on.
  */
 function hashOf(members: readonly MemberInfo[]): number {
   const ids = members.map(({ id, name }) => (name === '' ? -id : id)).sort((a, b) => a - b);
-  // 0 is what an answer without a hash says.
+  // 0 is reserved for responses that have no hash.
   return createHash('sha256').update(ids.join()).digest().readUInt32LE() || 1;
 }

@@ -1,4 +1,6 @@
-/** Membership as a replica lives it: callers who want it changed, what the leader makes of that, and whom to talk to. */
+/**
+ * Coordinates membership for a replica: pending change requests, the leader's decisions, and the transport's peer list.
+ */
 import type { QuorateError } from '../../base/errors.js';
 import type { MemberId } from '../../base/ids.js';
 import type { Machine } from '../../core/machine/machine.js';
@@ -25,7 +27,7 @@ import { Upgrade } from './upgrade.js';
 export class Peers {
   private readonly members: Members;
   private readonly changes: Changes;
-  /** What their versions know, and what the cluster makes of it. */
+  /** Tracks the members' supported feature levels and upgrades the cluster. */
   readonly upgrade: Upgrade;
 
   constructor(
@@ -47,12 +49,12 @@ export class Peers {
     return this.members.hash;
   }
 
-  /** As of the applied index. */
+  /** The membership at the applied index. */
   get applied(): Membership {
     return this.members.applied;
   }
 
-  /** Callers wait for a change. */
+  /** True while any change request is pending. */
   get isBusy(): boolean {
     return !this.changes.isEmpty;
   }
@@ -61,32 +63,32 @@ export class Peers {
     return this.list.find((member) => member.id === id)?.name;
   }
 
-  /** Whether one of the others can be reached. */
+  /** True if at least one peer is reachable. */
   get hasConnectedPeer(): boolean {
     const { identity, transport } = this.options;
     return this.list.some(({ id }) => id !== identity.memberId && transport.isConnected(id));
   }
 
-  /** A caller wants a change. Resolves when it is applied here. */
+  /** Requests a membership change. Resolves once it is applied on this member. */
   add(change: MemberChange, deadline: number, now: number): Promise<MemberId> {
     return this.changes.add(change, ({ membership }) => madeSo(change, membership), deadline, now);
   }
 
-  /** A caller wants the highest level that a member knows. */
+  /** Requests an upgrade to the highest feature level that any member supports. */
   raiseLevel(raft: Raft, machine: Machine, deadline: number, now: number): Promise<number> {
     const wanted = Math.max(machine.level, this.upgrade.highest(raft));
     const made = ({ level }: Applied): number | undefined => (level >= wanted ? level : undefined);
     return this.changes.add({ kind: 'raiseLevel', level: wanted }, made, deadline, now);
   }
 
-  /** Asks the leader, which may be this member, for what callers wait for. */
+  /** Sends the due change requests to the leader, which may be this member. */
   ask(raft: Raft, machine: Machine, now: number): void {
     const { leader, id: from } = raft.status();
     if (leader === undefined || !this.isBusy) return;
     const { transport } = this.options;
     for (const { token, change } of this.changes.due(now)) {
       const own = this.decide(raft, machine, change);
-      // What keeps the level down is known to all, and one that leads may be of a version that does not answer.
+      // Any member can detect an unsupported feature level, and the leader may be too old to respond to the request.
       if (leader === from || own.refused === 'levelNotKnown') this.changes.onAnswer(token, own, now);
       else transport.send({ kind: 'change', from, to: leader, token, answer: false, data: encodeRequest(change) });
     }
@@ -94,7 +96,7 @@ export class Peers {
     this.changes.onApplied({ index, membership: this.applied, level });
   }
 
-  /** Another member asks for a change, or answers. */
+  /** Handles a change request or response from a peer. */
   onMessage(raft: Raft, machine: Machine, { from, to, token, answer, data }: ChangeMessage, now: number): void {
     if (answer) {
       this.changes.onAnswer(token, decodeAnswer(data), now);
@@ -111,34 +113,34 @@ export class Peers {
     return decide(raft, this.options.identity.clusterId, change);
   }
 
-  /** A new leader: what the old one said may be void. */
+  /** Resends pending requests after a leader change. */
   onLeader(): void {
     this.changes.askAgain();
   }
 
-  /** The first leader of all writes into the log who the members are. */
+  /** Writes the initial membership to the log. Only the cluster's first leader does this. */
   bootstrap(raft: Raft): void {
     const records = this.members.toBootstrap();
     if (records) raft.changeMembership({ kind: 'bootstrap', records });
   }
 
-  /** The newest membership in the log. */
+  /** Sets the latest membership in the log. */
   setEffective(membership: Membership): void {
     if (this.members.setEffective(membership)) this.spread();
   }
 
-  /** A membership was reached by the applied index, in an entry or an image. */
+  /** Sets the applied membership, from a log entry or a Raft snapshot. */
   setApplied(membership: Membership): void {
     this.members.applied = membership;
     this.spread();
   }
 
-  /** The entry is about to be applied. */
+  /** Called just before an entry is applied. */
   onEntry(entry: Entry): void {
     if (entry.kind === 'membership') this.members.applied = membershipCodec.decode(entry.data);
   }
 
-  /** Tells the transport whom to talk to, and the shell if this member is none any more. */
+  /** Updates the transport's peer list, and calls onRemoved if this member has been removed. */
   spread(): void {
     const { peers, applied, isRemoved } = this.members;
     if (peers) this.options.transport.setPeers(peers, applied.removed ?? []);

@@ -1,6 +1,7 @@
 /**
- * What surrounds a member that recovers (src/core/raft/recovery.ts): whether its state may be shown, what it waits for, and that it waits in vain because too many
- * others have lost data, too.
+ * Monitors a member that is recovering from data loss (src/core/raft/recovery.ts). It decides whether reads may be
+ * served, logs what the member is waiting for, and detects when too many members have lost data for recovery to
+ * succeed.
  */
 import { QuorateError } from '../../base/errors.js';
 import type { Index, MemberId } from '../../base/ids.js';
@@ -16,32 +17,32 @@ const doneByWholeOnes: ReadonlySet<RaftMessage['kind']> = new Set([
   'heartbeat',
   'appendRequest',
 ]);
-/** How often it is said what is waited for. */
+/** Interval between log lines about what recovery is waiting for. */
 const wordsEveryMs = 30_000;
 
 export interface Surroundings {
   readonly log: Log;
-  /** How long no leader must be there before it counts as vain; the others have to hear of this member meanwhile. */
+  /** How long to wait without a leader before giving up. The peers need this time to learn of this member's state. */
   readonly patienceMs: number;
-  /** A leader that is silent for so long leads no more. */
+  /** A leader that has been silent for this many ticks is considered gone. */
   readonly silenceTicks: number;
   nameOf(id: MemberId): string;
   isConnected(id: MemberId): boolean;
-  /** No majority is left that lost nothing; `others` have lost data, too. */
+  /** Called when no intact majority remains. `others` are the peers that have also lost data. */
   onHopeless(others: readonly string[]): void;
 }
 
 export class RecoveryWatch {
-  /** Other members that said they recover when they were last met, and have done nothing since that only whole ones do. */
+  /** Peers that reported recovering in their last handshake and have shown no sign of having recovered since. */
   private readonly lost = new Set<MemberId>();
   private hopelessSince: number | undefined;
   private nextWords: number | undefined;
-  /** The state is older than what this member may have shown before: until it has applied up to here. */
+  /** Until this index is applied, the state may be older than what this member served before it lost data. */
   private behindUntil: Index | undefined;
 
   constructor(private readonly around: Surroundings) {}
 
-  /** Reads from the applied state would go back in time. */
+  /** True if a read from the applied state could go back in time. */
   isBehind({ recovering }: RaftStatus, applied: Index): boolean {
     return recovering || (this.behindUntil !== undefined && applied < this.behindUntil);
   }
@@ -51,7 +52,7 @@ export class RecoveryWatch {
     else this.lost.delete(peer);
   }
 
-  /** Who campaigns or leads has recovered. */
+  /** A peer that campaigns or acts as leader has recovered. */
   onMessage({ kind, from }: RaftMessage): void {
     if (doneByWholeOnes.has(kind)) this.lost.delete(from);
   }
@@ -59,18 +60,18 @@ export class RecoveryWatch {
   onStatus(before: RaftStatus, status: RaftStatus): void {
     if (!before.recovering || status.recovering) return;
     this.behindUntil = status.commit;
-    this.around.log.info({ index: status.commit }, 'this member is whole again, and votes');
+    this.around.log.info({ index: status.commit }, 'this member has recovered and is voting again');
   }
 
-  /** Time passes while this member recovers. */
+  /** Called on each tick while this member is recovering. */
   tick(now: number, status: RaftStatus): void {
     const { id, membership } = status;
-    // It does not campaign, so it keeps the leader that it heard last, also when that leads no more.
+    // A recovering member never campaigns, so `status.leader` can name a leader that is long gone.
     const led = status.leader !== undefined && status.leaderSilenceTicks < this.around.silenceTicks;
     const { voters, outgoing } = membership;
     const others = allVoters(membership).filter((voter) => voter !== id);
     const mayBeWhole = (voter: MemberId): boolean => voter !== id && !this.lost.has(voter);
-    // An only voter listens, too: others may have joined in what it has lost.
+    // Even a sole voter waits, because other members may have joined in the part of the log that it lost.
     if (led || status.lacksVoters || isQuorum(voters, outgoing, mayBeWhole)) this.hopelessSince = undefined;
     else {
       this.hopelessSince ??= now;
@@ -93,16 +94,16 @@ export class RecoveryWatch {
     let whom = '';
     if (lacksVoters)
       whom =
-        '. Members that joined later cannot elect a leader: start those that are down. If none is, they need this one: stop it, run quorate data accept-loss on its directory and start it again';
+        ". The members that joined later cannot elect a leader: start any that are down. If all are up, they need this member's vote: stop it, run quorate data accept-loss on its data directory and restart it";
     else if (away.length > 0) whom = `: ${away.join(', ')} cannot be reached`;
     this.around.log.warn(
       { away, lost },
-      `this member has lost data, and neither votes nor answers before a majority that lost nothing has made it whole; it waits for that${whom}`,
+      `this member has lost data and will not vote or serve requests until it has recovered from an intact majority; it is waiting for that majority${whom}`,
     );
   }
 }
 
-/** For callers that want data of a member that is behind. */
+/** The error for a read from a member that is still catching up. */
 export function behind(): QuorateError {
-  return new QuorateError('MEMBER_STARTING', 'this member catches up with the others; ask another one');
+  return new QuorateError('MEMBER_STARTING', 'this member is catching up with the cluster; try another member');
 }

@@ -1,11 +1,11 @@
-/** Callers that wait for leadership to be handed over. */
+/** Tracks pending leadership transfer requests. */
 import { QuorateError } from '../../base/errors.js';
 import type { MemberId } from '../../base/ids.js';
 import type { Raft } from '../../core/raft/raft.js';
 
 interface Transfer {
   readonly from: MemberId | undefined;
-  /** Undefined: to anybody else. */
+  /** The target member. If undefined, any other member will do. */
   readonly to: MemberId | undefined;
   readonly deadline: number;
   readonly resolve: (leader: MemberId) => void;
@@ -17,14 +17,17 @@ export class Transfers {
 
   constructor(private readonly electionMs: number) {}
 
-  /** Asks Raft for it. Resolves with the new leader. @param disksMs what the disks of the others may need */
+  /**
+   * Starts a leadership transfer and resolves with the new leader.
+   * @param disksMs extra time to allow for the peers' disks
+   */
   ask(raft: Raft, to: MemberId | undefined, now: number, disksMs: number): Promise<MemberId> {
     const { membership, leader: from } = raft.status();
     if (to !== undefined && !membership.voters.includes(to))
       return Promise.reject(new QuorateError('MEMBER_NOT_FOUND', `member ${to} is not a voter of this cluster`));
     if (to !== undefined && from === to) return Promise.resolve(to);
     raft.transferLeadership(to);
-    // The hand-over takes at most one election timeout, learning of the new leader another.
+    // The transfer takes at most one election timeout, and learning of the new leader takes another.
     const deadline = now + 2 * this.electionMs + disksMs;
     return new Promise((resolve, reject) => this.waiting.push({ from, to, deadline, resolve, reject }));
   }
@@ -39,7 +42,7 @@ export class Transfers {
   expire(now: number): void {
     this.settle(
       ({ deadline }) => deadline <= now,
-      ({ reject }) => reject(failed('leadership was not handed over in time; the old leader goes on')),
+      ({ reject }) => reject(failed('the leadership transfer timed out; the leader is unchanged')),
     );
   }
 

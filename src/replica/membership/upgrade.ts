@@ -1,4 +1,4 @@
-/** Raises the cluster's level (base/levels.ts) once all its members, learners too, know a higher one. */
+/** Raises the cluster's feature level (base/levels.ts) once all members, including learners, support a higher one. */
 import type { MemberId } from '../../base/ids.js';
 import { KNOWN_LEVEL } from '../../base/levels.js';
 import type { Machine } from '../../core/machine/machine.js';
@@ -20,11 +20,11 @@ interface Seen {
 export class Upgrade {
   private readonly ownLevel: number;
   private readonly waitMs: number;
-  /** What this member has seen others know, and since when. One that is away is taken to come back as it was, until it is back. */
+  /** The level that each member supports, and since when. An offline member keeps its last known level. */
   private readonly seen = new Map<MemberId, Seen>();
-  /** While this member leads: the highest level in its log, committed or not. */
+  /** On the leader, the highest feature level in its log, whether committed or not. */
   private inLog = 0;
-  /** The level by which it talks to the others. */
+  /** The feature level that the transport announces to peers. */
   private spoken = 0;
 
   constructor(
@@ -36,7 +36,7 @@ export class Upgrade {
     this.waitMs = bounds.levelWaitMs;
   }
 
-  /** A new term of ours begins. An earlier leader may have raised the level in an entry that is not applied yet. */
+  /** Called on becoming leader. A previous leader may have raised the level in an entry that is not applied yet. */
   begin(raft: Raft, machine: Machine): void {
     this.inLog = machine.level;
     for (const { kind, data } of raft.tailAfter(machine.appliedIndex))
@@ -44,7 +44,7 @@ export class Upgrade {
     this.speak(machine);
   }
 
-  /** Leadership is lost, and what it had not committed may be, too. */
+  /** Called on losing leadership, which may discard an uncommitted level entry. */
   end(machine: Machine): void {
     if (this.inLog === 0) return;
     this.inLog = 0;
@@ -52,8 +52,9 @@ export class Upgrade {
   }
 
   /**
-   * The others are told, and those that know less are not talked to any more: nobody may make another state of the log. A leader does so from the entry on, so that
-   * members of an older version that cannot take it are free to elect another one.
+   * Announces the feature level, which disconnects peers that do not support it: they would apply the log differently.
+   * A leader announces as soon as it appends the entry, so that older members that cannot accept it are free to elect
+   * another leader.
    */
   speak({ level }: Machine): void {
     const spoken = Math.max(level, this.inLog);
@@ -62,7 +63,7 @@ export class Upgrade {
     this.options.transport.setLevel(spoken);
   }
 
-  /** Time has passed, or a member has connected. */
+  /** Checks whether the level can be raised. Called on ticks and when a peer connects. */
   run(raft: Raft, machine: Machine, now: number): void {
     if (machine.level >= this.ownLevel) return;
     const members = allMembers(raft.status().membership);
@@ -73,20 +74,20 @@ export class Upgrade {
     if (due > this.inLog) this.raise(raft, machine, due);
   }
 
-  /** A caller wants the level to be raised, and this member may do it or knows why not. */
+  /** Handles a request to raise the feature level. */
   decide(raft: Raft, machine: Machine, level: number): Answer {
     const { role, membership, lastIndex } = raft.status();
     if (level <= machine.level) return { refused: undefined, why: '', index: machine.appliedIndex };
     const why = this.obstacle(allMembers(membership), level);
     if (why !== undefined) return { refused: 'levelNotKnown', why, index: 0 };
-    if (role !== 'leader') return { refused: 'notLeader', why: 'this member does not lead', index: 0 };
+    if (role !== 'leader') return { refused: 'notLeader', why: 'this member is not the leader', index: 0 };
     if (level <= this.inLog) return { refused: undefined, why: '', index: lastIndex };
     const index = this.raise(raft, machine, level);
     if (index !== undefined) return { refused: undefined, why: '', index };
-    return { refused: 'notLeader', why: 'this member hands leadership over', index: 0 };
+    return { refused: 'notLeader', why: 'this member is transferring leadership', index: 0 };
   }
 
-  /** The highest level that a member knows, as far as this one can see. */
+  /** The highest feature level that any member is known to support. */
   highest(raft: Raft): number {
     return Math.max(...allMembers(raft.status().membership).map((id) => this.versionOf(id)?.knows ?? 0));
   }
@@ -96,14 +97,14 @@ export class Upgrade {
     if (index === undefined) return undefined;
     this.options.log.info(
       { from: machine.level, to: level },
-      'all members know a higher level: raising that of the cluster',
+      'all members support a higher feature level; upgrading the cluster',
     );
     this.inLog = level;
     this.speak(machine);
     return index;
   }
 
-  /** Of this member. */
+  /** This member's supported feature level and storage format. */
   get version(): Version {
     return { knows: this.ownLevel, format: this.options.store.format };
   }
@@ -122,20 +123,20 @@ export class Upgrade {
     return members.every((id) => now - (this.seen.get(id)?.since ?? now) >= this.waitMs);
   }
 
-  /** Who stands in the way of a level, and why, as a sentence. */
+  /** Returns a message that names the members that block an upgrade to `level`, if there are any. */
   private obstacle(members: readonly MemberId[], level: number): string | undefined {
     const reasons = members.flatMap((id) => {
       const name = this.nameOf(id) || `member ${id.toString(16)}`;
       const version = this.versionOf(id);
       if (!version) return [`${name} cannot be reached`];
-      return version.knows < level ? [`${name} runs a version that knows only level ${version.knows}`] : [];
+      return version.knows < level ? [`${name} runs a version that supports only feature level ${version.knows}`] : [];
     });
     if (reasons.length === 0) return undefined;
-    return `all members must know level ${level}: ${reasons.join(', ')}; update and start them, or remove them, and try again`;
+    return `all members must support feature level ${level}: ${reasons.join(', ')}; upgrade and start them, or remove them, then try again`;
   }
 }
 
-/** 0: somebody cannot be reached. */
+/** Returns 0 if any member is unreachable. */
 function lowest(versions: readonly (Version | undefined)[], field: keyof Version): number {
   return Math.min(...versions.map((version) => version?.[field] ?? 0));
 }

@@ -1,18 +1,18 @@
-/** What an operator has to see to, as far as this member has heard: it tells of its own alarms and of those of the others. */
+/** The active alarms that this member knows of, both its own and those about other members. */
 import type { MemberId } from '../../base/ids.js';
 import type { Log } from '../../base/log.js';
 
-/** Each has its entry in the runbook of docs/operations/runbook.md. */
+/** Each kind has a section in docs/operations/runbook.md. */
 export const alarmKinds = ['corrupt', 'nospace', 'clock', 'snapshot', 'fault', 'record', 'undo'] as const;
 export type AlarmKind = (typeof alarmKinds)[number];
 
 export interface Alarm {
   readonly kind: AlarmKind;
-  /** Whom it is about. */
+  /** The affected member. */
   readonly member: MemberId;
-  /** When it was found, by the wall clock. */
+  /** When the problem was detected, by the wall clock. */
   readonly since: number;
-  /** What is wrong, and what to do. Alarms that share it are one matter. */
+  /** Describes the problem and the fix. Alarms with the same message are reported as one problem. */
   readonly message: string;
 }
 
@@ -28,7 +28,7 @@ export class Alarms {
     return this.present;
   }
 
-  /** All that there is of one kind now. Each matter is worth a line when it begins, and one when it is over. */
+  /** Replaces all alarms of one kind. Logs each problem once when it is raised and once when it clears. */
   set(kind: AlarmKind, alarms: readonly Alarm[]): void {
     const before = this.present.filter((alarm) => alarm.kind === kind);
     this.present = [...this.present.filter((alarm) => alarm.kind !== kind), ...alarms];
@@ -38,7 +38,7 @@ export class Alarms {
       if (!before.some((alarm) => alarm.message === message))
         this.log.warn({ alarm: kind, members: this.names(alarms, message), runbook }, message);
     const over = before.filter(({ member }) => !alarms.some((alarm) => alarm.member === member));
-    if (over.length > 0) this.log.warn({ alarm: kind, members: this.names(over) }, 'the alarm is over');
+    if (over.length > 0) this.log.warn({ alarm: kind, members: this.names(over) }, 'alarm cleared');
   }
 
   private names(alarms: readonly Alarm[], message?: string): string[] {

@@ -1,9 +1,11 @@
 /**
- * Whether the data may grow. Each member can hold so much (its quota), and all hold the same, so the smallest quota counts, that of learners too. Growth is
- * refused by the member that is asked, before it enters the log (quota-gate.ts): what is in the log is applied by all.
+ * Enforces the memory quota. All members store the same data, so the smallest quota applies, including those of
+ * learners. The member that receives a write checks it before it enters the log (quota-gate.ts), because every member
+ * must apply whatever is in the log.
  *
- * The cluster is full when the flat charges alone reach the quota. Surcharges count toward the usage too, but only keep out more large records. So neither an
- * upgrade from a version without surcharges nor a client that floods the registry with large records stops ordinary writes.
+ * The cluster is full when the flat charges alone reach the quota. Surcharges count toward the usage too, but only
+ * block further large records. So ordinary writes keep working after an upgrade from a version without surcharges, and
+ * when a client floods the registry with large records.
  */
 import { QuorateError } from '../../base/errors.js';
 import type { MemberId } from '../../base/ids.js';
@@ -13,32 +15,37 @@ import type { Growth } from '../../core/machine/growth.js';
 import type { Machine } from '../../core/machine/machine.js';
 import type { Alarm, Alarms } from './alarms.js';
 
-// Shares of the quota.
-/** From here on there is a warning, */
+// The following constants are fractions of the quota.
+/** Usage at which a warning is logged. */
 const warnShare = 0.8;
-/** which may come again once there was less than this. */
+/** Usage below which the warning is re-armed. */
 const calmShare = 0.75;
-/** The alarm ends below this. */
+/** Usage below which the alarm clears. */
 const alarmOverShare = 0.98;
-/** History may take so much more than the quota. */
+/** History may exceed the quota by this much. */
 const historyShare = 0.25;
-/** Less history than this is not worth an early compaction. */
+/** Minimum amount of history that justifies an early compaction. */
 const worthShare = 0.05;
-/** Large records that were over the quota when the state was loaded may grow by this much, so that deployments keep working after an upgrade. */
+/**
+ * Large records that were over the quota when the state was loaded may grow by this much, so that deployments keep
+ * working after an upgrade.
+ */
 const graceShare = 0.25;
-/** A member may always have this much in flight. */
+/** The minimum growth that a member may have in flight. */
 const minWindowShare = 0.005;
 
-/** A command up to this size may cross the quota, which raises the alarm. A larger one must fit. */
+/** A command up to this size may exceed the quota, which raises the alarm. A larger command must fit. */
 const smallBytes = 8 * 1024;
-/** An existing large record may grow by this much without fitting, for example by the output of a health check. */
+/** An existing large record may grow by this much even if it does not fit, for example from health check output. */
 const smallSurcharge = 16 * 1024;
 
-/** How full it is: for operators. */
+/** Quota usage, as reported to operators. */
 export interface Space {
-  /** What the data take of the memory of each member, as the machine reckons it; their history only as far as it takes more than a quarter of the quota. */
+  /**
+   * The estimated memory usage of the data on each member. History counts only where it exceeds a quarter of the quota.
+   */
   readonly usedBytes: number;
-  /** The smallest quota of all members, as far as this one has heard, and whose it is. Undefined: nobody has one. */
+  /** The smallest known quota of any member, and that member. Undefined if no member has a quota. */
   readonly quotaBytes: number | undefined;
   readonly member: MemberId | undefined;
 }
@@ -46,26 +53,26 @@ export interface Space {
 interface QuotaOptions {
   readonly log: Log;
   readonly wall: () => number;
-  /** The data that this member's heap can hold at most. */
+  /** The maximum data size that this member's heap can hold. */
   readonly maxBytes?: number | undefined;
 }
 
 export class Quota {
-  /** New records are rejected. */
+  /** True while new records are rejected. */
   isFull = false;
-  /** This member's part of the free memory; negative if there is none. */
+  /** This member's share of the free quota. Negative if the quota is exceeded. */
   freeShare = Number.POSITIVE_INFINITY;
   private readonly quotas = new Map<MemberId, number>();
   private quota = Number.POSITIVE_INFINITY;
   private holder: MemberId | undefined;
   private memberCount = 1;
-  /** Flat charges. */
+  /** Usage from flat charges. */
   private used = 0;
-  /** The same with all history. */
+  /** Usage from flat charges, including all history. */
   private total = 0;
   private surcharge = 0;
   private machine: Machine | undefined;
-  /** The usage when that machine was loaded. */
+  /** The usage at the time the current state machine was loaded. */
   private inherited = 0;
   private warned = false;
   private nextCompaction = 0;
@@ -95,18 +102,18 @@ export class Quota {
     return this.used + this.surcharge;
   }
 
-  /** Of this member. */
+  /** This member's own quota. */
   get own(): number | undefined {
     return this.quotas.get(this.self);
   }
 
-  /** Version 0.1.0 tells none. What a member has told counts while it is away, too: it will come back. */
+  /** Records a peer's quota; version 0.1.0 reports none. The quota still applies while the peer is offline. */
   onConnected(member: MemberId, quota: number | undefined): void {
     if (quota === undefined) this.quotas.delete(member);
     else this.quotas.set(member, quota);
   }
 
-  /** To be called now and then, and when something was applied. */
+  /** Call periodically, and after entries are applied. */
   update(members: readonly { readonly id: MemberId }[], machine: Machine): void {
     let quota = Number.POSITIVE_INFINITY;
     let holder: MemberId | undefined;
@@ -140,9 +147,9 @@ export class Quota {
   }
 
   /**
-   * Returns undefined if there is room for the growth.
-   * @param before what earlier operations of the same command add
-   * @param isOwn the member itself writes, for example the result of a health check
+   * Returns the error to reject a write with, or undefined if its growth fits the quota.
+   * @param before bytes that earlier operations of the same command add
+   * @param isOwn true for the member's own writes, such as health check results
    */
   rejectionOf(growth: Growth, before = 0, isOwn = false): QuorateError | undefined {
     const { kind, bytes, surcharge } = growth;
@@ -172,7 +179,7 @@ export class Quota {
     const needed = `this request needs ${Math.ceil(bytes / 1024)} KiB of memory`;
     const left = `${Math.floor(Math.max(0, free) / 1024)} KiB of the quota of ${name} (${this.size}) is free`;
     return this.noSpace(
-      `${needed}, but only ${left}: delete what is not needed, or give ${name} more memory or a higher quota`,
+      `${needed}, but only ${left}: delete unneeded data, or give ${name} more memory or a higher quota`,
     );
   }
 
@@ -180,7 +187,7 @@ export class Quota {
     return new QuorateError('NO_SPACE', message, { quotaBytes: String(this.quota) });
   }
 
-  /** Old revisions are to be compacted early, because the data need their room. Answers true now and then, not all the time. */
+  /** Returns true if old revisions should be compacted early to free memory. True results are rate-limited. */
   needsCompaction(machine: Machine, now: number): boolean {
     const { total, quota } = this;
     if (total < quota || now < this.nextCompaction || machine.compacting) return false;
@@ -194,7 +201,7 @@ export class Quota {
     if (!this.warned && usage >= warnShare * quota) {
       this.warned = true;
       const facts = { smallest: this.name, usedBytes: Math.round(usage), quotaBytes: quota };
-      if (!this.isFull) this.options.log.warn(facts, 'the data take 80 % of the memory that there is for them');
+      if (!this.isFull) this.options.log.warn(facts, 'data size has reached 80% of the memory quota');
     } else if (usage < calmShare * quota) this.warned = false;
     if (this.isFull && this.alarmed?.member !== holder && holder !== undefined) {
       this.alarmed = { kind: 'nospace', member: holder, since: this.options.wall(), message: this.sentence };
@@ -214,6 +221,6 @@ export class Quota {
   }
 
   private get sentence(): string {
-    return `the memory quota of ${this.name} (${this.size}) is full, so new data is rejected: delete what is not needed, run "quorate config purge" for deleted documents, or give ${this.name} more memory or a higher quota`;
+    return `the memory quota of ${this.name} (${this.size}) is full, so new data is rejected: delete unneeded data, run "quorate config purge" for deleted documents, or give ${this.name} more memory or a higher quota`;
   }
 }

@@ -1,6 +1,7 @@
 /**
- * What a member does about a write to its own disk that takes longer than an election timeout. A leader hands over to members whose disks are faster. Where none
- * is, another leader would wait for the same disks, and an election for even more of them: then it goes on.
+ * Reacts to a local disk write that takes longer than an election timeout. A leader transfers leadership if its
+ * followers' disks are faster. Otherwise it stays leader, because a new leader would be just as slow and an election
+ * needs even more disk writes.
  */
 import type { Machine } from '../../core/machine/machine.js';
 import type { Raft } from '../../core/raft/raft.js';
@@ -9,7 +10,7 @@ import type { ReplicaOptions } from '../options.js';
 import type { Persister } from '../persister.js';
 import type { Leadership } from '../writes/leadership.js';
 
-/** Who is told of every slow write reads nothing else. */
+/** Minimum interval between slow disk warnings, so that they do not flood the log. */
 const tellEveryMs = 60_000;
 
 export class SlowDisk {
@@ -24,24 +25,26 @@ export class SlowDisk {
     this.electionMs = options.electionTicks * options.tickMs;
   }
 
-  /** Looks at the write under way. */
+  /** Checks the duration of the in-flight write. */
   onTick(raft: Raft, { role, membership }: RaftStatus, machine: Machine, now: number): void {
     const ms = Math.round(this.persister.busyFor(now));
     if (ms <= this.electionMs / 2) return;
     if (role === 'leader' && this.isOutpaced(raft, ms)) {
-      this.options.log.warn({ ms }, 'the disk is stuck: handing leadership over');
+      this.options.log.warn({ ms }, 'the disk is stalled; transferring leadership');
       raft.transferLeadership(undefined);
       return;
     }
-    // Others can only show that they are faster if they have something to write.
+    // Followers can only prove to be faster if they have an entry to write.
     if (role === 'leader' && membership.voters.length > 2 && !raft.pace().behind)
       this.leadership.proposeAnything(raft, machine, now);
     if (ms <= this.electionMs || now - this.toldAt < tellEveryMs) return;
     this.toldAt = now;
-    this.options.log.warn({ ms }, 'the disk is slow: a write has taken longer than raft.election, and changes wait');
+    this.options.log.warn({ ms }, 'slow disk: a write is taking longer than raft.election, which delays changes');
   }
 
-  /** Whether the others have long done without this disk what it is still at. Twice their time is no more than what disks vary by. */
+  /**
+   * Whether the followers committed long ago what this disk is still writing. A factor of two is normal disk variance.
+   */
   private isOutpaced(raft: Raft, ms: number): boolean {
     const { othersTook } = raft.pace();
     if (othersTook === undefined || raft.status().transferTarget !== undefined) return false;

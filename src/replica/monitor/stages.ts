@@ -1,17 +1,20 @@
-/** How long the stages of a write take. Measured once for a batch, not for each command, so it costs next to nothing. */
+/**
+ * Latency histograms for the stages of a write. They are sampled per batch, not per command, so the overhead is
+ * negligible.
+ */
 import { Histogram } from '../../base/histogram.js';
 import type { Index } from '../../base/ids.js';
 
 export class Stages {
-  /** From its arrival until a command was handed to the leader: of the first of each batch. */
+  /** Time from a command's arrival until it is sent to the leader, for the first command of each batch. */
   readonly queue = new Histogram();
-  /** A synced write to the disk. */
+  /** Duration of a synced disk write. */
   readonly sync = new Histogram();
-  /** On a leader: from when an entry is proposed until it is committed. One at a time is watched. */
+  /** Time from proposing an entry until it commits, on the leader. One entry is sampled at a time. */
   readonly replicate = new Histogram();
-  /** One entry: its commands and what watches are told of them. */
+  /** Time to apply one entry and notify its watches. */
   readonly apply = new Histogram();
-  /** One entry: answering the callers of its commands. */
+  /** Time to respond to the clients of one entry. */
   readonly reply = new Histogram();
   private watched: Index | undefined;
   private proposedAt = 0;
@@ -34,7 +37,7 @@ export class Stages {
     this.replicate.record(this.now() - this.proposedAt);
   }
 
-  /** Leadership is lost: nobody knows what becomes of the entry. */
+  /** Discards the current sample on loss of leadership, because the entry may never commit. */
   onDeposed(): void {
     this.watched = undefined;
   }

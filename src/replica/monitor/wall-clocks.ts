@@ -1,6 +1,7 @@
 /**
- * Members compare their wall clocks, only to raise the alarm `clock`: elections and leases never read them. Each asks the others for the time; an answer was
- * true at some moment of its round trip, so a slow line or a paused process makes a reading vague, and never wrong.
+ * Detects clock skew between members and raises the `clock` alarm. Elections and leases never use the wall clock. A
+ * peer's reading is from some point within the round trip, so a slow link or a paused process makes it imprecise but
+ * never wrong.
  */
 import type { MemberId } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
@@ -16,12 +17,12 @@ interface Surroundings {
   readonly scheduler: Pick<ReplicaOptions['scheduler'], 'now' | 'wall'>;
 }
 
-/** Readings that took longer are too vague. */
+/** Readings with a longer round trip are discarded as too imprecise. */
 const longestTripMs = 5_000;
 const bothWaysMs = 500;
 
 export class WallClocks {
-  /** The wall clock of each peer less this member's monotonic one, which nobody sets. */
+  /** Each peer's wall clock minus this member's monotonic clock, which cannot jump. */
   private readonly offsets = new Map<MemberId, number>();
   private readonly asked = new Map<MemberId, number>();
   private nextRound = 0;
@@ -36,20 +37,20 @@ export class WallClocks {
   tick(now: number): void {
     if (now < this.nextRound) return;
     this.nextRound = now + limits.clockCheckMs;
-    // With what there is, should somebody not have answered.
+    // Evaluate the previous round, in case a peer did not respond.
     this.judge();
     this.asked.clear();
     for (const { id } of this.members.list) this.ask(id);
   }
 
-  /** Not at once: the answer comes on the peer's own stream, which may open a moment later. */
+  /** Schedules a round after a short delay, because the response uses the peer's own stream, which may open later. */
   onConnected(now: number): void {
     this.nextRound = Math.min(this.nextRound, now + bothWaysMs);
   }
 
   private ask(to: MemberId): void {
     const { transport, scheduler } = this.around;
-    // Version 0.1.0 does not know the question.
+    // Version 0.1.0 does not support clock queries.
     if ((transport.standingOf(to)?.knows ?? since.first) === since.first) {
       this.offsets.delete(to);
       return;
@@ -72,7 +73,7 @@ export class WallClocks {
     }
   }
 
-  /** A clock is off unless more than half of them agree with it. */
+  /** A clock counts as skewed unless more than half of all clocks agree with it. */
   private judge(): void {
     const { scheduler } = this.around;
     this.offsets.set(this.self, scheduler.wall() - scheduler.now());
@@ -94,5 +95,5 @@ export class WallClocks {
 
 function sentence(name: string, other: string, aheadMs: number): string {
   const how = `${Math.round(Math.abs(aheadMs) / 60_000)} min ${aheadMs > 0 ? 'ahead of' : 'behind'}`;
-  return `the clock of ${name} is ${how} that of ${other}: synchronize it (timedatectl set-ntp true). Elections and leases are not affected, but tokens and certificates end by it`;
+  return `the clock of ${name} is ${how} that of ${other}: synchronize it (timedatectl set-ntp true). Elections and leases are not affected, but token and certificate expiry depend on it`;
 }

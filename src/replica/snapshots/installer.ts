@@ -1,4 +1,4 @@
-/** Puts an image that was received in the place of this member's state. */
+/** Replaces this member's state with a Raft snapshot received from the leader. */
 import { assert } from '../../base/assert.js';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import type { Term } from '../../base/ids.js';
@@ -12,10 +12,10 @@ import type { Store, StoredState } from '../../storage/store.js';
 import type { IncomingSnapshot } from '../transport/transport.js';
 import { type ReceivedImage, receiveImage } from './snapshots.js';
 
-/** An image that is coming in. */
+/** A Raft snapshot transfer in progress. */
 class Receiving {
   readonly term: Term;
-  /** The image, which fails when it is given up. */
+  /** The incoming snapshot. Its chunk iterator throws if the transfer is aborted. */
   readonly snapshot: IncomingSnapshot;
   readonly over: Promise<void>;
   end: () => void = () => {};
@@ -27,14 +27,14 @@ class Receiving {
       this.end = resolve;
     });
     const givenUp = new Promise<never>((_resolve, reject) => {
-      this.giveUp = () => reject(new Error('a later leader sends another'));
+      this.giveUp = () => reject(new Error('superseded by a snapshot from a newer leader'));
     });
     givenUp.catch(() => undefined);
     this.snapshot = { ...snapshot, chunks: untilGivenUp(snapshot.chunks, givenUp), sha256: () => snapshot.sha256() };
   }
 }
 
-/** Does not wait for a chunk that may never come. */
+/** Yields the chunks until the transfer is aborted, without waiting for a chunk that may never arrive. */
 async function* untilGivenUp(chunks: AsyncIterable<Uint8Array>, givenUp: Promise<never>): AsyncGenerator<Uint8Array> {
   const iterator = chunks[Symbol.asyncIterator]();
   try {
@@ -44,7 +44,7 @@ async function* untilGivenUp(chunks: AsyncIterable<Uint8Array>, givenUp: Promise
       yield next.value;
     }
   } finally {
-    // Not awaited: it ends only when a chunk that is on its way has come.
+    // Not awaited, because return() settles only after the pending chunk arrives.
     iterator.return?.().catch(() => undefined);
   }
 }
@@ -58,13 +58,14 @@ export class Installer {
     private readonly cacheBytes: number,
     private readonly log: Log,
     private readonly boundsAt?: BoundsAt,
-    /** Of data, as the machine reckons them, that there is memory for. */
+    /** The maximum estimated data size that fits in memory. */
     private readonly mostBytes = Number.POSITIVE_INFINITY,
   ) {}
 
   /**
-   * Receives an image; `offer` asks Raft whether it is wanted. Resolves when it is installed (true), or not wanted or not whole (false). The image of a
-   * later leader takes the place of one that is still coming in: that one would not be wanted, and its sender may be cut off and never end it.
+   * Receives a Raft snapshot; `offer` asks Raft whether to accept it. Resolves to true once it is installed, or to
+   * false if it is rejected or incomplete. A snapshot from a newer leader aborts a transfer in progress, because the
+   * old one would be rejected and its sender may be partitioned and never finish.
    */
   async receive(snapshot: IncomingSnapshot, offer: () => boolean): Promise<boolean> {
     const earlier = this.receiving;
@@ -92,7 +93,11 @@ export class Installer {
     }
   }
 
-  /** Raft wants the received image to be the state now. `old` is in memory until then. `idle` resolves when nothing is being written; call `done` when the old machine is not read any more. */
+  /**
+   * Commits and loads the received snapshot. The caller must call `done` once the old state machine is no longer read.
+   * @param idle resolves when no write is in flight
+   * @param old the current state machine, which stays in memory during the load
+   */
   async install(
     meta: SnapshotMeta,
     hardState: HardState,
@@ -100,7 +105,7 @@ export class Installer {
     old: Machine,
   ): Promise<{ stored: StoredState; machine: Machine; done: () => Promise<void> }> {
     const image = this.received;
-    assert(image && image.meta.index === meta.index, 'Raft installs the image that was received');
+    assert(image && image.meta.index === meta.index, 'Raft installs the snapshot that was received');
     await idle;
     const stored = await image.staged.commit(image.meta, image.sha256, hardState);
     const machine = await loadMachine(
@@ -110,7 +115,7 @@ export class Installer {
       this.boundsAt,
       this.mostBytes - old.memoryBytes,
     );
-    this.log.info({ index: meta.index, revision: machine.revision }, 'caught up by an image from the leader');
+    this.log.info({ index: meta.index, revision: machine.revision }, 'installed a Raft snapshot from the leader');
     return {
       stored,
       machine,
@@ -123,13 +128,13 @@ export class Installer {
   }
 }
 
-/** Records between two looks at how much memory they take. */
+/** Number of records loaded between memory checks. */
 const recordsBetween = 4_096;
 
 /**
- * The machine as the store has it.
- * @param mostBytes of data that there is memory for
- * @throws FatalError SETTINGS: there are more
+ * Loads the state machine from the store.
+ * @param maxBytes the maximum data size that fits in memory
+ * @throws FatalError SETTINGS if the data is larger
  */
 export async function loadMachine(
   store: Pick<Store, 'loadMachine' | 'read'>,
@@ -140,7 +145,10 @@ export async function loadMachine(
 ): Promise<Machine> {
   const machine = new Machine({ reader: store, cacheBytes, ...(boundsAt && { boundsAt }) });
   let records = 0;
-  /** Of all records, once they are too many: the rest is only counted, and each version taken for a key. */
+  /**
+   * The estimated total size, once the limit is exceeded. The remaining records are only counted, each version as one
+   * key.
+   */
   let beyond = 0;
   const visit: Parameters<Store['loadMachine']>[0] = (record) => {
     if (beyond > 0) {
@@ -159,7 +167,7 @@ export async function loadMachine(
 function tooMuch(bytes: number, mostBytes: number): FatalError {
   const mib = (some: number): number => Math.round(some / 1024 ** 2);
   return new FatalError(
-    `the data need about ${mib(bytes)} MiB of memory, and V8's heap has room for ${mib(mostBytes)} MiB of them: start this member with NODE_OPTIONS=--max-old-space-size=${heapMiBFor(bytes)}`,
+    `the data needs about ${mib(bytes)} MiB of memory, but the V8 heap can hold only ${mib(mostBytes)} MiB: start this member with NODE_OPTIONS=--max-old-space-size=${heapMiBFor(bytes)}`,
     ExitCode.SETTINGS,
   );
 }

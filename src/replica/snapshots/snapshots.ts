@@ -1,4 +1,4 @@
-/** Images of the machine on their way to members that are behind the log, and from the leader to this one. */
+/** Sends Raft snapshots to members that have fallen behind the log, and receives them from the leader. */
 import { createHash } from 'node:crypto';
 import type { Index, MemberId } from '../../base/ids.js';
 import type { Log } from '../../base/log.js';
@@ -6,7 +6,7 @@ import type { RaftStatus, SnapshotMeta } from '../../core/raft/types.js';
 import type { StagedImage, Store } from '../../storage/store.js';
 import type { IncomingSnapshot, Transport } from '../transport/transport.js';
 
-/** An image that arrived whole and waits for Raft's word. */
+/** A completely received snapshot that is waiting for Raft to accept it. */
 export interface ReceivedImage {
   readonly meta: SnapshotMeta;
   readonly staged: StagedImage;
@@ -22,14 +22,14 @@ export class SnapshotSender {
     private readonly log: Log,
   ) {}
 
-  /** The log must be kept from here on while images are under way. */
+  /** The lowest index of any snapshot being sent. The log must be retained from there on. */
   get oldestIndex(): Index | undefined {
     let oldest: Index | undefined;
     for (const at of this.sending.values()) if (oldest === undefined || at < oldest) oldest = at;
     return oldest;
   }
 
-  /** Streams one image; `done` tells Raft how it went. Never rejects. */
+  /** Streams one snapshot and reports the result to `done`. Never rejects. */
   async send(
     to: MemberId,
     { term, membership }: RaftStatus,
@@ -41,14 +41,14 @@ export class SnapshotSender {
       const image = await this.store.openImage();
       meta = image.start;
       this.sending.set(to, meta.index);
-      this.log.info({ to, index: meta.index }, 'sending an image to a member that is behind the log');
+      this.log.info({ to, index: meta.index }, 'sending a Raft snapshot to a lagging member');
       try {
         ok = await this.transport.sendSnapshot(to, term, meta, image.chunks(), () => image.hash());
       } finally {
         await image.close();
       }
     } catch (error) {
-      this.log.warn({ to, error: String(error) }, 'sending an image failed; it will be tried again');
+      this.log.warn({ to, error: String(error) }, 'failed to send a Raft snapshot; will retry');
     }
     this.sending.delete(to);
     done(ok, meta);
@@ -56,8 +56,8 @@ export class SnapshotSender {
 }
 
 /**
- * Receives an image to the staging area and checks its hash. Undefined: it did not arrive whole or is damaged.
- * The caller commits or aborts what it returns.
+ * Receives a snapshot into the staging area and verifies its hash. Returns undefined if it is incomplete or corrupt.
+ * The caller must commit or abort the result.
  */
 export async function receiveImage(
   store: Store,
@@ -73,9 +73,12 @@ export async function receiveImage(
     }
     const sha256 = hash.digest('hex');
     if (sha256 === snapshot.sha256()) return { staged, sha256 };
-    log.warn({ from: snapshot.from }, 'an image arrived damaged; waiting for another');
+    log.warn({ from: snapshot.from }, 'received a corrupt Raft snapshot; waiting for another');
   } catch (error) {
-    log.warn({ from: snapshot.from, error: String(error) }, 'an image did not arrive whole; waiting for another');
+    log.warn(
+      { from: snapshot.from, error: String(error) },
+      'received an incomplete Raft snapshot; waiting for another',
+    );
   }
   await staged.abort();
   return undefined;

@@ -1,9 +1,11 @@
 /**
- * Trims the log: behind what the machine has synced, behind images under way, and leaving enough for members that
- * are away for a short while. Remembers the term at some indexes, for the log must begin at a known (index, term).
+ * Trims the Raft log. It keeps the entries that the state machine has not synced, those after a snapshot being sent,
+ * and enough for members that are briefly offline. The log must start at a known (index, term), so trim points are
+ * recorded along the way.
  *
- * What all members have goes soon: LevelDB then drops an entry at its first merge of tables, instead of copying it from level to level. Only a small log that
- * still has its first entry stays whole, since `quorate data rescue` can make the whole state again from it.
+ * Entries that all members have are trimmed early, so LevelDB drops them in its first compaction instead of copying
+ * them from level to level. A small log that still has its first entry is kept in full, because `quorate data rescue`
+ * can rebuild the entire state from it.
  */
 import type { Index, Term } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -17,18 +19,18 @@ interface Point {
   readonly index: Index;
   readonly term: Term;
   readonly membership: Membership;
-  /** Bytes of all entries applied up to here, since the process began. */
+  /** Total size of the entries that this process has applied up to this point. */
   readonly bytes: number;
 }
 
 export class Trimmer {
   private points: Point[] = [];
   private bytes = 0;
-  /** The bytes at the last trim. */
+  /** The value of `bytes` at the last trim. */
   private trimmedBytes = 0;
   private trimming = false;
 
-  /** @param keepBytes log kept behind the applied index for members that lack it */
+  /** @param keepBytes how much applied log to retain for lagging members */
   constructor(
     private readonly store: Store,
     private readonly sender: SnapshotSender,
@@ -36,7 +38,7 @@ export class Trimmer {
     private readonly bounds: ReplicaBounds,
   ) {}
 
-  /** @param membership after the entry */
+  /** @param membership the membership after the entry */
   onApplied(entry: Entry, membership: Membership): void {
     this.bytes += entry.data.length + 32;
     const last = this.points.at(-1);
@@ -45,12 +47,12 @@ export class Trimmer {
     this.points.push({ index: entry.index, term: entry.term, membership, bytes: this.bytes });
   }
 
-  /** The machine was replaced: what was remembered lies before the log. */
+  /** Discards the trim points after a Raft snapshot has replaced the log. */
   reset(): void {
     this.points = [];
   }
 
-  /** Trims if there is something worth it and no trim is under way. */
+  /** Trims the log if enough can be removed and no trim is in progress. */
   run(raft: Raft, applied: Index): Promise<void> | undefined {
     if (this.trimming) return undefined;
     const { syncedApplied } = this.store;
@@ -59,14 +61,14 @@ export class Trimmer {
     const start = this.next(applied, sending < syncedApplied ? sending : syncedApplied, unneeded);
     if (!start) return undefined;
     this.trimming = true;
-    // First of all Raft: it must not ask for an entry that is being taken away.
+    // Notify Raft first, so that it does not request an entry that is being deleted.
     raft.trimmed(start);
     return this.store.trimLog(start).then(() => {
       this.trimming = false;
     });
   }
 
-  /** Where the log should begin; nothing after `upTo` may go, and nobody needs what is up to `unneeded`. */
+  /** Picks the new start of the log. Entries after `upTo` must be kept, and no member needs those up to `unneeded`. */
   private next(applied: Index, upTo: Index, unneeded: number): SnapshotMeta | undefined {
     let passed = 0;
     for (const { index, bytes } of this.points) {
@@ -76,7 +78,7 @@ export class Trimmer {
     }
     const point = this.points[passed - 1];
     if (!point) return undefined;
-    // Each trim costs writes of its own, so it waits for a few points, unless their bytes are worth it.
+    // A trim costs disk writes, so wait for several points unless it would free enough bytes.
     const isWorthIt = point.index <= unneeded && point.bytes - this.trimmedBytes >= this.bounds.trimBytes;
     if (passed <= this.bounds.trimPoints && !isWorthIt) return undefined;
     this.points.splice(0, passed);

@@ -1,4 +1,4 @@
-/** The settings of connections between members, and the channel that carries Raft snapshots. */
+/** Options for peer connections, and the channel that carries Raft snapshots. */
 import { connect } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { parseAddress } from '../../base/address.js';
@@ -10,9 +10,14 @@ import type { SessionOptions } from '../../net/grpc/session.js';
 import type { PeerTls } from '../../net/tls/member-tls.js';
 import { peerClientTls } from './peer-tls.js';
 
-/** A silent connection is given up after this long without an answer to a ping, twice. TCP alone may wait minutes; a new connection works at once. */
+/**
+ * An idle connection is pinged after this long, and closed if the ping takes as long again. TCP alone can take minutes
+ * to notice.
+ */
 const KEEPALIVE_MS = 5_000;
-/** Of an image all that the windows hold is before the ping: so a line of 400 KiB a second will do. */
+/**
+ * During a snapshot transfer, a ping queues behind a full window of data. This timeout allows links down to 400 KiB/s.
+ */
 const IMAGE_PING_ANSWER_MS = 20_000;
 const CONNECT_MS = 20_000;
 
@@ -21,16 +26,17 @@ export function sessionOptions(log: Log): SessionOptions {
     windowBytes: limits.peerWindowBytes,
     keepaliveTimeMs: KEEPALIVE_MS,
     keepaliveTimeoutMs: KEEPALIVE_MS,
-    // No more for a slow line: drains and health checks wait until a dead member is given up, and what was lost with its connection is sent again.
+    // No extra time for slow links: drains and health checks wait until a dead member is detected, and lost messages
+    // are resent.
     slowPeerMs: 0,
     onBug: (thrown) => log.error({ err: thrown }, 'a connection to another member failed; this is a bug'),
   };
 }
 
-/** A peer, by where it was reached. */
+/** The address at which a peer was reached. */
 export interface Called {
   readonly address: string;
-  /** Undefined: not known. */
+  /** The peer's name, if known. */
   readonly knownName: string | undefined;
 }
 

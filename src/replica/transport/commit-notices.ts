@@ -1,29 +1,30 @@
 /**
- * A leader tells each follower of a commit at once, in an append without entries. For a caller that writes in a loop these are a third of all messages, each with a
- * system call on both sides, though the next entry follows within a millisecond. So while that is the case a notice waits for the next message to that follower.
+ * Coalesces commit notices. A leader normally notifies each follower of a commit immediately, with an empty append.
+ * When a client writes in a loop, these are a third of all messages and cost a system call on both sides, although the
+ * next entry follows within a millisecond. Under that load, a notice is held until the next message to the follower.
  */
 import type { PeerMessage } from './transport.js';
 
-/** A notice waits when the last few were each followed by entries so soon. */
+/** Notices are held once `minStreak` of them in a row were each followed by entries within this time. */
 const soonMs = 1;
 const inARow = 3;
-/** What the last write of such a run reaches the follower's watches later. */
+/** Maximum time that a notice is held, which is the extra watch latency for the last write of a burst. */
 const longestWaitMs = 2;
-/** For so long a follower that has passed a write on is taken to have callers, who must not wait. */
+/** Notices are not held for this long after a follower forwards a write, because its clients are waiting for them. */
 const callersMs = 1_000;
 
-/** Stands before the outbox of one follower. Messages keep their order. */
+/** Sits in front of one follower's outbox. Message order is preserved. */
 export class CommitNotices {
   private waiting: PeerMessage | undefined;
   private timer: NodeJS.Timeout | undefined;
-  /** Of the first notice since the last entries. */
+  /** When the first notice after the last entries was issued. */
   private noticeAt: number | undefined;
   private followedSoon = 0;
   private forwardedAt = Number.NEGATIVE_INFINITY;
 
   constructor(private readonly pass: (message: PeerMessage) => void) {}
 
-  /** The follower has passed a write on. */
+  /** Called when the follower forwards a write. */
   onForward(): void {
     this.forwardedAt = performance.now();
   }

@@ -1,10 +1,12 @@
 import { connect, isIP, type Socket } from 'node:net';
 import type { Address } from '../../base/address.js';
 
-/** Somebody listens: the connection. refused: the machine says that nobody does. failed: anything else, such as no answer in time. */
+/**
+ * The connected socket, `refused` if nothing listens on the port, or `failed` for any other error, such as a timeout.
+ */
 export type Dialled = Socket | 'refused' | 'failed';
 
-/** Opens a connection, without a word on it yet. Calls `done` once, later, unless the returned function was called before. */
+/** Opens a TCP connection. Calls `done` once, asynchronously, unless the returned cancel function is called first. */
 export function dial(address: Address, timeoutMs: number, done: (result: Dialled) => void): () => void {
   const socket = connect({ host: address.host, port: address.port, noDelay: true });
   let settled = false;
@@ -19,7 +21,8 @@ export function dial(address: Address, timeoutMs: number, done: (result: Dialled
   const beginWait = () => {
     if (!settled) timer = setTimeout(() => settle('failed'), timeoutMs);
   };
-  // The resolver has its own limit. With a dead first name server every answer takes longer than ours, and a lookup cannot be taken back.
+  // Start the timeout after the DNS lookup, which has its own limit and cannot be canceled. With a dead first name
+  // server, every lookup would exceed our timeout.
   if (isIP(address.host) === 0) socket.once('lookup', beginWait);
   else beginWait();
   socket.once('connect', () => settle(socket));

@@ -1,4 +1,6 @@
-/** The real transport: one stream of gRPC from every member to every other, and one more for each image on its way. */
+/**
+ * The production peer transport: one gRPC stream from each member to every other, plus one per Raft snapshot transfer.
+ */
 import { parseAddress } from '../../base/address.js';
 import { assert } from '../../base/assert.js';
 import type { ClusterId, MemberId, Term } from '../../base/ids.js';
@@ -21,20 +23,22 @@ export interface GrpcTransportOptions {
   /** The other members. */
   readonly peers: readonly PeerAddress[];
   readonly clusterId: ClusterId;
-  /** Must grow with every start of this member. */
+  /** Must increase with every start of this member. */
   readonly incarnation: number;
-  /** Asked at every handshake. */
+  /** Returns this member's status for each handshake. */
   readonly standing: () => Standing;
-  /** Where this member's previous run ended, by its data directory; undefined: it claims nothing. */
+  /** Where this member's previous run ended according to its data directory, if known. */
   readonly lastRun?: Run | undefined;
-  /** A peer has seen more of it than that. Nothing is sent any more, and the member should stop. */
+  /**
+   * Called if a peer has seen this member get further than `lastRun`. The transport stops, and the member should too.
+   */
   readonly onOutdated?: (witness: string) => void;
-  /** Another process is this member, and was there first: this one should stop. */
+  /** Called if another process is already running as this member. This process should stop. */
   readonly onDuplicate?: (sentence: string) => void;
   readonly log: Log;
-  /** Of the whole process; by default as many as come. */
+  /** The process-wide connection limit. Unlimited by default. */
   readonly connections?: Connections;
-  /** Undefined: nothing is encrypted, and nobody proves who they are. */
+  /** If undefined, peer connections are neither encrypted nor authenticated. */
   readonly tls?: PeerTls | undefined;
 }
 
@@ -47,7 +51,7 @@ export class GrpcTransport implements Transport {
   private handlers: TransportHandlers | undefined;
   private readonly peerNames = new Map<MemberId, string>();
   private readonly removed = new Set<MemberId>();
-  /** Peers that called and that setPeers has not named yet. */
+  /** Peers that have connected to this member but are not listed by setPeers() yet. */
   private readonly guests = new Set<MemberId>();
 
   private level: number = since.first;
@@ -93,7 +97,7 @@ export class GrpcTransport implements Transport {
     }
   }
 
-  /** A member that we have not heard of calls. Returns whether it may: it has taken part in the cluster and says where it is. */
+  /** Handles a connection from an unknown member. It is accepted if it has a non-empty log and gives its address. */
   private welcome({ from, founded, address }: Handshake, name: string | undefined): boolean {
     if (!founded || !parseAddress(address) || this.stopping.signal.aborted) return false;
     this.guests.add(from);
@@ -126,7 +130,8 @@ export class GrpcTransport implements Transport {
         return false;
       },
       onDuplicate: (sentence) => {
-        // Else this may be the first, and the second was only quicker at a peer that has just started.
+        // If a peer has already accepted this process, it may be the original, and the duplicate merely reached a
+        // restarted peer first.
         if (!this.wasAccepted) onDuplicate?.(sentence);
       },
     };
@@ -176,7 +181,7 @@ export class GrpcTransport implements Transport {
     }
   }
 
-  /** How we call others; undefined: without TLS. */
+  /** The TLS configuration for outbound connections. Undefined means plaintext. */
   private get ownTls(): PeerTls | undefined {
     const { tls } = this.options;
     return tls?.mode === 'accept' ? undefined : tls;

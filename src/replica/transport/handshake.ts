@@ -1,4 +1,4 @@
-/** Who opens a stream to whom, in the metadata of the call; and whether the addressee wants it. */
+/** The peer handshake, which is sent as call metadata, and the receiver's decision whether to accept it. */
 import type { ClusterId, MemberId } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import type { Metadata } from '../../net/grpc/call.js';
@@ -6,35 +6,35 @@ import type { Run } from './runs.js';
 import type { Standing } from './transport.js';
 
 export interface Handshake extends Standing {
-  /** Of the cluster, as the sender knows it. Version 0.1.0, which knows nothing of levels, refuses every stream on which it is not 1. */
+  /** The cluster's feature level as the sender knows it. Version 0.1.0 rejects any value other than 1. */
   readonly level: number;
   readonly clusterId: ClusterId;
   readonly from: MemberId;
   readonly to: MemberId;
-  /** Grows with every start of the sender. */
+  /** Increases with every start of the sender. */
   readonly incarnation: number;
-  /** Where the sender can be called, "host:port"; empty: it does not say. */
+  /** The sender's peer address as "host:port", or empty if not given. */
   readonly address: string;
-  /** Where the sender's previous run ended, by its data directory; undefined: it does not say. */
+  /** Where the sender's previous run ended according to its data directory, if given. */
   readonly lastRun?: Run | undefined;
 }
 
-/** The addressee, as far as it decides whom it listens to. */
+/** The receiver's state that decides whether a handshake is accepted. */
 export interface Addressee {
   readonly clusterId: ClusterId;
   readonly id: MemberId;
-  /** Of the cluster, as it knows it; and the highest that it knows. */
+  /** The cluster's feature level as the receiver knows it, and the highest level that the receiver supports. */
   readonly level: number;
   readonly knows: number;
   isPeer(id: MemberId): boolean;
-  /** Its certificate does not say that it is somebody else. */
+  /** False if the sender's certificate identifies a different member. */
   isCertified(id: MemberId): boolean;
-  /** Never again. */
+  /** True if the member was removed, which is permanent. */
   isRemoved(id: MemberId): boolean;
   nameOf(id: MemberId): string;
 }
 
-/** Why a stream is refused: `cause` for counting, `sentence` for people on both sides. */
+/** Why a stream is rejected. `cause` groups log lines, and `message` is shown to operators on both sides. */
 export interface Refusal {
   readonly cause:
     | 'handshake'
@@ -66,7 +66,7 @@ const REMOVED = 'quorate-removed';
 const DUPLICATE = 'quorate-duplicate';
 const LAST_RUN = 'quorate-last-run';
 
-/** Metadata to send, by name. */
+/** Outgoing metadata, by key. */
 export type SentMetadata = Readonly<Record<string, string>>;
 
 export function handshakeMetadata(handshake: Handshake): SentMetadata {
@@ -75,7 +75,7 @@ export function handshakeMetadata(handshake: Handshake): SentMetadata {
   return { ...standingMetadata(handshake), ...Object.fromEntries(named), ...optional };
 }
 
-/** Undefined: this is not another member that calls. */
+/** Returns undefined if the metadata is not a peer handshake. */
 export function parseHandshake(metadata: Metadata): Handshake | undefined {
   const read = { level: 0, clusterId: 0, from: 0, to: 0, incarnation: 0 };
   for (const [field, name] of entriesOf(names)) {
@@ -94,14 +94,14 @@ export function parseHandshake(metadata: Metadata): Handshake | undefined {
   };
 }
 
-/** What the addressee answers when it accepts. */
+/** The metadata that the receiver responds with when it accepts a stream. */
 export function standingMetadata({ founded, recovering, knows, format, quota }: Standing): SentMetadata {
   const flags = { [FOUNDED]: founded ? '1' : '0', [RECOVERING]: recovering ? '1' : '0' };
   const versions = { [KNOWS]: String(knows), [FORMAT]: String(format) };
   return quota === undefined ? { ...flags, ...versions } : { ...flags, ...versions, [QUOTA]: String(quota) };
 }
 
-/** Version 0.1.0 says only whether it is founded. */
+/** Version 0.1.0 sends only the `quorate-founded` flag. */
 export function parseStanding(metadata: Metadata): Standing {
   const levelIn = (name: string): number => {
     const [text] = metadata.get(name);
@@ -117,21 +117,23 @@ export function parseStanding(metadata: Metadata): Standing {
   };
 }
 
-/** Goes with the refusal of a member that was removed: its sign to stop. */
+/** Sent when rejecting a removed member, to tell it to stop. */
 export const removedMetadata = { [REMOVED]: Buffer.from('1') };
 
 export function saysRemoved(metadata: Metadata): boolean {
   return metadata.get(REMOVED)[0] === '1';
 }
 
-/** Goes with the refusal of a member that is connected from elsewhere already. */
+/** Sent when rejecting a member that is already connected from another address. */
 export const duplicateMetadata = { [DUPLICATE]: Buffer.from('1') };
 
 export function saysDuplicate(metadata: Metadata): boolean {
   return metadata.get(DUPLICATE)[0] === '1';
 }
 
-/** The caller's run before its present one: with the call as its own disk has it, with the acceptance as the addressee has seen it. */
+/**
+ * Encodes the sender's previous run. The request carries it as stored on disk, and the response as the receiver saw it.
+ */
 export function lastRunMetadata(run: Run | undefined): SentMetadata {
   return run ? { [LAST_RUN]: `${run.incarnation},${run.term},${run.index}` } : {};
 }
@@ -141,37 +143,37 @@ export function parseLastRun(metadata: Metadata): Run | undefined {
   return found ? { incarnation: Number(found[1]), term: Number(found[2]), index: Number(found[3]) } : undefined;
 }
 
-export const forMembers = 'this port is for the members of a Quorate cluster';
+export const forMembers = 'this is the peer port, which only members of a Quorate cluster can use';
 
-/** Checks a stream that wants to come in. */
+/** Validates an incoming handshake. Returns undefined if it is accepted. */
 export function refusalOf(offered: Handshake | undefined, own: Addressee): Refusal | undefined {
   if (!offered) return { cause: 'handshake', sentence: forMembers };
   const { clusterId, from, to, level, knows } = offered;
   if (clusterId !== own.clusterId) {
-    const sentence = `this member belongs to cluster ${hex(own.clusterId)}, the caller to cluster ${hex(clusterId)}: if one was restored from the other, stop the members of the old one; otherwise compare "cluster" and the peer addresses in their settings`;
+    const sentence = `this member belongs to cluster ${hex(own.clusterId)}, but the caller belongs to cluster ${hex(clusterId)}: if one was restored from the other, stop the members of the old cluster; otherwise compare "cluster" and the peer addresses in their settings`;
     return { cause: 'cluster', sentence };
   }
   if (to !== own.id) {
-    const sentence = `this is member ${hex(own.id)}, the caller wants member ${hex(to)}: the peer addresses in the settings disagree`;
+    const sentence = `this is member ${hex(own.id)}, but the caller expects member ${hex(to)}: the peer addresses in the settings disagree`;
     return { cause: 'addressee', sentence };
   }
   if (!own.isCertified(from)) {
-    const sentence = `the caller says that it is ${own.nameOf(from)}, and its certificate is for another member`;
+    const sentence = `the caller claims to be ${own.nameOf(from)}, but its certificate is for another member`;
     return { cause: 'certificate', sentence };
   }
   if (own.isRemoved(from)) return { cause: 'removed', sentence: `member ${hex(from)} was removed from the cluster` };
   if (level > own.knows) return { cause: 'own version', sentence: tooOld(own.nameOf(own.id), own.knows, level) };
   if (knows < own.level) return { cause: 'version', sentence: tooOld(own.nameOf(from), knows, own.level) };
   if (!own.isPeer(from)) {
-    const sentence = `member ${hex(from)} is not in the cluster as member ${hex(own.id)} knows it`;
+    const sentence = `member ${hex(from)} is not in the membership known to member ${hex(own.id)}`;
     return { cause: 'sender', sentence };
   }
   return undefined;
 }
 
-/** For people on both sides. */
+/** The message for a member whose version does not support the cluster's feature level. */
 export function tooOld(name: string, knows: number, level: number): string {
-  return `the cluster has level ${level}, and ${name} runs a version of Quorate that knows only level ${knows}: update ${name}`;
+  return `the cluster is at feature level ${level}, but ${name} runs a version of Quorate that supports only feature level ${knows}: upgrade ${name}`;
 }
 
 function hex(id: number): string {

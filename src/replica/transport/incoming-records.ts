@@ -1,6 +1,9 @@
 import type { OverListener, Requests, StreamCall } from '../../net/grpc/call.js';
 
-/** The messages of a stream for one who takes them one by one: what he has not asked for waits in the stream's window, and its sender with it. */
+/**
+ * Exposes a request stream as an async iterator with backpressure: unread messages stay in the flow control window and
+ * block the sender.
+ */
 export class IncomingRecords implements Requests, OverListener, AsyncIterableIterator<Buffer> {
   private waiting: Buffer | undefined;
   private ended = false;
@@ -32,7 +35,7 @@ export class IncomingRecords implements Requests, OverListener, AsyncIterableIte
     return this;
   }
 
-  /** @throws Error when the stream broke before its end */
+  /** @throws Error if the stream is interrupted before it ends */
   async next(): Promise<IteratorResult<Buffer, undefined>> {
     this.call.resume();
     if (!this.waiting && !this.ended && !this.broken)
@@ -42,7 +45,7 @@ export class IncomingRecords implements Requests, OverListener, AsyncIterableIte
     const { waiting } = this;
     this.waiting = undefined;
     if (waiting) return { done: false, value: waiting };
-    if (this.broken) throw new Error('the stream broke');
+    if (this.broken) throw new Error('the stream was interrupted');
     return { done: true, value: undefined };
   }
 }

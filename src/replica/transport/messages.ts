@@ -1,7 +1,7 @@
 /**
- * Peer messages as an Envelope of `proto/quorate/internal/peer.proto` and back. Sender and addressee are not in the bytes: the stream that
- * carries them was opened in their names. Written by hand because protobufjs allocates several objects per field and takes about twice
- * as long. A test compares the two.
+ * Encodes and decodes peer messages as an Envelope (`proto/quorate/internal/peer.proto`). The sender and receiver are
+ * not encoded, because the stream identifies them. This is hand-written because protobufjs allocates several objects
+ * per field and takes about twice as long. A test compares the two.
  */
 import { assert, unreachable } from '../../base/assert.js';
 import { index, type MemberId, term } from '../../base/ids.js';
@@ -36,7 +36,7 @@ const Kind = {
   inquiry: 18,
 } as const satisfies Record<PeerMessage['kind'], number>;
 
-/** Those of one shape: a token, whether it is the answer, and data. */
+/** The request/response kinds, which share one shape: a token, a response flag and a payload. */
 const questionKinds: Readonly<Record<number, QuestionMessage['kind']>> = {
   [Kind.clock]: 'clock',
   [Kind.change]: 'change',
@@ -49,7 +49,7 @@ const newestKind = Math.max(...Object.values(Kind));
 const ENTRIES = 5;
 const COMMANDS = 4;
 
-/** The number fields 1 to 6 of one message; every message has no other fields but entries or commands. */
+/** The numeric fields 1 to 6 of a message. The only other fields are entries and commands. */
 class Numbers {
   a = 0;
   b = 0;
@@ -92,10 +92,10 @@ class Numbers {
   }
 }
 
-/** Reused by every call: encoding and decoding never yield. */
+/** Shared between calls, which is safe because encoding and decoding are synchronous. */
 const numbers = new Numbers();
 
-/** Bytes of one envelope with the messages in order. */
+/** Encodes the messages, in order, as one envelope. */
 export function encodeEnvelope(messages: readonly PeerMessage[]): Buffer {
   let size = 0;
   for (const message of messages) size += encodedSize(message);
@@ -108,11 +108,11 @@ export function encodeEnvelope(messages: readonly PeerMessage[]): Buffer {
     writeBody(writer, message);
   }
   const { written } = writer;
-  assert(written.length === size, 'the size of an envelope was computed right');
+  assert(written.length === size, 'the computed envelope size is exact');
   return written;
 }
 
-/** Exact bytes that the message adds to an envelope. */
+/** Returns the exact number of bytes that the message adds to an envelope. */
 export function encodedSize(message: PeerMessage): number {
   return sectionSize(kindSize(Kind[message.kind], bodySize(message)));
 }
@@ -122,8 +122,8 @@ function kindSize(kind: number, body: number): number {
 }
 
 /**
- * Messages of one envelope, in order. Entry data and commands are views into `bytes`. Messages of kinds that this version does not know are
- * passed over.
+ * Decodes the messages of an envelope, in order. Entry data and commands are views of `bytes`. Messages of unknown
+ * kinds are skipped.
  * @throws DecodeError
  */
 export function decodeEnvelope(bytes: Buffer, from: MemberId, to: MemberId): PeerMessage[] {
@@ -181,7 +181,7 @@ function entrySize({ index, term, kind, data }: Entry): number {
   return fieldSize(index) + fieldSize(term) + fieldSize(entryKinds.indexOf(kind)) + dataSize;
 }
 
-/** The number fields of the message. */
+/** Returns the numeric fields of a message. */
 function numbersOf(m: PeerMessage): Numbers {
   switch (m.kind) {
     case 'preVoteRequest':
@@ -269,7 +269,7 @@ function appendRequest(from: MemberId, to: MemberId, entries: readonly Entry[]):
   };
 }
 
-/** Does not touch `numbers`, which hold the fields of the append around it. */
+/** Must not use `numbers`, which holds the fields of the enclosing append request. */
 function readEntry(reader: Reader, end: number): Entry {
   let position = 0;
   let entryTerm = 0;
@@ -285,15 +285,18 @@ function readEntry(reader: Reader, end: number): Entry {
   }
   const known = entryKinds[kind];
   if (known === undefined) throw new DecodeError(`an entry has the unknown kind ${kind}`);
-  // Who cannot apply it must not take it, as little as an entry of an unknown kind.
+  // A member must not append an entry that it could not apply.
   const level = known === 'level' ? Level.decode(data).level : since.first;
-  if (level > KNOWN_LEVEL) throw new DecodeError(`it raises the level to ${level}, and ${KNOWN_LEVEL} is known here`);
+  if (level > KNOWN_LEVEL)
+    throw new DecodeError(
+      `an entry raises the feature level to ${level}, but this version supports only ${KNOWN_LEVEL}`,
+    );
   return { index: index(position), term: term(entryTerm), kind: known, data };
 }
 
 const emptyData = Buffer.alloc(0);
 
-/** A message that has only number fields; undefined for a kind that this version does not know. */
+/** Builds a message that has only numeric fields. Returns undefined for an unknown kind. */
 function numbersOnly(kind: number, from: MemberId, to: MemberId): PeerMessage | undefined {
   const { a, b, c, d, e } = numbers;
   const t = term(a);

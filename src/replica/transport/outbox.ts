@@ -2,26 +2,28 @@ import { limits } from '../../base/limits.js';
 import { encodedSize, encodeEnvelope } from './messages.js';
 import type { PeerMessage } from './transport.js';
 
-/** An envelope is closed when it has this many bytes; a single message may be larger. */
+/** Target size of an envelope. A single message may be larger. */
 const ENVELOPE_BYTES = limits.appendBytes;
-/** Handed to the stream and not yet taken by the system; what comes meanwhile gathers into larger envelopes. */
+/** Maximum bytes buffered in the stream. Messages beyond this wait here and are batched into larger envelopes. */
 const IN_FLIGHT_BYTES = 4 * ENVELOPE_BYTES;
 
 const resolved = Promise.resolve();
 
-/** Where envelopes go. Whoever has the outbox calls its flush() each time that waitingBytes has become less. */
+/**
+ * The stream that envelopes are written to. The outbox's owner must flush the outbox whenever `queuedBytes` decreases.
+ */
 export interface EnvelopeStream {
   readonly waitingBytes: number;
   write(envelope: Buffer): void;
-  /** Hands what was written to the system. */
+  /** Writes the buffered data to the socket. */
   flush(): void;
 }
 
-/** Messages on their way into one open stream. A new stream gets a new outbox. */
+/** The queue of outgoing messages for one open stream. A new stream gets a new outbox. */
 export class Outbox {
   private queue: PeerMessage[] = [];
   private sizes: number[] = [];
-  /** Commands of clients are last in the queue, from here on: they do not hold up what keeps the cluster together. */
+  /** Index of the first forwarded write. These stay at the end of the queue, so that they never delay Raft messages. */
   private firstForward = 0;
   private queuedBytes = 0;
   private flushScheduled = false;
@@ -33,15 +35,15 @@ export class Outbox {
     private readonly traffic = { sentBytes: 0 },
   ) {}
 
-  /** Queues; the envelope goes with flush(), or when the code that runs now has ended. */
+  /** Queues a message until flush() or the next microtask. */
   send(message: PeerMessage): void {
     const size = encodedSize(message);
     if (size > limits.peerMessageBytes) {
-      this.onDropped(message, `has ${size} bytes, more than the ${limits.peerMessageBytes} that a peer accepts`);
+      this.onDropped(message, `is ${size} bytes, over the peer message limit of ${limits.peerMessageBytes}`);
       return;
     }
     if (this.queuedBytes + this.stream.waitingBytes + size > limits.peerQueueBytes) {
-      this.onDropped(message, `does not fit into the queue, which has ${this.queuedBytes} bytes`);
+      this.onDropped(message, `does not fit in the send queue, which already holds ${this.queuedBytes} bytes`);
       return;
     }
     if (message.kind === 'forward' || this.firstForward === this.queue.length) {
@@ -55,7 +57,7 @@ export class Outbox {
     this.queuedBytes += size;
     if (this.flushScheduled) return;
     this.flushScheduled = true;
-    // Unlike queueMicrotask, this makes no AsyncResource.
+    // Unlike queueMicrotask(), this does not create an AsyncResource.
     void resolved.then(this.flush);
   }
 
@@ -67,7 +69,7 @@ export class Outbox {
     this.queuedBytes = 0;
   }
 
-  /** Hands over what is queued, as far as the stream is not behind. */
+  /** Writes queued messages until the stream applies backpressure. */
   readonly flush = (): void => {
     this.flushScheduled = false;
     if (this.closed || this.queue.length === 0) return;

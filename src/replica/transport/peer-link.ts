@@ -31,26 +31,32 @@ import type { PeerAddress, PeerMessage, Standing } from './transport.js';
 const DIAL_TIMEOUT_MS = 1_000;
 const HANDSHAKE_TIMEOUT_MS = 3_000;
 const FIRST_DELAY_MS = 50;
-/** After a stream broke: a process that is being killed may still accept a connection or two before its port is closed. */
+/**
+ * The first reconnect delay after a stream breaks. It is short because a dying process may still accept a connection or
+ * two before its port closes.
+ */
 const FIRST_DELAY_AFTER_LOSS_MS = 2;
 const LONGEST_DELAY_MS = 1_000;
-/** How a stream ends that is not wanted. */
+/** The status codes with which a peer rejects a stream. */
 const refusals: ReadonlySet<number> = new Set([ABORTED, FAILED_PRECONDITION, UNAUTHENTICATED]);
 
 export interface LinkEvents {
   onConnected(peer: MemberId, standing: Standing): void;
-  /** Once when the stream broke, and once more with `refused` if its process turns out to be gone only later. */
+  /** Called once when the stream breaks, and again with `refused` if the peer's process is later found to be gone. */
   onDisconnected(peer: MemberId, refused: boolean): void;
   onRemoved?(): void;
-  /** The peer accepts us for the first time, and has seen this run of ours before. Returns whether we may speak. */
+  /**
+   * Called when the peer first accepts this member, with the previous run that it has seen. Returns whether to proceed.
+   */
   onFirstAccepted(seen: Run | undefined): boolean;
-  /** The peer is connected to another process that is this member. */
+  /** Called if the peer is already connected to another process with this member's ID. */
   onDuplicate(sentence: string): void;
 }
 
 /**
- * Our stream to one peer, kept open: a connection, then a stream on it, and again with growing pauses while either fails. A peer that calls says where it is: when
- * nobody answers where it should be, it is looked for there, too, so that one that has moved is found whichever side hears of it first.
+ * Keeps the outbound stream to one peer open, reconnecting with exponential backoff. A peer announces its address when
+ * it connects to this member. If its configured address fails, the announced one is tried too, so a peer that has moved
+ * is found whichever side learns of the move first.
  */
 export class PeerLink {
   readonly traffic = new PeerTraffic();
@@ -66,12 +72,12 @@ export class PeerLink {
   private retryTimer: NodeJS.Timeout | undefined;
   private handshakeTimer: NodeJS.Timeout | undefined;
   private delayMs = FIRST_DELAY_MS;
-  /** What onDisconnected has been told since the stream broke. */
+  /** What has been reported through onDisconnected since the stream broke. */
   private loss: 'none' | 'untold' | 'told' | 'gone' = 'none';
   private readonly complaints: Complaints;
-  /** Where the next try goes, or where the stream is open. */
+  /** The address of the open stream, or of the next attempt. */
   private at: string;
-  /** Where the peer said that it is, when that is somewhere else than it should be. */
+  /** The address that the peer announced, which may differ from the configured one. */
   private said: string | undefined;
 
   constructor(
@@ -90,12 +96,12 @@ export class PeerLink {
     return this.peer.name;
   }
 
-  /** Undefined: nobody has said it. */
+  /** The peer's name, or undefined if it is not known. */
   get knownName(): string | undefined {
     return this.peer.isNameless ? undefined : this.peer.name;
   }
 
-  /** Where it was reached last, or is looked for next. */
+  /** The address of the open stream, or of the next attempt. */
   get address(): string {
     return this.at;
   }
@@ -104,28 +110,28 @@ export class PeerLink {
     return this.outbox !== undefined;
   }
 
-  /** What it said when the stream was opened; undefined: there is none. */
+  /** The peer's status from the handshake. Undefined if not connected. */
   get standing(): Standing | undefined {
     return this.connected ? this.peerStanding : undefined;
   }
 
-  /** Dropped unless the stream is open. */
+  /** The message is dropped unless the stream is open. */
   send(message: PeerMessage): void {
     this.notices.send(message);
   }
 
-  /** Hands what was sent to the system. */
+  /** Writes the queued messages to the socket. */
   flush(): void {
     this.outbox?.flush();
   }
 
-  /** The level of the cluster has risen: a peer that knows less is not talked to. */
+  /** Disconnects if the peer does not support the cluster's new feature level. */
   dropOlder(level: number): void {
     const { standing } = this;
     if (standing && standing.knows < level) this.leaveOlder(standing.knows, level);
   }
 
-  /** From now on this is where the peer should be. A stream that is open goes on. */
+  /** Updates the peer's configured address. An open stream is kept. */
   moveTo(peer: PeerAddress): void {
     const moved = peer.address !== this.peer.address;
     this.peer = peer;
@@ -138,7 +144,7 @@ export class PeerLink {
     this.connect();
   }
 
-  /** The peer has called from `address`, or does not say where it is. */
+  /** Called when the peer connects to this member. `address` is the one it announced, and may be empty. */
   onCall(address: string): void {
     if (address !== this.said && parseAddress(address)) {
       this.said = address;
@@ -147,7 +153,7 @@ export class PeerLink {
     this.connect();
   }
 
-  /** Begins, or goes on at once instead of waiting for the next try. */
+  /** Connects now, skipping any remaining backoff. */
   connect(): void {
     if (this.stopped || this.call || this.cancelDial) return;
     clearTimeout(this.retryTimer);
@@ -226,10 +232,10 @@ export class PeerLink {
   private onDropped({ kind }: PeerMessage, why: string): void {
     const { name } = this.peer;
     this.traffic.sendFailures++;
-    this.complaints.tell('dropped', { peer: name, kind }, `message to ${name} dropped: it ${why}`);
+    this.complaints.tell('dropped', { peer: name, kind }, `dropped a message to ${name}: it ${why}`);
   }
 
-  /** @param end undefined: there was no answer in time */
+  /** @param end undefined if the handshake timed out */
   private onEnded(end: CallEnd | undefined): void {
     const wasOpen = this.connected;
     this.closeStream();
@@ -245,8 +251,15 @@ export class PeerLink {
     const unwanted = end !== undefined && (isOtherPort || refusals.has(end.code));
     if (unwanted) {
       const fields = { peer: this.peer.name, address: this.at };
-      const why = isOtherPort ? 'this is no port for members; is it the client address of the member?' : end.details;
-      this.complaints.tell('refused', fields, `${this.peer.name} at ${this.at} refuses us: ${why}`, String(end.code));
+      const why = isOtherPort
+        ? "this is not a peer port; check that it is not the member's client address"
+        : end.details;
+      this.complaints.tell(
+        'refused',
+        fields,
+        `${this.peer.name} at ${this.at} rejected the connection: ${why}`,
+        String(end.code),
+      );
       this.delayMs = LONGEST_DELAY_MS;
     }
     if (wasOpen && !unwanted) {
@@ -257,13 +270,13 @@ export class PeerLink {
     }
   }
 
-  /** It may be another version when it is back. */
+  /** Disconnects from a peer that is too old, but keeps retrying in case it is upgraded. */
   private leaveOlder(knows: number, level: number): void {
     const { name } = this.peer;
     this.complaints.tell(
       'older',
       { peer: name, address: this.at },
-      `not talking to ${name}: ${tooOld(name, knows, level)}`,
+      `disconnecting from ${name}: ${tooOld(name, knows, level)}`,
     );
     if (this.connected) this.loss = 'untold';
     this.closeStream();
@@ -279,7 +292,7 @@ export class PeerLink {
     this.events.onDisconnected(this.peer.id, refused);
   }
 
-  /** Pauses double up to a second; each is spread over its upper half, so that members do not retry in step. */
+  /** Exponential backoff up to one second, with jitter so that members do not retry in lockstep. */
   private retryLater(): void {
     if (this.stopped) return;
     this.at = this.at === this.peer.address ? (this.said ?? this.at) : this.peer.address;

@@ -4,13 +4,13 @@ import { formatAddress } from '../../base/address.js';
 import { portError } from '../../base/port-error.js';
 import type { Connections, Slot } from '../../net/connections/connections.js';
 
-/** Listens and keeps track of its connections, so that all of them can be cut at once. */
+/** The peer listener. It tracks its connections so that they can all be closed at once. */
 export class PeerPort {
   private readonly sockets = new Set<Socket>();
   private readonly server = createServer({ noDelay: true }, (socket) => {
     this.sockets.add(socket);
     socket.once('close', () => this.sockets.delete(socket));
-    // A connection that fails concerns nobody but the streams on it, which are told by the layer above.
+    // Socket errors affect only the streams on that socket, which the gRPC layer notifies.
     socket.on('error', () => undefined);
     this.onConnection(socket, this.all.enter(socket, true));
   });
@@ -26,11 +26,11 @@ export class PeerPort {
       this.server.once('error', (error) => reject(portError('peer', formatAddress(address), error)));
       this.server.listen({ host: address.host, port: address.port }, resolve);
     });
-    // Later failures (too many open files) refuse single connections; those who wanted them try again.
+    // Later errors, such as too many open files, affect single connections, and the peers retry.
     this.server.on('error', (error) => this.all.onPortError(error));
   }
 
-  /** Closes the port and every connection without waiting for the other sides. */
+  /** Closes the port and destroys every connection. */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => {
       this.server.close(() => resolve());

@@ -1,4 +1,4 @@
-/** The peer port: takes the streams that other members open to us. */
+/** Accepts the streams that other members open to this member. */
 import { TLSSocket } from 'node:tls';
 import { parseAddress } from '../../base/address.js';
 import { present } from '../../base/assert.js';
@@ -40,31 +40,34 @@ export interface Self {
   readonly id: MemberId;
   readonly name: string;
   readonly peerAddress: string;
-  /** Where it listens, if not at `peerAddress`. */
+  /** The listen address, if it differs from `peerAddress`. */
   readonly boundAddress?: string;
-  /** Where programs should have gone that come to the port for members. */
+  /** Suggested to clients that connect to the peer port by mistake. */
   readonly clientAddress?: string;
 }
 
 export interface PeerServerOptions {
   readonly self: Self;
   readonly clusterId: ClusterId;
-  /** The other members, at any time. */
+  /** A live view of the other members. */
   readonly peerNames: ReadonlyMap<MemberId, string>;
   readonly removed: ReadonlySet<MemberId>;
   readonly standing: () => Standing;
-  /** Of the cluster, at any time. */
+  /** Returns the cluster's current feature level. */
   readonly level: () => number;
   readonly log: Log;
   readonly connections: Connections;
   readonly tls: PeerTls | undefined;
-  /** A peer has opened its stream to us, so it is there. */
+  /** Called when a peer opens its stream, which shows that it is up. */
   readonly onCaller: (caller: Handshake) => void;
-  /** Somebody calls who is in the cluster and not among the peers. Returns whether it is one from now on. `name`: as its certificate says. */
+  /**
+   * Called when an unlisted member of this cluster connects. Returns whether to accept it as a peer. `name` comes from
+   * its certificate.
+   */
   readonly onUnknown: (caller: Handshake, name: string | undefined) => boolean;
-  /** A peer has passed writes on. */
+  /** Called when a peer forwards writes. */
   readonly onForward: (peer: MemberId) => void;
-  /** A peer that only itself has told of. */
+  /** True for a peer that is known only from its own handshake. */
   readonly isGuest: (peer: MemberId) => boolean;
   readonly trafficOf: (peer: MemberId) => PeerTraffic;
 }
@@ -75,20 +78,20 @@ interface Incoming extends Handshake {
 }
 
 const noReply = Buffer.alloc(0);
-/** A peer has one stream, and another for each image. */
+/** A peer needs one stream, plus one per Raft snapshot transfer. */
 const streamsPerConnection = 16;
-/** Messages of fewer bytes are copied: what came with them would cost more. */
+/** Smaller messages are copied, because a view would keep the larger socket buffer alive. */
 const smallBytes = 4 * 1024;
-/** For a caller who is not listened to any more. */
+/** Discards the messages of a rejected call. */
 const deaf: Requests = { onMessage() {}, onEnd() {} };
 
 export class PeerServer {
   private readonly server: GrpcServer;
   private readonly port: PeerPort;
   private readonly complaints: Complaints;
-  /** Whom the certificates are for that were shown, by connection. */
+  /** The member names in each connection's certificate. */
   private readonly certified = new WeakMap<object, readonly string[]>();
-  /** The one open Exchange stream of each peer. */
+  /** The single open Exchange stream from each peer. */
   private readonly incoming = new Map<MemberId, Incoming>();
   private readonly runs = new PeerRuns();
   private stopped = false;
@@ -112,7 +115,6 @@ export class PeerServer {
     this.server = new GrpcServer({
       ...sessionOptions(options.log),
       messageBytes: limits.peerMessageBytes,
-      // Only members are listened to.
       streams: streamsPerConnection,
     });
     this.server.register(service.exchange.path, { kind: 'bidi', onCall: (call) => this.onExchange(call) });
@@ -136,21 +138,21 @@ export class PeerServer {
     await this.port.close();
   }
 
-  /** Ends the stream of a member that is no peer any more; it hears whether it was removed when it tries again. */
+  /** Closes the stream from a former peer. If it was removed, it is told so when it reconnects. */
   drop(peer: MemberId): void {
-    this.incoming.get(peer)?.close('not a peer any more');
+    this.incoming.get(peer)?.close('no longer a peer');
   }
 
-  /** The level of the cluster has risen. */
+  /** Closes the streams from peers that do not support the cluster's new feature level. */
   dropOlder(level: number): void {
     for (const [from, { knows, close }] of this.incoming)
       if (knows < level) close(tooOld(this.nameOf(from), knows, level));
   }
 
-  /** A program that was given the wrong address. */
+  /** Handles a client that connected to the peer port by mistake. */
   private onStranger(call: StreamCall): Requests {
     const { clientAddress } = this.options.self;
-    const elsewhere = clientAddress === undefined ? '' : `; programs connect to ${clientAddress}`;
+    const elsewhere = clientAddress === undefined ? '' : `; clients connect to ${clientAddress}`;
     call.end({ code: UNIMPLEMENTED, details: `${forMembers}${elsewhere}` });
     return deaf;
   }
@@ -162,16 +164,16 @@ export class PeerServer {
     const older = this.incoming.get(from);
     if (older && older.incarnation !== incarnation && older.address !== address) {
       const peer = this.nameOf(from);
-      const sentence = `${peer} is running at ${older.address}, and a second ${peer} was started at ${address}: give that one a name of its own and an empty data directory, and let it join. To move ${peer}, stop it first`;
+      const sentence = `${peer} is already running at ${older.address}, and a second ${peer} was started at ${address}: give the second one its own name and an empty data directory, and let it join. To move ${peer}, stop it first`;
       this.refuse(call, 'duplicate', { peer }, sentence, duplicateMetadata);
       return deaf;
     }
     if (older && older.incarnation > incarnation) {
-      const sentence = 'a newer run of this member is connected already';
+      const sentence = 'a newer incarnation of this member is already connected';
       this.refuse(call, 'incarnation', { peer: this.nameOf(from) }, sentence);
       return deaf;
     }
-    older?.close('a newer stream of this member has come');
+    older?.close('replaced by a newer stream from the same member');
     const close = (why: string) => call.end({ code: ABORTED, details: why });
     const stream: Incoming = { ...handshake, traffic: this.options.trafficOf(from), close };
     this.incoming.set(from, stream);
@@ -196,22 +198,22 @@ export class PeerServer {
     for (const message of this.decoded(kept(bytes), from, stream)) {
       this.runs.onMessage(message, stream);
       if (message.kind === 'forward') this.options.onForward(from);
-      // Whom a member may ask to write knows it: it leads, and has the entry by which it was added.
+      // Ignore writes and membership changes from a guest. They are meant for the leader, whose log lists every member.
       const wants = message.kind === 'forward' || message.kind === 'change';
       if (!wants || !this.options.isGuest(from)) this.handlers.onMessage(message);
     }
   }
 
-  /** All messages of the envelope, or none when it is damaged; then the stream is closed. */
+  /** Decodes an envelope. If it is malformed, closes the stream and returns no messages. */
   private decoded(bytes: Buffer, from: MemberId, stream: Incoming): readonly PeerMessage[] {
     try {
       return decodeEnvelope(bytes, from, this.options.self.id);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       const peer = this.nameOf(from);
-      this.complaints.tell('garbled', { peer, error: error.message }, `${peer} sent something that is no envelope`);
+      this.complaints.tell('garbled', { peer, error: error.message }, `${peer} sent a malformed message envelope`);
       stream.traffic.receiveFailures++;
-      stream.close(`not an envelope: ${error.message}`);
+      stream.close(`malformed envelope: ${error.message}`);
       return [];
     }
   }
@@ -236,14 +238,14 @@ export class PeerServer {
 
   private async install(records: IncomingRecords, from: MemberId, traffic: PeerTraffic): Promise<boolean> {
     const snapshot = await incomingSnapshot(records, from);
-    if (!snapshot) throw new DecodeError('a snapshot begins with its start record');
+    if (!snapshot) throw new DecodeError('a snapshot must begin with a start record');
     const chunks = counted(snapshot.chunks, (bytes) => {
       traffic.receivedBytes += bytes;
     });
     return this.handlers.onSnapshot({ ...snapshot, chunks });
   }
 
-  /** The caller's handshake, or undefined when it was refused. */
+  /** Validates the handshake and returns it, or rejects the call and returns undefined. */
   private accept(call: StreamCall): Handshake | undefined {
     const { self, clusterId, peerNames, removed, onUnknown, level, standing } = this.options;
     const handshake = parseHandshake(call.metadata);
@@ -274,7 +276,7 @@ export class PeerServer {
     sentence: string,
     metadata = {},
   ): void {
-    this.complaints.tell(cause, fields, `refused a peer connection: ${sentence}`);
+    this.complaints.tell(cause, fields, `rejected a peer connection: ${sentence}`);
     call.end({ code: FAILED_PRECONDITION, details: sentence, metadata });
   }
 
@@ -290,8 +292,8 @@ function answer(call: StreamCall, message: Buffer): void {
 }
 
 /**
- * The same bytes, in memory that holds little else: Raft keeps views of them for as long as its log is in memory, and they came as a view of all that was
- * read from the socket with them.
+ * Copies the bytes unless they fill most of their buffer. Raft keeps views of them for as long as the entries are in
+ * memory, which would otherwise keep the whole socket chunk alive.
  */
 function kept(bytes: Buffer): Buffer {
   return bytes.length < smallBytes || bytes.buffer.byteLength > 2 * bytes.length ? Buffer.from(bytes) : bytes;

@@ -1,4 +1,4 @@
-/** How members encrypt what they say to each other, and prove who they are: each side shows a certificate that names it. */
+/** Mutual TLS between members. Each side presents a certificate that contains its member name. */
 import type { Socket } from 'node:net';
 import { type ConnectionOptions, connect, type PeerCertificate, type TLSSocket } from 'node:tls';
 import type { MemberNames } from '../../net/tls/member-names.js';
@@ -8,7 +8,7 @@ import { untrustedMember } from '../../net/tls/words.js';
 
 const minVersion = 'TLSv1.3';
 
-/** What the peer port takes. */
+/** The TLS policy of the peer port. */
 export function peerPortTls({ credentials, names, mode }: PeerTls): PortTls {
   return {
     credentials,
@@ -17,7 +17,7 @@ export function peerPortTls({ credentials, names, mode }: PeerTls): PortTls {
     refuses: (altNames) =>
       names.in(altNames).length > 0
         ? undefined
-        : `shows a certificate that is not a member's: that would have ${names.wanted('its name')}`,
+        : `presented a certificate that is not a member certificate: expected ${names.wanted('<name>')}`,
     takesPlain: () => mode !== 'require',
   };
 }
@@ -28,13 +28,16 @@ export function peerClientTls(member: string | undefined, { credentials, names }
     ...credentials.current,
     minVersion,
     ALPNProtocols: ['h2'],
-    // Even if NODE_TLS_REJECT_UNAUTHORIZED turns verification off.
+    // Verify even if NODE_TLS_REJECT_UNAUTHORIZED disables verification.
     rejectUnauthorized: true,
     checkServerIdentity: (_host, certificate) => wrongMember(certificate, member, names),
   };
 }
 
-/** Encrypts a connection to a member. Calls `done` once, later, unless the returned function was called before. */
+/**
+ * Starts TLS on a connection to a peer. Calls `done` once, asynchronously, unless the returned cancel function is
+ * called first.
+ */
 export function encrypt(
   socket: Socket,
   member: string | undefined,
@@ -51,16 +54,16 @@ export function encrypt(
     if (result !== secure) secure.destroy();
     if (result) done(result);
   };
-  const timer = setTimeout(() => settle(new Error('it does not answer to TLS')), timeoutMs);
+  const timer = setTimeout(() => settle(new Error('the TLS handshake timed out')), timeoutMs);
   secure.once('secureConnect', () => settle(secure));
   secure.on('error', (error: NodeJS.ErrnoException) =>
     settle(new Error(untrustedMember(error, secure.getPeerX509Certificate()), { cause: error.code ?? 'name' })),
   );
-  secure.once('close', () => settle(new Error('it ended the connection during the TLS handshake')));
+  secure.once('close', () => settle(new Error('it closed the connection during the TLS handshake')));
   return () => settle(undefined);
 }
 
-/** @param member undefined: any member will do */
+/** @param member the expected member name, or undefined to accept any member */
 function wrongMember(
   { subjectaltname }: PeerCertificate,
   member: string | undefined,
@@ -69,5 +72,5 @@ function wrongMember(
   const found = names.in(subjectaltname);
   if (member === undefined ? found.length > 0 : found.includes(member)) return undefined;
   const shown = found.length === 0 ? 'its certificate names no member' : `its certificate is for ${found.join(', ')}`;
-  return new Error(`${shown}, and should have ${names.wanted(member ?? 'its name')}`);
+  return new Error(`${shown}, but it must include ${names.wanted(member ?? '<name>')}`);
 }

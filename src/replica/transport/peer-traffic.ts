@@ -1,18 +1,21 @@
 import { Histogram } from '../../base/histogram.js';
 
-/** What has passed between this member and one peer, over all their connections. Bytes are those of envelopes and images, without frames and TLS. */
+/**
+ * Traffic counters for one peer, across all connections. Bytes count envelopes and Raft snapshots, without HTTP/2 and
+ * TLS overhead.
+ */
 export class PeerTraffic {
   sentBytes = 0;
   receivedBytes = 0;
-  /** Messages that were dropped, and images whose stream broke. */
+  /** Number of dropped messages and interrupted snapshot transfers. */
   sendFailures = 0;
-  /** Envelopes that could not be read, and images that failed. */
+  /** Number of malformed envelopes and failed snapshot transfers. */
   receiveFailures = 0;
-  /** Of pings on our stream to it. */
+  /** Ping round-trip times on the outbound stream. */
   readonly roundTrips = new Histogram();
 }
 
-/** The chunks of an image, each of which is told to `count` as it is taken. */
+/** Passes snapshot chunks through and reports the size of each to `count`. */
 export async function* counted(
   chunks: AsyncIterable<Uint8Array>,
   count: (bytes: number) => void,

@@ -1,31 +1,35 @@
 /**
- * What members remember of each other's runs, so that one that is started from an old copy of its data directory finds out. Such a directory is whole, but its
- * member has forgotten votes and acknowledgements: it could help elect a leader that lacks committed entries.
+ * Detects a member that was started from an old copy of its data directory, using what its peers remember of its
+ * earlier runs. Such a directory is intact but lacks votes and acknowledged entries, so the member could help elect a
+ * leader that is missing committed entries.
  */
 import type { MemberId } from '../../base/ids.js';
 import type { PeerMessage, Standing } from './transport.js';
 
-/** A run of a member, and how far its disk had come by the end of it, at least. */
+/** One run of a member's process, and a lower bound for the term and index that it had persisted when it ended. */
 export interface Run {
   incarnation: number;
   term: number;
   index: number;
 }
 
-/** Whether a data directory is older than what a peer has seen. Only a later term takes acknowledged entries away. */
+/**
+ * Whether a data directory is older than what a peer has seen. The term is compared first, because only a later term
+ * can truncate acknowledged entries.
+ */
 export function isOutdated(stored: Run, seen: Run): boolean {
   return (stored.incarnation - seen.incarnation || stored.term - seen.term || stored.index - seen.index) < 0;
 }
 
 interface Caller extends Pick<Standing, 'founded' | 'recovering'> {
   readonly incarnation: number;
-  /** What it was started from. */
+  /** The previous run according to the sender's data directory. */
   readonly lastRun?: Run | undefined;
 }
 
 interface Noted {
   readonly incarnation: number;
-  /** A directory that is older than this lacks something of that run. */
+  /** A data directory that is older than this is missing data from the run. */
   least: Run;
 }
 
@@ -33,7 +37,10 @@ export class PeerRuns {
   private readonly latest = new Map<MemberId, Noted>();
   private readonly earlier = new Map<MemberId, Noted>();
 
-  /** A new directory takes its incarnation from the clock. Where that was set back, all runs on it would seem older than the last one before. */
+  /**
+   * A new data directory derives its incarnation from the clock. If the clock was set back, it would look outdated
+   * forever, so its earlier runs are forgotten.
+   */
   onCall(peer: MemberId, { founded, recovering, incarnation }: Caller): void {
     const isEarlier = incarnation < (this.latest.get(peer)?.incarnation ?? 0);
     if (!isEarlier || (founded && !recovering)) return;
@@ -41,7 +48,10 @@ export class PeerRuns {
     this.earlier.delete(peer);
   }
 
-  /** Runs that were refused, or only waited to be made whole, have promised nothing: the directory from before them may be put back. */
+  /**
+   * Records a peer's progress. A run that was rejected or only waited to recover made no Raft promises, so the data
+   * directory from before it stays valid.
+   */
   onMessage(message: PeerMessage, sender: Caller): void {
     if (message.kind === 'appendReply' && !message.rejected) {
       const { least } = this.notePromise(message.from, sender);
@@ -62,8 +72,8 @@ export class PeerRuns {
   }
 
   /**
-   * A run that has promised nothing here may have done so elsewhere: what it was started from is outdated. No more than that, for it may itself be an old
-   * copy that another peer is about to stop.
+   * Records a run that has made no promise to this member but may have to others. Only the state it started from is
+   * marked outdated, because the run may itself be an old copy that another peer is about to stop.
    */
   private note(peer: MemberId, { incarnation, lastRun }: Caller): Noted {
     const latest = this.latest.get(peer);
@@ -75,7 +85,10 @@ export class PeerRuns {
     return noted;
   }
 
-  /** What a directory must have come to, by the last run that took part before this one. */
+  /**
+   * Returns the minimum progress that the peer's data directory must have, based on its last active run before
+   * `incarnation`.
+   */
   before(peer: MemberId, incarnation: number): Run | undefined {
     const latest = this.latest.get(peer);
     return (latest?.incarnation === incarnation ? this.earlier.get(peer) : latest)?.least;

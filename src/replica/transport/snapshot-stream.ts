@@ -1,4 +1,4 @@
-/** A whole image on its way to a member that is behind the log: a start record, chunks, an end record with the hash. */
+/** Streams a Raft snapshot to a lagging member: a start record, data chunks, and an end record with the hash. */
 
 import { assert } from '../../base/assert.js';
 import { index, type MemberId, type Term, term } from '../../base/ids.js';
@@ -16,11 +16,11 @@ export interface OutgoingSnapshot {
   readonly term: Term;
   readonly meta: SnapshotMeta;
   readonly chunks: AsyncIterable<Uint8Array>;
-  /** Asked for after the last chunk. */
+  /** Called after the last chunk. */
   sha256(): Promise<string>;
 }
 
-/** The stream broke or was rejected, as opposed to an error in reading the snapshot. */
+/** The stream broke or was rejected, as opposed to an error while reading the snapshot. */
 export class SnapshotStreamError extends Error {
   override readonly name = 'SnapshotStreamError';
 }
@@ -86,8 +86,8 @@ export async function streamSnapshot(
 }
 
 /**
- * Reads the start record and hands the rest on: messages are taken only as fast as chunks are consumed. Undefined when the stream does not begin
- * with a start record.
+ * Reads the start record and returns the rest as a chunk stream with backpressure. Returns undefined if the first
+ * record is not a start record.
  * @throws DecodeError or a stream error
  */
 export async function incomingSnapshot(
@@ -107,7 +107,7 @@ export async function incomingSnapshot(
         return;
       }
     }
-    throw new Error('the stream ended before the image did');
+    throw new Error('the stream ended before the end of the snapshot');
   }
   return {
     from,
@@ -115,7 +115,7 @@ export async function incomingSnapshot(
     meta: metaOf(start),
     chunks: chunks(),
     sha256() {
-      assert(sha256 !== undefined, 'the hash of an image is asked for after its last chunk');
+      assert(sha256 !== undefined, 'the snapshot hash is read after the last chunk');
       return sha256;
     },
   };

@@ -1,8 +1,11 @@
-/** The contract between members. `grpc.ts` is the real one, `test/support/memory-transport.ts` its twin for tests; one suite runs on both. */
+/**
+ * The peer transport interface. `grpc.ts` implements it for production and `test/support/memory-transport.ts` for
+ * tests; one test suite runs against both.
+ */
 import type { MemberId, Term } from '../../base/ids.js';
 import type { RaftMessage, SnapshotMeta } from '../../core/raft/types.js';
 
-/** Encoded commands of one origin on their way to the leader. */
+/** Encoded commands that a member forwards to the leader. */
 export interface ForwardMessage {
   readonly kind: 'forward';
   readonly from: MemberId;
@@ -11,67 +14,67 @@ export interface ForwardMessage {
   readonly firstSequence: number;
   readonly commands: readonly Uint8Array[];
 }
-/** A change of the membership on its way to the leader, or the answer on its way back. */
+/** A membership change request to the leader, or its response. */
 export interface ChangeMessage {
   readonly kind: 'change';
   readonly from: MemberId;
   readonly to: MemberId;
-  /** Chosen by the asking member; comes back with the answer. */
+  /** Chosen by the requester and echoed in the response. */
   readonly token: number;
   readonly answer: boolean;
   readonly data: Uint8Array;
 }
-/** The question how far the subscribers of a service are, or its answer. */
+/** A query for the progress of a service's subscribers, or its response. */
 export interface SubscribersMessage {
   readonly kind: 'subscribers';
   readonly from: MemberId;
   readonly to: MemberId;
-  /** Chosen by the asking member; comes back with the answer. */
+  /** Chosen by the requester and echoed in the response. */
   readonly token: number;
   readonly answer: boolean;
   readonly data: Uint8Array;
 }
-/** The question what time it is, or its answer. */
+/** A query for a peer's wall clock, or its response. */
 export interface ClockMessage extends Omit<ChangeMessage, 'kind'> {
   readonly kind: 'clock';
 }
-/** The leader's question what a member holds, or its answer. */
+/** The leader's query for a member's data hashes, or its response. */
 export interface ContentsMessage {
   readonly kind: 'contents';
   readonly from: MemberId;
   readonly to: MemberId;
-  /** Chosen by the leader; comes back with the answer. */
+  /** Chosen by the leader and echoed in the response. */
   readonly token: number;
   readonly answer: boolean;
   readonly data: Uint8Array;
 }
-/** A question for what only one member knows, or its answer. */
+/** A query for data that only one member has, or its response. */
 export interface InquiryMessage extends Omit<SubscribersMessage, 'kind'> {
   readonly kind: 'inquiry';
 }
 
-/** Members ask each other something that Raft knows nothing of. */
+/** The request/response messages between members that are not part of Raft. */
 export type QuestionMessage = ChangeMessage | ClockMessage | SubscribersMessage | ContentsMessage | InquiryMessage;
 export type PeerMessage = RaftMessage | ForwardMessage | QuestionMessage;
 
-/** What a member says of itself when a stream to or from it opens. */
+/** The status that a member reports in the peer handshake. */
 export interface Standing {
-  /** Its log is not empty. */
+  /** True if the member's Raft log is not empty. */
   readonly founded: boolean;
-  /** It has lost data and is not whole again: it neither votes nor vouches for anything. */
+  /** True if the member has lost data and not recovered yet. It does not vote or count toward a quorum. */
   readonly recovering: boolean;
-  /** The highest level that its version of Quorate knows (base/levels.ts). */
+  /** The highest feature level that the member's version supports (base/levels.ts). */
   readonly knows: number;
-  /** The level that a version must know to open its data directory. */
+  /** The feature level required to open the member's data directory. */
   readonly format: number;
-  /** Bytes of data that it can hold (replica/monitor/quota.ts); undefined: it does not say, as version 0.1.0. */
+  /** The member's memory quota (replica/monitor/quota.ts). Version 0.1.0 does not report it. */
   readonly quota?: number | undefined;
 }
 
 export interface PeerAddress {
   readonly id: MemberId;
   readonly name: string;
-  /** Nobody has said how it is called. */
+  /** True if the peer's name is unknown and `name` is a placeholder. */
   readonly isNameless?: boolean;
   /** "host:port" */
   readonly address: string;
@@ -82,40 +85,47 @@ export interface IncomingSnapshot {
   readonly term: Term;
   readonly meta: SnapshotMeta;
   readonly chunks: AsyncIterable<Uint8Array>;
-  /** SHA-256 (hex) that the sender announced; defined once chunks has ended. */
+  /** The SHA-256 (hex) that the sender announced. Available once `chunks` has ended. */
   sha256(): string;
 }
 
 export interface TransportHandlers {
   onMessage(message: PeerMessage): void;
-  /** A part of a long message has come: the peer is there, though what else it says waits behind that. */
+  /**
+   * Called when part of a large message arrives. The peer is alive, although its heartbeats are queued behind the
+   * message.
+   */
   onSending?(peer: MemberId): void;
-  /** Our stream to the peer is open: it can hear us. What was queued before may be lost. */
+  /** Called when the outbound stream to the peer opens. Messages queued earlier may have been lost. */
   onConnected(peer: MemberId, standing: Standing): void;
   /**
-   * Our stream to the peer broke. `refused`: connecting again was refused, so its process is gone, or it was told that it was removed, and stops.
-   * Called with false and once more with true when that is found out only later.
+   * Called when the outbound stream to the peer breaks. `refused` means that the peer is known to be down: reconnecting
+   * was refused, or it was told of its removal. If that is learned later, the handler is called again with true.
    */
   onDisconnected(peer: MemberId, refused: boolean): void;
-  /** A peer says that this member was removed from the cluster. */
+  /** Called when a peer reports that this member was removed from the cluster. */
   onRemoved?(): void;
-  /** Resolves when the image is installed (true) or not wanted (false). */
+  /** Resolves to true once the Raft snapshot is installed, or to false if it is rejected. */
   onSnapshot(snapshot: IncomingSnapshot): Promise<boolean>;
 }
 
 export interface Transport {
-  /** Binds the peer port and begins to connect. @throws FatalError when the port is taken */
+  /** Binds the peer port and starts connecting. @throws FatalError if the port is in use */
   start(handlers: TransportHandlers): Promise<void>;
   /**
-   * Queues for the peer; what is queued in one turn of the event loop, or until flush(), goes as one envelope. Order is kept while the connection lives; messages to a peer
-   * that is away, or beyond the queue limit, are dropped.
+   * Queues a message. The messages of one event loop turn, or up to flush(), are sent as one envelope. Order is
+   * preserved within a connection. Messages to a disconnected peer, or beyond the queue limit, are dropped.
    */
   send(message: PeerMessage): void;
-  /** Hands all that was sent so far to the system before it returns, as far as the peers take it, so that it travels while the caller goes on. */
+  /**
+   * Synchronously writes the queued messages to the sockets, as far as flow control allows, so that they travel while
+   * the caller continues.
+   */
   flush(): void;
   /**
-   * Streams an image, as fast as the peer takes it; resolves true when the peer has installed it, false when it did not want it or the stream
-   * broke. Rejects only with an error of `chunks` or `sha256` (asked for after the last chunk).
+   * Streams a Raft snapshot with backpressure. Resolves to true once the peer has installed it, or to false if the peer
+   * rejected it or the stream broke. Rejects only with an error from `chunks` or `sha256`, which is called after the
+   * last chunk.
    */
   sendSnapshot(
     to: MemberId,
@@ -125,18 +135,20 @@ export interface Transport {
     sha256: () => Promise<string>,
   ): Promise<boolean>;
   /**
-   * Who the other members are from now on. Streams to and from those that are not among them end; the members in `removed` are told that they
-   * were removed, whenever they call. A member that this one has not heard of yet, and that has taken part in the cluster, is a peer once it calls:
-   * it may be the leader from whom this one has to hear of it. A stream to a peer whose address is another one now goes on while it lives; the next
-   * one goes to the new address, or, when nobody answers there, to where the peer itself says it is when it calls.
+   * Sets the list of peers and closes the streams of any other member. Members in `removed` are told of their removal
+   * whenever they connect.
+   *
+   * An unknown member with a non-empty log is accepted as a peer when it connects, because it may be the leader that
+   * this member needs to learn the membership from. An open stream survives an address change. The next stream goes to
+   * the new address, or to the address that the peer announces if the new one fails.
    */
   setPeers(peers: readonly PeerAddress[], removed: readonly MemberId[]): void;
   /**
-   * The level of the cluster from now on. Streams to and from members that know less end, and none is opened or taken any more. It goes down only when an
-   * entry that raised it was lost with its leader.
+   * Sets the cluster's feature level. Streams to and from members that do not support it are closed and rejected. The
+   * level decreases only if the entry that raised it is lost in a leader change.
    */
   setLevel(level: number): void;
-  /** What the peer said when our stream to it was opened; undefined: there is none. */
+  /** Returns the peer's status from the handshake, or undefined if it is not connected. */
   standingOf(peer: MemberId): Standing | undefined;
   isConnected(peer: MemberId): boolean;
   stop(): Promise<void>;

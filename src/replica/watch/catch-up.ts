@@ -1,6 +1,7 @@
 /**
- * Brings watchers that fell behind back to the present, in slices: from the recent changes in memory where these reach back far enough, else from
- * history. All watchers that are at or after the start of a slice take part in it, so that ten thousand watchers that resume together cost one pass.
+ * Catches up lagging watchers in time slices, from recent changes in memory if possible and otherwise from the stored
+ * history. Every watcher at or after the start of a slice shares it, so ten thousand watchers that resume together need
+ * only one pass.
  */
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
@@ -10,12 +11,12 @@ import type { RecentChanges } from './recent.js';
 import type { HistoryReader } from './types.js';
 import type { HubWatcher } from './watcher.js';
 
-/** One read of history; also the most that is held of it. */
+/** Size of one history read, which is also the most history held in memory. */
 const historyBytes = 256 * 1024;
-/** After a failed read of history. */
+/** Retry delay after a failed history read. */
 const retryMs = 1_000;
 
-/** What catching up needs of the hub. */
+/** The part of the hub that catch-up uses. */
 export interface CatchUpHost {
   readonly revision: Revision;
   readonly history: HistoryReader;
@@ -25,18 +26,18 @@ export interface CatchUpHost {
   now(): number;
   /** Runs the callback in a later turn of the event loop. */
   defer(callback: () => void): void;
-  /** Runs the callback after so many milliseconds. Returns what takes that back. */
+  /** Runs the callback after a delay, and returns a function that cancels it. */
   after(milliseconds: number, callback: () => void): () => void;
-  /** Changes after this revision can no longer be read from history. */
+  /** Whether the changes after this revision have been compacted. */
   lost(after: Revision): boolean;
   inTime(started: number): boolean;
-  /** Gives one revision to the members of a round. False: time ran out and some of them do not have it. */
+  /** Delivers one revision to the watchers in a round. Returns false if time ran out before all of them got it. */
   spread(changes: RevisionChanges, round: number, started: number): boolean;
   caughtUp(watcher: HubWatcher): void;
   compactedAway(watcher: HubWatcher): void;
 }
 
-/** Consecutive history: every change with after < revision ≤ last. */
+/** A contiguous range of history: every change with after < revision ≤ last. */
 interface Chunk {
   readonly after: Revision;
   readonly last: Revision;
@@ -44,7 +45,10 @@ interface Chunk {
 }
 
 export class CatchUp {
-  /** Lagging watchers with room, first come first served; each is in one of the two sets. */
+  /**
+   * Lagging watchers that can accept more, in FIFO order. `near` ones are served from memory, and `far` ones from the
+   * store.
+   */
   private readonly near = new Set<HubWatcher>();
   private readonly far = new Set<HubWatcher>();
   private chunk: Chunk | undefined;
@@ -53,9 +57,9 @@ export class CatchUp {
   private reading = false;
   private waiting: (() => void) | undefined;
   private closed = false;
-  /** The store is being replaced: its history is no longer that of the machine. */
+  /** True while a Raft snapshot replaces the store, whose history then does not match the state machine. */
   private suspended = false;
-  /** Changes when the store is replaced: a read that began before says nothing about the new one. */
+  /** Incremented when the store is replaced, so that reads started before then are discarded. */
   private epoch = 0;
 
   constructor(
@@ -63,7 +67,7 @@ export class CatchUp {
     private readonly recent: RecentChanges,
   ) {}
 
-  /** Nobody is behind who could take more. */
+  /** True if no lagging watcher can accept more changes. */
   get isEmpty(): boolean {
     return this.near.size === 0 && this.far.size === 0;
   }
@@ -79,14 +83,14 @@ export class CatchUp {
     this.far.delete(watcher);
   }
 
-  /** The store is about to be replaced: nothing is read from it until reset(), and what is being read is thrown away. */
+  /** Call before the store is replaced. Stops reading until reset(), and discards any read in progress. */
   suspend(): void {
     this.suspended = true;
     this.chunk = undefined;
     this.epoch++;
   }
 
-  /** The store was replaced: nothing read so far holds. The watchers are added anew by the hub. */
+  /** Call after the store was replaced. Drops all state; the hub then adds the watchers again. */
   reset(): void {
     this.suspended = false;
     this.near.clear();
@@ -183,14 +187,14 @@ export class CatchUp {
     return undefined;
   }
 
-  /** Marks those who can take the changes after `from` without a gap. */
+  /** Starts a round with the watchers that can receive the changes after `from` without a gap. */
   private begin(set: ReadonlySet<HubWatcher>, from: Revision, upTo: Revision): number {
     const round = ++this.round;
     for (const watcher of set) if (watcher.position >= from && watcher.position < upTo) watcher.round = round;
     return round;
   }
 
-  /** @param last the members of the round that are still in it have everything up to here */
+  /** @param last the watchers still in the round have received everything up to this revision */
   private finish(set: Set<HubWatcher>, round: number, last: Revision, first: HubWatcher): void {
     for (const watcher of set) {
       if (watcher.round !== round) continue;
@@ -200,7 +204,7 @@ export class CatchUp {
       set.delete(watcher);
       this.host.caughtUp(watcher);
     }
-    // Another's turn: nobody further ahead waits until the last one has arrived.
+    // Rotate for fairness, so that watchers further ahead do not wait for the slowest one.
     if (set.delete(first)) set.add(first);
   }
 
@@ -219,12 +223,12 @@ export class CatchUp {
 
   private readFailed(error: unknown): void {
     if (this.closed) return;
-    // The hub hears of the compaction in the same turn; whom it concerns is told in the next slice.
+    // The hub learns of the compaction in the same turn, and the affected watchers are notified in the next slice.
     if (error instanceof QuorateError && error.reason === 'REVISION_COMPACTED') {
       this.schedule();
       return;
     }
-    this.host.log.error({ err: error }, 'cannot read the history of changes for watches; trying again');
+    this.host.log.error({ err: error }, 'failed to read the change history for watches; retrying');
     this.waiting = this.host.after(retryMs, () => {
       this.waiting = undefined;
       this.schedule();

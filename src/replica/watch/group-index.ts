@@ -1,4 +1,4 @@
-/** Watchers by what they watch: finds those that a change concerns without asking the others. */
+/** Indexes watchers by key range, so that a change reaches the matching watchers without scanning the others. */
 import type { Key } from '../../base/ids.js';
 import { TO_THE_END } from '../../base/ranges.js';
 import type { Change, RevisionChanges } from '../../core/machine/types.js';
@@ -6,7 +6,7 @@ import { IntervalTree } from './interval-tree.js';
 import type { KeyRange } from './types.js';
 import type { HubWatcher } from './watcher.js';
 
-/** All watchers with identical ranges. What one revision means to them is filtered once and shared. */
+/** All watchers with identical ranges. Each revision is filtered once per group. */
 export class Group {
   readonly watchers = new Set<HubWatcher>();
   /** Changes of the revision being matched; empty between matches. */
@@ -17,7 +17,7 @@ export class Group {
     readonly ranges: readonly KeyRange[],
   ) {}
 
-  /** The matched changes, never to be changed again. */
+  /** Returns the matched changes, which are immutable from then on, and resets the list. */
   take(): readonly Change[] {
     const changes = this.matched;
     this.matched = [];
@@ -53,7 +53,7 @@ export class GroupIndex {
     this.unindex(group);
   }
 
-  /** Groups that the changes concern; each must be asked to take() its share. */
+  /** Returns the groups that match the changes. The caller must call take() on each. */
   match({ changes }: RevisionChanges): readonly Group[] {
     if (this.byId.size === 0) return none;
     const touched: Group[] = [];
@@ -62,7 +62,7 @@ export class GroupIndex {
       const exact = this.exact.get(key);
       if (exact) for (const group of exact) give(group, change, touched);
       this.ranged.collect(key, this.found);
-      // To set the length is a call into V8's runtime.
+      // Skip the reset if possible, because setting an array's length calls into the V8 runtime.
       if (this.found.length === 0) continue;
       for (const group of this.found) give(group, change, touched);
       this.found.length = 0;
@@ -102,7 +102,7 @@ const none: readonly Group[] = [];
 function give(group: Group, change: Change, touched: Group[]): void {
   const { matched } = group;
   if (matched.length === 0) touched.push(group);
-  // A group with overlapping ranges meets the same change twice in a row.
+  // A group with overlapping ranges matches the same change twice in a row.
   else if (matched[matched.length - 1] === change) return;
   matched.push(change);
 }

@@ -1,4 +1,4 @@
-/** Older changes than the hub keeps in memory, put together from the versions on disk. */
+/** Reconstructs changes from the key versions on disk, for revisions that the hub no longer has in memory. */
 import { QuorateError } from '../../base/errors.js';
 import type { Key, Revision } from '../../base/ids.js';
 import type { Change, RevisionChanges, VersionRef } from '../../core/machine/types.js';
@@ -6,16 +6,16 @@ import type { KeyVersion } from '../../core/model/key-version.js';
 import type { HistoryReader } from './types.js';
 
 export interface HistorySource {
-  /** Written versions with after < revision ≤ upTo in order, ending at a revision's end once maxBytes are passed. */
+  /** Returns the key versions with after < revision ≤ upTo, in order. Stops at a revision boundary after maxBytes. */
   scan(after: Revision, upTo: Revision, maxBytes: number): Promise<readonly KeyVersion[]>;
-  /** The live version of the key just before the revision, if it is still kept. */
+  /** Returns the key's live version just before the revision, unless it has been compacted. */
   previous(key: Key, revision: Revision): VersionRef | undefined;
   compacted(): Revision;
 }
 
 /**
- * Whether changes after this revision have gaps. A compaction at C scrubs what came before C and keeps all that C itself changed, deletions too, so a watch
- * may begin at C (as in etcd).
+ * Whether any change after this revision has been compacted. A compaction at C removes what came before C but keeps the
+ * changes of C itself, including deletions, so a watch may start at C (as in etcd).
  */
 export function isCompacted(after: Revision, compactedRevision: Revision): boolean {
   return after + 1 < compactedRevision;
@@ -27,7 +27,7 @@ export class StoredHistory implements HistoryReader {
   async read(after: Revision, upTo: Revision, maxBytes: number): Promise<readonly RevisionChanges[]> {
     this.check(after);
     const versions = await this.source.scan(after, upTo, maxBytes);
-    // What was scrubbed while the scan was under way may be missing from it.
+    // Check again, because a compaction during the scan may have removed versions from it.
     this.check(after);
     const revisions: RevisionChanges[] = [];
     let changes: Change[] = [];
@@ -46,8 +46,12 @@ export class StoredHistory implements HistoryReader {
   private check(after: Revision): void {
     const compacted = this.source.compacted();
     if (!isCompacted(after, compacted)) return;
-    throw new QuorateError('REVISION_COMPACTED', `changes after revision ${after} are compacted (up to ${compacted})`, {
-      compacted_revision: String(compacted),
-    });
+    throw new QuorateError(
+      'REVISION_COMPACTED',
+      `the changes after revision ${after} have been compacted (up to ${compacted})`,
+      {
+        compacted_revision: String(compacted),
+      },
+    );
   }
 }

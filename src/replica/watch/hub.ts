@@ -1,4 +1,4 @@
-/** The watch hub of a member: hands every applied change to the watchers that it concerns, and to no other. */
+/** The watch hub delivers each applied change to exactly the watchers that match it. */
 
 import { assert } from '../../base/assert.js';
 import type { Revision } from '../../base/ids.js';
@@ -14,35 +14,40 @@ import { HubWatcher, type WatcherHost } from './watcher.js';
 
 export interface HubOptions {
   readonly history: HistoryReader;
-  /** Of the machine as it stands now. */
+  /** The state machine's current revision. */
   readonly revision: Revision;
   readonly compactedRevision: Revision;
-  /** Recent changes kept in memory while somebody is behind, bytes. */
+  /** Bytes of recent changes to keep in memory while a watcher is lagging. */
   readonly recentBytes: number;
-  /** Changes up to here can be read through `history`; later ones stay in memory whatever recentBytes says. */
+  /**
+   * Changes up to this revision are readable through `history`. Later ones stay in memory regardless of recentBytes.
+   */
   readonly persistedRevision: () => Revision;
   readonly log: Log;
   /** Reports an exception that a sink has thrown. */
   readonly onSinkError: (error: unknown) => void;
-  /** Longest that handing out changes may hold the event loop, milliseconds. */
+  /** Maximum time that delivering changes may block the event loop, in milliseconds. */
   readonly sliceMs?: number;
-  /** Milliseconds of a clock that never goes back. */
+  /** A monotonic clock in milliseconds. */
   readonly now?: () => number;
   /** Runs the callback in a later turn of the event loop. */
   readonly defer?: (callback: () => void) => void;
-  /** Runs the callback after so many milliseconds. Returns what takes that back. */
+  /** Runs the callback after a delay, and returns a function that cancels it. */
   readonly after?: (milliseconds: number, callback: () => void) => () => void;
 }
 
-/** Half of what a turn of the event loop may take, because what the callbacks cause (encoding, writing) comes in lumps. */
+/** Half of the time budget of an event loop turn, because the callbacks' work (encoding, writing) comes in bursts. */
 const defaultSliceMs = 5;
-/** Recent changes kept while nobody is behind. Whatever outlives a collection or two is copied by each: more would cost every write. */
+/**
+ * Bytes of recent changes to keep while no watcher is lagging. It is small because the garbage collector copies
+ * whatever survives a collection, which would slow every write.
+ */
 const idleRecentBytes = 256 * 1024;
 
 export class Hub implements WatchHub, WatcherHost, CatchUpHost {
-  /** Of the machine. While a batch is handed out this is already its last revision. */
+  /** The state machine's revision. While a batch is being delivered, this is already its last revision. */
   revision: Revision;
-  /** Up to here every live watcher was given what concerns it. */
+  /** Every live watcher has received its changes up to this revision. */
   delivered: Revision;
   sent = 0;
   readonly history: HistoryReader;
@@ -59,9 +64,9 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
   private readonly persistedRevision: () => Revision;
   private readonly onSinkError: (error: unknown) => void;
   private busy = false;
-  /** Watchers whose streams are full. */
+  /** Number of watchers that are paused by backpressure. */
   private fullWatchers = 0;
-  /** Watches of the member itself. */
+  /** Number of the member's internal watches. */
   private own = 0;
 
   constructor(options: HubOptions) {
@@ -81,7 +86,7 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
     this.catchUp = new CatchUp(this, this.recent);
   }
 
-  /** Watches of callers. */
+  /** Number of client watches. */
   get size(): number {
     return this.index.size - this.own;
   }
@@ -99,8 +104,8 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
   }
 
   publish(changes: readonly RevisionChanges[], revision: Revision): void {
-    assert(!this.busy, 'no sink publishes');
-    assert(revision >= this.revision, 'revisions only rise');
+    assert(!this.busy, 'a sink does not publish');
+    assert(revision >= this.revision, 'revisions never decrease');
     let previous = this.revision;
     for (const each of changes) {
       assert(each.revision > previous && each.revision <= revision, 'changes come in revision order');
@@ -130,8 +135,8 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
   }
 
   reset(revision: Revision, compactedRevision: Revision): void {
-    assert(!this.busy, 'no sink resets the hub');
-    assert(revision >= this.revision, 'an image never takes the key space back');
+    assert(!this.busy, 'a sink does not reset the hub');
+    assert(revision >= this.revision, 'a Raft snapshot never lowers the revision');
     const { delivered } = this;
     this.revision = revision;
     this.delivered = revision;
@@ -221,7 +226,7 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
     return this.now() - started < this.sliceMs;
   }
 
-  /** Gives one new revision to the live watchers; when the time is up the rest of them get it by catching up. */
+  /** Delivers a new revision to the live watchers. Once the time slice is used up, the rest get it through catch-up. */
   private handOut(revisionChanges: RevisionChanges, started: number): void {
     const { revision } = revisionChanges;
     for (const group of this.index.match(revisionChanges)) {

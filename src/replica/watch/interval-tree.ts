@@ -1,15 +1,18 @@
-/** Ranges of keys that can be asked "which of you contain this key": a treap ordered by start that knows the latest end below each node. */
+/**
+ * An interval tree for finding the key ranges that contain a key. It is a treap ordered by range start, in which each
+ * node stores the maximum end of its subtree.
+ */
 import type { Key } from '../../base/ids.js';
 import { type Random, seededRandom } from '../../base/random.js';
 
 interface Node<T> {
   readonly start: Key;
-  /** Exclusive; undefined: to the end of the key space. */
+  /** Exclusive. Undefined means the end of the key space. */
   readonly end: Key | undefined;
   readonly items: T[];
-  /** Latest end among this node and all below it. */
+  /** The maximum end in this node's subtree. */
   latest: Key | undefined;
-  /** Not less than that of any node below: random, so the depth stays about logarithmic in whatever order ranges come. */
+  /** The random heap priority, which keeps the depth logarithmic for any insertion order. */
   readonly priority: number;
   left: Node<T> | undefined;
   right: Node<T> | undefined;
@@ -19,12 +22,12 @@ export class IntervalTree<T> {
   private root: Node<T> | undefined;
   private readonly random: Random = seededRandom(1);
 
-  /** Several items may have the same range. `end` undefined: to the end of the key space. */
+  /** Several items may have the same range. An undefined `end` means the end of the key space. */
   insert(start: Key, end: Key | undefined, item: T): void {
     this.root = this.inserted(this.root, start, end, item);
   }
 
-  /** Takes one item out; does nothing if it is not there. */
+  /** Removes an item, if it is present. */
   remove(start: Key, end: Key | undefined, item: T): void {
     this.root = removed(this.root, start, end, item);
   }
@@ -76,7 +79,7 @@ function removed<T>(node: Node<T> | undefined, start: Key, end: Key | undefined,
   return node;
 }
 
-/** One tree of two, where every range of `left` comes before those of `right`. */
+/** Merges two trees. Every range in `left` must sort before those in `right`. */
 function merged<T>(left: Node<T> | undefined, right: Node<T> | undefined): Node<T> | undefined {
   if (!left) return right;
   if (!right) return left;

@@ -1,12 +1,14 @@
-/** The newest changes, in memory: most watchers that fell behind are served from here. */
+/** An in-memory buffer of the newest changes, which serves most lagging watchers. */
 import { assert } from '../../base/assert.js';
 import { Fifo } from '../../base/fifo.js';
 import type { Revision } from '../../base/ids.js';
 import type { RevisionChanges } from '../../core/machine/types.js';
 
-/** What a change costs besides key and value, roughly. */
+/** The approximate memory overhead of a change, in addition to its key and value. */
 const changeOverheadBytes = 200;
-/** Values are views of their log entry; one of so many bytes counts itself, as it stays in memory with the least of them. */
+/**
+ * Values are views of their log entry and keep all of it alive, so an entry of at least this size is counted in full.
+ */
 const largeEntryBytes = 16 * 1024;
 
 export class RecentChanges {
@@ -15,10 +17,10 @@ export class RecentChanges {
   private bytes = 0;
   private lastLarge: ArrayBufferLike | undefined;
 
-  /** @param after every change of a greater revision is here */
+  /** @param start the buffer holds every change after this revision */
   constructor(private start: Revision) {}
 
-  /** Every change of a greater revision is here. */
+  /** The buffer holds every change after this revision. */
   get after(): Revision {
     return this.start;
   }
@@ -29,7 +31,7 @@ export class RecentChanges {
 
   at(position: number): RevisionChanges {
     const entry = this.entries.at(position);
-    assert(entry, 'a recent change that is asked for is in memory');
+    assert(entry, 'the requested recent change is in memory');
     return entry;
   }
 
@@ -47,7 +49,9 @@ export class RecentChanges {
     this.bytes += bytes;
   }
 
-  /** Forgets the oldest while there are more than maxBytes, but nothing after `persisted`: that can be read nowhere else. */
+  /**
+   * Evicts the oldest changes down to maxBytes. Changes after `persisted` are kept, because they exist nowhere else.
+   */
   trim(maxBytes: number, persisted: Revision): void {
     while (this.bytes > maxBytes && this.entries.length > 0) {
       const { revision } = this.at(0);
@@ -58,7 +62,7 @@ export class RecentChanges {
     }
   }
 
-  /** Position of the first entry with a greater revision; `length` when there is none. */
+  /** Returns the position of the first entry with a greater revision, or `length` if there is none. */
   positionAfter(revision: Revision): number {
     let low = 0;
     let high = this.length;
@@ -70,7 +74,7 @@ export class RecentChanges {
     return low;
   }
 
-  /** Forgets everything: the key space was replaced by an image at this revision. */
+  /** Clears the buffer after a Raft snapshot at this revision has replaced the state. */
   reset(revision: Revision): void {
     this.entries.clear();
     this.sizes.clear();

@@ -1,4 +1,6 @@
-/** What the program behind a watch of documents has reported. Kept by the member that serves the watch, in memory only. */
+/**
+ * What a consumer has reported about its document watch. The member that serves the watch keeps this in memory only.
+ */
 import { limits } from '../../base/limits.js';
 import type { ConsumerInstance } from '../../core/model/consumer.js';
 import type { HeldBack, ReportRequest } from '../../wire/proto/gen/quorate.js';
@@ -9,33 +11,33 @@ export interface CallCounts {
 }
 
 interface Period extends CallCounts {
-  /** The revision that the program acted by when the period began. */
+  /** The revision that the consumer had applied when the period started. */
   readonly from: number;
   readonly endMs: number;
 }
 
-/** Reports that come faster than asked for are added up, so that they take no more memory. */
+/** Reports that arrive faster than requested are merged, to bound memory use. */
 const shortestPeriodMs = 1_000;
 const maxPeriods = 64;
 
 export class Reports {
-  /** The program acts by everything up to here, except for what it holds back. */
+  /** The consumer has applied everything up to this revision, except the documents that it rejected (`heldBack`). */
   revision = 0;
   heldBack: readonly HeldBack[] = [];
   tookMs = 0;
-  /** The instances that its client has registered. */
+  /** The instances that the consumer's client has registered. */
   instances: readonly ConsumerInstance[] = [];
-  /** Its watch ends on purpose. */
+  /** True if the consumer is closing its watch deliberately. */
   leaving = false;
   private periods: Period[] = [];
 
-  /** @param resumedAfter the revision that the program had when its watch moved to this member */
+  /** @param resumedAfter the consumer's revision when its watch moved to this member */
   constructor(private readonly resumedAfter = 0) {}
 
   add(report: ReportRequest, nowMs: number): void {
     this.leaving ||= report.leaving;
     if (report.calls > 0) this.count(report, nowMs);
-    // It was overtaken on its way.
+    // Ignore a report that arrived out of order.
     if (report.revision < this.revision) return;
     this.revision = report.revision;
     this.heldBack = report.heldBack;
@@ -43,12 +45,12 @@ export class Reports {
     this.instances = report.instances.map(({ service, instance }) => ({ service, instance }));
   }
 
-  /** The recent calls that it served while it acted by this revision or a later one. */
+  /** Counts the recent requests that the consumer served with this revision or a later one. */
   countsFrom(revision: number, nowMs: number): CallCounts {
     return sumOfCounts(this.recent(nowMs).filter(({ from }) => from >= revision));
   }
 
-  /** The recent calls that it served before it acted by this revision. */
+  /** Counts the recent requests that the consumer served before it applied this revision. */
   countsBefore(revision: number, nowMs: number): CallCounts {
     return sumOfCounts(this.recent(nowMs).filter(({ from }) => from < revision));
   }

@@ -1,20 +1,23 @@
-/** Watches whose consumers say how far they act by what they were sent, so that a drain can wait for them. */
+/** Tracks the revisions that subscribers have acknowledged, so that a drain can wait for them. */
 
 import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { type Followed, Subscriptions, type WatchPosition } from './subscriptions.js';
 
-/** Who acts by the state of a service at a revision, as far as this member serves them. */
+/** The progress of a service's subscribers on this member toward a revision. */
 export interface SubscribersState {
   readonly subscribers: number;
   readonly acknowledged: number;
-  /** Some that have not acknowledged it. */
+  /** Names of some subscribers that have not acknowledged the revision. */
   readonly missing: readonly string[];
-  /** Some whose watches ended a moment ago before they had acknowledged it: they may be on their way to another member. */
+  /**
+   * Names of some subscribers whose watch just ended without an acknowledgment. They may be reconnecting to another
+   * member.
+   */
   readonly vanished: readonly string[];
-  /** More of those. */
+  /** Number of further vanished subscribers that are not listed. */
   readonly unnamed: number;
-  /** Those sought that are live here. */
+  /** The names in the query's `sought` that have a live watch on this member. */
   readonly found: readonly string[];
 }
 
@@ -22,13 +25,13 @@ export interface SubscribersQuery {
   readonly namespace: string;
   readonly service: string;
   readonly revision: Revision;
-  /** Names of subscribers that vanished elsewhere. */
+  /** Names of subscribers that vanished from other members. */
   readonly sought: readonly string[];
 }
 
 class Subscriber {
   acknowledged = 0;
-  /** The first user who watched under this name. */
+  /** The first user that watched under this name. */
   user: string | undefined;
   readonly watches = new Set<SubscribedWatch>();
 
@@ -36,7 +39,7 @@ class Subscriber {
 }
 
 class SubscribedWatch {
-  /** When it ended; undefined: it is live. */
+  /** When the watch ended. Undefined while it is live. */
   endedAt: number | undefined;
 
   constructor(
@@ -51,26 +54,26 @@ class SubscribedWatch {
 }
 
 /**
- * Only what was sent to it can be acknowledged, whatever a subscriber says of the future or of another watch of its own; and where nothing that was sent
- * says anything about the revision, what came last before is enough.
+ * Whether a watch has acknowledged the state at `revision`. The watch must have been sent up to that revision, whatever
+ * the subscriber claims. If it had no changes since an earlier revision, acknowledging that one is enough.
  */
 export function actsBy(revision: number, { told, news }: WatchPosition, acknowledged: number): boolean {
   return told >= revision && acknowledged >= Math.min(revision, news);
 }
 
 export class Subscribers {
-  /** Also those that no drain waits for. */
+  /** All subscriptions, including those that drains do not wait for. */
   readonly all = new Subscriptions(() => this.now());
   private readonly byName = new Map<string, Subscriber>();
-  /** By 'namespace/service', and 'namespace/' for those that follow all services. */
+  /** Keyed by 'namespace/service', or by 'namespace/' for watches on all services. */
   private readonly byService = new Map<string, Set<SubscribedWatch>>();
-  /** Ended ones that are not forgotten yet, oldest first. */
+  /** Recently ended watches, oldest first. */
   private readonly ended = new Set<SubscribedWatch>();
 
-  /** @param now milliseconds of a clock that never goes back */
+  /** @param now a monotonic clock in milliseconds */
   constructor(private readonly now: () => number) {}
 
-  /** A watch of the subscriber begins. Returns what tells that it has ended. */
+  /** Registers a subscriber's watch. Returns a function to call when the watch ends. */
   add(name: string, followed: Followed, position: WatchPosition, user?: string): () => void {
     this.forgetEnded();
     let subscriber = this.byName.get(name);
@@ -89,7 +92,10 @@ export class Subscribers {
     return () => this.end(watch);
   }
 
-  /** It acts by everything up to the revision that it was sent. False: no watch of it is served here. */
+  /**
+   * Records that the subscriber has applied everything up to `revision`. Returns false if it has no live watch on this
+   * member.
+   */
   acknowledge(name: string, revision: number): boolean {
     this.forgetEnded();
     const subscriber = this.byName.get(name);
@@ -103,12 +109,18 @@ export class Subscribers {
     return this.byName.get(name)?.acknowledged ?? 0;
   }
 
-  /** Names of subscribers are shown to all who may read the service, so knowing one proves nothing. */
+  /**
+   * Whether the name belongs to a different user. Anyone who can read the service sees the names, so a name proves
+   * nothing.
+   */
   isOfAnother(name: string, user: string | undefined): boolean {
     return (this.byName.get(name)?.user ?? user) !== user;
   }
 
-  /** It goes on purpose: nobody waits for it. False: no watch of it is served here. */
+  /**
+   * Removes a subscriber that leaves deliberately, so drains do not wait for it. Returns false if it has no watch on
+   * this member.
+   */
   leave(name: string): boolean {
     const subscriber = this.byName.get(name);
     if (!subscriber) return false;
@@ -118,7 +130,7 @@ export class Subscribers {
 
   state({ namespace, service, revision, sought }: SubscribersQuery): SubscribersState {
     this.forgetEnded();
-    /** Whether all live watches of it have acknowledged. */
+    /** For each subscriber, whether all of its live watches have acknowledged the revision. */
     const live = new Map<Subscriber, boolean>();
     const gone: SubscribedWatch[] = [];
     for (const key of [`${namespace}/${service}`, `${namespace}/`]) {

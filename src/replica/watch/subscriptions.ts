@@ -1,21 +1,21 @@
-/** The watches of services and documents, for people and releases that ask who follows what. */
+/** The registry of service and document watches, which subscriber listings and canary releases query. */
 import { limits } from '../../base/limits.js';
 import type { Consumer } from '../../core/model/consumer.js';
 import type { ReportRequest } from '../../wire/proto/gen/quorate.js';
 import type { Reports } from './reports.js';
 
-/** What a watch of a subscriber follows. */
+/** The services that a subscriber watches. */
 export interface Followed {
   readonly namespace: string;
-  /** None: every service of the namespace. */
+  /** If empty, every service in the namespace. */
   readonly services: readonly string[];
 }
 
-/** How far a watch of a subscriber is. */
+/** The progress of a subscriber's watch. */
 export interface WatchPosition {
-  /** Everything that it selects was sent up to here; 0: nothing yet. */
+  /** All matching changes up to this revision have been sent. 0 if nothing has been sent yet. */
   readonly told: number;
-  /** The newest revision with which something was sent. */
+  /** The latest revision at which a change was actually sent. */
   readonly news: number;
 }
 
@@ -24,7 +24,7 @@ export interface Documents {
   readonly namespace: string;
   readonly selects: (key: string) => boolean;
   readonly consumer: Consumer | undefined;
-  /** Undefined: it does not report. */
+  /** Undefined if the consumer does not send reports. */
   readonly reports: Reports | undefined;
 }
 
@@ -32,13 +32,13 @@ export type Subject = ({ readonly kind: 'services' } & Followed) | Documents;
 
 export interface Subscription<Of extends Subject = Subject> {
   readonly subject: Of;
-  /** Empty: it gave none. */
+  /** Empty if the subscriber gave no name. */
   readonly name: string;
   readonly user: string | undefined;
   readonly address: string;
   readonly sinceMs: number;
   readonly position: WatchPosition;
-  /** Undefined: it is open. */
+  /** Undefined while the watch is open. */
   readonly end?: { readonly atMs: number; readonly revision: number };
 }
 
@@ -48,27 +48,27 @@ export function isOfDocuments(subscription: Subscription): subscription is Subsc
 
 export class Subscriptions implements Iterable<Subscription> {
   private readonly open = new Set<Subscription>();
-  /** Oldest first. */
+  /** Ended subscriptions that are being retained, oldest first. */
   private readonly kept = new Set<Subscription>();
-  /** The newest of each name and user. */
+  /** The newest subscription for each name and user. */
   private readonly named = new Map<string, Subscription>();
-  /** Counts beginnings and reports. */
+  /** Counters that increase on each new watch and each report. */
   readonly changes = { services: 0, documents: 0 };
 
-  /** @param now milliseconds of a clock that never goes back */
+  /** @param now a monotonic clock in milliseconds */
   constructor(readonly now: () => number) {}
 
   get size(): number {
     return this.open.size;
   }
 
-  /** Those that have ended lately and were to be kept. */
+  /** The recently ended subscriptions that are being retained. */
   get ended(): Iterable<Subscription> {
     this.forgetOld();
     return this.kept;
   }
 
-  /** Returns what tells that it has ended: with the revision of that moment, if it is to be kept. */
+  /** Returns a function to call when the watch ends. Pass it the current revision to retain the subscription. */
   add(subscription: Subscription): (keepAt?: number) => void {
     const { name, user, subject } = subscription;
     this.changes[subject.kind]++;
@@ -82,13 +82,16 @@ export class Subscriptions implements Iterable<Subscription> {
     };
   }
 
-  /** False: the user has no such open watch here. A goodbye counts all the same, as the end of the stream may overtake it. */
+  /**
+   * Returns false if the user has no such open watch on this member. A leave report is accepted after the watch has
+   * ended, because the end of the stream may arrive first.
+   */
   report(report: ReportRequest, user: string | undefined): boolean {
     const subscription = this.named.get(keyOf(report.subscriber, user));
     if (!subscription || (subscription.end && !report.leaving)) return false;
     const { subject } = subscription;
     if (subject.kind !== 'documents' || !subject.reports) return false;
-    // Periodic reports of calls change nothing that the console shows.
+    // Periodic request counts change nothing that the console shows.
     if (report.calls === 0 || report.revision !== subject.reports.revision) this.changes[subject.kind]++;
     subject.reports.add(report, this.now());
     return true;
@@ -99,7 +102,7 @@ export class Subscriptions implements Iterable<Subscription> {
   }
 
   private keep(subscription: Subscription, revision: number): void {
-    // A copy, since the position is the whole stream.
+    // Copy the fields, because `position` is the stream object and would keep it alive.
     const { told, news } = subscription.position;
     const ended = { ...subscription, position: { told, news }, end: { atMs: this.now(), revision } };
     const key = keyOf(ended.name, ended.user);

@@ -1,9 +1,9 @@
-/** The contract of the watch hub: what protocols ask for and what they get. */
+/** The watch hub's interface to the protocols. */
 import type { Key, Revision } from '../../base/ids.js';
 import type { Change, RevisionChanges } from '../../core/machine/types.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 
-/** `end` undefined: the one key; '\0': to the end of the key space; else exclusive. */
+/** `end` is exclusive. If it is undefined, the range is the single key; '\0' means the end of the key space. */
 export interface KeyRange {
   readonly key: Key;
   readonly end: Key | undefined;
@@ -11,55 +11,70 @@ export interface KeyRange {
 
 export interface WatchSink {
   /**
-   * All changes of one revision that fall into the watch's ranges, in operation order. Watchers of identical ranges get the same array, so an
-   * encoding can be cached on it. Returns false when the stream's queue is full: this call's changes count as delivered all the same (as with a
-   * stream's write), but the watcher holds nothing more for it and reads on from history after resume().
+   * Receives the changes of one revision that match the watch, in operation order. Watchers with identical ranges get
+   * the same array, so its encoding can be cached. Return false for backpressure, as with a stream's write(): these
+   * changes still count as delivered, nothing more is buffered, and the watcher continues from history after resume().
    */
   onChanges(revision: Revision, changes: readonly Change[]): boolean;
-  /** The next revision to deliver is compacted. The watcher has ended; a native stream sends a resync and watches anew, etcd's cancels. */
+  /**
+   * Called when the next revision to deliver has been compacted, which ends the watcher. A native stream then resyncs
+   * and watches again; an etcd watch is canceled.
+   */
   onCompacted(compactedRevision: Revision): void;
-  /** A watcher that was catching up has become live. Never called from inside watch() or resume(): look at `live` after those. */
+  /**
+   * Called when a lagging watcher has caught up. It is never called from within watch() or resume(), so check `live`
+   * after those.
+   */
   onLive?(): void;
-  /** Of the member itself: not counted among the watches of callers. If it throws, it gets onCompacted() and starts over. */
+  /**
+   * Marks an internal watch, which is not counted as a client watch. If its sink throws, it gets onCompacted() and
+   * starts over.
+   */
   readonly isOwn?: true;
 }
 
 export interface Watcher {
-  /** Every change up to here was delivered (or did not concern this watch): what a progress message may say. */
+  /** Every matching change up to this revision has been delivered, so a progress notification may report it. */
   readonly deliveredRevision: Revision;
-  /** Live: gets changes as they are applied. Otherwise it is catching up from history, or its stream is full. */
+  /** True if changes are delivered as they are applied. False while catching up or paused. */
   readonly live: boolean;
-  /** The stream is full for another reason than what onChanges was given: the same as returning false there. */
+  /** Applies backpressure, as if onChanges() had returned false. */
   pause(): void;
-  /** The stream has room again. */
+  /** Resumes delivery after backpressure. */
   resume(): void;
-  /** Ends the watch; no callback comes after it. Allowed at any time, also inside a callback. */
+  /** Ends the watch; no callback follows. It may be called at any time, including from a callback. */
   cancel(): void;
 }
 
-/** Older changes than the hub keeps in memory, from the store. */
+/** Reads changes from the store that the hub no longer has in memory. */
 export interface HistoryReader {
-  /** Whole revisions with after < revision ≤ upTo, in order, about maxBytes at a time. Fails with QuorateError REVISION_COMPACTED. */
+  /**
+   * Returns complete revisions with after < revision ≤ upTo, in order, about maxBytes at a time. Rejects with
+   * REVISION_COMPACTED.
+   */
   read(after: Revision, upTo: Revision, maxBytes: number): Promise<readonly RevisionChanges[]>;
 }
 
 export interface WatchHub {
   /**
-   * Calls nothing back before it returns.
-   * @param after deliver changes with a greater revision; may lie in the future (then nothing comes before it). If after + 1 lies before the
-   *   compacted revision the sink hears so, even where the changes are still in memory.
+   * Starts a watch. The sink is never called synchronously.
+   * @param after only changes after this revision are delivered; it may be in the future. If after + 1 is below the
+   * compacted revision, the sink gets onCompacted(), even if the changes are still in memory.
    */
   watch(ranges: readonly KeyRange[], after: Revision, sink: WatchSink): Watcher;
-  /** Called by the replica after each applied batch, with `revision` = the machine's. */
+  /** Called by the replica after each applied batch, with the state machine's new revision. */
   publish(changes: readonly RevisionChanges[], revision: Revision): void;
-  /** A compaction was applied. */
+  /** Called when a compaction has been applied. */
   compacted(revision: Revision): void;
-  /** The store is about to be replaced by an image; until reset() its history is not that of the machine. */
+  /** Called before a Raft snapshot replaces the store. Its history is unusable until reset(). */
   replacing(): void;
-  /** The machine was replaced by an image at this revision: every watcher reads on from there or learns that it is compacted. */
+  /**
+   * Called after a Raft snapshot at this revision was installed. Each watcher catches up from history or gets
+   * onCompacted().
+   */
   reset(revision: Revision, compactedRevision: Revision): void;
   readonly size: number;
-  /** Changes that were handed to watches of callers. */
+  /** Number of changes delivered to client watches. */
   readonly sent: number;
 }
 

@@ -2,9 +2,9 @@ import type { Revision } from '../../base/ids.js';
 import type { Group } from './group-index.js';
 import type { Watcher, WatchSink } from './types.js';
 
-/** What a watcher needs of its hub. */
+/** The part of the hub that a watcher uses. */
 export interface WatcherHost {
-  /** Every change up to here has been handed to the live watchers. */
+  /** Every change up to this revision has been delivered to the live watchers. */
   readonly delivered: Revision;
   readonly revision: Revision;
   paused(watcher: HubWatcher): void;
@@ -13,20 +13,23 @@ export interface WatcherHost {
 }
 
 /**
- * live: whatever it has not been given did not concern it, and the next change is handed to it when applied.
- * lagging: `position` says how far it got; the rest comes from memory or history.
+ * - live: the watcher has all matching changes and gets the next one when it is applied.
+ * - lagging: the watcher has the changes up to `position` and gets the rest from memory or history.
  */
 type State = 'live' | 'lagging' | 'ended';
 
 export class HubWatcher implements Watcher {
   state: State = 'live';
-  /** Its stream's queue is full: it is given nothing until resume(). A live one stays live until a change concerns it. */
+  /** True while paused by backpressure. A paused watcher stays live until it misses a change. */
   full = false;
-  /** Live: deliver nothing up to here. Lagging: everything up to here was delivered. */
+  /** If live, changes up to this revision are skipped. If lagging, changes up to this revision have been delivered. */
   position: Revision;
-  /** It asked for a revision that is compacted: it is to hear so, even if the changes are still in memory. */
+  /**
+   * True if the watch started at a compacted revision. It must get onCompacted() even if the changes are still in
+   * memory.
+   */
   refused = false;
-  /** The catch-up round that it takes part in; 0: none. */
+  /** The catch-up round that the watcher is in, or 0. */
   round = 0;
   group: Group | undefined;
 
@@ -45,7 +48,7 @@ export class HubWatcher implements Watcher {
   get deliveredRevision(): Revision {
     if (this.state !== 'live') return this.position;
     const { delivered, revision } = this.host;
-    // A position in the future is no statement about what was delivered.
+    // A start revision in the future says nothing about what has been delivered.
     return this.position > delivered && this.position <= revision ? this.position : delivered;
   }
 
@@ -70,7 +73,7 @@ export class HubWatcher implements Watcher {
     this.host.cancelled(this);
   }
 
-  /** Falls behind: it has everything before `missed`, the revision that it is not given now. */
+  /** Marks the watcher as lagging. `missed` is the first revision that it did not receive. */
   lag(missed: Revision): void {
     this.position = (missed - 1) as Revision;
     this.state = 'lagging';

@@ -1,6 +1,7 @@
 /**
- * The leader's stamps of cluster time. Time passes only while there is a leader, and at most by `maxStepMs` beyond the last stamp
- * that was committed and applied: a leader that was paused, or stuck on its disk, cannot expire leases whose keep-alives wait in its queues.
+ * Generates the leader's cluster clock timestamps. Cluster time advances only while there is a leader, and at most
+ * `maxStepMs` past the last applied timestamp. So a leader that was paused or stalled on disk cannot expire leases
+ * whose keep-alives are still queued.
  */
 import { type ClusterTime, clusterTime } from '../../base/ids.js';
 
@@ -10,19 +11,19 @@ export class ClusterClock {
 
   constructor(private readonly maxStepMs: number) {}
 
-  /** This member leads from now on; `newest` is the newest stamp in its log. */
+  /** Called on becoming leader. `newest` is the latest timestamp in the log. */
   begin(newest: ClusterTime, now: number): void {
     this.last = newest;
     this.lastAt = now;
   }
 
-  /** What the next stamp would be. */
+  /** Returns the next timestamp without advancing the clock. */
   peek(now: number, applied: ClusterTime): ClusterTime {
     const elapsed = Math.max(0, Math.floor(now - this.lastAt));
     return clusterTime(Math.max(this.last, Math.min(this.last + elapsed, applied + this.maxStepMs)));
   }
 
-  /** The stamp of a batch made now. Time beyond the step is lost on purpose. */
+  /** Returns the timestamp for a new batch. Elapsed time beyond `maxStepMs` is deliberately dropped. */
   stamp(now: number, applied: ClusterTime): ClusterTime {
     const stamp = this.peek(now, applied);
     const elapsed = Math.floor(now - this.lastAt);

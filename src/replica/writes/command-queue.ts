@@ -1,15 +1,18 @@
 import type { OutcomeCallback, Waiting } from '../types.js';
 
-/** What a command costs in the queue beyond its bytes: small ones are not free. */
+/** The fixed cost of a queued command, in addition to its size, so that small commands are not free. */
 const costPerCommand = 1_024;
 
-/** One caller's command. */
+/** A pending write. */
 export class Pending implements Waiting {
-  /** Its share of what is on its way to the leader. */
+  /** The bytes that this command has in flight to the leader. */
   underWay = 0;
-  /** The memory that it may add to the state: an upper bound until it has passed the quota gate, then what is reserved for it. */
+  /**
+   * The memory that the command may add to the state: an upper bound before the quota gate, and the reserved amount
+   * after it.
+   */
   growth = 0;
-  /** Behind and before it in its queue. */
+  /** Links in the command's queue. */
   next: Pending | undefined;
   previous: Pending | undefined;
 
@@ -17,10 +20,10 @@ export class Pending implements Waiting {
     private readonly keeper: { forget(pending: Pending): void },
     public bytes: Uint8Array,
     readonly deadline: number,
-    /** When it came, in the queue's clock, which may be a little slow. */
+    /** The arrival time, by the queue's clock, which may lag slightly. */
     readonly at: number,
     public done: OutcomeCallback | undefined,
-    /** Where it waits; undefined from when it has its sequence. */
+    /** The queue that holds the command. Undefined once it has been dequeued. */
     public queue: CommandQueue | undefined,
   ) {}
 
@@ -28,28 +31,28 @@ export class Pending implements Waiting {
     return this.bytes.length + costPerCommand;
   }
 
-  /** The caller no longer waits. */
+  /** Called when the client stops waiting. */
   cancel(): void {
     if (this.done !== undefined) this.keeper.forget(this);
   }
 }
 
 /**
- * The commands of one connection that wait for their turn; part of the queue of one replica at a time. Queues take turns, so what one connection
- * sends does not delay another one.
+ * The queued commands of one connection. Queues are served in turn, so one connection cannot delay another. A queue
+ * belongs to one replica's FairQueue at a time.
  */
 export class CommandQueue {
-  /** Commands that wait, and their cost. */
+  /** The number of queued commands and their total cost. */
   size = 0;
   cost = 0;
-  /** What it may still take out in this turn. */
+  /** The cost that this queue may still dequeue in its current turn. */
   credit = 0;
-  /** In one of the lists of the queue, before this one. */
+  /** Whether this queue is in one of FairQueue's lists. `next` is its successor there. */
   listed = false;
   next: CommandQueue | undefined;
-  /** How long the command that was taken last had waited, ms. */
+  /** How long the last dequeued command had waited, in milliseconds. */
   lastWaitMs = 0;
-  /** New commands are refused: see FairQueue. */
+  /** True while new commands are rejected; see FairQueue. */
   shedding = false;
   private slowSince: number | undefined;
   private goal = 0;
@@ -57,8 +60,8 @@ export class CommandQueue {
   private newest: Pending | undefined;
 
   /**
-   * @param urgent goes before all others and is never refused: what keeps leases alive, and the member's own
-   * @param patient is not refused for waiting: it sends no more than a little before it is answered, however long that takes
+   * @param urgent has priority over other queues and is never shed; for lease keep-alives and the member's own commands
+   * @param selfLimiting is never shed for long waits, because the sender limits how much it has in flight
    */
   constructor(
     readonly urgent = false,
@@ -74,7 +77,7 @@ export class CommandQueue {
     this.cost += pending.cost;
   }
 
-  /** Takes the oldest one out. */
+  /** Removes and returns the oldest command. */
   shift(): Pending | undefined {
     const { oldest } = this;
     if (oldest) this.remove(oldest);
@@ -94,14 +97,15 @@ export class CommandQueue {
     this.cost -= pending.cost;
   }
 
-  /** Oldest first. */
+  /** Iterates oldest first. */
   *[Symbol.iterator](): Iterator<Pending> {
     for (let pending = this.oldest; pending; pending = pending.next) yield pending;
   }
 
   /**
-   * One was taken out that had waited so long. Longer than slowMs for patienceMs without a break is too long: then nothing is added until half of what waits
-   * is gone, or waits are short. Until all is gone would be too late: meanwhile there would be nothing to do.
+   * Updates the load shedding state after a dequeue. Shedding starts once waits have exceeded `slowMs` continuously for
+   * `intervalMs`. It stops when half of the backlog is gone or waits are short again; draining the whole queue first
+   * would leave the member idle.
    */
   onTaken(waitMs: number, now: number, slowMs: number, patienceMs: number): void {
     this.lastWaitMs = waitMs;
@@ -120,14 +124,14 @@ export class CommandQueue {
     }
   }
 
-  /** Nothing waits. */
+  /** Resets the load shedding state when the queue becomes empty. */
   onEmpty(): void {
     this.slowSince = undefined;
     this.shedding = false;
   }
 }
 
-/** Queues one behind the other; each is in one such list at most. */
+/** An intrusive linked list of queues. A queue can be in at most one list. */
 export class QueueList {
   first: CommandQueue | undefined;
   private last: CommandQueue | undefined;

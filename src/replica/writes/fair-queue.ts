@@ -1,37 +1,47 @@
 /**
- * Commands that wait to be handed to the leader, in a queue for each connection. Queues take turns by cost, a queue that was idle comes before those that have
- * a backlog (deficit round robin with new flows first, RFC 8290), and a queue in which commands have waited for too long, for too long, takes no more
- * (CoDel's measure, RFC 8289, where the queue begins: what is refused has cost little yet). Nothing is refused while waits are short, however many wait.
+ * Fair queuing and load shedding for the commands that wait to be sent to the leader, with one queue per connection.
+ * Queues are served by cost, and a previously idle queue goes before those with a backlog (deficit round robin with new
+ * flows first, RFC 8290). A queue whose wait time stays high rejects new commands (CoDel's criterion, RFC 8289, applied
+ * on enqueue, where rejecting is cheapest). A long queue with short waits is not shed.
  */
 import { QuorateError } from '../../base/errors.js';
 import { CommandQueue, type Pending, QueueList } from './command-queue.js';
 
 export interface QueueBounds {
-  /** Most commands and bytes of them that wait in all, and of one connection. */
+  /** Maximum number and size of queued commands, in total and per connection. */
   readonly pendingCommands: number;
   readonly pendingBytes: number;
   readonly queueCommands: number;
   readonly queueBytes: number;
-  /** Above this wait a connection is slow, and after being slow for so long it takes no more until it is not; milliseconds. */
+  /**
+   * A connection is slow while its commands wait longer than `slowWaitMs`. After `slowPatienceMs` of that, its new
+   * commands are rejected.
+   */
   readonly slowWaitMs: number;
   readonly slowPatienceMs: number;
 }
 
-/** Why callers were refused: their connection's commands wait too long, or are too many; the member has too many; these had to make room for those of others. */
+/**
+ * Why a write was shed:
+ * - wait: its connection's commands wait too long.
+ * - connection: its connection has too many queued commands.
+ * - member: the member has too many queued commands.
+ * - displaced: it was evicted to make room for another connection's commands.
+ */
 export type ShedCause = 'wait' | 'connection' | 'member' | 'displaced';
 export type ShedCalls = Readonly<Record<ShedCause, number>>;
 
-/** Cost that a queue may take out before it is the next one's turn. */
+/** The cost that a queue may dequeue per turn. */
 const quantum = 4_096;
-/** Callers are told to come back after whole multiples of this, ms; and after no longer than that. */
+/** The granularity and the maximum of the retry delay suggested to clients, in milliseconds. */
 const retryGrainMs = 100;
 const longestRetryMs = 5_000;
 
 const sentences: Readonly<Record<ShedCause, string>> = {
-  wait: 'the writes of this connection wait for too long already; try again later',
+  wait: 'writes on this connection are waiting too long; try again later',
   connection: 'this connection has too many writes waiting; try again later',
   member: 'this member has too many writes waiting; try again later',
-  displaced: 'this write had to make room for those of other connections; try again later',
+  displaced: 'this write was dropped to make room for writes from other connections; try again later',
 };
 
 export class FairQueue {
@@ -41,7 +51,7 @@ export class FairQueue {
   private readonly urgent = new QueueList();
   private readonly fresh = new QueueList();
   private readonly old = new QueueList();
-  /** The one that cost most when something was added last. */
+  /** The queue with the highest cost as of the last push. */
   private heaviest = new CommandQueue();
   private refusal: QuorateError | undefined;
   private refusedFor: ShedCause | undefined;
@@ -53,7 +63,7 @@ export class FairQueue {
     return this.counts;
   }
 
-  /** What to tell a caller whose command this queue cannot take now; undefined: it can. */
+  /** Returns the error for a command that the queue cannot accept now, or undefined if it can. */
   refuse(queue: CommandQueue, bytes: number): QuorateError | undefined {
     if (queue.urgent) return undefined;
     const { queueCommands, queueBytes } = this.bounds;
@@ -81,8 +91,8 @@ export class FairQueue {
   }
 
   /**
-   * The next command, which is no longer here then.
-   * @param since how long it waited counts from this time at the earliest: nobody could take it before
+   * Dequeues the next command.
+   * @param since the earliest time from which waiting counts, because no leader was available before it
    */
   shift(now: number, since: number): Pending | undefined {
     for (;;) {
@@ -106,13 +116,13 @@ export class FairQueue {
       }
       queue.onEmpty();
       list.shift();
-      // One that sends a little at a time must not be new each time, or those with a backlog would never get their turn.
+      // Move it to the old list, or a connection that sends a trickle would always count as new and starve the others.
       if (list === this.fresh) this.old.push(queue);
       else queue.listed = false;
     }
   }
 
-  /** Its caller is gone. */
+  /** Removes a canceled command. */
   remove(pending: Pending, queue: CommandQueue): void {
     this.size--;
     this.bytes -= pending.bytes.length;
@@ -120,7 +130,7 @@ export class FairQueue {
     if (queue.size === 0) queue.onEmpty();
   }
 
-  /** All that wait. */
+  /** Iterates over all queued commands. */
   *[Symbol.iterator](): Iterator<Pending> {
     for (const list of [this.urgent, this.fresh, this.old]) for (const queue of list) yield* queue;
   }
@@ -130,7 +140,7 @@ export class FairQueue {
     return this.size >= pendingCommands || (this.size > 0 && this.bytes + bytes > pendingBytes);
   }
 
-  /** The oldest of the queue that costs most has waited longest for nothing: its turn is far away. */
+  /** Evicts the oldest command of the most expensive queue, whose turn is the furthest away. */
   private displace(queue: CommandQueue): void {
     const pending = queue.shift();
     if (!pending) return;
@@ -145,7 +155,7 @@ export class FairQueue {
     this.counts[cause]++;
     const wait = Math.max(queue.lastWaitMs, this.bounds.slowWaitMs / 2);
     const retryMs = Math.min(Math.ceil(wait / retryGrainMs) * retryGrainMs, longestRetryMs);
-    // One error for many callers: making it costs more than all the rest of a refusal.
+    // Reuse the error object, because creating one costs more than the rest of a rejection.
     if (this.refusal && this.refusedFor === cause && this.retryMs === retryMs) return this.refusal;
     this.refusedFor = cause;
     this.retryMs = retryMs;

@@ -1,4 +1,4 @@
-/** Hands this member's commands to the leader, which may be this member. */
+/** Sends this member's commands to the leader, which may be this member. */
 import type { Machine } from '../../core/machine/machine.js';
 import type { Raft } from '../../core/raft/raft.js';
 import type { RaftStatus } from '../../core/raft/types.js';
@@ -21,7 +21,7 @@ export class Forwarding {
     if (role === 'leader') {
       for (let run = this.proposals.take(now); run; run = this.proposals.take(now))
         this.leadership.add({ member: memberId, incarnation, ...run }, machine.originState(memberId));
-      // While a batch is being written the next one gathers: fewer, larger entries.
+      // While a batch is being written, let commands accumulate into fewer, larger entries.
       if (!this.persister.busy) this.leadership.propose(raft, machine, now);
     } else if (leader !== undefined && transport.isConnected(leader)) {
       for (let run = this.proposals.take(now); run; run = this.proposals.take(now))

@@ -1,6 +1,6 @@
 /**
- * The leader's queue of commands that wait for a place in the log. It lets each origin's sequence pass once and without gaps, as the machine will: so a
- * member that sends everything again after an election does not fill the log with repeats.
+ * The leader's queue of commands that are waiting to be appended. It deduplicates by each member's sequence numbers, as
+ * the state machine does, so a member that resends everything after an election does not fill the log with duplicates.
  */
 import type { MemberId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -20,20 +20,23 @@ export class Intake {
     return this.runs.length === 0;
   }
 
-  /** A new leadership begins: nothing is queued and nothing is known of the origins. */
+  /** Clears the queue and the known sequence numbers when leadership changes. */
   reset(): void {
     this.runs = [];
     this.origins.clear();
   }
 
-  /** What the machine or an entry of the log already holds of an origin. */
+  /** Records a member's last sequence number that is already in the state machine or the log. */
   note(member: MemberId, incarnation: number, lastSequence: number): void {
     const known = this.origins.get(member);
     if (!known || incarnation > known.incarnation) this.origins.set(member, { incarnation, lastSequence });
     else if (incarnation === known.incarnation && lastSequence > known.lastSequence) known.lastSequence = lastSequence;
   }
 
-  /** Queues what is new of a run; a run of an older incarnation, or one with a gap before it, is dropped and will be sent again. */
+  /**
+   * Queues the new commands of a run. A run from an older incarnation, or after a gap, is dropped; the sender resends
+   * it.
+   */
   add(run: EncodedRun): void {
     let known = this.origins.get(run.member);
     if (!known || run.incarnation > known.incarnation) {
@@ -51,7 +54,9 @@ export class Intake {
     );
   }
 
-  /** Takes everything out, cut into groups that each make one entry of about `limits.entryBytes` and `limits.entryWrites`. */
+  /**
+   * Drains the queue into groups that each fill one log entry of about `limits.entryBytes` and `limits.entryWrites`.
+   */
   take(): EncodedRun[][] {
     const groups: EncodedRun[][] = [];
     let group: EncodedRun[] = [];

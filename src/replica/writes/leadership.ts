@@ -1,4 +1,4 @@
-/** What this member does while it leads: gives commands their place in the log under a stamp of the cluster clock. */
+/** The leader's write path: appends commands to the log, timestamped with the cluster clock. */
 import type { ClusterTime, Index, MemberId } from '../../base/ids.js';
 import type { Machine } from '../../core/machine/machine.js';
 import type { OriginState } from '../../core/machine/types.js';
@@ -17,16 +17,17 @@ interface Proposed {
 export class Leadership {
   private readonly intake = new Intake();
   private readonly clock: ClusterClock;
-  /** Encoded entries that Raft would not take yet, because leadership is being handed over. */
+  /** Encoded entries that Raft has not accepted yet, because a leadership transfer is in progress. */
   private unproposed: Uint8Array[] = [];
   private lastProposalAt = 0;
-  /** What this leadership proposed and the machine has not applied, oldest first. */
+  /** The entries proposed in this term and not applied yet, oldest first. */
   private unapplied: Proposed[] = [];
   private unappliedBytes = 0;
 
   /**
-   * @param electionMs also the most that the cluster clock moves between two commits
-   * @param maxUnappliedBytes above it nothing is proposed: what comes gathers and makes fewer, larger entries, as etcd bounds its uncommitted size
+   * @param electionMs the election timeout, which also caps how far the cluster clock advances between two commits
+   * @param maxUnappliedBytes above this nothing is proposed, so commands accumulate into fewer, larger entries (like
+   * etcd's limit on uncommitted size)
    * @param wall the wall clock
    */
   constructor(
@@ -38,7 +39,7 @@ export class Leadership {
     this.clock = new ClusterClock(electionMs);
   }
 
-  /** A new term of ours begins: the clock goes on from the newest stamp in the log, and so do the origins' sequences. */
+  /** Called on becoming leader. The cluster clock and each member's sequence number continue from the log. */
   begin(raft: Raft, machine: Machine, members: readonly MemberId[], now: number): void {
     this.end();
     let newest: ClusterTime = machine.clock;
@@ -55,7 +56,7 @@ export class Leadership {
     this.lastProposalAt = now;
   }
 
-  /** Leadership is lost: what waits here will be sent again by its origins. */
+  /** Called on losing leadership. Queued commands are dropped, and the members that sent them will resend them. */
   end(): void {
     this.stages?.onDeposed();
     this.intake.reset();
@@ -65,15 +66,15 @@ export class Leadership {
   }
 
   /**
-   * Commands of this or another member.
-   * @param applied what the machine has of that origin: entries that were applied since this leadership began may hold more than we knew
+   * Queues commands from this or another member.
+   * @param applied that member's sequence state in the state machine, which may be ahead of what the intake knows
    */
   add(run: EncodedRun, applied: OriginState | undefined): void {
     if (applied) this.intake.note(run.member, applied.incarnation, applied.lastSequence);
     this.intake.add(run);
   }
 
-  /** Appends everything that waits, unless too much is on its way already. */
+  /** Appends all queued commands, unless too many bytes are already unapplied. */
   propose(raft: Raft, machine: Machine, now: number): void {
     if (!this.hasRoom(machine.appliedIndex)) return;
     if (this.unproposed.length === 0) {
@@ -84,8 +85,8 @@ export class Leadership {
   }
 
   /**
-   * Appends an empty batch if the machine wants one: leases are due or there is other work left, or there are leases or guarded releases and the cluster clock, which moves only
-   * by commits, would fall behind.
+   * Appends an empty batch if the state machine needs one: for expired leases or other pending work, or to advance the
+   * cluster clock for leases and canary analysis, since the clock advances only with commits.
    */
   proposeUpkeep(raft: Raft, machine: Machine, now: number): void {
     if (!this.intake.isEmpty || this.unproposed.length > 0 || !this.hasRoom(machine.appliedIndex)) return;
@@ -98,7 +99,7 @@ export class Leadership {
     this.append(raft, now);
   }
 
-  /** Appends what waits, or an empty batch if nothing does. */
+  /** Appends the queued commands, or an empty batch if there are none. */
   proposeAnything(raft: Raft, machine: Machine, now: number): void {
     if (this.unproposed.length === 0 && this.intake.isEmpty) this.unproposed.push(this.encode([], machine, now));
     this.propose(raft, machine, now);

@@ -1,6 +1,7 @@
 /**
- * How many commands of this member may be on their way to being applied. What is on its way is in order for good, so a queue that is fair must not hand out
- * more than keeps the leader busy: as many as were applied in a fifth of a second, and always enough for a slow disk or a far leader.
+ * An adaptive limit on this member's in-flight commands. Their order is final, so fair queuing works only if no more
+ * are sent than it takes to keep the leader busy. The limit is the number applied in the last 200 ms, with a minimum
+ * that suffices for a slow disk or a distant leader.
  */
 const spanMs = 200;
 

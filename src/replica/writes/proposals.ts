@@ -1,7 +1,7 @@
 /**
- * The commands that this member's callers wait for. First they wait in a fair queue. When one is handed to the leader it gets the next sequence of this
- * member's incarnation and stays here until it is applied, so that everything with a sequence can be sent again, in order, to whoever leads: the
- * machine applies each sequence once.
+ * This member's pending writes. A command first waits in a fair queue. When it is sent to the leader, it gets the next
+ * sequence number of this incarnation and is kept until it is applied. Sequenced commands can then be resent in order
+ * to any new leader, because the state machine applies each sequence number only once.
  */
 import { assert } from '../../base/assert.js';
 import { QuorateError } from '../../base/errors.js';
@@ -15,56 +15,56 @@ import { FairQueue, type QueueBounds, type ShedCalls } from './fair-queue.js';
 import { ProposalWindow } from './proposal-window.js';
 import type { QuotaGate, Rejection } from './quota-gate.js';
 
-/** Most commands in one forwarded message. */
+/** Maximum number of commands in one forward message. */
 const messageCommands = 2_000;
-/** However many bytes are on their way: what was really lost must not hold up this member's writes for minutes. */
+/** Caps the transfer time allowed before a resend, so that a lost message does not block writes for minutes. */
 const longestTravelMs = 30_000;
 
 export interface ProposalBounds extends QueueBounds {
-  /** Bytes, and commands at least, that may be on their way to the leader and not applied yet. */
+  /** Maximum bytes in flight to the leader, and the minimum window in commands. */
   readonly forwardBytes: number;
   readonly forwardCommands: number;
 }
 
 export interface Admission {
   readonly gate: Pick<QuotaGate, 'isFarFromQuota' | 'check'>;
-  /** Must answer the caller. */
+  /** Must respond to the caller. */
   onRejected(pending: Pending, rejection: Rejection): void;
 }
 
 export class Proposals {
   private readonly fairQueue: FairQueue;
   private readonly window: ProposalWindow;
-  /** For callers that name no queue. */
+  /** The default queue, for callers that do not pass their own. */
   private readonly common = new CommandQueue();
-  /** The oldest has sequence `firstSequence`. */
+  /** The sequenced commands. The oldest has sequence number `firstSequence`. */
   private readonly pending = new Fifo<Pending>();
   private firstSequence = 1;
-  /** Sequence of the first command that has not been handed to the present leader. */
+  /** Sequence number of the first command that has not been sent to the current leader. */
   private nextToSend = 1;
-  /** Bytes handed to the present leader and not applied yet. */
+  /** Bytes sent to the current leader and not applied yet. */
   private underWay = 0;
-  /** The growth of the commands that have a sequence. */
+  /** Memory reserved for the growth of the sequenced commands. */
   private reserved = 0;
-  /** Taken from the queue, and waiting at the quota gate until `reserved` is 0. */
+  /** A dequeued command that waits at the quota gate until `reserved` is 0. */
   private held: Pending | undefined;
-  /** Since when the oldest command is on its way and no other was applied; undefined: not known before the next look. */
+  /** Since when commands have been in flight without any being applied. Undefined until the next check. */
   private waitingSince: number | undefined;
-  /** When the queue was looked at last, or began to fill. */
+  /** A cached time: when the queue was last read, or when it became non-empty. */
   private clock = 0;
-  /** No caller's deadline is before this one: until then nobody needs to look for late ones. */
+  /** A lower bound for all deadlines, which lets expire() skip its scan. */
   private firstDeadline = Number.POSITIVE_INFINITY;
-  /** Since when there is somebody to take commands. */
+  /** Since when the current leader has been available. */
   private leaderSince = 0;
-  /** Commands that were applied since the start. */
+  /** Number of commands applied since startup. */
   applied = 0;
-  /** Commands whose deadline passed first. */
+  /** Number of commands that timed out since startup. */
   expired = 0;
 
   constructor(
     private readonly bounds: ProposalBounds,
     private readonly now: () => number,
-    /** Told how long the first of a run of commands has waited, ms. */
+    /** Reports how long the first command of each run was queued, in milliseconds. */
     private readonly onHandedOut: (waitMs: number) => void = () => {},
     private readonly admission?: Admission,
   ) {
@@ -72,12 +72,12 @@ export class Proposals {
     this.window = new ProposalWindow(bounds.forwardCommands, Math.max(bounds.forwardCommands, limits.pendingCommands));
   }
 
-  /** Commands here, whether they have a sequence or not. */
+  /** Number of pending commands, whether sequenced or not. */
   get size(): number {
     return this.sequenced + this.waiting;
   }
 
-  /** Commands, and bytes of them, that have no sequence yet. */
+  /** Number of commands that have no sequence number yet. */
   get waiting(): number {
     return this.fairQueue.size + (this.held ? 1 : 0);
   }
@@ -86,7 +86,7 @@ export class Proposals {
     return this.fairQueue.bytes;
   }
 
-  /** Commands that have their sequence. */
+  /** Number of commands that have a sequence number. */
   get sequenced(): number {
     return this.pending.length;
   }
@@ -99,10 +99,13 @@ export class Proposals {
     return this.waiting > 0 || this.nextToSend < this.firstSequence + this.sequenced;
   }
 
-  /** Queues a command. Fails the caller at once with OVERLOADED when the queue does not take it. @param maxGrowth 0: it skips the quota gate */
+  /**
+   * Queues a command, or fails it immediately with OVERLOADED if the queue rejects it.
+   * @param maxGrowth an upper bound for the memory that it adds; 0 skips the quota gate
+   */
   add(bytes: Uint8Array, deadline: number, done: OutcomeCallback, queue = this.common, maxGrowth = 0): Waiting {
     const refusal = this.fairQueue.refuse(queue, bytes.length);
-    // Commands that gather for one turn come at one time, near enough.
+    // Commands that arrive in the same turn share one clock reading.
     if (this.fairQueue.size === 0) this.clock = this.now();
     const pending = new Pending(
       this,
@@ -119,7 +122,9 @@ export class Proposals {
     return pending;
   }
 
-  /** The next commands to hand to the leader, or undefined when all are on their way, or as many as may be at once. */
+  /**
+   * Returns the next commands to send to the leader, or undefined if there are none or the in-flight limit is reached.
+   */
   take(now: number): { firstSequence: number; commands: Uint8Array[] } | undefined {
     this.clock = now;
     if (!this.hasUnsent || this.underWay >= this.bounds.forwardBytes) return undefined;
@@ -142,7 +147,10 @@ export class Proposals {
     return { firstSequence, commands };
   }
 
-  /** The command of sequence `nextToSend`: one that goes again, or one of the queue. Undefined: there is none, or too many are on their way. */
+  /**
+   * Returns the command for sequence number `nextToSend`, either a resend or a newly dequeued one. Returns undefined if
+   * there is none or too many are in flight.
+   */
   private nextOf(now: number, underWay: number): Pending | undefined {
     if (underWay >= this.bounds.forwardBytes) return undefined;
     if (this.nextToSend < this.firstSequence + this.sequenced) return this.at(this.nextToSend);
@@ -171,23 +179,26 @@ export class Proposals {
     return verdict.kind === 'admit';
   }
 
-  /** There is a new leader, or a new connection to it: what it was told may be lost. */
+  /** Resends all sequenced commands after a leader change or a reconnect, because they may have been lost. */
   sendAgain(): void {
     this.leaderSince = this.now();
     while (this.nextToSend > this.firstSequence) this.at(--this.nextToSend).underWay = 0;
     this.underWay = 0;
   }
 
-  /** True when commands are on their way and none was applied for this long: a message may have been lost, and the leader takes none after it. */
+  /**
+   * True if commands are in flight and none was applied for `afterMs`. A message may have been lost, and the leader
+   * accepts nothing after a gap.
+   */
   isOverdue(now: number, afterMs: number): boolean {
     if (this.nextToSend === this.firstSequence) return false;
     this.waitingSince ??= now;
-    // They may still be on a slow line, which each copy would block for as long again.
+    // Allow time for a slow link, which each resend would otherwise congest further.
     const travelMs = Math.min(longestTravelMs, (1_000 * this.underWay) / limits.slowestLineBytes);
     return now - this.waitingSince > afterMs + travelMs;
   }
 
-  /** A command was applied: answers its caller. Sequences come in order, each once. */
+  /** Responds to the caller of an applied command. Sequence numbers arrive in order, exactly once. */
   settle(sequence: number, outcome: Outcome): void {
     assert(
       sequence === this.firstSequence,
@@ -198,13 +209,16 @@ export class Proposals {
     this.shift()?.(undefined, outcome);
   }
 
-  /** Everything up to this sequence is in the machine, but its outcomes are unknown here: an image was installed. */
+  /**
+   * Fails the commands up to this sequence number with OUTCOME_UNKNOWN, because they were applied through a Raft
+   * snapshot.
+   */
   settleUnknown(upTo: number): void {
     while (this.sequenced > 0 && this.firstSequence <= upTo) {
       this.shift()?.(
         new QuorateError(
           'OUTCOME_UNKNOWN',
-          'this member was far behind and did not see the outcome of the write; repeat it with the same request id to learn it',
+          'this member was far behind and did not see the outcome of the write; retry with the same request ID to get the outcome',
         ),
         undefined,
       );
@@ -212,8 +226,8 @@ export class Proposals {
   }
 
   /**
-   * What nobody waits for any more must not surprise anybody later: it is dropped, or becomes void if it has a sequence. What a leader was handed may be
-   * applied all the same.
+   * Cancels a command so that it does not take effect unexpectedly later. A queued command is dropped, and a sequenced
+   * one becomes a no-op. A command that was already sent to a leader may still be applied.
    */
   forget(pending: Pending): void {
     if (pending.queue) this.fairQueue.remove(pending, pending.queue);
@@ -222,7 +236,7 @@ export class Proposals {
     pending.bytes = voidCommand;
   }
 
-  /** Answers callers whose deadline has passed. */
+  /** Fails the commands whose deadline has passed. */
   expire(now: number): void {
     this.window.onTick(now);
     if (now < this.firstDeadline) return;
@@ -246,7 +260,7 @@ export class Proposals {
     }
   }
 
-  /** Fails every caller (the member stops). */
+  /** Fails all commands when the member stops. */
   failAll(error: QuorateError): void {
     for (const pending of [...this.pending, ...(this.held ? [this.held] : []), ...this.fairQueue]) {
       const { done } = pending;
@@ -256,7 +270,7 @@ export class Proposals {
     }
   }
 
-  /** Takes the oldest out; what is left of it is its callback. */
+  /** Removes the oldest command and returns its callback. */
   private shift(): OutcomeCallback | undefined {
     const pending = this.pending.shift();
     assert(pending, 'nothing is pending');
@@ -278,12 +292,12 @@ export class Proposals {
 }
 
 function neverSent(): QuorateError {
-  return new QuorateError('NO_QUORUM', 'no leader took the write before the deadline; it was not applied');
+  return new QuorateError('NO_QUORUM', 'no leader accepted the write before the deadline; it was not applied');
 }
 
 function unconfirmed(): QuorateError {
   return new QuorateError(
     'NO_QUORUM',
-    'no quorum of members confirmed the write before the deadline; it may still be applied',
+    'the write was not confirmed by a quorum before the deadline; it may still be applied',
   );
 }

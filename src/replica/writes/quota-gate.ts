@@ -1,8 +1,9 @@
 /**
- * Checks each command against the quota just before it is handed to the leader.
+ * Checks each command against the memory quota just before it is sent to the leader.
  *
- * The usage that a member knows excludes commands in flight, both its own and those of other members. So each member may have only a share of the free memory
- * in flight, and further commands wait until those are applied. Commands are rejected for the applied state alone, never because of an estimate for others.
+ * A member's view of the usage excludes in-flight commands, both its own and those of other members. So each member may
+ * have only a share of the free memory in flight, and further commands wait until those are applied. A command is
+ * rejected only on the basis of the applied state, never because of estimates for other commands.
  */
 import type { QuorateError } from '../../base/errors.js';
 import { ANONYMOUS, MEMBER, type Principal } from '../../base/ids.js';
@@ -15,7 +16,9 @@ import { writesOf } from '../codec/bulk-codec.js';
 import { decodeCommand, encodeCommand } from '../codec/command-codec.js';
 import type { Quota } from '../monitor/quota.js';
 
-/** Upper bounds: the footprint that one encoded byte can add (as part of a deep path with many implied parents), and that of a put or a document. */
+/**
+ * Upper bounds for the memory added per encoded byte (a deep path with many implied parents), and per put or document.
+ */
 const maxBytesPerByte = 256;
 const maxBytesPerWrite = 1_024;
 /** A document's name is part of two keys. */
@@ -34,7 +37,7 @@ export interface Rejection {
   readonly principal: Principal | undefined;
 }
 
-/** An upper bound for the growth of an encoded command, without looking at its keys. */
+/** Returns an upper bound for the memory that an encoded command adds, without decoding its keys. */
 export function maxGrowthOf(machine: Machine, kind: Command['kind'], bytes: Uint8Array): number {
   if (kind === 'znodeSession') return Number.POSITIVE_INFINITY;
   if ((kind !== 'put' && kind !== 'bulk') || machine.znodes.isActive) return maxBytesPerByte * bytes.length;
@@ -47,12 +50,15 @@ export class QuotaGate {
     private readonly machine: () => Machine,
   ) {}
 
-  /** The fast path: far from the quota an upper bound is enough. Half of the window is left for commands that check() has estimated. */
+  /**
+   * The fast path: far below the quota, an upper bound suffices. Half of the window is left for commands that check()
+   * has estimated.
+   */
   isFarFromQuota(maxGrowth: number): boolean {
     return maxGrowth < this.quota.freeShare / 2;
   }
 
-  /** @param inFlight the growth of this member's commands that are not applied yet */
+  /** @param inFlight the memory reserved by this member's unapplied commands */
   check(bytes: Uint8Array, inFlight: number): Verdict {
     const { command, requestId, principal } = decodeCommand(bytes);
     if (command.kind === 'bulk') return this.checkBulk(bytes, command, principal, inFlight);
@@ -62,10 +68,13 @@ export class QuotaGate {
     return this.admit(bytes, growth.bytes + Math.max(0, growth.surcharge), inFlight);
   }
 
-  /** Operations that do not fit are replaced by their errors: each has a number in its stream, so none can be left out. */
+  /**
+   * Operations that do not fit are replaced by their errors. None can be omitted, because each is numbered in its
+   * stream.
+   */
   private checkBulk(bytes: Uint8Array, command: BulkCommand, principal = ANONYMOUS, inFlight: number): Verdict {
     const machine = this.machine();
-    // The outcome becomes replicated state, so it may only have reasons that all members know.
+    // The outcome becomes replicated state, so it may only use reasons that all members support.
     const reason = machine.level >= since.noSpace ? 'NO_SPACE' : 'OVERLOADED';
     let added = 0;
     let isIntact = true;

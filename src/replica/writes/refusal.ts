@@ -3,8 +3,9 @@ import type { Principal } from '../../base/ids.js';
 import type { OutcomeCallback, Replica, Waiting } from '../types.js';
 
 /**
- * Answers a command that there is no room for. A repeat of one that was taken before gets its first answer; this member may have to catch up to know of it.
- * @param take replicates the command all the same
+ * Rejects a command that exceeds the quota, unless it is a retry of one that was already applied. A retry gets the
+ * original response, and a read barrier ensures that this member knows about it.
+ * @param resubmit replicates the command despite the quota
  */
 export function refuseUnlessKnown(
   replica: Pick<Replica, 'machine' | 'readBarrier'>,

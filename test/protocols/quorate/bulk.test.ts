@@ -200,6 +200,6 @@ describe('a packet on its way into the log', () => {
 
   test('that is no such message is refused as a whole', () => {
     const request = encoded({ stream: 's', first: 1, operations: [put('a', '1')] });
-    expect(() => readPacket(request.subarray(0, request.length - 1), 7)).toThrow('cut off');
+    expect(() => readPacket(request.subarray(0, request.length - 1), 7)).toThrow('truncated');
   });
 });

@@ -55,7 +55,7 @@ test('a member that catches up by an image', async () => {
   await until('the log is trimmed', async () => (await leader.cluster.status()).firstIndex > 1);
   cluster.boot('n3');
   await expectAllAt(cluster.member('n3').client);
-  expect(cluster.output('n3')).toContain('caught up by an image');
+  expect(cluster.output('n3')).toContain('installed a Raft snapshot');
   expect(await quorate(cluster, 'status', '--hash')).toMatchObject({ code: 0 });
 });
 

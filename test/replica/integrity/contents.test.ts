@@ -269,7 +269,7 @@ describe('a member that applied something else', () => {
     expect(crew.named).toEqual(Array.from({ length: 3 }, () => '1:1 2:2 3:3'));
     expect(crew.members.some(({ contents }) => contents.differsFromMajority)).toBe(false);
     const [alarm, ...others] = corruptAlarms(crew.member(1).differences, (id) => `n${id}`);
-    expect(alarm?.message).toMatch(/no side is a majority: n1, and n2, and n3; .*transfer-leader/);
+    expect(alarm?.message).toMatch(/no group has a majority: n1 versus n2 versus n3; .*transfer-leader/);
     expect(others.every(({ message }) => message === alarm?.message)).toBe(true);
   });
 });
@@ -304,7 +304,7 @@ describe('what is on disk', () => {
     await crew.runWithDisks(2 * pauseMs);
     expect(crew.named).toEqual(Array.from({ length: 3 }, () => `${odd}:0`));
     const [alarm, ...others] = corruptAlarms(crew.member(2).differences, (id) => `n${id}`);
-    expect(alarm?.message).toMatch(/has something else on its disk than the majority/);
+    expect(alarm?.message).toMatch(/has data on disk that differs from the majority/);
     expect(others).toEqual([]);
     // It stays so with the next leader, which looks at the same records.
     crew.leader = 1 + (odd % 3);

@@ -41,7 +41,7 @@ test('a follower that applies something else is named by all, and by nobody once
   await cluster.tick(soonTicks);
   expect(alarms()).toEqual(Array.from({ length: 3 }, () => `corrupt ${odd.id}`));
   expect(cluster.running.filter(({ running }) => running.differsFromMajority)).toEqual([odd]);
-  expect(odd.running.alarms[0]?.message).toMatch(/holds something else than the majority .* move its data directory/);
+  expect(odd.running.alarms[0]?.message).toMatch(/has diverged from the majority .* move its data directory/);
   // A restart alone cures nothing.
   await odd.stop();
   await odd.start();
@@ -50,7 +50,7 @@ test('a follower that applies something else is named by all, and by nobody once
   await odd.crash();
   odd.loseData();
   await odd.start();
-  await cluster.until('the alarm is over', () => alarms().every((text) => text === ''));
+  await cluster.until('alarm cleared', () => alarms().every((text) => text === ''));
   expect(odd.get('b')?.value).toEqual(new Uint8Array(Buffer.from('b')));
 });
 
@@ -62,7 +62,9 @@ test('where no majority agrees a person says who is right, and the others follow
   cluster.leader?.put('a');
   await cluster.tick(soonTicks);
   expect(alarms()).toEqual(Array.from({ length: 3 }, () => 'corrupt 1,corrupt 2,corrupt 3'));
-  expect(right.running.alarms[0]?.message).toMatch(/no side is a majority: n1, and n2, and n3; .*transfer-leader/);
+  expect(right.running.alarms[0]?.message).toMatch(
+    /no group has a majority: n1 versus n2 versus n3; .*transfer-leader/,
+  );
   right.running.transferLeadership(right.id).catch(() => undefined);
   await cluster.until('it leads', () => cluster.leader === right);
   for (const member of wrong) {
@@ -110,7 +112,7 @@ describe('what is on disk', () => {
     await odd.crash();
     odd.loseData();
     await odd.start();
-    await cluster.until('the alarm is over', () => alarms().every((text) => text === ''), 1_000);
+    await cluster.until('alarm cleared', () => alarms().every((text) => text === ''), 1_000);
   });
 
   test('is compared under load, each disk as it is after one and the same entry', async () => {

@@ -61,7 +61,7 @@ it('an updated cluster stays as it was, and can go back, until it is told', asyn
   await update(second);
   await write();
   expect(await raise(first)).toMatch(
-    `all members must know level ${KNOWN_LEVEL}: n3 runs a version that knows only level 1; update and start them, or remove them`,
+    `all members must support feature level ${KNOWN_LEVEL}: n3 runs a version that supports only feature level 1; upgrade and start them, or remove them`,
   );
   await update(second, 1);
   await update(second);

@@ -30,7 +30,7 @@ describe('a leader', () => {
       const leader = await start();
       leader.stuckAt = stuckAt;
       leader.put('a');
-      await cluster.until('the disk is stuck', () => leader.isStuck);
+      await cluster.until('the disk is stalled', () => leader.isStuck);
       await cluster.until('another one leads', () => cluster.leader !== leader, electionTicks + 3);
       const other = present(cluster.leader, 'a leader');
       const answer = other.put('b');

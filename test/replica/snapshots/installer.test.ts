@@ -52,7 +52,7 @@ it('data that there is no memory for are refused with the heap that they need, b
   };
   const machine = { appliedIndex: 1 } as NonNullable<typeof stored.machine>;
   await expect(loadMachine(full, { ...stored, machine }, 0, undefined, 5_000_000)).rejects.toThrow(
-    /^the data need about 29 MiB of memory, and V8's heap has room for 5 MiB of them: start this member with NODE_OPTIONS=--max-old-space-size=\d+$/,
+    /^the data needs about 29 MiB of memory, but the V8 heap can hold only 5 MiB: start this member with NODE_OPTIONS=--max-old-space-size=\d+$/,
   );
   expect(visited).toBe(100_000);
   await store.close();

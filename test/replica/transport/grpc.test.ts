@@ -168,12 +168,14 @@ describe('GrpcTransport', () => {
       const b = await start(create(B, { log: theirs, clusterId: 78 as ClusterId }));
       await until('both have complained', () => ours.lines.length >= 2 && theirs.lines.length >= 2);
       const advice =
-        ': if one was restored from the other, stop the members of the old one; otherwise compare "cluster" and the peer addresses in their settings';
+        ': if one was restored from the other, stop the members of the old cluster; otherwise compare "cluster" and the peer addresses in their settings';
       const refusing = (own: string, other: string) =>
-        `refused a peer connection: this member belongs to cluster ${own}, the caller to cluster ${other}${advice}`;
+        `rejected a peer connection: this member belongs to cluster ${own}, but the caller belongs to cluster ${other}${advice}`;
       expect(ours.lines).toContain(refusing('4d', '4e'));
       expect(theirs.lines).toContain(refusing('4e', '4d'));
-      expect(ours.lines.some((line) => /^b at .* refuses us: this member belongs to cluster 4e/.test(line))).toBe(true);
+      expect(
+        ours.lines.some((line) => /^b at .* rejected the connection: this member belongs to cluster 4e/.test(line)),
+      ).toBe(true);
       // However often it is tried there is one line for refusing and one for being refused.
       for (let round = 0; round < 3; round++) {
         const { ended } = caller(addressOf(A), { clusterId: 78 as ClusterId });
@@ -184,16 +186,16 @@ describe('GrpcTransport', () => {
     });
 
     it.each([
-      ['a wrong addressee', { to: C }, /the caller wants member c: the peer addresses in the settings disagree/],
+      ['a wrong addressee', { to: C }, /the caller expects member c: the peer addresses in the settings disagree/],
       [
         'a sender that is not in the settings',
         { from: 5 as MemberId, founded: false },
-        /member 5 is not in the cluster as member a0+1 knows it/,
+        /member 5 is not in the membership known to member a0+1/,
       ],
       [
         'a newer cluster',
         { level: 999 },
-        /the cluster has level 999, and a runs a version .* knows only level \d+: update a/,
+        /the cluster is at feature level 999, but a runs a version .* supports only feature level \d+: upgrade a/,
       ],
     ])('refuses %s', async (_what, wrong, expected) => {
       const { create, addressOf } = await cluster();
@@ -209,7 +211,7 @@ describe('GrpcTransport', () => {
       const { create, addressOf } = await cluster();
       await start(create(A));
       const error = await rawStream(addressOf(A), {}, cleanups).ended;
-      expect(error?.details).toBe('this port is for the members of a Quorate cluster');
+      expect(error?.details).toBe('this is the peer port, which only members of a Quorate cluster can use');
     });
 
     it('tells a program that was given the wrong port where to go', async () => {
@@ -220,7 +222,7 @@ describe('GrpcTransport', () => {
       cleanups.push(() => client.close());
       await expect(client.config.get('prod/a')).rejects.toMatchObject({
         reason: 'UNIMPLEMENTED',
-        message: `${addressOf(A)}: this port is for the members of a Quorate cluster; programs connect to 127.0.0.1:7101`,
+        message: `${addressOf(A)}: this is the peer port, which only members of a Quorate cluster can use; clients connect to 127.0.0.1:7101`,
       });
     });
 
@@ -234,7 +236,7 @@ describe('GrpcTransport', () => {
       });
       const log = new Warnings();
       await start(create(A, { log }));
-      const sentence = `b at ${addressOf(B)} refuses us: this is no port for members; is it the client address of the member?`;
+      const sentence = `b at ${addressOf(B)} rejected the connection: this is not a peer port; check that it is not the member's client address`;
       await until('A complains', () => log.lines.includes(sentence));
     });
 
@@ -246,8 +248,8 @@ describe('GrpcTransport', () => {
       await older.accepted;
       const newer = run(6);
       await newer.accepted;
-      expect((await older.ended)?.details).toBe('a newer stream of this member has come');
-      expect((await run(5).ended)?.details).toBe('a newer run of this member is connected already');
+      expect((await older.ended)?.details).toBe('replaced by a newer stream from the same member');
+      expect((await run(5).ended)?.details).toBe('a newer incarnation of this member is already connected');
       newer.call.write(encodeEnvelope([heartbeat(B, A, 1)]));
       await until('the message has come', () => recorder.rounds.length === 1);
     });
@@ -380,9 +382,9 @@ describe('GrpcTransport', () => {
         const { call, ended } = caller(addressOf(A));
         call.write(Buffer.from([0x0a, 0xff, 0xff]));
         call.write(encodeEnvelope([heartbeat(B, A, 1)]));
-        expect((await ended)?.details).toMatch(/^not an envelope/);
+        expect((await ended)?.details).toMatch(/^malformed envelope/);
       }
-      expect(log.lines).toEqual(['b sent something that is no envelope']);
+      expect(log.lines).toEqual(['b sent a malformed message envelope']);
       expect(recorder.messages).toEqual([]);
     });
 
@@ -397,7 +399,7 @@ describe('GrpcTransport', () => {
       a.send(forward(limits.peerMessageBytes - 200));
       await until('the other message has come', () => recorder.messages.length === 1);
       expect(log.lines).toEqual([
-        expect.stringMatching(/^message to b dropped: it has \d+ bytes, more than the 16777216/),
+        expect.stringMatching(/^dropped a message to b: it is \d+ bytes, over the peer message limit of 16777216/),
       ]);
       expect(a.isConnected(B)).toBe(true);
     });

@@ -52,6 +52,6 @@ test('fails when the stream breaks, whether somebody waits or not', async () => 
   state.handed = Number.POSITIVE_INFINITY;
   const waiting = records.next();
   state.over();
-  await expect(waiting).rejects.toThrow('the stream broke');
-  await expect(records.next()).rejects.toThrow('the stream broke');
+  await expect(waiting).rejects.toThrow('the stream was interrupted');
+  await expect(records.next()).rejects.toThrow('the stream was interrupted');
 });

@@ -91,26 +91,26 @@ describe('members with certificates', () => {
     [
       'of another member',
       (of) => memberTexts(of, 'c'),
-      /refused a peer connection: the caller says that it is b, and its certificate is for another member/,
-      /a at 127.0.0.1:\d+ refuses us: the caller says that it is b/,
+      /rejected a peer connection: the caller claims to be b, but its certificate is for another member/,
+      /a at 127.0.0.1:\d+ rejected the connection: the caller claims to be b/,
     ],
     [
       'of a program',
       (of) => clientTexts(of, 'b'),
-      /refused a connection to the peer port: 127.0.0.1:\d+ shows a certificate that is not a member's: that would have URI spiffe:\/\/test\/member/,
-      /a at .* refuses us: this connection is refused: it shows a certificate that is not a member's/,
+      /rejected a connection to the peer port: 127.0.0.1:\d+ presented a certificate that is not a member certificate: expected URI spiffe:\/\/test\/member/,
+      /a at .* rejected the connection: this connection presented a certificate that is not a member certificate/,
     ],
     [
       'of another cluster',
       async () => memberTexts(await authority('other'), 'b'),
-      /cannot connect to b at .*: it shows a certificate that no CA has signed which this member trusts/,
-      /cannot connect to a at .*: it shows a certificate that no CA has signed which this member trusts/,
+      /cannot connect to b at .*: it presented a certificate that is not signed by a CA that this member trusts/,
+      /cannot connect to a at .*: it presented a certificate that is not signed by a CA that this member trusts/,
     ],
     [
       'that has expired',
       (of) => memberTexts(of, 'b', -1),
-      /shows a certificate \(CN=b\) that has expired on \d{4}-\d\d-\d\d: make a new one/,
-      /a at .* refuses us: .* has expired/,
+      /presented a certificate \(CN=b\) that has expired \(on \d{4}-\d\d-\d\d\): renew it/,
+      /a at .* rejected the connection: .* has expired/,
     ],
   ])('refuse one with a certificate %s; both sides say why', async (_what, make, ourWords, theirWords) => {
     const { ours, theirs, recorder } = await complaints(known.tlsOf(await make(ca)));
@@ -129,13 +129,13 @@ describe('members with certificates', () => {
     await until('both have complained', () => ours.lines.length >= 2 && theirs.lines.length >= 2);
     expect(ours.lines.toSorted()).toEqual([
       expect.stringMatching(
-        /^cannot connect to b at .*: it ended the connection during the TLS handshake: it is stopping, or has no/,
+        /^cannot connect to b at .*: it closed the connection during the TLS handshake: it is stopping, or has no/,
       ),
-      expect.stringMatching(/^refused a connection to the peer port: 127.0.0.1:\d+ speaks without TLS/),
+      expect.stringMatching(/^rejected a connection to the peer port: 127.0.0.1:\d+ does not use TLS/),
     ]);
     expect(theirs.lines.toSorted()).toEqual([
-      expect.stringMatching(/^a at .* refuses us: this connection is refused: it speaks without TLS/),
-      expect.stringMatching(/^refused a connection to the peer port: 127.0.0.1:\d+ speaks TLS, and this member has no/),
+      expect.stringMatching(/^a at .* rejected the connection: this connection does not use TLS/),
+      expect.stringMatching(/^rejected a connection to the peer port: 127.0.0.1:\d+ uses TLS, but this member has no/),
     ]);
     expect(recorder.messages).toEqual([]);
   });

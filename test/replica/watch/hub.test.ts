@@ -141,7 +141,7 @@ describe('catching up', () => {
     await turn();
     history.answer();
     await turn();
-    expect(errors).toEqual(['cannot read the history of changes for watches; trying again']);
+    expect(errors).toEqual(['failed to read the change history for watches; retrying']);
     expect(watcher.live).toBe(false);
     history.failing = undefined;
     runOut();

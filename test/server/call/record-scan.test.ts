@@ -45,7 +45,7 @@ it('raises an alarm for invalid records, which ends when they have been replaced
   await until('the alarm is raised', () => replica.alarms.some(({ kind }) => kind === 'record'));
   expect(replica.alarms[0]?.message).not.toContain('db1');
   storeNode('db1', '10.0.0.2');
-  await until('the alarm is over', () => replica.alarms.length === 0);
+  await until('alarm cleared', () => replica.alarms.length === 0);
 });
 
 it('lists them in doctor, including those stored after the first scan', async () => {

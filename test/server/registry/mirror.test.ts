@@ -108,6 +108,6 @@ it('withdraws a record from the subscriber that throws on it, and offers it agai
 
   deregister(replica, 'stored');
   badZone = '';
-  await until('the alarm is over', () => replica.alarms.length === 0);
+  await until('alarm cleared', () => replica.alarms.length === 0);
   expect(picky.seen).toEqual(['changed:bad', 'later:a']);
 });
