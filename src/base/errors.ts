@@ -1,6 +1,6 @@
 /**
  * Quorate's error type and its stable reasons. Clients branch on `reason` or the gRPC code, never on the message.
- * docs/reference/errors.md explains every reason, and a test keeps the two in sync.
+ * docs/reference/errors.md is generated from the doc comments of `reasons` and `ExitCode`.
  */
 
 /** The gRPC status codes that Quorate returns, numbered as in the gRPC specification. */
@@ -24,96 +24,516 @@ export type Code = (typeof Code)[keyof typeof Code];
 
 /** Maps each error reason to its gRPC status code. */
 export const reasons = {
+  /**
+   * A namespace, service or instance name is invalid. Names consist of ASCII letters, digits, `.`, `_` and `-`, and
+   * start with a letter or digit.
+   * @action Correct the name. Metadata and comments accept any Unicode text.
+   * @metadata `field`
+   */
   INVALID_NAME: Code.INVALID_ARGUMENT,
+  /**
+   * A document key or prefix is empty, too long or invalid, or a raw key is empty. Document keys follow the rules for
+   * names and may also contain `/`.
+   * @action Correct the key. Values, comments and raw keys accept any Unicode text.
+   * @metadata `field`
+   */
   INVALID_KEY: Code.INVALID_ARGUMENT,
+  /**
+   * A field is missing, too long, negative or unknown, or the message cannot be decoded.
+   * @action Correct the request.
+   * @metadata `field`, if the message could be decoded
+   */
   INVALID_FIELD: Code.INVALID_ARGUMENT,
+  /**
+   * The TTL is not between 1,000 and 86,400,000 ms.
+   * @action Choose a TTL in that range.
+   * @metadata `field`
+   */
   INVALID_TTL: Code.INVALID_ARGUMENT,
+  /**
+   * The page token came from a list with a different namespace, prefix, service or selector, or from no list.
+   * @action Restart from the first page.
+   * @metadata `field`
+   */
   INVALID_PAGE_TOKEN: Code.INVALID_ARGUMENT,
+  /**
+   * A document is larger than 1 MiB.
+   * @action Store the data elsewhere and publish a reference to it.
+   * @metadata `field`
+   */
   VALUE_TOO_LARGE: Code.INVALID_ARGUMENT,
+  /**
+   * A publication has more than 128 changes or preconditions, a transaction more than 128 operations, or a bulk write
+   * message more than 512 operations.
+   * @action Split the request.
+   * @metadata `field` (native API)
+   */
   TOO_MANY_CHANGES: Code.INVALID_ARGUMENT,
+  /**
+   * A publication or transaction changes the same key twice.
+   * @action Remove one of the changes.
+   * @metadata `namespace`, `key` (publications)
+   */
   DUPLICATE_KEY: Code.INVALID_ARGUMENT,
+  /**
+   * A raw write targets a key under `/quorate/`, which is reserved for the native API.
+   * @action Use the native API for these keys.
+   */
   RESERVED_KEY: Code.INVALID_ARGUMENT,
+  /**
+   * A request or a bulk write operation is larger than 1.5 MiB in total, or has too many fields and list items
+   * (docs/operations/tuning.md).
+   * @action Split the request.
+   * @metadata `limit`
+   */
   REQUEST_TOO_LARGE: Code.INVALID_ARGUMENT,
+  /**
+   * The `request_id` was used for a different kind of request in the last ten minutes.
+   * @action Use a new ID for each request.
+   * @metadata `requestId`
+   */
   REQUEST_ID_REUSED: Code.INVALID_ARGUMENT,
+  /**
+   * The document does not exist. From `History`, it means that the document has no history.
+   * @metadata `namespace`, `key`
+   */
   CONFIG_NOT_FOUND: Code.NOT_FOUND,
+  /**
+   * The version does not exist or is no longer kept. A document keeps its last 100 stable versions.
+   * @action Check the document's history.
+   * @metadata `namespace`, `key`, `version`
+   */
   VERSION_NOT_FOUND: Code.NOT_FOUND,
+  /**
+   * The instance is not registered.
+   * @action If you own the instance, register it.
+   * @metadata `namespace`, `service`, `id`
+   */
   INSTANCE_NOT_FOUND: Code.NOT_FOUND,
+  /**
+   * The lease expired, was revoked or never existed.
+   * @action Register again with a new lease.
+   * @metadata `lease`
+   */
   LEASE_NOT_FOUND: Code.NOT_FOUND,
+  /**
+   * The cluster has no member with that name.
+   * @action Check the names with `ListMembers`.
+   * @metadata `member`
+   */
   MEMBER_NOT_FOUND: Code.NOT_FOUND,
+  /**
+   * Another member has the same name or address.
+   * @action Choose another name or address, or replace the member.
+   */
   MEMBER_EXISTS: Code.FAILED_PRECONDITION,
+  /**
+   * The learner has not caught up or is not responding.
+   * @action Start it, or wait. A learner is promoted automatically unless it was added with `--stay-learner`.
+   */
   MEMBER_NOT_READY: Code.FAILED_PRECONDITION,
+  /**
+   * After this membership change, too few voters would be up and caught up to form a quorum.
+   * @action Bring back the members that the message names, or remove the dead ones first.
+   */
   QUORUM_AT_RISK: Code.FAILED_PRECONDITION,
+  /**
+   * A cluster has at most 32 members, of which at most 7 vote.
+   * @action Remove a member first, or add the new one as a permanent learner.
+   */
   TOO_MANY_MEMBERS: Code.FAILED_PRECONDITION,
+  /**
+   * The feature level cannot be raised, because a member runs an older version or is unreachable.
+   * @action Upgrade and start the members that the message names, or remove them.
+   */
   LEVEL_NOT_KNOWN: Code.FAILED_PRECONDITION,
+  /**
+   * A raw put asks to keep the value or lease of a key that does not exist.
+   * @action Send the value and lease with the put.
+   */
   KEY_NOT_FOUND: Code.INVALID_ARGUMENT,
+  /**
+   * A lease with the requested ID exists.
+   * @action Choose another ID, or let the cluster choose.
+   * @metadata `lease`
+   */
   LEASE_EXISTS: Code.FAILED_PRECONDITION,
+  /**
+   * The instance is attached to a different lease, so it has a new owner. Only the owner may update it, deregister it
+   * or set its own status.
+   * @action Stop managing the instance.
+   * @metadata `expected`, `actual`
+   */
   LEASE_MISMATCH: Code.FAILED_PRECONDITION,
+  /**
+   * A compare-and-swap failed: the document or the service's settings are not at the expected version.
+   * @action Read the current version before you retry.
+   * @metadata `namespace`, `key` (`name` for service settings), `expected`, `actual`
+   */
   VERSION_MISMATCH: Code.FAILED_PRECONDITION,
+  /**
+   * The namespace has no such release, or none of its versions is still kept.
+   * @action List the releases.
+   * @metadata `namespace`, `release`
+   */
   RELEASE_NOT_FOUND: Code.NOT_FOUND,
+  /**
+   * The document, or a document that uses it as a layer, is part of an open canary release.
+   * @action Promote or abort the release, or publish with `replace`.
+   * @metadata `namespace`, `key`, `release`
+   */
   RELEASE_RUNNING: Code.FAILED_PRECONDITION,
+  /**
+   * The release has ended, or is not at the expected step.
+   * @action Read the release again before you retry.
+   * @metadata `release`, `state`, `step`
+   */
   RELEASE_MOVED: Code.FAILED_PRECONDITION,
+  /**
+   * Canary analysis rolled back this same content earlier.
+   * @action Change the content, or publish with `again`.
+   * @metadata `namespace`, `key`, `version`
+   */
   TAKEN_BACK: Code.FAILED_PRECONDITION,
+  /**
+   * The namespace has 100 open releases, or the cluster has 1,000.
+   * @action Promote or abort some of them.
+   */
   TOO_MANY_RELEASES: Code.FAILED_PRECONDITION,
+  /**
+   * The proposal does not exist or is no longer kept.
+   * @action List the proposals.
+   * @metadata `id`
+   */
   PROPOSAL_NOT_FOUND: Code.NOT_FOUND,
+  /**
+   * The proposal can no longer be published, usually because one of its documents has changed.
+   * @action Run `quorate config propose --renew ID`.
+   * @metadata `id`
+   */
   PROPOSAL_OUTDATED: Code.FAILED_PRECONDITION,
+  /**
+   * A temporary change cannot be reverted yet, for example because a dependent document is in a release.
+   * @action Remove the obstacle that the message names, then withdraw the proposal again.
+   * @metadata `id`
+   */
   UNDO_BLOCKED: Code.FAILED_PRECONDITION,
+  /**
+   * The proposal was already published or withdrawn.
+   * @action Read the proposal to see how it ended.
+   * @metadata `id`, `state`
+   */
   PROPOSAL_ENDED: Code.FAILED_PRECONDITION,
+  /**
+   * The namespace has 1,000 open proposals.
+   * @action Approve or withdraw some of them.
+   * @metadata `namespace`
+   */
   TOO_MANY_PROPOSALS: Code.FAILED_PRECONDITION,
+  /**
+   * The namespace requires approvals (docs/guides/review.md), or a layer's namespace would require fewer approvals than
+   * that of a document that uses the layer.
+   * @action Use `config propose`, or require as many approvals in the layer's namespace.
+   * @metadata `namespace`
+   */
   REVIEW_NEEDED: Code.FAILED_PRECONDITION,
+  /**
+   * The caller is an author of the proposal, has already approved it, or authenticated with a token.
+   * @action Ask someone else to approve.
+   */
   CANNOT_APPROVE: Code.FAILED_PRECONDITION,
+  /**
+   * The cluster no longer tracks this operation of the bulk write stream: the stream was idle for ten minutes, or the
+   * client already acknowledged the result. Operations sent earlier may have been applied.
+   * @action Start a new stream. The TypeScript client does so when no operation is in doubt.
+   * @metadata `stream`
+   */
   STREAM_EXPIRED: Code.FAILED_PRECONDITION,
+  /**
+   * The leadership transfer timed out. The current leader stays.
+   * @action Check `quorate status`, then retry.
+   */
   TRANSFER_FAILED: Code.FAILED_PRECONDITION,
+  /**
+   * An earlier message of the bulk write stream was lost, or a schema for one of its documents changed. This message
+   * was not applied.
+   * @action Resend the operations after `last`. The TypeScript client does so.
+   * @metadata `stream`, `last`
+   */
   STREAM_GAP: Code.ABORTED,
+  /**
+   * The text is not a supported JSON Schema (docs/guides/schemas-and-layers.md), is too large, or exceeds the
+   * namespace's number of schemas.
+   * @action Correct the schema.
+   * @metadata `path` in the schema
+   */
   SCHEMA_INVALID: Code.INVALID_ARGUMENT,
+  /**
+   * The schema does not exist.
+   * @metadata `namespace`, `pattern`
+   */
   SCHEMA_NOT_FOUND: Code.NOT_FOUND,
+  /**
+   * A document, or a document that uses it as a layer, violates a schema; or existing documents violate a new schema.
+   * @action Correct the document or the schema.
+   * @metadata `schema`; for a publication `document`, `path`
+   */
   SCHEMA_MISMATCH: Code.FAILED_PRECONDITION,
+  /**
+   * A document cannot be parsed for validation or merging, or the merged result cannot be written in its format.
+   * @action Correct the document or its content type.
+   * @metadata `document`
+   */
   DOCUMENT_MALFORMED: Code.FAILED_PRECONDITION,
+  /**
+   * Merging and validation would exceed a time or size limit (docs/guides/schemas-and-layers.md).
+   * @action Simplify the schema's patterns, or publish fewer documents at once.
+   */
   CHECK_TOO_COSTLY: Code.FAILED_PRECONDITION,
+  /**
+   * The document has layers, and the request does not say whether its value is the overrides or the merged document.
+   * @action Specify `own` (overrides) or `whole` (merged).
+   * @metadata `document`
+   */
   PART_NEEDED: Code.FAILED_PRECONDITION,
+  /**
+   * The layers would form a cycle.
+   * @action Remove one of the layers.
+   * @metadata `document`
+   */
   LAYER_CYCLE: Code.FAILED_PRECONDITION,
+  /**
+   * The layers are not allowed: their formats are incompatible, they are nested too deeply, a layer has too many
+   * dependents or would be deleted while in use, or the request is a bulk write or a release that changes layers.
+   * @action See the message.
+   * @metadata `document`
+   */
   LAYERS_INVALID: Code.FAILED_PRECONDITION,
+  /**
+   * Schemas, layers or documents changed every time the member validated the request.
+   * @action Retry.
+   */
   PUBLICATION_STALE: Code.ABORTED,
+  /**
+   * The revision has been compacted. For a paged list, this is the revision of the first page.
+   * @action Read the current state, or restart from the first page. Watches and the TypeScript client do so
+   * automatically.
+   * @metadata `revision`, `compacted`
+   */
   REVISION_COMPACTED: Code.OUT_OF_RANGE,
+  /**
+   * The store has not reached the revision.
+   * @action Correct the revision.
+   * @metadata `revision`, `current`
+   */
   REVISION_IN_FUTURE: Code.OUT_OF_RANGE,
+  /**
+   * The member is shedding load: too many requests are queued, this connection's requests have waited too long, or a
+   * memory limit was reached (docs/operations/tuning.md).
+   * @action Wait for the delay in `google.rpc.RetryInfo`, plus jitter, then retry.
+   * @metadata `retryAfterMs`, `limit`
+   */
   OVERLOADED: Code.RESOURCE_EXHAUSTED,
+  /**
+   * The response would be larger than 4 MiB; or a write was applied, but no buffer space was left for its response
+   * (docs/operations/tuning.md).
+   * @action Use a selector or `page_size`, or use a watch, which sends its state in chunks.
+   * @metadata `bytes`
+   */
   ANSWER_TOO_LARGE: Code.RESOURCE_EXHAUSTED,
+  /**
+   * The memory quota is exhausted, or the request does not fit in the rest (docs/operations/tuning.md). Deletes are
+   * still accepted.
+   * @action Do not retry. Delete data, run `quorate config purge`, or give more memory to the member that the message
+   * names.
+   * @metadata `quotaBytes`
+   */
   NO_SPACE: Code.RESOURCE_EXHAUSTED,
+  /**
+   * A majority of the members did not respond in time. A write may still be applied.
+   * @action Try another member. Retry a write with the same `request_id`, which makes it idempotent.
+   */
   NO_QUORUM: Code.UNAVAILABLE,
+  /**
+   * Another membership change did not finish before the deadline.
+   * @action Retry later.
+   */
   CHANGE_IN_PROGRESS: Code.UNAVAILABLE,
+  /**
+   * The write may have been applied, but this member did not see the result.
+   * @action Retry with the same `request_id` to get the real result.
+   */
   OUTCOME_UNKNOWN: Code.UNAVAILABLE,
+  /**
+   * The member is shutting down. A pending write may still be applied.
+   * @action Switch to another member now. Retry a write with the same `request_id`.
+   */
   MEMBER_STOPPING: Code.UNAVAILABLE,
+  /**
+   * The member is not ready yet, or has lost data and is catching up.
+   * @action Try another member, or wait.
+   */
   MEMBER_STARTING: Code.UNAVAILABLE,
+  /**
+   * This member's data has diverged from the majority (docs/operations/backup-and-repair.md).
+   * @action Try another member.
+   */
   MEMBER_DIFFERS: Code.UNAVAILABLE,
+  /**
+   * Authentication is enabled, the request has no credentials, and the `anonymous` role does not allow it.
+   * @action Authenticate (docs/operations/security.md).
+   * @metadata `need`
+   */
   LOGIN_REQUIRED: Code.UNAUTHENTICATED,
+  /**
+   * The user name or password is wrong.
+   * @action Correct the credentials.
+   */
   LOGIN_FAILED: Code.UNAUTHENTICATED,
+  /**
+   * The token or session is unknown, has expired or was revoked.
+   * @action Log in again, or get a new token.
+   */
   INVALID_TOKEN: Code.UNAUTHENTICATED,
+  /**
+   * Logins for this user or from this address are rate-limited after too many failures. The password was not checked.
+   * @action Wait for `retryAfterMs`.
+   * @metadata `retryAfterMs`
+   */
   LOGIN_DELAYED: Code.RESOURCE_EXHAUSTED,
+  /**
+   * The user or token lacks a permission.
+   * @action Ask an administrator for the grant.
+   * @metadata `user`, `need`
+   */
   PERMISSION_DENIED: Code.PERMISSION_DENIED,
+  /**
+   * Authentication is disabled, and the request logs in as an unknown user or asks for a review.
+   * @action Connect without credentials. To use reviews, enable authentication.
+   */
   USERS_OFF: Code.FAILED_PRECONDITION,
+  /**
+   * The change would leave authentication enabled with no administrator.
+   * @action Give another user the `root` role first.
+   * @metadata `missing`, when enabling authentication
+   */
   ADMIN_NEEDED: Code.FAILED_PRECONDITION,
+  /**
+   * The user does not exist.
+   * @metadata `user`
+   */
   USER_NOT_FOUND: Code.NOT_FOUND,
+  /**
+   * The role does not exist.
+   * @metadata `role`
+   */
   ROLE_NOT_FOUND: Code.NOT_FOUND,
+  /**
+   * The user has no token with that name.
+   * @metadata `user`, `name`
+   */
   TOKEN_NOT_FOUND: Code.NOT_FOUND,
+  /**
+   * The role has no such grant.
+   * @action Write the grant exactly as `quorate role show` lists it.
+   * @metadata `role`
+   */
   GRANT_NOT_FOUND: Code.NOT_FOUND,
+  /**
+   * The user does not have that role.
+   * @metadata `user`, `role`
+   */
   ROLE_NOT_GRANTED: Code.NOT_FOUND,
+  /**
+   * A user with that name exists.
+   * @action Choose another name.
+   * @metadata `user`
+   */
   USER_EXISTS: Code.FAILED_PRECONDITION,
+  /**
+   * A role with that name exists.
+   * @action Choose another name.
+   * @metadata `role`
+   */
   ROLE_EXISTS: Code.FAILED_PRECONDITION,
+  /**
+   * The user has a token with that name, or another token has the same secret.
+   * @action Choose another name, or revoke the old token.
+   * @metadata `user`, `name`
+   */
   TOKEN_EXISTS: Code.FAILED_PRECONDITION,
+  /**
+   * The member cannot read or sync its audit log (docs/operations/audit.md).
+   * @action Check the disk and the directory's permissions.
+   */
   AUDIT_UNREADABLE: Code.FAILED_PRECONDITION,
+  /**
+   * No master key is active, or some members lack the key to be activated (docs/guides/secrets.md).
+   * @action Copy the key file to every member, then run `quorate secrets use`.
+   * @metadata `name`
+   */
   NO_MASTER_KEY: Code.FAILED_PRECONDITION,
+  /**
+   * This member lacks the master key that the secret needs.
+   * @action Try another member, and check `quorate secrets status`.
+   * @metadata `name`
+   */
   MASTER_KEY_MISSING: Code.UNAVAILABLE,
+  /**
+   * The secret cannot be decrypted, for example because its data key was lost in a rescue.
+   * @action Publish the secret again.
+   * @metadata `namespace`, `key`
+   */
   SECRET_DAMAGED: Code.FAILED_PRECONDITION,
+  /**
+   * The version to redact is the stable version, or part of an open release.
+   * @action Replace or delete the document first.
+   * @metadata `namespace`, `key`, `version`
+   */
   VERSION_IN_FORCE: Code.FAILED_PRECONDITION,
+  /**
+   * The change would exceed the limit on users, roles, tokens or grants.
+   * @action Remove some, or grant by prefix.
+   */
   AUTH_LIMIT: Code.FAILED_PRECONDITION,
+  /** The caller canceled the request or closed the client. A write may still be applied. */
   CANCELLED: Code.CANCELLED,
-  // Raised by the client, in this order: timeout, no reachable endpoint, no instance to pick, an RPC that the server
-  // does not implement, a reason unknown to this version, and configuration that violates its schema.
+  /**
+   * Raised by the client: the request timed out. A write may still be applied.
+   * @action Retry a write with the same `request_id`.
+   */
   DEADLINE_EXCEEDED: Code.DEADLINE_EXCEEDED,
+  /**
+   * Raised by the client: no endpoint responds.
+   * @action Check the endpoints.
+   */
   UNREACHABLE: Code.UNAVAILABLE,
+  /**
+   * Raised by the client: the load balancer found no usable instance of the service.
+   * @action Wait, or check the service's health.
+   */
   NO_INSTANCE: Code.UNAVAILABLE,
+  /**
+   * Raised by the client: the member does not implement the method.
+   * @action Upgrade the member.
+   */
   UNIMPLEMENTED: Code.UNIMPLEMENTED,
+  /**
+   * Raised by the client: this version does not recognize the error.
+   * @action See the message.
+   * @metadata `code`, and `reason` if there was one
+   */
   UNKNOWN: Code.UNKNOWN,
+  /**
+   * Raised by `config.bind`: the published document cannot be parsed or violates the program's schema. The binding
+   * keeps its last valid value.
+   * @action Publish a valid document. The message names the document and the path in it.
+   */
   CONFIG_INVALID: Code.FAILED_PRECONDITION,
+  /**
+   * A handler failed unexpectedly, and the member logged the stack trace. A write may have been applied.
+   * @action Report it.
+   */
   BUG: Code.INTERNAL,
 } as const satisfies Record<string, Code>;
 export type Reason = keyof typeof reasons;
@@ -168,11 +588,33 @@ export class FatalError extends Error {
 
 /** Exit codes of the member process; listed in docs/reference/errors.md. */
 export const ExitCode = {
+  /** Clean shutdown. */
   OK: 0,
+  /**
+   * An assertion failed, and continuing could lose data.
+   * @action Report it with the log, then restart the member.
+   */
   BUG: 70,
+  /**
+   * The settings file is missing or invalid, or V8's heap is too small for the data.
+   * @action Correct the setting that the message names.
+   */
   SETTINGS: 78,
+  /**
+   * The client or peer address cannot be bound.
+   * @action Stop the other process, or change the address.
+   */
   PORT: 69,
+  /**
+   * The data directory is corrupt beyond repair, or belongs to another cluster, member or a newer version; or a
+   * snapshot file is corrupt, or the restore target is not empty.
+   * @action Follow the message, and see docs/operations/backup-and-repair.md.
+   */
   DATA: 65,
+  /**
+   * A disk write failed, the disk is full, or too many files are open. No acknowledged write is lost.
+   * @action Fix the cause that the message names, then restart the member.
+   */
   DISK: 74,
 } as const;
 export type ExitCode = (typeof ExitCode)[keyof typeof ExitCode];

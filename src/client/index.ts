@@ -51,7 +51,7 @@ export type {
   BulkPutOptions,
   BulkRefusal,
 } from './bulk/options.js';
-export { connect, QuorateClient } from './client.js';
+export { connect } from './client.js';
 export type { ClusterClient, ClusterMember, MemberStatus, NewMember, StatusOptions } from './cluster.js';
 export type {
   ConfigClient,
@@ -115,6 +115,7 @@ export type { NamespaceSettings } from './namespace-settings.js';
 export type { CallOptions, ConnectOptions, ConsumerOptions, ReadOptions } from './options.js';
 export type { ListProposalsOptions, Proposal, ProposalClient, ProposeOptions } from './proposals.js';
 export type { Purged, PurgeOptions } from './purge.js';
+export { QuorateClient } from './quorate-client.js';
 export type { Registration, RegistrationOptions, RegistrationState } from './registration.js';
 export type {
   DeregisterOptions,

@@ -1,0 +1,32 @@
+/** The CLI reference: the help of every command. */
+import type { Command } from 'commander';
+import { sharedGroup } from '../../src/cli/call.js';
+import { program } from '../../src/cli/program.js';
+import { pathOf, tree } from '../../src/cli/subcommands.js';
+import { FakeTerminal } from '../../test/cli/fake-terminal.js';
+import { codeBlock, page } from './markdown.js';
+
+export async function cliReference(): Promise<string> {
+  const commands = tree(await program(new FakeTerminal()));
+  return page('CLI reference', 'the help texts in src/cli', [
+    '`quorate help COMMAND` prints the same text. Every command that connects to a cluster also accepts the\n' +
+      'connection and output options, which are listed once, under [quorate](#quorate).',
+    ...commands.flatMap((command) => [
+      `${command.parent?.parent ? '###' : '##'} ${pathOf(command)}`,
+      codeBlock('text', command.parent ? withoutSharedOptions(help(command)) : help(command)),
+    ]),
+  ]);
+}
+
+function help(command: Command): string {
+  let text = '';
+  command.configureOutput({ writeOut: (part) => (text += part), getOutHelpWidth: () => 116 }).outputHelp();
+  return text;
+}
+
+function withoutSharedOptions(help: string): string {
+  return help
+    .split('\n\n')
+    .filter((paragraph) => !paragraph.startsWith(sharedGroup))
+    .join('\n\n');
+}
