@@ -1,8 +1,11 @@
 /**
- * Where no majority has everything, an operator may decide to go on with what is left (src/storage/lost-data.ts). Nobody knows then in which terms a member had voted,
- * so it goes on in one that nobody can have reached: terms grow by one with each election. Nor does a majority have to hold all that is left: so the first
- * leader after that needs everybody's consent, which only the one with the longest log gets, while there is hope that all come. Who everybody is may
- * be lost, too: so a member first listens for others, and leaves it to them to lead when it hears of any (missing-voters.ts).
+ * Elections after an operator has accepted data loss, because no majority has intact data (src/storage/lost-data.ts).
+ * Three of Raft's assumptions no longer hold:
+ * - The member's past votes are unknown. It therefore jumps to a term that no election can have reached.
+ * - A majority may not hold all surviving entries. The first election therefore waits, for a limited time, for a
+ * pre-vote from every voter, which only the member with the most up-to-date log can get.
+ * - The membership may be out of date. The member therefore listens first, and does not start an election if it hears
+ * from voters that it does not know (missing-voters.ts).
  */
 import type { Index, Term } from '../../base/ids.js';
 import { allVoters } from './membership.js';
@@ -10,23 +13,25 @@ import { lacksVoters } from './missing-voters.js';
 import type { RaftState } from './state.js';
 import type { AppendRequest, Entry } from './types.js';
 
-/** More elections than there can have been since the last term that is known. */
+/** More than the number of elections that could have happened since the last known term. */
 const SKIPPED_TERMS = 1_000_000;
-/** For how many election timeouts all are waited for. */
+/** How long to wait for a pre-vote from every voter, in election timeouts. */
 const PATIENCE = 30;
-/** For how many it is listened for voters that this member does not know: they call again within a second, and campaign soon when nobody leads. */
+/**
+ * How long to listen for unknown voters, in election timeouts. They reconnect within a second and campaign soon after.
+ */
 const LISTENING = 10;
 
 export function termAfterLoss(known: Term): Term {
   return (known + SKIPPED_TERMS) as Term;
 }
 
-/** Whether a loss was accepted and nobody has led since, as far as this member's log tells. */
+/** Returns true if data loss was accepted and this member's log has no entry from a leader elected since. */
 export function followsLoss({ term, log }: RaftState): boolean {
   return term - log.lastTerm >= SKIPPED_TERMS;
 }
 
-/** Whether somebody is still to agree to an election, though a majority does. */
+/** Returns true if a pre-candidate must keep waiting after accepted data loss, even though it has a majority. */
 export function lacksConsent(raft: RaftState): boolean {
   if (!followsLoss(raft)) return false;
   if (lacksVoters(raft)) return true;
@@ -35,28 +40,32 @@ export function lacksConsent(raft: RaftState): boolean {
   return elections < PATIENCE && allVoters(raft.membership).some((voter) => raft.votes.get(voter) !== true);
 }
 
-/** This member came late: the others went on without something that it holds and has applied. */
+/**
+ * Thrown when this member rejoins after the others accepted data loss and discarded entries that it has already
+ * applied.
+ */
 export class OtherHistory extends Error {
-  override readonly name = 'OtherHistory';
+  override readonly name = 'DivergedLog';
 
   constructor(readonly index: Index) {
-    super(`the leader has another entry ${index}`);
+    super(`the leader has a different entry at index ${index}`);
   }
 }
 
 /**
- * The first leader after a loss may lack what is committed here, which is otherwise impossible.
- * @throws OtherHistory when it has something else there
+ * Checks an append against the committed log. The first leader after accepted data loss may lack committed entries,
+ * which Raft otherwise rules out.
+ * @throws DivergedLog if the leader has a different entry at a committed index
  */
 export function checkHistory(raft: RaftState, { prevIndex, prevTerm, entries }: AppendRequest): void {
   checkEntry(raft, { index: prevIndex, term: prevTerm });
   for (const entry of entries) checkEntry(raft, entry);
 }
 
-/** The same for one entry of the leader, or the last one that its image stands for. */
+/** Like checkHistory, for a single entry or for the last entry included in a snapshot. */
 export function checkEntry({ log, commit }: RaftState, { index, term }: Pick<Entry, 'index' | 'term'>): void {
   if (index > commit) return;
   const own = log.termAt(index);
-  // Of a trimmed entry it is still known that terms never fall along a log.
+  // The term of a compacted entry is unknown, but it cannot exceed the log's start term, as terms never decrease.
   if (own === undefined ? index < log.startIndex && term > log.startTerm : own !== term) throw new OtherHistory(index);
 }

@@ -1,4 +1,4 @@
-/** Campaigning: pre-candidates and candidates (Raft §5.2, dissertation §9.6). */
+/** The pre-candidate and candidate roles (Raft §5.2, dissertation §9.6). */
 import type { MemberId, Term } from '../../base/ids.js';
 import { lacksConsent } from './accepted-loss.js';
 import { allVoters } from './membership.js';
@@ -7,7 +7,7 @@ import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } fro
 import type { RaftState } from './state.js';
 import type { PreVoteReply, VoteReply } from './types.js';
 
-/** The election timer ran out, or the leader's process is known to be gone. */
+/** Starts a pre-vote. Called when the election timer expires or the leader's process is known to have exited. */
 export function onElectionTimeout(raft: RaftState): void {
   if (!raft.electable) return;
   becomePreCandidate(raft);
@@ -17,15 +17,15 @@ export function onElectionTimeout(raft: RaftState): void {
 }
 
 /**
- * While nothing is decided: ask those again that have not agreed. A member that still clung to the leader, or did not get the request, may
- * think otherwise now, and waiting for the next timeout would cost seconds.
+ * Resends the pre-vote request to voters that have not granted it. The request may have been lost, or the voter may
+ * have stopped hearing from the leader since. Waiting for the next election timeout would cost seconds.
  */
 export function onPreCandidateTick(raft: RaftState): void {
   if (raft.electionElapsed % raft.options.heartbeatTicks !== 0) return;
   for (const to of allVoters(raft.membership)) if (raft.votes.get(to) !== true) askPreVote(raft, to);
 }
 
-/** Campaigns for real. `transfer`: the old leader wishes it, so nobody clings to that leader. */
+/** Starts a real election. `transfer` marks a leadership transfer, which bypasses leader stickiness. */
 export function startElection(raft: RaftState, transfer: boolean): void {
   becomeCandidate(raft);
   raft.byTransfer = transfer;
@@ -33,8 +33,8 @@ export function startElection(raft: RaftState, transfer: boolean): void {
 }
 
 /**
- * A connection to a member opened: what was asked before may not have reached it. The vote of an earlier connection counts no more until it is given again:
- * the member may have come back without its data, and without the memory of it.
+ * Resends the vote request on a new connection, since the previous one may have been lost. A vote from an earlier
+ * connection is discarded, because the voter may have restarted without its data and forgotten that vote.
  */
 export function askAgain(raft: RaftState, to: MemberId): void {
   if (raft.role === 'candidate') raft.votes.delete(to);
@@ -50,7 +50,10 @@ function askPreVote(raft: RaftState, to: MemberId): void {
   raft.send({ kind: 'preVoteRequest', from, to, term, lastIndex: log.last, lastTerm: log.lastTerm });
 }
 
-/** Goes out after the write: a term that was asked for votes must never be used again after a crash, perhaps with a shorter log. */
+/**
+ * Sent only after the term is persisted. Otherwise a crashed candidate could reuse the term, perhaps with a shorter
+ * log.
+ */
 function askVote(raft: RaftState, to: MemberId): void {
   if (to === raft.id) return;
   const { id: from, term, log, byTransfer: transfer } = raft;
@@ -69,11 +72,11 @@ export function onVoteReply(raft: RaftState, message: VoteReply): void {
   countVotes(raft);
 }
 
-/** A candidate's own vote counts like any other: once it is on disk. */
+/** Counts the candidate's own vote. Like any other vote, it counts only once it is persisted. */
 export function onOwnVotePersisted(raft: RaftState): void {
   if (raft.votes.has(raft.id)) return;
   raft.votes.set(raft.id, true);
-  // Now the others write theirs.
+  // The vote requests go out now, so start allowing time for the voters to persist their votes.
   raft.backed = { candidate: raft.id, since: raft.now };
   countVotes(raft);
 }

@@ -1,7 +1,8 @@
 /**
- * Changes of the membership, as the leader makes them (dissertation ch. 4). Voters change through a joint membership: its entry counts as soon as
- * it is in a log, needs majorities of the old and of the new voters, and once it is committed the leader appends the entry that ends it. So any
- * set of voters can follow any other in one change, and at no moment can two groups decide without each other.
+ * Membership changes on the leader (dissertation ch. 4). Voters change through joint consensus. The joint configuration
+ * takes effect as soon as it is appended and requires majorities of both the old and the new voters. Once it commits,
+ * the leader appends the final configuration. Any set of voters can thus replace any other in one change, with no
+ * moment at which two disjoint majorities could decide independently.
  */
 import { assert } from '../../base/assert.js';
 import type { Index, MemberId } from '../../base/ids.js';
@@ -14,11 +15,11 @@ import type { RaftState } from './state.js';
 import { bestSuccessor, transferLeadership } from './transfer.js';
 import type { ChangeAnswer, ChangeRefusal, MemberRecord, Membership, MembershipChange } from './types.js';
 
-/** See Raft.changeMembership. What is so already is answered like a change that is done. */
+/** See Raft.changeMembership. Idempotent: a change that is already in effect succeeds. */
 export function changeMembership(raft: RaftState, change: MembershipChange): ChangeAnswer {
   if (raft.role !== 'leader' || raft.transferTarget !== undefined)
-    return refusal('notLeader', 'this member does not lead, or is handing leadership over');
-  if (isChanging(raft)) return refusal('inProgress', 'another change of the membership is not finished');
+    return refusal('notLeader', 'this member is not the leader, or is transferring leadership');
+  if (isChanging(raft)) return refusal('inProgress', 'another membership change is in progress');
   switch (change.kind) {
     case 'bootstrap':
       return raft.membership.records === undefined
@@ -35,7 +36,10 @@ export function changeMembership(raft: RaftState, change: MembershipChange): Cha
   }
 }
 
-/** The last change is not committed or still joint; or this leader does not know yet what is committed (dissertation §4.1). */
+/**
+ * Returns true if the last change is uncommitted or still joint, or if this leader has not yet committed an entry in
+ * its term (dissertation §4.1).
+ */
 function isChanging(raft: RaftState): boolean {
   const { memberships, membership, commit } = raft;
   return memberships.index > commit || membership.outgoing.length > 0 || raft.log.termAt(commit) !== raft.term;
@@ -45,7 +49,7 @@ function addLearner(raft: RaftState, record: MemberRecord): ChangeAnswer {
   const { membership } = raft;
   if (allMembers(membership).includes(record.id)) return done(raft);
   if (allMembers(membership).length >= limits.members)
-    return refusal('tooMany', `a cluster has at most ${limits.members} members; remove one first`);
+    return refusal('tooMany', `a cluster can have at most ${limits.members} members; remove one first`);
   const records = [...(membership.records ?? []), record];
   return append(raft, { ...membership, learners: [...membership.learners, record.id], records });
 }
@@ -56,8 +60,8 @@ function promote(raft: RaftState, id: MemberId): ChangeAnswer {
   if (!membership.learners.includes(id)) return unknownMember();
   const progress = raft.progress.get(id);
   if (!keepsUp(raft, id)) {
-    const why = `${nameOf(raft, id)} has not caught up: it has ${progress?.match ?? 0} of ${raft.log.last} entries of the log`;
-    return refusal('notCaughtUp', answers(raft, id) ? why : `${why}, and it does not answer`);
+    const why = `${nameOf(raft, id)} has not caught up: it has ${progress?.match ?? 0} of ${raft.log.last} log entries`;
+    return refusal('notCaughtUp', answers(raft, id) ? why : `${why}, and it is not responding`);
   }
   return changeVoters(raft, [...membership.voters, id]);
 }
@@ -76,7 +80,7 @@ function remove(raft: RaftState, id: MemberId): ChangeAnswer {
   );
 }
 
-/** Who votes and who learns stays as it is, so no second half is needed. */
+/** Updates a member's name and addresses. The voters do not change, so no joint configuration is needed. */
 function describe(raft: RaftState, change: MembershipChange & { kind: 'describe' }): ChangeAnswer {
   const { membership } = raft;
   const { id, name, clientAddress, peerAddress } = change;
@@ -92,39 +96,46 @@ function describe(raft: RaftState, change: MembershipChange & { kind: 'describe'
 function changeVoters(raft: RaftState, voters: readonly MemberId[]): ChangeAnswer {
   const { membership } = raft;
   if (voters.length > limits.voters)
-    return refusal('tooMany', `a cluster has at most ${limits.voters} voters; remove one first`);
+    return refusal('tooMany', `a cluster can have at most ${limits.voters} voters; remove one first`);
   const why = lossOfQuorum(raft, voters);
   if (why !== undefined) return refusal('losesQuorum', why);
   const learners = membership.learners.filter((learner) => !voters.includes(learner));
   return append(raft, joint(membership, voters, learners));
 }
 
-/** Why these voters could not decide anything now, as a sentence; undefined when they can. */
+/** Returns a message if these voters could not form a quorum right now, or undefined if they could. */
 function lossOfQuorum(raft: RaftState, voters: readonly MemberId[]): string | undefined {
-  if (voters.length === 0) return 'the last voter cannot be removed: nobody would keep the data';
+  if (voters.length === 0) return 'the last voter cannot be removed: no member would be left to hold the data';
   const useful = (id: MemberId) => keepsUp(raft, id);
   if (isQuorum(voters, [], useful)) return undefined;
   const names = (ids: readonly MemberId[]) => ids.map((id) => nameOf(raft, id)).join(', ');
   const silent = voters.filter((id) => !useful(id));
   const active = voters.filter(useful);
   const rest = active.length === 0 ? 'none' : `only ${names(active)}`;
-  return `of the ${voters.length} voters that this would leave, ${majority(voters.length)} must answer and keep up, and ${rest} ${active.length > 1 ? 'do' : 'does'}: bring ${names(silent)} back, or remove what is dead first`;
+  return (
+    `this change would lose quorum: ${majority(voters.length)} of the ${voters.length} remaining voters ` +
+    `must be responsive and caught up, but ${rest} ${active.length > 1 ? 'are' : 'is'}; ` +
+    `bring ${names(silent)} back, or remove dead members first`
+  );
 }
 
-/** Whether it answers now, votes, and its log is as good as the leader's: its vote and its acknowledgements can be counted on. */
+/** Returns true if the member is responsive, caught up and not recovering, so it can be counted on for a quorum. */
 function keepsUp(raft: RaftState, id: MemberId): boolean {
   if (id === raft.id) return true;
   const progress = raft.progress.get(id);
   return answers(raft, id) && progress?.caughtUp === true && progress.recovering === false;
 }
 
-/** Whether it was heard of within an election timeout. */
+/** Returns true if the member has responded within the last election timeout. */
 function answers(raft: RaftState, id: MemberId): boolean {
   const progress = raft.progress.get(id);
   return progress?.answered === true && raft.now - progress.heardAt < raft.options.electionTicks;
 }
 
-/** Time passes: learners that have caught up and are meant to become voters do so, together and with those they replace leaving. */
+/**
+ * Called on each tick. Promotes all caught-up learners that are marked for promotion, and removes the voters that they
+ * replace in the same change.
+ */
 export function promoteLearners(raft: RaftState): void {
   const { membership } = raft;
   if (membership.learners.length === 0 || raft.transferTarget !== undefined || isChanging(raft)) return;
@@ -137,7 +148,7 @@ export function promoteLearners(raft: RaftState): void {
   if (voters === membership.voters && others.length < ready.length) {
     const successor = bestSuccessor(raft);
     if (successor !== undefined) {
-      // The next leader goes on; this one would have to step down in the middle.
+      // This leader is being replaced. Let the next leader make the change, rather than stepping down halfway.
       transferLeadership(raft, successor);
       return;
     }
@@ -146,7 +157,7 @@ export function promoteLearners(raft: RaftState): void {
   if (voters !== membership.voters) changeVoters(raft, voters);
 }
 
-/** As many as there are places for; the others stay learners until there is one. The same array when nobody has a place. */
+/** Adds as many learners as the voter limit allows. Returns the same array if none could be added. */
 function withSuccessors(voters: readonly MemberId[], ready: readonly MemberRecord[]): readonly MemberId[] {
   let after = voters;
   for (const { id, replaces } of ready) {
@@ -156,15 +167,20 @@ function withSuccessors(voters: readonly MemberId[], ready: readonly MemberRecor
   return after;
 }
 
-/** A leader has committed the newest membership: a joint one ends, and a leader that is not in it any more steps down (dissertation §4.2.2). */
+/**
+ * Called when the latest configuration commits. Leaves joint consensus, or steps down if this leader is no longer a
+ * voter (dissertation §4.2.2).
+ */
 export function onMembershipCommitted(raft: RaftState): void {
-  // A new leader knows what is committed once it has committed an entry of its term (dissertation §4.1).
+  // A new leader knows the commit index only after it has committed an entry in its own term (dissertation §4.1).
   if (raft.role !== 'leader' || raft.log.termAt(raft.commit) !== raft.term) return;
   if (raft.membership.outgoing.length > 0) append(raft, settled(raft.membership));
   else if (!isVoter(raft.membership, raft.id)) stepDown(raft);
 }
 
-/** The best of those who stay is told to campaign at once, so that nobody waits for a timeout. */
+/**
+ * Steps down and sends TimeoutNow to the most up-to-date remaining voter, which avoids waiting for an election timeout.
+ */
 function stepDown(raft: RaftState): void {
   const to = bestSuccessor(raft);
   const { id: from, term } = raft;
@@ -177,11 +193,11 @@ function append(raft: RaftState, membership: Membership): ChangeAnswer {
   const entry = { index, term: raft.term, kind: 'membership', data: raft.memberships.encode(membership) } as const;
   raft.log.push(entry);
   raft.memberships.append(entry);
-  assert(raft.membership.voters.length > 0, 'a membership without voters');
+  assert(raft.membership.voters.length > 0, 'a membership must have at least one voter');
   trackMembers(raft);
   raft.replicationDue = true;
   raft.statusChanged = true;
-  // Fewer may have to agree than before.
+  // The quorum may have shrunk, so the pending read round may now be confirmed.
   endReadRound(raft);
   return { index, refused: undefined, why: '' };
 }
@@ -199,6 +215,6 @@ function unknownMember(): ChangeAnswer {
 }
 
 function nameOf(raft: RaftState, id: MemberId): string {
-  // One that was never started has no name.
+  // A member that has never started has no name.
   return raft.membership.records?.find((record) => record.id === id)?.name || `member ${id.toString(16)}`;
 }

@@ -1,42 +1,55 @@
 /**
- * How long members wait for one another's disks. Votes are promised when they are on disk, so where that takes longer than an election timeout, each candidate
- * would be overtaken by the next one and nobody ever elected. A member therefore gives the others the time that its own disk takes at present: where all are
- * slow, all wait; one that is slow among fast ones waits alone.
+ * Adapts election timing to slow disks. A vote must be persisted before it is sent. If that takes longer than an
+ * election timeout, each election is preempted by the next and no leader is ever elected. A member therefore extends
+ * its timeouts in proportion to its own write latency. If all disks are slow, all members wait. If only one is slow,
+ * only that member waits.
  */
 import type { Index, MemberId } from '../../base/ids.js';
 import type { RaftState } from './state.js';
 
-/** The write under way on the other disk, the one that is waited for, and as much to spare. */
+/** Allow for three writes: the one in flight on the other member's disk, the one being awaited, and one as a margin. */
 const writesWaitedFor = 3;
-/** Disks may take that many election timeouts; whoever has slower ones sets a longer timeout. A member whose disk hung for an hour must not wait for hours. */
+/**
+ * Caps the extra wait, in election timeouts, so that a disk that hung for an hour does not cause a wait of hours.
+ * Slower disks need a longer election timeout.
+ */
 const mostElections = 10;
 
-/** Ticks to add to a wait for what others must write first. 0 while this member's own disk is well. */
+/**
+ * Returns the extra ticks to wait for anything that other members must persist first. Returns 0 if the local disk is
+ * fast.
+ */
 export function ticksForDisks({ persistence, now, options }: RaftState): number {
   return Math.min(writesWaitedFor * persistence.ticksPerWrite(now), mostElections * options.electionTicks);
 }
 
-/** This member has agreed that another one, or itself, stands for election. One that comes again without having won gets no further time. */
+/**
+ * Records that this member supports a candidate, possibly itself. A repeated attempt by the same candidate gets no more
+ * time.
+ */
 export function back(raft: RaftState, candidate: MemberId): void {
   if (raft.backed?.candidate !== candidate) raft.backed = { candidate, since: raft.now };
 }
 
-/** Whether an election is under way that only disks hold up, so that another one would make it later: the election timer stands still. */
+/**
+ * Returns true if an election is in progress and is waiting only for disks. The election timer is paused meanwhile,
+ * because starting another election would only delay the result.
+ */
 export function awaitsDisks(raft: RaftState): boolean {
-  // Whatever a candidate began anew would be on its disk later than the vote that is being written.
+  // A new election's vote would be persisted even later than the one that is being written now.
   if (raft.role === 'candidate' && !raft.votes.has(raft.id)) return true;
   return raft.backed !== undefined && raft.now - raft.backed.since < ticksForDisks(raft);
 }
 
-/** How the disks do, in ticks. */
+/** Disk latency as seen by Raft, in ticks. */
 export interface Pace {
-  /** What this member gives others for their disks, beside an election timeout. */
+  /** The extra time, beyond an election timeout, that this member allows for other members' disks. */
   readonly patience: number;
-  /** There are entries that are not on this member's disk. */
+  /** True if the log has entries that are not yet persisted on this member. */
   readonly behind: boolean;
   /**
-   * Leader: what the others took to commit the entry that is next to reach its own disk. Undefined: they have not, so that its disk is no reason for another
-   * leader.
+   * Leader only: how long the followers took to commit the oldest entry that the leader has not yet persisted.
+   * Undefined if they have not committed it, in which case the leader's disk is no reason to transfer leadership.
    */
   readonly othersTook: number | undefined;
 }

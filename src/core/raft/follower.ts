@@ -1,4 +1,4 @@
-/** What a follower does with the messages of its leader; the term has been compared already. */
+/** The follower's handlers for messages from the leader. The caller has already checked the term. */
 import { assert } from '../../base/assert.js';
 import type { Index, MemberId, Term } from '../../base/ids.js';
 import { checkEntry, checkHistory, followsLoss } from './accepted-loss.js';
@@ -7,35 +7,47 @@ import { becomeFollower } from './roles.js';
 import type { RaftState } from './state.js';
 import type { AppendRequest, Heartbeat, SnapshotMeta, TimeoutNow } from './types.js';
 
-/** A message that only the leader of the current term sends: whoever campaigns gives up (Raft §5.2), and the timer starts again. */
+/**
+ * Called for any message from the current term's leader. A candidate reverts to follower (Raft §5.2), and the election
+ * timer is reset.
+ */
 export function hearLeader(raft: RaftState, leader: MemberId): void {
-  assert(raft.role !== 'leader' && (raft.leader ?? leader) === leader, 'two leaders in one term');
+  assert(
+    raft.role !== 'leader' && (raft.leader ?? leader) === leader,
+    'election safety violated: two leaders in one term',
+  );
   if (raft.role !== 'follower' || raft.leader !== leader) becomeFollower(raft, raft.term, leader);
   raft.leaderHeardAt = raft.now;
   raft.electionElapsed = 0;
 }
 
-/** Stands in for the heartbeat that is held up, and for the answer without which the leader would step down. */
+/**
+ * Called while a large message from the leader delays its heartbeats. Resets the election timer, and responds so that
+ * the leader's CheckQuorum does not fail.
+ */
 export function onLeaderSending(raft: RaftState, leader: MemberId): void {
   if (raft.now - raft.leaderHeardAt < raft.options.heartbeatTicks) return;
   hearLeader(raft, leader);
   tellTerm(raft, leader);
 }
 
-/** Says only that this member is there, and in which term: to a leader of any version a rejection of index 0 is stale. */
+/**
+ * Sends a reply that conveys only liveness and the current term. Leaders of every version ignore a rejection of index
+ * 0.
+ */
 export function tellTerm(raft: RaftState, to: MemberId): void {
   const nowhere = { index: 0 as Index, hintIndex: 0 as Index, hintTerm: 0 as Term };
   raft.send({ kind: 'appendReply', from: raft.id, to, term: raft.term, rejected: true, ...nowhere });
 }
 
-/** Raft §5.3 and figure 2. */
+/** Handles AppendEntries (Raft §5.3 and figure 2). */
 export function onAppendRequest(raft: RaftState, message: AppendRequest): void {
   const { log } = raft;
   const { prevIndex, entries } = message;
   const afterLoss = followsLoss(raft);
   if (afterLoss) checkHistory(raft, message);
   if (prevIndex < raft.commit) {
-    // Everything up to the commit index agrees with every later leader, but for the first one after a loss that was accepted.
+    // Committed entries match every later leader's log, except for the first leader after accepted data loss.
     const agreed = afterLoss ? Math.min(raft.commit, prevIndex + entries.length) : raft.commit;
     if (!message.quiet) acknowledge(raft, agreed as Index);
     return;
@@ -48,7 +60,7 @@ export function onAppendRequest(raft: RaftState, message: AppendRequest): void {
   const first = entries[at];
   if (first !== undefined) {
     if (first.index <= log.last) {
-      assert(first.index > raft.commit, 'a leader replaces a committed entry');
+      assert(first.index > raft.commit, 'a leader must not overwrite a committed entry');
       log.truncateFrom(first.index);
       raft.persistence.lower(log.last);
       if (raft.memberships.truncateFrom(first.index)) raft.statusChanged = true;
@@ -63,18 +75,18 @@ export function onAppendRequest(raft: RaftState, message: AppendRequest): void {
   }
   const agreed = (prevIndex + entries.length) as Index;
   raft.commitTo(Math.min(message.commit, agreed) as Index);
-  // A member that recovers has kept back what is committed only now.
+  // A recovering member acknowledges only committed entries, so a new commit index may let it acknowledge more.
   if (!message.quiet || raft.recovering) acknowledge(raft, agreed);
 }
 
-/** The next Ready holds the acknowledgement; several within one turn become one. */
+/** Queues an acknowledgment for the next Ready. Several in one event loop turn are coalesced. */
 function acknowledge(raft: RaftState, agreed: Index): void {
   raft.checkRecovered();
   const index = raft.recovering && agreed > raft.commit ? raft.commit : agreed;
   if (raft.acknowledgeUpTo === undefined || index > raft.acknowledgeUpTo) raft.acknowledgeUpTo = index;
 }
 
-/** Tells the leader the furthest place where the logs may agree, skipping a whole term at a time. */
+/** Rejects an append, with a hint of the highest index at which the logs may match. The hint skips whole terms. */
 function reject(raft: RaftState, message: AppendRequest): void {
   const { log, id: from, term } = raft;
   const hint = Math.max(log.lastIndexWithin(message.prevIndex, message.prevTerm), raft.commit) as Index;
@@ -84,27 +96,28 @@ function reject(raft: RaftState, message: AppendRequest): void {
 }
 
 export function onHeartbeat(raft: RaftState, message: Heartbeat): void {
-  // The leader never names more than this member has acknowledged to it; one that lost its data cannot follow.
+  // The heartbeat's commit index never exceeds what this member acknowledged, but a recovering member may have lost
+  // that.
   if (!raft.recovering && message.commit <= raft.log.last) raft.commitTo(message.commit);
   raft.replicated = message.replicated;
-  // A member that lost its data may have voted for a later leader, so it vouches for none.
+  // A recovering member may have voted for a newer leader before its data loss, so it must not confirm leadership.
   const readRound = raft.recovering ? 0 : message.readRound;
   const { id: from, term, persistence } = raft;
   raft.send({ kind: 'heartbeatReply', from, to: message.from, term, readRound, recovering: persistence.recovering });
-  // Only after the leader has been told not to count on what it said before the loss.
+  // Ask only after the reply above, which tells the leader to discard acknowledgments from before the data loss.
   raft.recovery?.ask(raft);
   raft.checkRecovered();
 }
 
-/** Dissertation §3.10: campaign at once, without a pre-vote. */
+/** Handles TimeoutNow by starting an election immediately, without a pre-vote (dissertation §3.10). */
 export function onTimeoutNow(raft: RaftState, message: TimeoutNow): void {
   if (raft.role === 'leader' || raft.role === 'candidate' || message.term !== raft.term || !raft.electable) return;
   startElection(raft, true);
 }
 
 /**
- * The replica has received an image from the leader. Returns whether it is wanted: it then takes the place of the log and the machine
- * (Raft §7). An older one, or one whose end the log holds anyway, is answered like an append.
+ * Handles a snapshot from the leader (Raft §7). Returns true if it must replace the log and the state machine. A
+ * snapshot that is stale, or whose last entry is already in the log, is only acknowledged.
  */
 export function onSnapshot(raft: RaftState, meta: SnapshotMeta): boolean {
   const { log } = raft;

@@ -1,4 +1,4 @@
-/** What the leader does with answers, and what it does as time goes by. */
+/** The leader's handlers for responses and ticks. */
 import { assert } from '../../base/assert.js';
 import type { Index, MemberId } from '../../base/ids.js';
 import { promoteLearners } from './change.js';
@@ -22,7 +22,7 @@ export function onAppendReply(raft: RaftState, message: AppendReply): void {
 }
 
 function onAccepted(raft: RaftState, progress: Progress, message: AppendReply): void {
-  assert(message.index <= raft.log.last, 'a follower acknowledges what the leader does not have');
+  assert(message.index <= raft.log.last, "a follower acknowledged an index beyond the leader's log");
   const news = progress.acknowledged(countable(raft, progress, message.index));
   if (progress.state === 'probe') progress.becomeReplicate();
   else if (progress.state === 'snapshot' && progress.match >= raft.log.startIndex) progress.becomeReplicate();
@@ -32,12 +32,17 @@ function onAccepted(raft: RaftState, progress: Progress, message: AppendReply): 
   if (raft.transferTarget === message.from && progress.match === raft.log.last) sendTimeoutNow(raft);
 }
 
-/** Of a member that has lost data nothing counts for a commit, also not what it said before and comes late (recovery.ts). */
+/**
+ * Caps a recovering follower's match index at the commit index, so that it never counts toward a commit. This also
+ * covers delayed acknowledgments from before its data loss (recovery.ts).
+ */
 function countable(raft: RaftState, progress: Progress, index: Index): Index {
   return progress.recovering && index > raft.commit ? raft.commit : index;
 }
 
-/** Goes back to the furthest place where the logs may agree (Raft §5.3); answers that came late or twice are recognized and dropped. */
+/**
+ * Backs up to the highest index at which the logs may match (Raft §5.3). Stale and duplicate rejections are ignored.
+ */
 function onRejected(raft: RaftState, progress: Progress, message: AppendReply): void {
   const stale =
     progress.state === 'snapshot' ||
@@ -61,7 +66,7 @@ export function onHeartbeatReply(raft: RaftState, message: HeartbeatReply): void
     progress.readRound = message.readRound;
     endReadRound(raft);
   }
-  // Whatever was sent before the heartbeat should have arrived: if there is no word of it, it may be lost.
+  // Appends sent before the heartbeat should have arrived by now. If they are unacknowledged, they may have been lost.
   if (progress.state === 'probe') {
     progress.paused = false;
     raft.replicationDue = true;
@@ -87,7 +92,10 @@ export function onLeaderTick(raft: RaftState): void {
   if (raft.transferTarget !== undefined) sendTimeoutNow(raft);
 }
 
-/** Check-quorum (dissertation §6.2): a leader that a quorum has not answered for an election timeout serves nobody. Who recovers vouches for nobody. */
+/**
+ * CheckQuorum (dissertation §6.2): returns false if a quorum has not responded within an election timeout, in which
+ * case the leader steps down. Recovering members do not count.
+ */
 function hearsQuorum(raft: RaftState): boolean {
   const { voters, outgoing } = raft.membership;
   const oldest = raft.now - raft.options.electionTicks;
@@ -117,7 +125,7 @@ function sendHeartbeat(raft: RaftState, to: MemberId, progress: Progress): void 
   raft.send({ kind: 'heartbeat', from, to, term, commit, readRound, replicated });
 }
 
-/** A new stream to a follower: find out again where it stands. */
+/** Called on a new connection to a follower. Probes the follower's log again. */
 export function onPeerConnected(raft: RaftState, id: MemberId): void {
   const progress = raft.progress.get(id);
   if (progress === undefined) return;
@@ -126,11 +134,11 @@ export function onPeerConnected(raft: RaftState, id: MemberId): void {
   sendHeartbeat(raft, id, progress);
 }
 
-/** The replica finished streaming an image. */
+/** Called when the replica has finished sending a snapshot, successfully or not. */
 export function onSnapshotSent(raft: RaftState, to: MemberId, ok: boolean, meta: SnapshotMeta): void {
   const progress = raft.progress.get(to);
   if (progress === undefined || progress.state !== 'snapshot') return;
-  // A refused image may mean that the follower does not need one: ask it before sending another.
+  // The follower may have rejected the snapshot because it does not need one, so probe before sending another.
   progress.becomeProbe(((ok ? meta.index : raft.log.startIndex) + 1) as Index);
   progress.paused = !ok;
   raft.replicationDue = true;

@@ -1,24 +1,25 @@
 /**
- * The log as the core sees it. Disk holds (start, last]; memory holds the end of it, from `firstInMemory` on. The terms of all entries since
- * the restored tail stay known as runs, also when their data has been released, so that consistency checks seldom need the disk.
+ * The Raft core's view of the log. The disk holds (start, last], and memory holds the tail from `firstInMemory` on. The
+ * terms of all entries since the restored tail are kept run-length encoded, even after their data is released, so
+ * consistency checks rarely need the disk.
  *
- *   start    firstInMemory     persisted   handed    last
- *     |  on disk   | on disk and in memory |  being  |  to be
- *     |   only     |                       | written |  handed out
+ *   start    firstInMemory            persisted    handed      last
+ *     |  on disk   | on disk and in memory |  being  | not yet in |
+ *     |   only     |                       | written |  a Ready   |
  *
- * Entries after max(commit, applied) are always in memory: nothing else could be compared with what a leader sends.
+ * Entries after max(commit, applied) are always in memory, because they may have to be compared with the leader's.
  */
 import { assert } from '../../base/assert.js';
 import type { Index, Term } from '../../base/ids.js';
 import type { Entry, Restored } from './types.js';
 
-/** The entries from `first` to the next run have this term. */
+/** A run of entries with the same term. It extends from `first` to the start of the next run. */
 interface TermRun {
   readonly first: Index;
   readonly term: Term;
 }
 
-/** What an entry costs in memory beside its data; keeps a log of tiny entries within its bound. */
+/** The memory cost of an entry in addition to its data. It keeps a log of tiny entries within the memory limit. */
 const entryOverheadBytes = 100;
 
 const none: readonly Entry[] = [];
@@ -27,15 +28,15 @@ export class Log {
   startIndex: Index;
   startTerm: Term;
   last: Index;
-  /** Everything up to here is on disk. Below `startIndex` only while an image is being installed. */
+  /** The highest persisted index. It is below `startIndex` only while a snapshot is being installed. */
   persisted: Index;
-  /** Everything up to here has been handed out to be persisted. */
+  /** The highest index that has been handed to storage in a Ready. */
   handed: Index;
   private entries: Entry[];
   private firstKept: Index;
   private keptBytes = 0;
   private runs: TermRun[] = [];
-  /** The newest slice; several followers usually want the same one. */
+  /** Caches the most recent slice, because several followers usually need the same one. */
   private recent: readonly Entry[] = none;
   private recentBudget = 0;
   private recentLast = 0;
@@ -49,17 +50,17 @@ export class Log {
     this.handed = lastIndex;
     this.entries = tail.slice();
     this.firstKept = (lastIndex - tail.length + 1) as Index;
-    assert(lastIndex >= start.index, 'the log ends before its start');
+    assert(lastIndex >= start.index, "the log's last index is below its start index");
     for (const [position, entry] of tail.entries()) {
       assert(entry.index === this.firstKept + position, 'the restored tail has a gap or does not end at lastIndex');
       this.noteTerm(entry);
       this.keptBytes += cost(entry);
     }
     if (tail.length === 0 && lastIndex > start.index) this.runs.push({ first: lastIndex, term: lastTerm });
-    assert(this.lastTerm === lastTerm, 'the restored tail ends with another term than lastTerm');
+    assert(this.lastTerm === lastTerm, 'the term of the restored tail does not match lastTerm');
   }
 
-  /** First entry whose data is in memory; last + 1 when there is none. */
+  /** The index of the first entry in memory, or last + 1 if there is none. */
   get firstInMemory(): Index {
     return this.firstKept;
   }
@@ -73,7 +74,9 @@ export class Log {
     return run !== undefined && this.last > this.startIndex ? run.term : this.startTerm;
   }
 
-  /** Term of the entry at `index`; undefined when it is outside the log or older than what is known. */
+  /**
+   * Returns the term of the entry at `index`, or undefined if the index is outside the log or its term is only on disk.
+   */
   termAt(index: Index): Term | undefined {
     if (index === this.startIndex) return this.startTerm;
     if (index > this.last || index < this.startIndex) return undefined;
@@ -84,16 +87,16 @@ export class Log {
     return undefined;
   }
 
-  /** Raft §5.4.1: whether a log that ends with (lastIndex, lastTerm) holds at least what this one holds. */
+  /** Returns true if a log ending at (lastIndex, lastTerm) is at least as up to date as this one (Raft §5.4.1). */
   isUpToDate(lastIndex: Index, lastTerm: Term): boolean {
     const own = this.lastTerm;
     return lastTerm > own || (lastTerm === own && lastIndex >= this.last);
   }
 
   /**
-   * The highest index ≤ `from` whose term is ≤ `term`: the furthest that a log with `term` at `from` can agree with this one (Raft §5.3,
-   * the fast back-off; both sides use it). Where terms are not known any more it answers the highest of those places, and
-   * never one before the start unless `from` is.
+   * Returns the highest index <= `from` whose term is <= `term`. A log with `term` at `from` cannot match this one
+   * beyond that index. Leader and follower both use it for fast log backtracking (Raft §5.3). If the terms are not in
+   * memory, it returns the highest such unknown index. The result is below the log's start only if `from` is.
    */
   lastIndexWithin(from: Index, term: Term): Index {
     let upTo = Math.min(from, this.last);
@@ -106,17 +109,20 @@ export class Log {
     return Math.max(upTo, Math.min(from, this.startIndex)) as Index;
   }
 
-  /** Adds one entry to the end. */
+  /** Appends one entry. */
   push(entry: Entry): void {
-    assert(entry.index === this.last + 1, 'an appended entry leaves a gap');
-    assert(entry.term >= this.lastTerm, 'an appended entry has an older term than the one before');
+    assert(entry.index === this.last + 1, 'an appended entry must directly follow the last entry');
+    assert(entry.term >= this.lastTerm, 'an appended entry must not have a lower term than the previous entry');
     this.entries.push(entry);
     this.keptBytes += cost(entry);
     this.last = entry.index;
     this.noteTerm(entry);
   }
 
-  /** First of the given entries that this log does not hold; entries.length when it holds all of them. */
+  /**
+   * Returns the position of the first entry in `entries` that is new or conflicts, or entries.length if all of them
+   * match.
+   */
   firstNew(entries: readonly Entry[]): number {
     const first = entries[0];
     if (first === undefined || first.index > this.last) return 0;
@@ -129,7 +135,7 @@ export class Log {
     return at;
   }
 
-  /** Forgets the entries from `index` on; they conflict with the leader's. */
+  /** Removes the entries from `index` on, because they conflict with the leader's log. */
   truncateFrom(index: Index): void {
     assert(index > this.startIndex && index >= this.firstKept, 'cannot truncate entries that are not in memory');
     if (index > this.last) return;
@@ -144,12 +150,12 @@ export class Log {
   }
 
   /**
-   * Entries from `first` (in memory) to `last`, ending when `maxBytes` of data are passed but at least one. Do not change the result: it may be
-   * shared.
+   * Returns the entries from `first`, which must be in memory, to `last`. Stops at `maxBytes` of data but returns at
+   * least one entry. The result may be shared and must not be modified.
    */
   slice(first: Index, last: Index, maxBytes: number): readonly Entry[] {
     if (first > last) return none;
-    assert(first >= this.firstKept && last <= this.last, 'a slice reaches beyond the entries in memory');
+    assert(first >= this.firstKept && last <= this.last, 'a slice must be within the entries in memory');
     if (this.recent[0]?.index === first && this.recentLast === last) {
       const whole = this.recent.length === last - first + 1;
       if (this.recentBudget === maxBytes || (whole && this.recentBudget < maxBytes)) return this.recent;
@@ -169,7 +175,7 @@ export class Log {
     return this.recent;
   }
 
-  /** All entries that have not been handed out to be persisted; marks them as handed out. */
+  /** Returns the entries that have not yet been handed to storage, and marks them as handed over. */
   handOut(): readonly Entry[] {
     if (this.handed === this.last) return none;
     const entries = this.slice((this.handed + 1) as Index, this.last, Number.POSITIVE_INFINITY);
@@ -177,14 +183,15 @@ export class Log {
     return entries;
   }
 
-  /** Entries after `after` that are in memory. */
+  /** Returns the in-memory entries with an index above `after`. */
   tailAfter(after: Index): readonly Entry[] {
     return this.entries.slice(Math.max(0, after + 1 - this.firstKept));
   }
 
   /**
-   * Frees memory when more than `limit` bytes are held: first what every follower has (≤ matched), down to half the limit so that this
-   * is rare; if that is not enough also what some follower lacks. Never an entry after `safe` (persisted and applied).
+   * Evicts entries from memory if they exceed `limit` bytes. It first evicts entries that every follower has (<=
+   * `matched`), down to half the limit so that this runs rarely. If that is not enough, it also evicts entries that a
+   * follower still needs. It never evicts beyond `safe`, the highest persisted and applied index.
    */
   release(limit: number, safe: Index, matched: Index): void {
     if (this.keptBytes <= limit) return;
@@ -207,7 +214,7 @@ export class Log {
     this.recent = none;
   }
 
-  /** The disk holds only entries after `index` now. */
+  /** Records that the log on disk has been compacted up to and including `index`. */
   trim(index: Index, term: Term): void {
     if (index <= this.startIndex) return;
     assert(index <= this.last && index <= this.persisted, 'cannot trim entries that are not on disk');
@@ -219,7 +226,7 @@ export class Log {
     while (this.runs.length > 1 && (this.runs[1] as TermRun).first <= index + 1) this.runs.shift();
   }
 
-  /** An image takes the place of the log: it begins and ends at (index, term), and nothing of it is on disk yet. */
+  /** Replaces the log with a snapshot that ends at (index, term) and is not yet persisted. */
   reset(index: Index, term: Term): void {
     this.startIndex = index;
     this.startTerm = term;

@@ -1,6 +1,6 @@
 /**
- * The membership that counts: the newest one in the log, committed or not (dissertation §4.1). The ones before it that may come back by a
- * truncation are kept.
+ * Tracks the configurations in the log. The latest one is in effect whether or not it is committed (dissertation §4.1).
+ * Earlier ones are kept as long as a log truncation could restore them.
  */
 import { assert } from '../../base/assert.js';
 import type { Index, MemberId } from '../../base/ids.js';
@@ -13,7 +13,7 @@ interface Held {
 }
 
 export class MembershipLog {
-  /** Oldest first, never empty; all but the first are in the log and not known to be committed. */
+  /** Oldest first and never empty. All but the first are in the log and not known to be committed. */
   private held: Held[];
   private newest: Held;
 
@@ -29,32 +29,33 @@ export class MembershipLog {
     return this.newest.membership;
   }
 
-  /** Entry that holds the current one; 0: it comes from the settings or an image. */
+  /** The log index of the current configuration, or 0 if it came from the settings or a snapshot. */
   get index(): Index {
     return this.newest.index;
   }
 
   /**
-   * Whether the member votes in the current membership, or in one that may come back. A member that the newest one removes may hold the only
-   * log with it, so it must be able to lead until that is committed (dissertation §4.2.2).
+   * Returns true if the member is a voter in the current configuration or in one that a truncation could restore. A
+   * removed member may have the only log with its own removal, so it must stay electable until that commits
+   * (dissertation §4.2.2).
    */
   mayLead(id: MemberId): boolean {
     return this.held.some(({ membership }) => isVoter(membership, id));
   }
 
-  /** The data of an entry for a membership. */
+  /** Encodes a configuration as the data of a log entry. */
   encode(membership: Membership): Uint8Array {
     return this.codec.encode(membership);
   }
 
-  /** An entry has been added to the log: what it holds counts from now on. */
+  /** Called when a membership entry is appended to the log. The configuration takes effect immediately. */
   append(entry: Entry): void {
-    assert(entry.index > this.index, 'memberships are appended in order');
+    assert(entry.index > this.index, 'membership entries must be appended in index order');
     this.newest = { index: entry.index, membership: this.codec.decode(entry.data) };
     this.held.push(this.newest);
   }
 
-  /** The entries from `index` on are gone from the log. Returns whether that brings an older membership back. */
+  /** Called when the log is truncated from `index` on. Returns true if that restores an earlier configuration. */
   truncateFrom(index: Index): boolean {
     if (this.newest.index < index) return false;
     while (this.held.length > 1 && this.newest.index >= index) {
@@ -64,12 +65,15 @@ export class MembershipLog {
     return true;
   }
 
-  /** What is committed stays. */
+  /** Discards the configurations that a committed one has superseded. */
   committed(commit: Index): void {
     while (this.held.length > 1 && (this.held[1] as Held).index <= commit) this.held.shift();
   }
 
-  /** An image takes the place of the log. One from before the bootstrap names nobody: then who is known stays known. */
+  /**
+   * Called when a snapshot replaces the log. A snapshot from before bootstrap has no voters, so the known ones are
+   * kept.
+   */
   reset(membership: Membership): void {
     const known = membership.voters.length > 0 ? membership : (this.held[0] as Held).membership;
     this.newest = { index: 0 as Index, membership: known };

@@ -1,34 +1,36 @@
-/** Questions about who takes part. A membership changes at run time only by entries of kind 'membership', which are carried through the log. */
+/**
+ * Helpers for Raft configurations. At runtime, the membership changes only through log entries of kind 'membership'.
+ */
 import type { MemberId } from '../../base/ids.js';
 import type { Membership } from './types.js';
 
-/** Whether the member's vote counts in at least one of the two groups. */
+/** Returns true if the member is a voter in the incoming or the outgoing configuration. */
 export function isVoter(membership: Membership, id: MemberId): boolean {
   return membership.voters.includes(id) || membership.outgoing.includes(id);
 }
 
-/** Voters of both groups, each once, in the order of the membership. */
+/** Returns the union of the incoming and outgoing voters, in membership order. */
 export function allVoters(membership: Membership): readonly MemberId[] {
   if (membership.outgoing.length === 0) return membership.voters;
   return [...new Set([...membership.voters, ...membership.outgoing])];
 }
 
-/** Everybody who gets the log, each once, in the order of the membership. */
+/** Returns all voters and learners without duplicates, in membership order. */
 export function allMembers(membership: Membership): readonly MemberId[] {
   return [...new Set([...membership.voters, ...membership.outgoing, ...membership.learners])];
 }
 
-/** The membership of the first entry of a change of voters: decisions need both groups until the second one (dissertation §4.3). */
+/** Returns the joint configuration C_old,new, which requires majorities of both voter sets (dissertation §4.3). */
 export function joint(membership: Membership, voters: readonly MemberId[], learners: readonly MemberId[]): Membership {
   return { ...membership, voters, outgoing: membership.voters, learners };
 }
 
-/** The membership of the second entry: the old group no longer counts, and who is in neither group is removed for ever. */
+/** Returns the final configuration C_new. Outgoing voters that are not in it are removed permanently. */
 export function settled(membership: Membership): Membership {
   return without(membership, { ...membership, outgoing: [] });
 }
 
-/** `after`, with those that were in `before` and are in it no longer noted as removed. */
+/** Returns `after`, with the members that were only in `before` recorded as removed. */
 export function without(before: Membership, after: Membership): Membership {
   const present = new Set(allMembers(after));
   const gone = allMembers(before).filter((id) => !present.has(id));

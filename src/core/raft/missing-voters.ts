@@ -1,6 +1,7 @@
 /**
- * What is left of a lost log may tell of fewer voters than there are, down to this member alone: then it would find itself a majority and begin a second
- * history. The others know better, and show it: one of them leads or campaigns, with a log that holds as much, and is no voter by this one.
+ * Detects an outdated membership after data loss. A truncated log may list too few voters, perhaps only this member,
+ * which would then elect itself and cause a split brain. The evidence is a leader or candidate whose log is at least as
+ * up to date as this member's, but which is not a voter in this member's configuration.
  */
 import type { MemberId, Term } from '../../base/ids.js';
 import { allVoters } from './membership.js';
@@ -11,12 +12,12 @@ export function onCampaigner(raft: RaftState, { from, lastIndex, lastTerm }: Pre
   if (raft.log.isUpToDate(lastIndex, lastTerm)) raft.latestCampaigner = from;
 }
 
-/** It leads in a term that is over for this member. A leader holds an entry of its own term. */
+/** Called for a message from a leader with a lower term. A leader's log always ends with an entry from its own term. */
 export function onEarlierLeader(raft: RaftState, leader: MemberId, term: Term): void {
   if (term >= raft.log.lastTerm) raft.latestCampaigner = leader;
 }
 
-/** Whether there are voters that joined after the last membership in this log. */
+/** Returns true if there are voters that joined after the latest configuration in this member's log. */
 export function lacksVoters({ latestCampaigner, membership }: RaftState): boolean {
   return latestCampaigner !== undefined && !allVoters(membership).includes(latestCampaigner);
 }

@@ -1,28 +1,28 @@
-/** Which writes are under way, what each of them makes durable, and the messages that wait for them. */
+/** Tracks in-flight disk writes, the state that each one makes durable, and the messages that must wait for them. */
 import type { Index, MemberId, Term } from '../../base/ids.js';
 import type { HardState, RaftMessage } from './types.js';
 
 interface Write {
   readonly token: number;
-  /** Tick at which it was handed out. */
+  /** The tick at which the write started. */
   readonly began: number;
-  /** The log is on disk up to here after this write. Lowered when entries that it holds are replaced before it is done. */
+  /** The highest log index that this write makes durable. Lowered if its entries are truncated before it completes. */
   upTo: Index;
   readonly term: Term;
   readonly votedFor: MemberId | undefined;
   readonly recovering: boolean;
-  /** Go out once the write is done. */
+  /** The messages to send when the write completes. */
   messages: RaftMessage[];
 }
 
 export class Persistence {
-  /** As they are on disk. */
+  /** The hard state as it is on disk. */
   term: Term;
   votedFor: MemberId | undefined;
   recovering: boolean;
   private readonly writes: Write[] = [];
   private newest = 0;
-  /** What the newest write that is done took. */
+  /** The duration of the last completed write, in ticks. */
   private lastTook = 0;
 
   constructor({ term, votedFor, recovering }: HardState) {
@@ -35,38 +35,42 @@ export class Persistence {
     return this.writes.length === 0;
   }
 
-  /** Notes a write that is handed out; returns its token. */
+  /** Registers a new write and returns its token. */
   begin(upTo: Index, { term, votedFor, recovering }: HardState, now: number): number {
     const token = ++this.newest;
     this.writes.push({ token, began: now, upTo, term, votedFor, recovering, messages: [] });
     return token;
   }
 
-  /** Full ticks that a write takes at present, what waits before it included: 0 on a disk that is well. */
+  /** Returns the current write latency in whole ticks, including queueing. Returns 0 on a fast disk. */
   ticksPerWrite(now: number): number {
     const oldest = this.writes[0];
     return Math.max(this.lastTook, oldest === undefined ? 0 : now - oldest.began - 1);
   }
 
-  /** Tick at which the entry was handed out to be written; undefined when it is on disk, or was not handed out yet. */
+  /** Returns the tick at which the entry's write started, or undefined if the entry is not being written. */
   beganFor(index: Index): number | undefined {
     return this.writes.find(({ upTo }) => upTo >= index)?.began;
   }
 
-  /** Lets the messages wait for the newest write. */
+  /** Holds the messages until the newest in-flight write completes. */
   hold(messages: readonly RaftMessage[]): void {
     this.writes[this.writes.length - 1]?.messages.push(...messages);
   }
 
   /**
-   * Entries after `upTo` are replaced. A write under way may still put the old ones on disk, but a later one takes them away again, so it no
-   * longer stands for them, even if equal entries are appended once more.
+   * Called when the entries after `upTo` are truncated. An in-flight write may still persist the old entries, but a
+   * later write deletes them. It must therefore not count for those indexes, even if identical entries are appended
+   * again.
    */
   lower(upTo: Index): void {
     for (const write of this.writes) if (write.upTo > upTo) write.upTo = upTo;
   }
 
-  /** The writes up to `token` are done. Returns how far the log is on disk by them (0: none was open); appends the messages to `out`. */
+  /**
+   * Completes all writes up to `token` and appends their held messages to `out`. Returns the highest log index that
+   * they made durable, or 0 if no write was pending.
+   */
   complete(token: number, out: RaftMessage[], now: number): Index {
     let upTo = 0 as Index;
     while (this.writes.length > 0) {

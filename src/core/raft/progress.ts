@@ -1,41 +1,47 @@
-/** What the leader knows of one follower's log, and what is on its way there. */
+/** The leader's view of one follower's replication progress, including in-flight appends. */
 import type { Index, Term } from '../../base/ids.js';
 import type { EntriesWanted } from './types.js';
 
 /**
- * - probe: it is not known where the logs agree; one append at a time finds out.
- * - replicate: they agree up to next - 1 as far as sent; appends are pipelined within the window.
- * - snapshot: what it needs is no longer in the log; nothing is sent until the image arrived.
+ * - probe: the match index is unknown, so the leader sends one append at a time to find it.
+ * - replicate: appends are pipelined within the in-flight window, and `next` advances optimistically.
+ * - snapshot: the follower needs compacted entries, so appends pause until it has received a snapshot.
  */
 export type ProgressState = 'probe' | 'replicate' | 'snapshot';
 
 export class Progress {
-  /** Highest index that the follower is known to hold on disk, as part of the leader's log. Invariant: match < next. */
+  /** The highest index known to be persisted on the follower and to match the leader's log. Invariant: match < next. */
   match = 0 as Index;
-  /** First entry of the next append. */
+  /** The index of the next entry to send. */
   next: Index;
   state: ProgressState = 'probe';
-  /** Probing: an append is on its way; the next goes after its answer or after a heartbeat's answer, in case it was lost. */
+  /**
+   * True while a probe is in flight. Cleared by the probe's reply, or by a heartbeat reply in case the probe was lost.
+   */
   paused = false;
-  /** Tick at which it was last heard of in this term. */
+  /** The tick of the follower's last response in this term. */
   heardAt: number;
-  /** It has answered this leader at least once. */
+  /** True if the follower has responded to this leader and is not known to have exited since. */
   answered = false;
-  /** It does not vote. Undefined: it has not said yet. */
+  /** True if the follower is recovering from data loss and cannot vote. Undefined until the follower reports it. */
   recovering: boolean | undefined;
-  /** Newest read round that it confirmed. */
+  /** The latest ReadIndex round that the follower has confirmed. */
   readRound = 0;
-  /** Highest commit index that was sent with an append since the state last changed. */
+  /** The highest commit index sent in an append since the last state change. */
   sentCommit = 0 as Index;
-  /** Entries that are being loaded from disk for it. */
+  /** The entries being loaded from disk for this follower. */
   loading: EntriesWanted | undefined = undefined;
-  /** Newest entry that was loaded from disk for it: the term before `next` where the log does not know it any more. */
+  /**
+   * The last entry loaded from disk for this follower. It supplies prevTerm when the log has no such term in memory.
+   */
   loadedIndex = 0 as Index;
   loadedTerm = 0 as Term;
-  /** What the leader's log ended with when the present round of catching up began, and when that was (dissertation §4.2.1). */
+  /**
+   * The leader's last index at the start of the current catch-up round, and the tick it started (dissertation §4.2.1).
+   */
   roundTarget = 0 as Index;
   roundBegan: number;
-  /** The last round took less than an election timeout. */
+  /** True if the last catch-up round took less than an election timeout. */
   caughtUp = false;
   readonly inflights: Inflights;
 
@@ -67,14 +73,14 @@ export class Progress {
     this.inflights.clear();
   }
 
-  /** Whether an append with entries may go now. */
+  /** True if an append with entries can be sent now. */
   get ready(): boolean {
     if (this.loading !== undefined) return false;
     if (this.state === 'replicate') return !this.inflights.full;
     return this.state === 'probe' && !this.paused;
   }
 
-  /** Notes an append up to `last`; entries are taken to arrive when replicating, and are sent again when a probe fails. */
+  /** Records a sent append. In replicate state, `next` advances optimistically. In probe state, sending pauses. */
   sent(last: Index, count: number, bytes: number, commit: Index): void {
     this.sentCommit = commit;
     if (this.state === 'probe') {
@@ -86,7 +92,7 @@ export class Progress {
     this.inflights.add(last, bytes);
   }
 
-  /** The follower holds everything up to `index`. Returns whether that is news. */
+  /** Records that the follower has all entries up to `index`. Returns true if `match` advanced. */
   acknowledged(index: Index): boolean {
     this.inflights.freeTo(index);
     if (this.next <= index) this.next = (index + 1) as Index;
@@ -96,8 +102,9 @@ export class Progress {
   }
 
   /**
-   * Catching up goes in rounds: each brings what the log held when it began. A member whose last round was shorter than an election
-   * timeout, and what the leader's own disk takes, keeps up, so that as a voter it holds up nobody (dissertation §4.2.1).
+   * Tracks catch-up rounds (dissertation §4.2.1). Each round replicates the log as it was when the round started. A
+   * member is caught up if its last round took less than `limit`, an election timeout plus the leader's own disk
+   * latency. Making it a voter then does not delay commits.
    */
   noteRound(now: number, last: Index, limit: number): void {
     const late = now - this.roundBegan >= limit;
@@ -110,9 +117,9 @@ export class Progress {
   }
 
   /**
-   * A new connection: what the follower said on an earlier one is not relied on until it says it again, as it may have come back
-   * without its data. Lowering `match` is always safe: it only delays commits. A probe goes on where it was: from the beginning of the
-   * log it would ask for an image.
+   * Resets the progress on a new connection, because the follower may have restarted without its data. Lowering `match`
+   * is always safe and can only delay commits. Probing resumes at its previous position, since probing from the start
+   * of the log would trigger a snapshot.
    */
   forget(): void {
     const next = this.state === 'probe' ? this.next : ((this.match + 1) as Index);
@@ -124,7 +131,7 @@ export class Progress {
   }
 }
 
-/** Appends in flight to one follower, oldest first, in a ring that is allocated once. */
+/** The in-flight appends to one follower, oldest first, in a preallocated ring buffer. */
 export class Inflights {
   private readonly lasts: number[];
   private readonly sizes: number[];

@@ -1,18 +1,18 @@
 /**
- * Majorities, plain and joint (dissertation §4.3): a joint decision needs a majority of both groups. An empty group agrees to everything, so that a
- * membership without outgoing voters is the special case of one group. Pure arithmetic over ids; knows nothing of Raft.
+ * Quorum arithmetic for simple and joint configurations (dissertation §4.3). A joint quorum requires a majority of both
+ * voter sets. An empty set always agrees, so a simple configuration is a joint one with no outgoing voters.
  */
 
 export type Tally = 'won' | 'lost' | 'pending';
 
-/** Smallest number of `size` members that is more than half of them. */
+/** Returns the size of a majority of `size` members. */
 export function majority(size: number): number {
   return (size >> 1) + 1;
 }
 
 const sorted: number[] = [];
 
-/** The highest value that a majority of the group has reached; Infinity for an empty group. */
+/** Returns the highest value that a majority of the group has reached, or Infinity for an empty group. */
 export function reachedByMajority<Id>(group: readonly Id[], reached: (id: Id) => number): number {
   const size = group.length;
   if (size === 0) return Number.POSITIVE_INFINITY;
@@ -28,7 +28,7 @@ export function reachedByMajority<Id>(group: readonly Id[], reached: (id: Id) =>
   return sorted[majority(size) - 1] as number;
 }
 
-/** The highest value that a majority of each group has reached. */
+/** Returns the highest value that a majority of both voter sets has reached. */
 export function reachedByQuorum<Id>(
   voters: readonly Id[],
   outgoing: readonly Id[],
@@ -51,7 +51,7 @@ function tallyMajority<Id>(group: readonly Id[], votes: ReadonlyMap<Id, boolean>
   return granted + open >= needed ? 'pending' : 'lost';
 }
 
-/** Where an election stands: lost as soon as the missing votes cannot win it any more. */
+/** Tallies an election. It is lost as soon as the outstanding votes can no longer win it. */
 export function tally<Id>(voters: readonly Id[], outgoing: readonly Id[], votes: ReadonlyMap<Id, boolean>): Tally {
   const one = tallyMajority(voters, votes);
   if (outgoing.length === 0) return one;
@@ -67,7 +67,7 @@ function majorityOf<Id>(group: readonly Id[], has: (id: Id) => boolean): boolean
   return count >= majority(group.length);
 }
 
-/** Whether those for whom `has` is true are a quorum. */
+/** Returns true if the members that satisfy `has` form a quorum. */
 export function isQuorum<Id>(voters: readonly Id[], outgoing: readonly Id[], has: (id: Id) => boolean): boolean {
   return majorityOf(voters, has) && majorityOf(outgoing, has);
 }

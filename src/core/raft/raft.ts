@@ -1,8 +1,9 @@
 /**
- * The consensus core of one member (Raft, and Ongaro's dissertation): messages, ticks, proposals and completions go in, one Ready at a time
- * comes out. It does no I/O, knows no clock and draws no number of its own, so equal inputs give equal outputs.
+ * One member's Raft core, following the Raft paper and Ongaro's dissertation. Its inputs are messages, ticks, proposed
+ * entries and I/O completions, and its output is one Ready at a time. It is deterministic: it does no I/O, reads no
+ * clock and uses only injected randomness.
  *
- * This page keeps the interface and the dispatch; the roles are follower.ts, candidate.ts and leader.ts.
+ * This file has the interface and message dispatch. The roles are in follower.ts, candidate.ts and leader.ts.
  */
 import { assert, unreachable } from '../../base/assert.js';
 import type { Index, MemberId, Term } from '../../base/ids.js';
@@ -48,14 +49,14 @@ import type {
 import { onPreVoteRequest, onVoteRequest } from './voting.js';
 
 export class Raft {
-  /** For the invariants and tests only. */
+  /** Exposed only for invariant checks and tests. */
   readonly state: RaftState;
 
   constructor(options: RaftOptions, restored: Restored) {
     this.state = new RaftState(options, restored);
   }
 
-  /** One unit of time passed; RaftOptions counts in these. */
+  /** Advances the logical clock by one tick. Timeouts in RaftOptions are measured in ticks. */
   tick(): void {
     const raft = this.state;
     raft.now++;
@@ -72,10 +73,10 @@ export class Raft {
     } else if (raft.role === 'preCandidate') onPreCandidateTick(raft);
   }
 
-  /** A message of another member; lost, late, repeated and reordered ones are harmless. */
+  /** Processes a message from another member. Messages may be lost, delayed, duplicated or reordered. */
   step(message: RaftMessage): void {
     const raft = this.state;
-    assert(message.to === raft.id, 'a message for another member');
+    assert(message.to === raft.id, 'received a message addressed to another member');
     if (raft.deadLeader !== undefined && isRemnant(raft, message)) return;
     if (message.term > raft.term && !enterTerm(raft, message)) return;
     if (message.term < raft.term && !countsLate(raft, message)) return;
@@ -83,8 +84,8 @@ export class Raft {
   }
 
   /**
-   * Leader only: appends one entry per data.
-   * @returns the index of the last one; undefined when this member is not leader or is handing over
+   * Appends one entry for each element of `datas`.
+   * @returns the index of the last entry, or undefined if this member is not the leader or is transferring leadership
    */
   propose(datas: readonly Uint8Array[], kind: 'commands' | 'level' = 'commands'): Index | undefined {
     const raft = this.state;
@@ -98,24 +99,32 @@ export class Raft {
   }
 
   /**
-   * Leader only: begins a change of the membership. One that changes voters goes through a joint membership (dissertation §4.3), which the leader
-   * ends by itself once it is committed; one is under way at a time.
+   * Starts a membership change on the leader. Only one can be in progress at a time. A change of voters uses joint
+   * consensus (dissertation §4.3), which the leader leaves automatically once it commits.
    */
   changeMembership(change: MembershipChange): ChangeAnswer {
     return changeMembership(this.state, change);
   }
 
-  /** Asks for a linearizable read; answered in Ready.readStates. `token` must not be in use by another read of this process. */
+  /**
+   * Requests a linearizable read. The result arrives in Ready.readStates. `token` must be unique among pending reads.
+   */
   readIndex(token: number): void {
     askRead(this.state, token);
   }
 
-  /** Hands leadership over; undefined: to the most up-to-date voter. Works on followers too. Watch status() for the outcome. */
+  /**
+   * Transfers leadership to `to`, or to the most up-to-date voter if undefined. Followers forward the request to the
+   * leader. Poll status() for the outcome.
+   */
   transferLeadership(to: MemberId | undefined): void {
     transferLeadership(this.state, to);
   }
 
-  /** The member's process is gone. If it was the leader, nobody clings to it any longer; a leader does not count on it for changes of the membership. */
+  /**
+   * Reports that a member's process has exited. If it was the leader, this member campaigns immediately. If this member
+   * is the leader, it stops counting on that member in membership changes.
+   */
   peerGone(id: MemberId): void {
     const raft = this.state;
     const progress = raft.progress.get(id);
@@ -128,8 +137,8 @@ export class Raft {
   }
 
   /**
-   * A long message of the member is arriving, and holds up its heartbeats or its answers to ours. That keeps the timers of elections from running out, and
-   * no more: it confirms no read and acknowledges no entry.
+   * Reports that a large message from a member is still arriving and delaying its heartbeats or heartbeat replies. This
+   * only prevents election and CheckQuorum timeouts. It confirms no read and acknowledges no entry.
    */
   peerSending(id: MemberId): void {
     const raft = this.state;
@@ -138,7 +147,7 @@ export class Raft {
     else if (raft.role === 'follower' && raft.leader === id) onLeaderSending(raft, id);
   }
 
-  /** A new stream to the member is open; what was sent before may be lost. */
+  /** Reports a new connection to a member. Messages sent earlier may have been lost. */
   peerConnected(id: MemberId): void {
     const raft = this.state;
     if (raft.deadLeader?.leader === id) raft.deadLeader = undefined;
@@ -146,7 +155,7 @@ export class Raft {
     else askAgain(raft, id);
   }
 
-  /** The write of the Ready with this persistToken, and all before it, are on disk. */
+  /** Reports that the writes of the Ready with this persistToken, and of all earlier ones, are durable. */
   persisted(token: number): void {
     const raft = this.state;
     const upTo = raft.persistence.complete(token, raft.messages, raft.now);
@@ -163,16 +172,19 @@ export class Raft {
     raft.releaseLog();
   }
 
-  /** The machine has applied the entries up to here. */
+  /** Reports that the state machine has applied all entries up to `upTo`. */
   applied(upTo: Index): void {
     const raft = this.state;
     if (upTo <= raft.applied) return;
-    assert(upTo <= raft.delivered, 'entries were applied that were not handed out');
+    assert(upTo <= raft.delivered, 'the applied index must not exceed the last delivered entry');
     raft.applied = upTo;
     raft.releaseLog();
   }
 
-  /** Answers an EntriesWanted with the very object; no entries when they have been trimmed meanwhile. */
+  /**
+   * Delivers the entries for an EntriesWanted, which must be the same object. `entries` is empty if they were
+   * compacted.
+   */
   entriesLoaded(wanted: EntriesWanted, entries: readonly Entry[]): void {
     const raft = this.state;
     if (wanted.for !== 'apply') {
@@ -185,14 +197,14 @@ export class Raft {
     raft.applyLoaded = entries;
   }
 
-  /** Streaming an image to a follower ended; `ok`: it is installed there. */
+  /** Reports that sending a snapshot has ended. `ok` is true if the follower installed it. */
   snapshotSent(to: MemberId, ok: boolean, meta: SnapshotMeta): void {
     onSnapshotSent(this.state, to, ok, meta);
   }
 
   /**
-   * The replica has staged and verified a whole image from the leader of `term`.
-   * @returns true when it is wanted: the next Ready has `install`
+   * Reports that the replica has staged and verified a complete snapshot from the leader of `term`.
+   * @returns true if the snapshot is needed, in which case the next Ready has `install` set
    */
   snapshotReceived(from: MemberId, term: Term, meta: SnapshotMeta): boolean {
     const raft = this.state;
@@ -206,34 +218,36 @@ export class Raft {
     return (this.state.log.startIndex + 1) as Index;
   }
 
-  /** No member needs the entries up to here, as far as is known: one that loses its data, or joins, does. */
+  /**
+   * The highest index known to be replicated on all members. Only new or recovering members need entries up to here.
+   */
   get replicated(): Index {
     return this.state.replicated;
   }
 
-  /** The log on disk now begins after start.index. */
+  /** Reports that the log on disk has been compacted and now starts after start.index. */
   trimmed(start: SnapshotMeta): void {
     const raft = this.state;
-    assert(start.index <= raft.applied, 'the log was trimmed beyond what is applied');
+    assert(start.index <= raft.applied, 'the log must not be compacted beyond the applied index');
     raft.log.trim(start.index, start.term);
   }
 
-  /** Entries after `after` that are still in memory, in order. */
+  /** Returns the in-memory entries with an index above `after`, in order. */
   tailAfter(after: Index): readonly Entry[] {
     return this.state.log.tailAfter(after);
   }
 
-  /** How the disks of this member and of the others do. */
+  /** Returns this member's disk latency relative to the other members. */
   pace(): Pace {
     return paceOf(this.state);
   }
 
-  /** Whether ready() has anything to say. */
+  /** Returns true if ready() has work to return. */
   hasReady(): boolean {
     return hasReady(this.state);
   }
 
-  /** Everything to be done now; each thing is handed out once. */
+  /** Returns all pending work. Each item is returned only once. */
   ready(): Ready {
     return takeReady(this.state);
   }
@@ -259,22 +273,28 @@ export class Raft {
   }
 }
 
-/** What a dead leader sent shortly before: it must not bring its followers back to waiting for it. */
+/**
+ * Returns true for a delayed message from a leader that has exited. It must not make followers wait for that leader
+ * again.
+ */
 function isRemnant(raft: RaftState, message: RaftMessage): boolean {
   const { deadLeader } = raft;
   if (deadLeader === undefined || deadLeader.leader !== message.from || deadLeader.term !== message.term) return false;
-  // In case the news of its death was wrong.
+  // Stop ignoring the leader after one heartbeat interval, in case the report of its exit was wrong.
   if (raft.now - deadLeader.at > raft.options.heartbeatTicks) return false;
   return message.kind === 'heartbeat' || message.kind === 'appendRequest';
 }
 
-/** A message of a later term (Raft §5.1): follow into it, unless the message only asks or may be ignored. Returns whether to go on with it. */
+/**
+ * Handles a message with a higher term (Raft §5.1). Adopts the term, except for pre-votes and for vote requests that
+ * leader stickiness ignores. Returns true if the message should be processed.
+ */
 function enterTerm(raft: RaftState, message: RaftMessage): boolean {
   switch (message.kind) {
     case 'preVoteRequest':
       return true;
     case 'preVoteReply':
-      // Granted by a member whose own term is the one that would be campaigned in.
+      // A granted pre-vote may carry the term that this member is about to campaign in, so do not adopt it.
       if (message.granted) return true;
       break;
     case 'voteRequest':
@@ -289,11 +309,15 @@ function enterTerm(raft: RaftState, message: RaftMessage): boolean {
   return true;
 }
 
-/** A message of an earlier term: most are void, some still count or deserve an answer that tells the sender the term. Returns whether to go on with it. */
+/**
+ * Handles a message with a lower term. Most are dropped, but some are still valid or need a reply with the current
+ * term. Returns true if the message should be processed.
+ */
 function countsLate(raft: RaftState, message: RaftMessage): boolean {
   switch (message.kind) {
     case 'preVoteReply':
-      // It answers for the term that was asked about, which it names; a member that was away does not have the candidate's term yet.
+      // The reply is matched by `requestTerm`. A voter that was partitioned may not have reached this member's term
+      // yet.
       return true;
     case 'preVoteRequest':
     case 'voteRequest':
@@ -302,7 +326,8 @@ function countsLate(raft: RaftState, message: RaftMessage): boolean {
     case 'appendRequest':
     case 'heartbeat': {
       onEarlierLeader(raft, message.from, message.term);
-      // Without this a member that is ahead in terms and a leader that it ignores would wait for each other for ever.
+      // Without this reply, a member with a higher term would ignore the leader forever, and the leader would never
+      // know.
       tellTerm(raft, message.from);
       return false;
     }

@@ -1,14 +1,14 @@
 /**
- * Linearizable reads without a log entry (dissertation §6.4). The leader notes its commit index, makes sure with one round of heartbeats that it
- * is still the leader, and answers with that index; the reader waits until its machine has reached it. Reads that arrive while a round is
- * in flight share the next one. Other members pass reads to the leader.
+ * ReadIndex: linearizable reads without a log entry (dissertation §6.4). The leader records its commit index, confirms
+ * its leadership with a round of heartbeats, and returns that index. The reader then waits until its state machine has
+ * applied it. Reads that arrive during a round are batched into the next one. Followers forward reads to the leader.
  */
 import type { Index, MemberId } from '../../base/ids.js';
 import { isQuorum } from './quorum.js';
 import type { RaftState, Read } from './state.js';
 import type { ReadIndexReply, ReadIndexRequest } from './types.js';
 
-/** Asks for a read for a caller of this member. */
+/** Requests a read index for a caller on this member. */
 export function askRead(raft: RaftState, token: number): void {
   if (raft.role === 'leader') {
     raft.waitingReads.push({ from: raft.id, token });
@@ -36,8 +36,8 @@ export function onReadIndexReply(raft: RaftState, message: ReadIndexReply): void
 }
 
 /**
- * Begins a round for the waiting reads. Not before the leader has committed an entry of its term: until then it does not know what
- * earlier leaders committed. Returns whether heartbeats must go out.
+ * Starts a heartbeat round for the waiting reads. The leader must first commit an entry in its own term, or its commit
+ * index could be stale. Returns true if heartbeats must be sent.
  */
 export function beginReadRound(raft: RaftState): boolean {
   if (raft.waitingReads.length === 0 || raft.roundReads.length > 0) return false;
@@ -49,7 +49,7 @@ export function beginReadRound(raft: RaftState): boolean {
   return !endReadRound(raft);
 }
 
-/** Answers the reads of the round in flight if a quorum has confirmed it. */
+/** Completes the reads of the current round if a quorum has confirmed it. */
 export function endReadRound(raft: RaftState): boolean {
   if (raft.roundReads.length === 0) return false;
   const { voters, outgoing } = raft.membership;
@@ -62,7 +62,7 @@ export function endReadRound(raft: RaftState): boolean {
   return true;
 }
 
-/** The leader is gone or another: nobody will answer. Callers ask again. */
+/** Fails all pending reads after a leader change or loss. Callers retry. */
 export function failReads(raft: RaftState): void {
   if (raft.roundReads.length > 0 || raft.waitingReads.length > 0) {
     for (const read of raft.roundReads) answer(raft, read, 0 as Index, true);
@@ -76,7 +76,9 @@ export function failReads(raft: RaftState): void {
   }
 }
 
-/** Fails reads that the leader has not answered within an election timeout: request or answer may be lost. */
+/**
+ * Fails forwarded reads that have had no response for an election timeout. The request or response may have been lost.
+ */
 export function expirePassedReads(raft: RaftState): void {
   for (const [token, askedAt] of raft.passedReads) {
     if (raft.now - askedAt < raft.options.electionTicks) return;

@@ -1,4 +1,4 @@
-/** Takes out of the state what the replica has to do now. */
+/** Builds a Ready, the batch of work that the replica must do next, from the Raft state. */
 import type { Index } from '../../base/ids.js';
 import { broadcastHeartbeat } from './leader.js';
 import { beginReadRound } from './read-index.js';
@@ -36,14 +36,14 @@ export function takeReady(raft: RaftState): Ready {
   raft.replicationDue = false;
   sendAcknowledgement(raft);
 
-  // An image replaces the whole log in one step of its own: what belongs to entries after it comes with the next Ready.
+  // Installing a snapshot replaces the whole log and gets its own Ready. Later entries go into the next one.
   const install = raft.install;
   raft.install = undefined;
   const entries = install === undefined ? raft.log.handOut() : noEntries;
   const changed = hardStateChanged(raft);
   const before = raft.handedHardState;
   if (changed || install !== undefined) raft.handedHardState = hardStateOf(raft);
-  // Only the commit index has changed.
+  // The write is optional if only the commit index has changed.
   const optional =
     changed &&
     install === undefined &&
@@ -96,7 +96,10 @@ function readRoundDue(raft: RaftState): boolean {
   return raft.waitingReads.length > 0 && raft.roundReads.length === 0 && raft.log.termAt(raft.commit) === raft.term;
 }
 
-/** At once when it promises only what is on disk: entries, and the term in which they are acknowledged. */
+/**
+ * Sends the acknowledgment immediately if both the entries and the current term are persisted, and otherwise after
+ * that.
+ */
 function sendAcknowledgement(raft: RaftState): void {
   const index = raft.acknowledgeUpTo;
   raft.acknowledgeUpTo = undefined;
@@ -115,7 +118,9 @@ function sendAcknowledgement(raft: RaftState): void {
   else raft.sendAfterPersist(message);
 }
 
-/** When this Ready writes nothing they wait for the write under way, if there is one. */
+/**
+ * If this Ready has nothing to persist, the messages wait for the in-flight write, or are sent now if there is none.
+ */
 function takeMessagesAfterPersist(raft: RaftState, persists: boolean, installs: boolean): readonly RaftMessage[] {
   const messages = raft.messagesAfterPersist;
   if (messages.length === 0 || installs) return noMessages;
@@ -130,7 +135,9 @@ function hasCommitted(raft: RaftState): boolean {
   return raft.delivered < raft.commit && raft.applyLoading === undefined;
 }
 
-/** The next committed entries, from memory or, long after a restart, by way of the disk. */
+/**
+ * Returns the next committed entries to apply. If they are not in memory, as after a restart, requests them from disk.
+ */
 function takeCommitted(raft: RaftState): readonly Entry[] {
   if (!hasCommitted(raft)) return noEntries;
   const { log } = raft;

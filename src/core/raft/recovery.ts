@@ -1,12 +1,13 @@
 /**
- * How a member that has lost data becomes whole again. It may have voted in elections, and acknowledged entries, of which it knows nothing any more: a vote
- * or an acknowledgement that it gave now could count twice. So until it is whole
- * - it neither votes, nor campaigns, nor vouches for a leader (voting.ts, candidate.ts, follower.ts);
- * - it acknowledges only what was committed without it, and a leader counts no more of it (leader.ts).
+ * Safely rejoins a member that has lost data. It may have forgotten votes and acknowledgments, so new ones could be
+ * counted twice. Until it has recovered:
+ * - It does not vote, campaign or confirm leadership (voting.ts, candidate.ts, follower.ts).
+ * - It acknowledges only entries that were committed without it, and the leader counts no more than that (leader.ts).
  *
- * It is whole when it holds what a leader had committed at a moment at which a majority of voters that lost nothing followed that leader, later than
- * the loss. Every leader that was elected with a lost vote had another voter in that majority, who would have known the later term; and
- * whatever was committed with a lost acknowledgement is in that leader's log, before that point (Raft §5.4). Just this is what a linearizable read asks a leader.
+ * The member has recovered once it has persisted everything up to a read index obtained after the loss. That index was
+ * confirmed by a majority of voters that lost no data. Any newer leader elected with a forgotten vote would have had a
+ * voter in that majority, which would have reported the higher term. Any entry committed with a forgotten
+ * acknowledgment is in the confirming leader's log at or before that index (Raft §5.4).
  */
 import type { Index } from '../../base/ids.js';
 import { allVoters } from './membership.js';
@@ -14,13 +15,15 @@ import { majority } from './quorum.js';
 import type { RaftState } from './state.js';
 import type { ReadIndexReply } from './types.js';
 
-/** Below those of the replica's reads, which begin with the time of the start. */
+/**
+ * Recovery tokens are below this value. The replica's read tokens are above it, because they start from the boot time.
+ */
 const TOKENS = 2 ** 40;
 
 export class Recovery {
-  /** What a leader had committed when a majority followed it. */
+  /** The read index that this member must persist in order to recover. */
   target: Index | undefined = undefined;
-  /** Drawn anew for each run: an answer to an earlier one, before the loss, proves nothing. */
+  /** Random for each process, so that a reply to a request from before the data loss is never accepted. */
   private readonly token: number;
   private askedAt = Number.NEGATIVE_INFINITY;
   private askedIn = 0;
@@ -29,7 +32,7 @@ export class Recovery {
     this.token = 1 + Math.floor(random() * (TOKENS - 1));
   }
 
-  /** The leader is there: ask it, and again when no answer came. */
+  /** Requests a read index from the leader. Retries after an election timeout or in a new term. */
   ask(raft: RaftState): void {
     const { id: from, leader: to, term, now, options } = raft;
     if (this.target !== undefined || to === undefined) return;
@@ -39,7 +42,7 @@ export class Recovery {
     raft.send({ kind: 'readIndexRequest', from, to, term, token: this.token });
   }
 
-  /** Returns whether it was this one's question. */
+  /** Returns true if the reply belongs to the recovery request. */
   onReply({ token, index, refused }: ReadIndexReply): boolean {
     if (token !== this.token) return false;
     if (refused) this.askedIn = 0;
@@ -54,8 +57,9 @@ export class Recovery {
 }
 
 /**
- * A candidate that has got a lost vote may still wait for others, and where the majority that followed the leader need not include it, that could elect it
- * later: with five voters or more. A candidacy lasts less than two election timeouts; one more is for clocks that differ.
+ * Returns the minimum recovery time in ticks. With five or more voters, a candidate holding a forgotten vote may be
+ * outside the majority that confirmed the leader, and could still win later. A candidacy lasts less than two election
+ * timeouts, and a third allows for clock drift.
  */
 function longestCandidacy({ membership, options }: RaftState): number {
   const voters = allVoters(membership).length;

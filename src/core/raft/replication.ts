@@ -1,4 +1,4 @@
-/** How the leader's log gets to the others. Runs once per Ready, so that whatever arrived in one turn travels together. */
+/** Log replication on the leader. Runs once per Ready, so all entries from one event loop turn are sent together. */
 import type { Index, MemberId, Term } from '../../base/ids.js';
 import { onMembershipCommitted } from './change.js';
 import type { Progress } from './progress.js';
@@ -8,7 +8,7 @@ import type { EntriesWanted, Entry } from './types.js';
 
 const none: readonly Entry[] = [];
 
-/** Sends whatever may go to each follower. */
+/** Sends each follower as many entries as its progress allows. */
 export function replicate(raft: RaftState): void {
   raft.replicationDue = false;
   for (const [to, progress] of raft.progress) replicateTo(raft, to, progress);
@@ -16,7 +16,7 @@ export function replicate(raft: RaftState): void {
 
 function replicateTo(raft: RaftState, to: MemberId, progress: Progress): void {
   const { log } = raft;
-  // What comes next is gone, whatever becomes of the appends in flight, which may keep the window shut for ever.
+  // The next entry has been compacted. Do not wait for the in-flight appends, which could keep the window full forever.
   if (progress.state === 'replicate' && progress.next <= log.startIndex) {
     wantSnapshot(raft, to, progress);
     return;
@@ -37,7 +37,7 @@ function replicateTo(raft: RaftState, to: MemberId, progress: Progress): void {
     const entries = log.slice(progress.next, log.last, raft.options.appendBytes);
     sendAppend(raft, to, progress, prevIndex, prevTerm, entries);
   }
-  // Followers serve reads and watches too, so news of a commit does not wait for the next entry.
+  // Followers serve reads and watches too, so send the new commit index without waiting for the next entry.
   if (progress.state === 'replicate' && progress.sentCommit < raft.commit) sendCommit(raft, to, progress, true);
 }
 
@@ -46,7 +46,9 @@ function wantSnapshot(raft: RaftState, to: MemberId, progress: Progress): void {
   raft.snapshotsWanted.push(to);
 }
 
-/** An append without entries: tells the commit index and, unless it is `quiet`, finds out whether earlier appends arrived. */
+/**
+ * Sends an empty append with the commit index. Unless `quiet`, the reply also reveals whether earlier appends arrived.
+ */
 export function sendCommit(raft: RaftState, to: MemberId, progress: Progress, quiet: boolean): void {
   const prevTerm = prevTermOf(raft, progress);
   if (prevTerm === undefined || progress.loading !== undefined) return;
@@ -77,14 +79,16 @@ function prevTermOf(raft: RaftState, progress: Progress): Term | undefined {
   return progress.loadedIndex === prevIndex ? progress.loadedTerm : undefined;
 }
 
-/** Asks for entries that are only on disk; from the one before `next` when its term is not known. */
+/** Requests entries that are only on disk. Starts one entry before `next` if that entry's term is unknown. */
 function load(raft: RaftState, to: MemberId, progress: Progress, first: Index): void {
   const last = Math.max(first, Math.min(raft.log.last, raft.log.firstInMemory - 1)) as Index;
   progress.loading = { for: to, first, last, maxBytes: raft.options.appendBytes };
   raft.entriesWanted.push(progress.loading);
 }
 
-/** What `load` asked for. Empty when the log has been trimmed meanwhile: then an image goes instead. */
+/**
+ * Sends the entries requested by `load`. If they have since been compacted, `entries` is empty and a snapshot follows.
+ */
 export function onEntriesLoaded(raft: RaftState, to: MemberId, wanted: EntriesWanted, entries: readonly Entry[]): void {
   const progress = raft.progress.get(to);
   if (progress === undefined || progress.loading !== wanted) return;
@@ -106,7 +110,10 @@ export function onEntriesLoaded(raft: RaftState, to: MemberId, wanted: EntriesWa
   sendAppend(raft, to, progress, (progress.next - 1) as Index, prevTerm, rest);
 }
 
-/** Raft §5.3 and §5.4.2: a quorum holds it on disk, and it is of this leader's term; earlier entries come along. */
+/**
+ * Commits the highest entry of the current term that a quorum has persisted. Earlier entries commit with it (Raft §5.3
+ * and §5.4.2).
+ */
 export function advanceCommit(raft: RaftState): void {
   const { voters, outgoing } = raft.membership;
   const reached = reachedByQuorum(voters, outgoing, raft.matchOf) as Index;

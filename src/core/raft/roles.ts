@@ -1,4 +1,4 @@
-/** The changes from one role to another (Raft figure 4). Each leaves the state as the new role expects it; none sends anything. */
+/** Role transitions (Raft figure 4). Each one resets the state for the new role and sends no election messages. */
 import { assert } from '../../base/assert.js';
 import type { Index, MemberId, Term } from '../../base/ids.js';
 import { allMembers } from './membership.js';
@@ -8,9 +8,9 @@ import type { RaftState } from './state.js';
 
 const noData = new Uint8Array(0);
 
-/** Enters `term` (or stays in it) as a follower of `leader`, if one is known. */
+/** Becomes a follower in `term`. `leader` is undefined if the leader is unknown. */
 export function becomeFollower(raft: RaftState, term: Term, leader: MemberId | undefined): void {
-  assert(term >= raft.term, 'the term went back');
+  assert(term >= raft.term, 'the term must not decrease');
   const wasFollower = raft.role === 'follower';
   if (term !== raft.term || raft.leader !== leader || !wasFollower) {
     failReads(raft);
@@ -21,24 +21,24 @@ export function becomeFollower(raft: RaftState, term: Term, leader: MemberId | u
     raft.term = term;
     raft.votedFor = undefined;
   }
-  // It has led until now.
+  // This member was the leader until now, so count that as the last leader contact.
   if (raft.role === 'leader') raft.leaderHeardAt = raft.now;
   raft.role = 'follower';
   raft.leader = leader;
   if (leader !== undefined || raft.backed?.candidate === raft.id) raft.backed = undefined;
   leave(raft);
-  // A rival with a higher term does not set the timer of a waiting follower back, or one that cannot win could keep others from trying.
+  // Do not reset a follower's timer for a higher term alone, or a candidate that cannot win could block all elections.
   if (!wasFollower || leader !== undefined) raft.drawElectionTimeout();
   if (leader === undefined) return;
   raft.leaderHeardAt = raft.now;
   raft.preVoteRounds = 0;
-  // It may have voted in this term and lost the record; this leader was elected, so naming it contradicts nothing.
+  // A recovering member may have forgotten a vote in this term. Recording the elected leader as its vote is safe.
   if (raft.recovering) raft.votedFor ??= leader;
 }
 
-/** Asks whether it could win before it disturbs anybody (dissertation §9.6): term and vote stay. */
+/** Starts the pre-vote phase, which changes neither the term nor the vote (dissertation §9.6). */
 export function becomePreCandidate(raft: RaftState): void {
-  assert(raft.role !== 'leader', 'a leader does not campaign');
+  assert(raft.role !== 'leader', 'a leader must not become a pre-candidate');
   failReads(raft);
   raft.role = 'preCandidate';
   raft.leader = undefined;
@@ -49,9 +49,9 @@ export function becomePreCandidate(raft: RaftState): void {
   raft.drawElectionTimeout();
 }
 
-/** Enters the next term and votes for itself (Raft §5.2). */
+/** Increments the term and votes for itself (Raft §5.2). */
 export function becomeCandidate(raft: RaftState): void {
-  assert(raft.role !== 'leader', 'a leader does not campaign');
+  assert(raft.role !== 'leader', 'a leader must not become a candidate');
   failReads(raft);
   raft.role = 'candidate';
   raft.term = (raft.term + 1) as Term;
@@ -63,9 +63,9 @@ export function becomeCandidate(raft: RaftState): void {
   raft.drawElectionTimeout();
 }
 
-/** Takes over and appends an entry of its own term, so that what earlier leaders left can be committed (Raft §5.4.2, §8). */
+/** Becomes leader and appends a no-op entry, so that entries from earlier terms can be committed (Raft §5.4.2, §8). */
 export function becomeLeader(raft: RaftState): void {
-  assert(raft.role === 'candidate' && raft.votedFor === raft.id, 'only an elected candidate becomes leader');
+  assert(raft.role === 'candidate' && raft.votedFor === raft.id, 'only an elected candidate can become leader');
   leave(raft);
   raft.role = 'leader';
   raft.backed = undefined;
@@ -81,7 +81,7 @@ export function becomeLeader(raft: RaftState): void {
   raft.replicationDue = true;
 }
 
-/** Leader: a progress for every other member, and for nobody else. */
+/** Leader only: updates the progress map to contain exactly the other members of the current configuration. */
 export function trackMembers(raft: RaftState): void {
   const { inflightAppends, inflightBytes } = raft.options;
   const members = allMembers(raft.membership);
@@ -93,7 +93,7 @@ export function trackMembers(raft: RaftState): void {
   }
 }
 
-/** Forgets what belonged to the role that ends. */
+/** Clears the state of the previous role. */
 function leave(raft: RaftState): void {
   raft.votes.clear();
   raft.progress.clear();

@@ -1,6 +1,6 @@
 /**
- * The state of one member's consensus core, with the few steps that every role shares. Roles and subjects are files of functions over it; none
- * of them keeps state of its own.
+ * All state of one member's Raft core, plus the few operations that every role shares. The other files in this
+ * directory are stateless functions over it.
  */
 
 import { assert } from '../../base/assert.js';
@@ -22,7 +22,7 @@ import type {
   SnapshotMeta,
 } from './types.js';
 
-/** A linearizable read, and the member that asked for it; `from` is this member itself for its own callers. */
+/** A pending linearizable read. `from` is the requesting member, which may be this one. */
 export interface Read {
   readonly from: MemberId;
   readonly token: number;
@@ -41,61 +41,68 @@ export class RaftState {
   votedFor: MemberId | undefined;
   leader: MemberId | undefined = undefined;
   commit: Index;
-  /** The replica has applied up to here. */
+  /** The highest index that the state machine has applied. */
   applied: Index;
-  /** Handed out to be applied up to here: applied ≤ delivered ≤ commit. */
+  /** The highest index delivered for applying. Invariant: applied <= delivered <= commit. */
   delivered: Index;
   readonly memberships: MembershipLog;
   readonly log: Log;
   readonly persistence: Persistence;
 
-  /** Ticks since this core was made. */
+  /** The logical clock: ticks since this state was created. */
   now = 0;
-  /** Tick of the last sign of life of a leader of the current term. */
+  /** The tick of the last contact with the current term's leader. */
   leaderHeardAt = 0;
-  /** The leader whose process is gone, and since when: what of it still arrives was sent before. */
+  /** A leader whose process has exited, and the tick of that report. Its delayed messages are ignored. */
   deadLeader: { readonly leader: MemberId; readonly term: Term; readonly at: number } | undefined = undefined;
-  /** Ticks since the election timer was last set back. */
+  /** Ticks since the election timer was last reset. */
   electionElapsed = 0;
   electionTimeout = 0;
   heartbeatElapsed = 0;
 
-  /** Candidates: who answered what. */
+  /** Candidates only: the votes or pre-votes received. */
   readonly votes = new Map<MemberId, boolean>();
-  /** Candidates: the leader before has asked for this election (dissertation §3.10), so nobody clings to it. */
+  /**
+   * Candidates only: this election is a leadership transfer, so leader stickiness does not apply (dissertation §3.10).
+   */
   byTransfer = false;
-  /** Pre-votes begun since a leader was last heard of. */
+  /** The number of pre-vote rounds started since the last contact with a leader. */
   preVoteRounds = 0;
-  /** Whose candidacy this member agreed to last, maybe its own, and when; see disk-pace.ts. Undefined: nobody's since a leader was heard of. */
+  /**
+   * The candidate that this member last supported, possibly itself, and when. Cleared on leader contact. See
+   * disk-pace.ts.
+   */
   backed: { readonly candidate: MemberId; readonly since: number } | undefined = undefined;
 
-  /** What the last heartbeat, sent or received, said that all members have. */
+  /** The index that all members have persisted, according to the last heartbeat sent or received. */
   replicated = 0 as Index;
 
-  /** Leader: all other members. */
+  /** Leader only: the replication progress of every other member. */
   readonly progress = new Map<MemberId, Progress>();
-  /** Leader: something happened that may let appends go. */
+  /** Leader only: true if there may be appends to send. */
   replicationDue = false;
   transferTarget: MemberId | undefined = undefined;
   transferBegan = 0;
-  /** Leader: tick at which the others committed an entry that this one had not written itself yet; undefined: they have not. */
+  /**
+   * Leader only: the tick at which followers committed an entry that the leader had not yet persisted, if they have.
+   */
   outpacedAt: number | undefined = undefined;
 
-  /** Leader: reads that wait for the next round, and those that wait for the end of the one in flight. */
+  /** Leader only: the reads waiting for the next ReadIndex round, and the reads in the current round. */
   waitingReads: Read[] = [];
   roundReads: Read[] = [];
-  /** Number of the newest read round. */
+  /** The number of the latest ReadIndex round. */
   readRound = 0;
   readRoundIndex = 0 as Index;
-  /** Not leader: reads that were passed to the leader, with the tick at which they were. */
+  /** Followers only: the reads forwarded to the leader, with the tick at which each was sent. */
   readonly passedReads = new Map<number, number>();
 
-  /** Who led or campaigned last with a log that holds no less than this one; see missing-voters.ts. */
+  /** The last leader or candidate seen whose log is at least as up to date as this member's. See missing-voters.ts. */
   latestCampaigner: MemberId | undefined = undefined;
-  /** Set while this member has lost data and is not whole again. */
+  /** Set while this member is recovering from data loss. */
   recovery: Recovery | undefined;
 
-  // What the next Ready will hold.
+  // Output for the next Ready.
   messages: RaftMessage[] = [];
   messagesAfterPersist: RaftMessage[] = [];
   readStates: ReadState[] = [];
@@ -103,15 +110,15 @@ export class RaftState {
   entriesWanted: EntriesWanted[] = [];
   install: SnapshotMeta | undefined = undefined;
   statusChanged = true;
-  /** Follower: the log agrees with that of the leader of this term up to here, and the leader shall hear of it. */
+  /** Followers only: the match index to acknowledge to the current leader in the next Ready. */
   acknowledgeUpTo: Index | undefined = undefined;
-  /** The hard state as it was last handed out. */
+  /** The hard state most recently handed to storage. */
   handedHardState: HardState;
-  /** Committed entries that are being loaded from disk, and those that have been. */
+  /** The committed entries being loaded from disk for applying, and the ones that have been loaded. */
   applyLoading: EntriesWanted | undefined = undefined;
   applyLoaded: readonly Entry[] | undefined = undefined;
 
-  /** What counts for a commit: what is on disk here, and what the others say is on theirs. */
+  /** Returns a member's match index for the commit quorum. For the leader itself, that is its persisted index. */
   readonly matchOf = (id: MemberId): number =>
     id === this.id ? this.log.persisted : (this.progress.get(id)?.match ?? 0);
 
@@ -133,24 +140,24 @@ export class RaftState {
     this.log = new Log(restored);
     this.persistence = new Persistence(hardState);
     this.handedHardState = { ...hardState, commit: this.commit };
-    assert(this.applied >= restored.start.index, 'the machine is older than the start of the log');
+    assert(this.applied >= restored.start.index, "the state machine's applied index is below the start of the log");
     assert(this.commit <= this.log.last, 'entries are missing: the log ends before the commit index');
     assert(
       this.log.firstInMemory <= this.commit + 1,
       'the restored tail must hold all entries that may still be uncommitted',
     );
-    assert(this.term >= this.log.lastTerm, 'the log ends in a later term than the hard state');
+    assert(this.term >= this.log.lastTerm, 'the last log entry has a higher term than the hard state');
     this.drawElectionTimeout();
   }
 
-  /** A new random timeout in [electionTicks, 2 × electionTicks) (Raft §5.2), counted from now. */
+  /** Resets the election timer to a random timeout in [electionTicks, 2 * electionTicks) (Raft §5.2). */
   drawElectionTimeout(): void {
     const { electionTicks, random } = this.options;
     this.electionTimeout = electionTicks + Math.floor(random() * electionTicks);
     this.electionElapsed = 0;
   }
 
-  /** The newest one in the log, committed or not. */
+  /** The latest configuration in the log, whether or not it is committed. */
   get membership(): Membership {
     return this.memberships.current;
   }
@@ -159,14 +166,14 @@ export class RaftState {
     return this.recovery !== undefined;
   }
 
-  /** Whether this member may become leader. */
+  /** True if this member is allowed to become leader. */
   get electable(): boolean {
     return !this.recovering && this.memberships.mayLead(this.id);
   }
 
   /**
-   * Leader stickiness (dissertation §4.2.3): while a leader is heard of, nobody needs another one. A leader steps
-   * down by check-quorum when it is none any more.
+   * Leader stickiness (dissertation §4.2.3): a member that has heard from a leader within the election timeout grants
+   * no votes. A leader that has lost its quorum steps down through CheckQuorum.
    */
   get hasLiveLeader(): boolean {
     if (this.role === 'leader') return true;
@@ -177,22 +184,24 @@ export class RaftState {
     this.messages.push(message);
   }
 
-  /** For votes and acknowledgements: they promise something that must be on disk first. */
+  /**
+   * Queues a message that may be sent only after the current state is persisted, such as a vote or an acknowledgment.
+   */
   sendAfterPersist(message: RaftMessage): void {
     this.messagesAfterPersist.push(message);
   }
 
-  /** Raises the commit index; it never goes back. */
+  /** Advances the commit index. It never decreases. */
   commitTo(index: Index): void {
     if (index <= this.commit) return;
-    assert(index <= this.log.last, 'an entry was committed that is not in the log');
+    assert(index <= this.log.last, 'the commit index must not exceed the last log index');
     this.commit = index;
     this.memberships.committed(index);
     this.replicationDue = true;
     this.checkRecovered();
   }
 
-  /** Frees memory of the log where that is allowed. */
+  /** Evicts log entries from memory where it is safe. */
   releaseLog(): void {
     const safe = Math.min(this.log.persisted, this.applied) as Index;
     let matched = this.log.last;
@@ -200,7 +209,7 @@ export class RaftState {
     this.log.release(this.options.logTailBytes, safe, matched);
   }
 
-  /** From the moment at which it is whole again a member takes part in elections. */
+  /** Ends recovery if it is complete, which lets the member take part in elections again. */
   checkRecovered(): void {
     if (this.recovery === undefined || !this.recovery.isOver(this)) return;
     this.recovery = undefined;

@@ -1,14 +1,19 @@
-/** Handing leadership over (dissertation §3.10): stop taking proposals, bring the target up to date, tell it to campaign at once. */
+/**
+ * Leadership transfer (dissertation §3.10): stop accepting new entries, bring the target up to date, send TimeoutNow.
+ */
 import type { MemberId } from '../../base/ids.js';
 import { ticksForDisks } from './disk-pace.js';
 import { isVoter } from './membership.js';
 import type { RaftState } from './state.js';
 import type { TransferRequest } from './types.js';
 
-/** In a TransferRequest: whoever is most up to date. Never the id of a member. */
+/** As the target of a TransferRequest, selects the most up-to-date voter. It is never a real member id. */
 const anybody = 0 as MemberId;
 
-/** `to` undefined: the most up-to-date voter that was heard of recently. Followers pass the wish on; without a leader it is dropped. */
+/**
+ * Transfers leadership to `to`, or to the best successor if undefined. A follower forwards the request to the leader,
+ * or drops it if there is none.
+ */
 export function transferLeadership(raft: RaftState, to: MemberId | undefined): void {
   if (raft.role === 'leader') {
     beginTransfer(raft, to ?? bestSuccessor(raft));
@@ -33,7 +38,7 @@ function beginTransfer(raft: RaftState, target: MemberId | undefined): void {
   sendTimeoutNow(raft);
 }
 
-/** The most up-to-date other voter that was heard of lately and may campaign. */
+/** Returns the most up-to-date other voter that has responded recently and is not recovering. */
 export function bestSuccessor(raft: RaftState): MemberId | undefined {
   let best: MemberId | undefined;
   let bestMatch = -1;
@@ -49,20 +54,20 @@ export function bestSuccessor(raft: RaftState): MemberId | undefined {
   return best;
 }
 
-/** Others that are known to be faster than this member's own disk need no more time for theirs. */
+/** Returns the transfer timeout. It includes no allowance for slow disks if the followers are known to be faster. */
 function transferTicks(raft: RaftState): number {
   const { electionTicks } = raft.options;
   return raft.outpacedAt === undefined ? electionTicks + ticksForDisks(raft) : electionTicks;
 }
 
-/** Tells the target to campaign, if it holds the whole log. Repeated with heartbeats, as it may get lost. */
+/** Sends TimeoutNow if the target has the whole log. It is resent with each heartbeat in case it is lost. */
 export function sendTimeoutNow(raft: RaftState): void {
   const to = raft.transferTarget;
   if (to === undefined || raft.progress.get(to)?.match !== raft.log.last) return;
   raft.send({ kind: 'timeoutNow', from: raft.id, to, term: raft.term });
 }
 
-/** Gives up after an election timeout: the target may be gone, and callers wait. */
+/** Aborts a transfer that has timed out, because the target may be down and writes are blocked meanwhile. */
 export function onTransferTick(raft: RaftState): void {
   if (raft.transferTarget === undefined || raft.now - raft.transferBegan < transferTicks(raft)) return;
   raft.transferTarget = undefined;

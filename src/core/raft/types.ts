@@ -1,12 +1,12 @@
-/** The words of the consensus core: what goes in and what comes out. Data only. */
+/** The input and output types of the Raft core. */
 import type { Index, MemberId, Term } from '../../base/ids.js';
 import type { Random } from '../../base/random.js';
 
-/** In the order of their numbers, on disk and between members. */
+/** The index of each kind is its number on disk and on the wire. */
 export const entryKinds = ['noop', 'commands', 'membership', 'level'] as const;
 export type EntryKind = (typeof entryKinds)[number];
 
-/** One entry of the log. Raft reads the `data` of memberships alone. */
+/** A log entry. Raft interprets `data` only for membership entries. */
 export interface Entry {
   readonly index: Index;
   readonly term: Term;
@@ -14,63 +14,65 @@ export interface Entry {
   readonly data: Uint8Array;
 }
 
-/** What must survive a crash besides the log (Raft §5, figure 2). `commit` is a hint that saves time after a restart. */
+/** The persistent state apart from the log (Raft §5, figure 2). `commit` is only a hint that speeds up restarts. */
 export interface HardState {
   readonly term: Term;
-  /** Undefined: nobody in this term. */
+  /** Undefined if this member has not voted in this term. */
   readonly votedFor: MemberId | undefined;
   readonly commit: Index;
   /**
-   * Some or all of its data were lost: this member may have voted and forgotten it. It grants no vote and does not campaign until a leader has
+   * True if this member has lost data and may have forgotten a vote. It neither votes nor campaigns until a leader has
    * brought it up to date.
    */
   readonly recovering: boolean;
 }
 
-/** Who a member is and where it is reached: replicated with the membership, and opaque to Raft but for what learners become. */
+/**
+ * A member's identity and addresses, replicated with the membership. Raft itself acts only on `promote` and `replaces`.
+ */
 export interface MemberRecord {
-  /** Never used again once the member is removed. */
+  /** Member ids are never reused. */
   readonly id: MemberId;
-  /** Empty, like its client address, while nobody has started it who says who it is. */
+  /** The name and client address are empty until the member has started for the first time. */
   readonly name: string;
   readonly clientAddress: string;
   readonly peerAddress: string;
-  /** Of a learner: the leader makes it a voter once it has caught up. */
+  /** For a learner: true if the leader should promote it to voter once it has caught up. */
   readonly promote: boolean;
-  /** Of a learner: the member that leaves in the same change in which this one becomes a voter. */
+  /** For a learner: the voter to remove in the same change that promotes it. */
   readonly replaces: MemberId | undefined;
 }
 
 /**
- * Who votes. `outgoing` is non-empty only during a joint change (dissertation §4.3): then a decision needs a majority of `voters` and
- * one of `outgoing`. Learners get the log and never count.
+ * A Raft configuration. `outgoing` is non-empty only during joint consensus (dissertation §4.3), when a quorum requires
+ * majorities of both `voters` and `outgoing`. Learners receive the log but never count toward a quorum.
  */
 export interface Membership {
   readonly voters: readonly MemberId[];
   readonly outgoing: readonly MemberId[];
   readonly learners: readonly MemberId[];
-  /** One of each member. Undefined until the first leader has written the members of the settings into the log. */
+  /** One record per member. Undefined until the first leader has bootstrapped the cluster from the settings. */
   readonly records?: readonly MemberRecord[];
   /** Members that were removed, oldest first. */
   readonly removed?: readonly MemberId[];
 }
 
-/** How a membership travels in the data of an entry of kind 'membership'. */
+/** Encodes a configuration as the data of a 'membership' entry. */
 export interface MembershipCodec {
   encode(membership: Membership): Uint8Array;
   decode(data: Uint8Array): Membership;
 }
 
-/** What may be asked of the leader. */
+/** The membership changes that the leader accepts. */
 export type MembershipChange =
-  /** Writes the members of the settings into the log, once in the life of a cluster. */
+  /** Writes the initial members from the settings to the log. This happens once per cluster. */
   | { readonly kind: 'bootstrap'; readonly records: readonly MemberRecord[] }
   /** Adds a learner. */
   | { readonly kind: 'add'; readonly record: MemberRecord }
-  /** Makes a learner that has caught up a voter. */
+  /** Promotes a caught-up learner to voter. */
   | { readonly kind: 'promote'; readonly id: MemberId }
   | { readonly kind: 'remove'; readonly id: MemberId }
-  /** Writes down anew what a member is called and where it is reached. What it may do stays as it is. */
+  /** Updates a member's name and addresses without changing its role. */
   | {
       readonly kind: 'describe';
       readonly id: MemberId;
@@ -80,21 +82,23 @@ export type MembershipChange =
     };
 
 export type ChangeRefusal =
-  /** Not now or not here: ask again, perhaps another member. */
+  /** Transient errors. Retry, possibly on another member. */
   | 'notLeader'
   | 'inProgress'
-  /** Not as things are. */
+  /** Errors that persist until the state of the cluster changes. */
   | 'unknownMember'
   | 'notCaughtUp'
   | 'losesQuorum'
   | 'tooMany';
 
-/** `index`: of the entry after which the change counts, once that is committed and no joint membership is left. */
+/**
+ * On success, `index` is the change's log entry. The change is complete once it commits and joint consensus has ended.
+ */
 export type ChangeAnswer =
   | { readonly index: Index; readonly refused: undefined; readonly why: '' }
   | { readonly index: undefined; readonly refused: ChangeRefusal; readonly why: string };
 
-/** The point up to which the state machine's image stands for the log. */
+/** The last log entry that a snapshot includes, and the configuration at that point. */
 export interface SnapshotMeta {
   readonly index: Index;
   readonly term: Term;
@@ -108,22 +112,22 @@ interface Addressed {
 }
 export interface PreVoteRequest extends Addressed {
   readonly kind: 'preVoteRequest';
-  /** `term` is the term that the candidate would campaign in; it has not entered it. */
+  /** `term` is the term that the sender would campaign in. The sender has not adopted it yet. */
   readonly lastIndex: Index;
   readonly lastTerm: Term;
 }
 export interface PreVoteReply extends Addressed {
   readonly kind: 'preVoteReply';
-  /** `term` is the replier's own. */
+  /** `term` is the responder's own term. */
   readonly granted: boolean;
-  /** Echo of the request's term, so that an old reply is not counted. */
+  /** Echoes the request's term, so that stale replies are not counted. */
   readonly requestTerm: Term;
 }
 export interface VoteRequest extends Addressed {
   readonly kind: 'voteRequest';
   readonly lastIndex: Index;
   readonly lastTerm: Term;
-  /** The old leader asked for this election (dissertation §3.10), so leader stickiness does not apply. */
+  /** True for a leadership transfer (dissertation §3.10), which bypasses leader stickiness. */
   readonly transfer: boolean;
 }
 export interface VoteReply extends Addressed {
@@ -135,53 +139,57 @@ export interface AppendRequest extends Addressed {
   readonly prevIndex: Index;
   readonly prevTerm: Term;
   readonly commit: Index;
-  /** Only news of a commit: answered by nothing but a rejection. */
+  /** True if the append only carries a new commit index. The follower need not reply unless it rejects it. */
   readonly quiet: boolean;
   readonly entries: readonly Entry[];
 }
 export interface AppendReply extends Addressed {
   readonly kind: 'appendReply';
   readonly rejected: boolean;
-  /** Accepted: last index known to match and synced on the sender. Rejected: the request's prevIndex. */
+  /**
+   * If accepted, the last index that matches and is persisted on the follower. If rejected, the request's prevIndex.
+   */
   readonly index: Index;
-  /** Rejected: the highest index at which the follower's log may match, and the follower's term there. */
+  /** If rejected, the highest index at which the follower's log may match, and the follower's term at that index. */
   readonly hintIndex: Index;
   readonly hintTerm: Term;
 }
 export interface Heartbeat extends Addressed {
   readonly kind: 'heartbeat';
-  /** min(leader's commit, what the follower is known to have). */
+  /** The lower of the leader's commit index and the follower's match index. */
   readonly commit: Index;
-  /** Newest read-index round; 0: none. An answer confirms this round and all before it. */
+  /** The latest ReadIndex round, or 0 for none. A reply confirms this round and all earlier ones. */
   readonly readRound: number;
-  /** Every member, learners too, has the committed entries up to here on disk. 0: the leader does not know, or is of version 0.1.0. */
+  /**
+   * The highest committed index persisted on every member, including learners. 0 if unknown or the leader runs 0.1.0.
+   */
   readonly replicated: Index;
 }
 export interface HeartbeatReply extends Addressed {
   readonly kind: 'heartbeatReply';
   readonly readRound: number;
-  /** It lost its data, or its disk does not yet say that it has caught up since: it does not vote. */
+  /** True if the follower has lost data and has not yet persisted that it has recovered. It does not vote meanwhile. */
   readonly recovering: boolean;
 }
 export interface ReadIndexRequest extends Addressed {
   readonly kind: 'readIndexRequest';
-  /** Chosen by the asking member; comes back in the reply. */
+  /** Chosen by the requesting member and echoed in the reply. */
   readonly token: number;
 }
 export interface ReadIndexReply extends Addressed {
   readonly kind: 'readIndexReply';
   readonly token: number;
   readonly index: Index;
-  /** The one asked is not (or no longer) leader: ask again. */
+  /** True if the responder is not, or is no longer, the leader. The requester should retry. */
   readonly refused: boolean;
 }
 export interface TimeoutNow extends Addressed {
   readonly kind: 'timeoutNow';
 }
-/** A follower was asked to hand leadership to `target` and passes the wish on. */
+/** A leadership transfer request that a follower forwards to the leader. */
 export interface TransferRequest extends Addressed {
   readonly kind: 'transferRequest';
-  /** 0: whoever is most up to date. */
+  /** The member to transfer to, or 0 for the most up-to-date voter. */
   readonly target: MemberId;
 }
 
@@ -203,43 +211,46 @@ export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader';
 
 export interface RaftOptions {
   readonly id: MemberId;
-  /** Ticks of silence after which a follower campaigns: drawn from [electionTicks, 2 × electionTicks). */
+  /** The base election timeout. The actual timeout is random in [electionTicks, 2 * electionTicks). */
   readonly electionTicks: number;
-  /** Ticks between heartbeats of a leader. */
+  /** The leader's heartbeat interval in ticks. */
   readonly heartbeatTicks: number;
   readonly random: Random;
-  /** Most bytes of entry data in one append message. */
+  /** The maximum bytes of entry data in one append message. */
   readonly appendBytes: number;
-  /** Most append messages, and bytes, in flight to one follower. */
+  /** The maximum number of append messages, and of bytes, in flight to one follower. */
   readonly inflightAppends: number;
   readonly inflightBytes: number;
-  /** Bytes of entries to keep in memory behind what is persisted and committed. */
+  /** The memory budget for caching entries that are already persisted and applied. */
   readonly logTailBytes: number;
   readonly membershipCodec: MembershipCodec;
 }
 
-/** What the replica found on disk. */
+/** The state that the replica restored from disk. */
 export interface Restored {
   readonly hardState: HardState;
-  /** Where the log begins: image index and term, and the membership there. */
+  /** The snapshot position at which the log starts. */
   readonly start: SnapshotMeta;
-  /** Index up to which the machine's state on disk goes (≥ start.index). Committed entries after it are handed out again. */
+  /** The persisted applied index, at least start.index. Committed entries after it are delivered again. */
   readonly applied: Index;
   /** The membership at `applied`. */
   readonly membership: Membership;
-  /** All entries after `applied` that hold a membership, in order: they count as soon as they are in the log. */
+  /** All membership entries after `applied`, in order. They take effect as soon as they are in the log. */
   readonly laterMemberships?: readonly Entry[];
-  /** Index and term of the last entry on disk (= start's when the log is empty). */
+  /** The index and term of the last entry on disk. Equal to those of `start` if the log is empty. */
   readonly lastIndex: Index;
   readonly lastTerm: Term;
   /**
-   * The end of the log, contiguous up to lastIndex; older entries are loaded on demand. Must hold all entries after max(hardState.commit, applied):
-   * those may have to be compared with a leader's.
+   * The tail of the log, contiguous up to lastIndex. Older entries are loaded on demand. It must include all entries
+   * after max(hardState.commit, applied), because those may have to be compared with the leader's.
    */
   readonly tail: readonly Entry[];
 }
 
-/** Entries (first..last inclusive, at most maxBytes of data but at least one) that the core needs from disk; answered by entriesLoaded with this very object. */
+/**
+ * A request to load the entries from `first` to `last` inclusive from disk: at most `maxBytes` of data, but at least
+ * one entry. Pass this same object to entriesLoaded().
+ */
 export interface EntriesWanted {
   readonly for: 'apply' | MemberId;
   readonly first: Index;
@@ -248,30 +259,31 @@ export interface EntriesWanted {
 }
 
 /**
- * Everything the core wants done, taken out at once. Order: send `messages` at any time; write `entries` and `hardState` in one atomic synced
- * batch and only then call persisted(token) and send `messagesAfterPersist`; apply `committed` at any time.
+ * A batch of work for the replica. `messages` can be sent, and `committed` applied, at any time. `entries` and
+ * `hardState` must be written in one atomic synced batch. Only then may the replica call persisted() and send
+ * `messagesAfterPersist`.
  */
 export interface Ready {
-  /** Set when it changed; must be persisted before messagesAfterPersist go. */
+  /** Set if the hard state has changed. It must be persisted before `messagesAfterPersist` are sent. */
   readonly hardState: HardState | undefined;
-  /** Changed but need not be synced for safety (only the commit hint moved). */
+  /** True if only the commit index has changed, so the hard state need not be synced. */
   readonly hardStateOptional: boolean;
-  /** To append; entries at or after entries[0].index on disk are replaced. */
+  /** The entries to append. They replace all entries on disk at or after entries[0].index. */
   readonly entries: readonly Entry[];
   readonly messages: readonly RaftMessage[];
   readonly messagesAfterPersist: readonly RaftMessage[];
-  /** To apply, in order, each index once. */
+  /** The committed entries to apply, in order. Each is delivered exactly once. */
   readonly committed: readonly Entry[];
-  /** Linearizable reads whose state machine must have reached `index`; `failed`: ask again (no leader, or it changed). */
+  /** Linearizable reads that can be served once `index` is applied. If `failed`, there was no stable leader: retry. */
   readonly readStates: readonly { readonly token: number; readonly index: Index; readonly failed: boolean }[];
-  /** The replica has received this image (stageImage): make it the state now. */
+  /** If set, the replica must install the snapshot that it has staged (stageSnapshot). */
   readonly install: SnapshotMeta | undefined;
-  /** Followers that need an image; the replica streams one and reports with snapshotSent. */
+  /** The followers that need a snapshot. The replica streams one to each and then calls snapshotSent(). */
   readonly snapshotsWanted: readonly MemberId[];
   readonly entriesWanted: readonly EntriesWanted[];
-  /** Role, term or leader changed. */
+  /** True if the role, term or leader has changed. */
   readonly statusChanged: boolean;
-  /** Hand to persisted() when entries and hardState are on disk. Undefined: nothing to persist. */
+  /** Pass this to persisted() once `entries` and `hardState` are durable. Undefined if there is nothing to persist. */
   readonly persistToken: number | undefined;
 }
 
@@ -285,12 +297,14 @@ export interface RaftStatus {
   readonly lastIndex: Index;
   readonly firstIndex: Index;
   readonly membership: Membership;
-  /** Entry that holds it; 0: the settings or an image. */
+  /** The log index of the current membership, or 0 if it came from the settings or a snapshot. */
   readonly membershipIndex: Index;
   readonly transferTarget: MemberId | undefined;
   readonly recovering: boolean;
-  /** Others vote who are no voters by this member's log: it lacks the newest memberships. */
+  /**
+   * True if the cluster has voters that this member does not know, because its log lacks the latest membership entries.
+   */
   readonly lacksVoters: boolean;
-  /** Ticks since the last sign of a leader; 0 on the leader while a quorum answers. */
+  /** Ticks since the last contact with a leader. Always 0 on the leader. */
   readonly leaderSilenceTicks: number;
 }

@@ -1,11 +1,11 @@
-/** What every member does when it is asked for a vote, whatever its role. */
+/** Handlers for vote and pre-vote requests. They apply in every role. */
 import type { MemberId } from '../../base/ids.js';
 import { awaitsDisks, back } from './disk-pace.js';
 import { onCampaigner } from './missing-voters.js';
 import type { RaftState } from './state.js';
 import type { PreVoteRequest, VoteRequest } from './types.js';
 
-/** Would this member vote for the sender? Changes neither term nor vote (dissertation §9.6). */
+/** Replies whether this member would vote for the sender. Changes neither the term nor the vote (dissertation §9.6). */
 export function onPreVoteRequest(raft: RaftState, message: PreVoteRequest): void {
   onCampaigner(raft, message);
   const open = message.term > raft.term || (message.term === raft.term && isFree(raft, message.from));
@@ -22,8 +22,9 @@ export function onPreVoteRequest(raft: RaftState, message: PreVoteRequest): void
 }
 
 /**
- * Several followers often notice at the same moment that the leader is gone, and would split the vote. So in its first round a pre-candidate
- * does not agree to an equal rival with a higher id, unless that one has refused it already. Later rounds rely on random timeouts alone.
+ * Breaks ties to avoid a split vote, since followers often detect a dead leader at the same moment. In its first round,
+ * a pre-candidate rejects a rival with an identical log position and a higher id, unless that rival has already
+ * rejected it. Later rounds rely on randomized timeouts alone.
  */
 function goesFirst(raft: RaftState, rival: PreVoteRequest): boolean {
   return (
@@ -36,7 +37,9 @@ function goesFirst(raft: RaftState, rival: PreVoteRequest): boolean {
   );
 }
 
-/** Raft §5.2 and §5.4.1; the term has been adopted already. A vote is promised only once it is on disk. */
+/**
+ * Handles RequestVote (Raft §5.2, §5.4.1). The term has already been adopted. A granted vote is sent once persisted.
+ */
 export function onVoteRequest(raft: RaftState, message: VoteRequest): void {
   const granted =
     message.term === raft.term &&
@@ -54,7 +57,10 @@ export function onVoteRequest(raft: RaftState, message: VoteRequest): void {
   raft.sendAfterPersist({ kind: 'voteReply', from, to: message.from, term, granted });
 }
 
-/** Whether this member's vote in the current term is not given to another. */
+/**
+ * Returns true if this member has neither voted for another candidate nor, if it has not voted, seen a leader in this
+ * term.
+ */
 function isFree(raft: RaftState, candidate: MemberId): boolean {
   return raft.votedFor === candidate || (raft.votedFor === undefined && raft.leader === undefined);
 }
