@@ -6,11 +6,11 @@ import type { Command } from './commands/all.js';
 export interface Request {
   readonly command: Command;
   readonly requestId: string;
-  /** Undefined: a caller without a name. */
+  /** Undefined for an anonymous caller. */
   readonly principal?: Principal | undefined;
 }
 
-/** Consecutive commands of one origin; request i has sequence firstSequence + i. */
+/** Consecutive commands from one member incarnation. Request i has the sequence number firstSequence + i. */
 export interface Run {
   readonly member: MemberId;
   readonly incarnation: number;
@@ -18,15 +18,18 @@ export interface Run {
   readonly requests: readonly Request[];
 }
 
-/** A committed entry, decoded. A no-op or membership entry has no runs and the clock of its predecessor. */
+/** A decoded committed entry. A no-op or membership entry has no runs and repeats the previous entry's clock. */
 export interface Batch {
   readonly index: Index;
   readonly term: Term;
-  /** The machine's clock becomes max(its clock, this). */
+  /** The cluster clock advances to this time. It never moves backward. */
   readonly clock: ClusterTime;
-  /** Wall-clock time of the leader that made it, milliseconds since 1970, for people to read; 0: not known. Nothing is decided by it but whether a token has ended. */
+  /**
+   * The leader's wall-clock time when it created the entry, in Unix milliseconds, or 0 if unknown. Used for displayed
+   * timestamps and to check token expiry and the window for rollbacks without review.
+   */
   readonly wallMs: number;
   readonly runs: readonly Run[];
-  /** The level of the cluster from this entry on, unless it is higher already. */
+  /** Raises the cluster's feature level from this entry on. A lower level is ignored. */
   readonly level?: number;
 }

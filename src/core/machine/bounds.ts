@@ -1,8 +1,8 @@
 import { limits } from '../../base/limits.js';
 
 /**
- * The limits that decide what the machine does. All members must have the same, so another number counts from a level on (base/levels.ts), and what it was
- * before stands in `boundsAt`.
+ * Limits that affect the result of applying an entry. All members must use the same values, so changing one requires a
+ * new feature level (base/levels.ts), and `boundsAt` must keep the old value for lower levels.
  */
 export interface Bounds {
   readonly expiriesPerEntry: number;
@@ -18,7 +18,7 @@ export interface Bounds {
   readonly bulkResultBytes: number;
 }
 
-/** Those of a cluster of this level. */
+/** Returns the limits for a feature level. */
 export type BoundsAt = (level: number) => Bounds;
 
 const first: Bounds = {
@@ -37,18 +37,22 @@ const first: Bounds = {
 
 export const boundsAt: BoundsAt = () => first;
 
-// The same for all levels so far, like the defaults in src/core/model/service-settings.ts and src/core/model/instance-status.ts.
+// These constants must also match on all members, as must the defaults in src/core/model/service-settings.ts and
+// src/core/model/instance-status.ts. So far they are the same at every feature level.
 
-/** How long the mark of an instance is kept that is gone. */
+/** How long a status override is kept after its instance is removed. */
 export const MARK_KEPT_MS = 86_400_000;
-/** An instance remembers so many older registrations; who is older still may take it over again. */
+/** How many superseded registrations an instance remembers. An older registration can take the instance over again. */
 export const MOST_FORMER_LEASES = 16;
 
-/** So many bad judgements in a row take a release back. */
+/** Canary analysis rolls a release back after this many consecutive bad results. */
 export const BAD_JUDGEMENTS = 2;
-/** Of the time between two judgements at most this counts: nobody has looked during the rest. */
+/** The most time that counts between two analysis results. The canary was unobserved for the rest of a longer gap. */
 export const JUDGED_GAP_MS = 10_000;
-/** A release whose guard has been unsure for so long waits for a person. */
+/** A release is paused for an operator once its canary analysis has been inconclusive for this long. */
 export const UNSURE_MS = 900_000;
-/** How long a container znode outlasts its last child. Curator's recipes race with a much shorter time. */
+/**
+ * How long a container znode survives after its last child is deleted. A much shorter time races with Curator's
+ * recipes.
+ */
 export const EMPTY_CONTAINER_MS = 60_000;

@@ -1,6 +1,7 @@
 /**
- * The streams of bulk writes: how far each came, and the answers that its client may not have heard. A packet that is sent again after a broken call is
- * not applied again and gets its first answer; one that overtook a lost one is not applied at all.
+ * Deduplication for bulk write streams. Tracks each stream's position and the results that its client has not
+ * acknowledged. A retransmitted packet is not applied again and gets its original result. A packet that arrives after a
+ * gap is rejected.
  */
 import { type ClusterTime, clusterTime, type Index, index as indexOf } from '../../base/ids.js';
 import type { Bounds } from './bounds.js';
@@ -12,21 +13,21 @@ import type { KeySpace } from './kv/key-space.js';
 import type { Parts } from './parts.js';
 import type { BulkPacket, BulkRefused, BulkResult, BulkState, ErrorResult, Result } from './types.js';
 
-/** What a remembered stream takes besides its name, a packet, and a refusal besides its sentence. */
+/** Estimated memory overhead of a stream (excluding its name), a packet, and an error (excluding its message). */
 const STREAM_BYTES = 200;
 const PACKET_BYTES = 100;
 const REFUSAL_BYTES = 200;
 
 const NONE: readonly BulkRefused[] = [];
 
-/** Applies an operation that was not refused before. */
+/** Applies one operation that passed validation. */
 export type RunOperation = (operation: Exclude<BulkOperation, ErrorResult>) => Result;
 
 export class BulkStreams {
-  /** In the order of their last packets. */
+  /** Ordered by the time of each stream's last packet. */
   private readonly streams = new Map<string, BulkState>();
   private bytes = 0;
-  /** Of the entry that is being applied. */
+  /** The index of the log entry being applied. */
   private index = indexOf(0);
   private clock = clusterTime(0);
   private position = 0;
@@ -37,7 +38,9 @@ export class BulkStreams {
     private readonly bounds: Bounds,
   ) {}
 
-  /** An entry begins. Streams whose last packet is older than the retention are forgotten; a bounded number with each entry. */
+  /**
+   * Starts a log entry. Evicts a bounded number of streams that have been idle for longer than the retention period.
+   */
   begin(index: Index, clock: ClusterTime): void {
     this.index = index;
     this.clock = clock;
@@ -50,7 +53,7 @@ export class BulkStreams {
     }
   }
 
-  /** Applies a packet that is the next one of its stream; answers one that was applied before as it was then; refuses any other. */
+  /** Applies the stream's next packet. Returns the cached result for a duplicate and an error for any other packet. */
   apply(command: BulkCommand, run: RunOperation): BulkResult | ErrorResult {
     const { stream, first, acknowledged, operations } = command;
     const known = this.streams.get(stream);
@@ -84,7 +87,7 @@ export class BulkStreams {
     return { kind: 'bulk', revision: this.keys.revision, refusals: refusals ?? NONE };
   }
 
-  /** Puts back a stream of an image; in any order, finishLoad() ends it. */
+  /** Restores a stream from a snapshot. Streams may arrive in any order; call finishLoad() after the last one. */
   load(stream: string, state: BulkState): void {
     this.streams.set(stream, state);
   }
@@ -98,7 +101,7 @@ export class BulkStreams {
     }
   }
 
-  /** The streams that are quiet for longest go when there are too many, or too much is to be remembered of them. */
+  /** Stores a stream's state. Evicts the least recently used streams if the count or size limit is exceeded. */
   private remember(stream: string, known: BulkState | undefined, state: BulkState): void {
     if (known !== undefined) {
       this.streams.delete(stream);
@@ -131,7 +134,7 @@ function unheard(known: BulkState | undefined, acknowledged: number, most: numbe
   return packets.slice(Math.max(0, packets.length - most));
 }
 
-/** Counted from the content alone, so that all members forget at the same point. */
+/** Estimates a stream's size from its content only, so that all members evict at the same point. */
 function bytesOf(stream: string, { packets }: BulkState): number {
   let bytes = STREAM_BYTES + stream.length;
   for (const { result } of packets) {
@@ -144,7 +147,7 @@ function bytesOf(stream: string, { packets }: BulkState): number {
 function expired(stream: string, first: number): ErrorResult {
   return failure(
     'STREAM_EXPIRED',
-    `the stream ${stream} is not remembered as far as its operation ${first}; what was sent before may have been applied`,
+    `stream ${stream} has expired at operation ${first}; operations sent earlier may have been applied`,
     { stream },
   );
 }
@@ -152,17 +155,20 @@ function expired(stream: string, first: number): ErrorResult {
 function gap(stream: string, first: number, last: number): ErrorResult {
   return failure(
     'STREAM_GAP',
-    `operation ${first} of the stream ${stream} came, but the last one before it was ${last}: send again what came after that`,
+    `stream ${stream} has a gap: got operation ${first} after ${last}; resend all operations after ${last}`,
     { stream, last: String(last) },
   );
 }
 
-/** Later packets are on their way already, so the member cannot prepare this one anew. As after a loss, the client sends them all again. */
+/**
+ * Rejects a packet that was prepared from stale state. The member cannot prepare it again, because later packets are
+ * already in flight. It reports a gap instead, which makes the client retransmit them all.
+ */
 export function checkFreshPacket(parts: Parts, { stream, first, operations }: BulkCommand): ErrorResult | undefined {
   if (parts.rules.isEmpty) return undefined;
   for (const operation of operations) {
     const found = operation.kind === 'configPublish' && checkFresh(parts, operation, false);
-    if (found) return failure('STREAM_GAP', `${found.message}: send again`, { stream, last: String(first - 1) });
+    if (found) return failure('STREAM_GAP', `${found.message}: resend the packet`, { stream, last: String(first - 1) });
   }
   return undefined;
 }

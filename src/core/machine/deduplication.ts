@@ -1,4 +1,7 @@
-/** The deduplication of requests: what each recent request id came to, so that a repeat gets the same answer and nothing happens twice. */
+/**
+ * Request deduplication. Caches the outcome of each recent request id, so that a retry gets the same response and is
+ * applied only once.
+ */
 
 import { Fifo } from '../../base/fifo.js';
 import type { ClusterTime } from '../../base/ids.js';
@@ -7,12 +10,12 @@ import type { Bounds } from './bounds.js';
 import type { Journal } from './kv/journal.js';
 import type { OperationResult, RequestState, Result } from './types.js';
 
-/** What a remembered request takes besides its id and its result. */
+/** Estimated memory overhead of a cached request, excluding its id and result. */
 const OVERHEAD_BYTES = 200;
 
 export class RequestDeduplication {
   private readonly requests = new Map<string, RequestState>();
-  /** Ids, oldest first. */
+  /** Request ids, oldest first. */
   private readonly ages = new Fifo<string>();
   private bytes = 0;
 
@@ -29,7 +32,7 @@ export class RequestDeduplication {
     return this.requests.get(id);
   }
 
-  /** Remembers a new request; the oldest go when there are too many or their results are too large. */
+  /** Caches a new request's outcome. Evicts the oldest requests if the count or size limit is exceeded. */
   remember(id: string, record: RequestState): void {
     this.insert(id, record);
     this.journal.write({ kind: 'request', id, record });
@@ -37,7 +40,9 @@ export class RequestDeduplication {
       this.forgetOldest();
   }
 
-  /** Forgets requests that are older than the retention by the cluster clock; a bounded number with each entry. */
+  /**
+   * Evicts requests older than the retention period, by the cluster clock. The number evicted per log entry is bounded.
+   */
   expire(now: ClusterTime): void {
     for (let forgotten = 0; forgotten < this.bounds.requestsForgottenPerEntry; forgotten++) {
       const id = this.ages.at(0);
@@ -47,7 +52,7 @@ export class RequestDeduplication {
     }
   }
 
-  /** Puts back a request of an image; in any order, finishLoad() ends it. */
+  /** Restores a request from a snapshot. Requests may arrive in any order; call finishLoad() after the last one. */
   load(id: string, record: RequestState): void {
     this.requests.set(id, record);
   }
@@ -74,7 +79,7 @@ export class RequestDeduplication {
   }
 }
 
-/** Counted from the content alone, so that all members forget at the same point. */
+/** Estimates a request's size from its content only, so that all members evict at the same point. */
 function bytesOf(id: string, record: RequestState): number {
   return OVERHEAD_BYTES + id.length + resultBytes(record.outcome.result);
 }

@@ -1,14 +1,22 @@
-/** Commands that are refused: they are values, because an apply must never throw for what a caller sent. */
+/** Command errors. They are returned as values, because applying an entry must never throw on bad client input. */
 import { QuorateError, type Reason } from '../../base/errors.js';
 import type { ErrorResult } from './types.js';
 
 const NO_METADATA: Readonly<Record<string, string>> = {};
 
+/**
+ * Error results are replicated state: request deduplication and bulk streams store them, they count toward the
+ * eviction limits, and they go into the chain hash. The text of any error that applying an entry can return must
+ * therefore stay byte for byte, or members of different versions diverge. Changing it requires a feature level.
+ *
+ * Denials and PUBLICATION_STALE are exempt from request deduplication (see StateMachine.applyOnce), but are still
+ * stored if they come from a bulk operation or explain why a proposal is outdated.
+ */
 export function failure(reason: Reason, message: string, metadata = NO_METADATA): ErrorResult {
   return { kind: 'error', reason, message, metadata };
 }
 
-/** The same as an exception, for reads. */
+/** Converts an error result to an exception, for use on the read path. */
 export function asError(result: ErrorResult): QuorateError {
   return new QuorateError(result.reason, result.message, result.metadata);
 }

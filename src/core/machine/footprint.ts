@@ -1,49 +1,54 @@
 /**
- * What the state takes of a member's memory. Values are on disk, and a cache of fixed size holds some of them; what grows with the data is the index of
- * keys and versions, the leases, and what members keep of each instance to check it and to answer DNS.
+ * Memory accounting for the quota. Values live on disk behind a fixed-size cache. The memory that grows with the data
+ * is the key and version index, the leases, and the per-instance state for health checks and DNS.
  *
- * Reckoned from what there is, never measured: so all members come to the same number at the same entry, and after a restart, too. The costs are upper
- * ones, measured with Node 20 on 64 bits; test/core/machine/footprint.test.ts holds them to what V8 really needs.
+ * The size is computed from record counts and never measured, so all members get the same number at the same log index,
+ * even after a restart. The costs are upper bounds measured with 64-bit Node 20. test/core/machine/footprint.test.ts
+ * checks them against V8's real usage.
  *
- * These flat charges must not rise: an upgrade would make a cluster near its quota full. Large records pay more in surcharge.ts.
+ * Never raise these flat charges: an upgrade would push a nearly full cluster over its quota. Large records pay extra
+ * in surcharge.ts.
  */
 
 import { REGISTRY_ROOT } from '../model/registry-keys.js';
 import { type Acl, OPEN_ACL } from '../model/znode-acl.js';
 
-/** A key beside its characters: with its entry, its places in both maps, and the version that its deletion will add. So deletions never need room. */
+/**
+ * The cost of a key, excluding its characters: its index entry, its slots in both maps, and its future tombstone.
+ * Prepaying the tombstone means that a delete never needs quota.
+ */
 const KEY_BYTES = 300;
-/** A version that is kept beside the newest one of its key. */
+/** The cost of each retained version other than a key's newest. */
 const VERSION_BYTES = 64;
 export const LEASE_BYTES = 400;
-/** A key that hangs on a lease. */
+/** The extra cost of a key that is attached to a lease. */
 export const LEASED_KEY_BYTES = 64;
-/** An instance beside its key and lease. */
+/** The cost of a service instance, excluding its key and lease. */
 const INSTANCE_BYTES = 2_048;
-/** A znode: its record, an entry of its ACL, its place among its siblings, and the set of its children. */
+/** The costs of a znode's record, one ACL entry, its slot in its parent's child set, and its own child set. */
 const ZNODE_BYTES = 320;
 const ACL_ENTRY_BYTES = 200;
 export const CHILD_BYTES = 64;
 export const PARENT_BYTES = 300;
 
 export interface Contents {
-  /** Keys of which a version is kept, those of them that exist, and their characters. */
+  /** The number of indexed keys (including deleted ones), the number of live keys, and the total length of all keys. */
   readonly keys: number;
   readonly live: number;
   readonly characters: number;
-  /** Versions that are kept beside the newest ones. */
+  /** The number of retained versions, not counting each key's newest. */
   readonly older: number;
   readonly leases: number;
   readonly leased: number;
   readonly instances: number;
 }
 
-/** Bytes. */
+/** Returns the accounted memory in bytes. */
 export function memoryOf({ keys, live, characters, older, leases, leased, instances }: Contents): number {
   return (
     keys * KEY_BYTES +
     characters +
-    // A key that is deleted has the version that was reckoned with its birth.
+    // A deleted key's tombstone was already paid for in KEY_BYTES.
     (older - (keys - live)) * VERSION_BYTES +
     leases * LEASE_BYTES +
     leased * LEASED_KEY_BYTES +
@@ -51,7 +56,7 @@ export function memoryOf({ keys, live, characters, older, leases, leased, instan
   );
 }
 
-/** Of a key with one version, and of the instance that it may be. */
+/** Returns the cost of a key with one version, plus the instance cost if it is a registry key. */
 export function memoryOfKey(key: string): number {
   return KEY_BYTES + key.length + (key.startsWith(REGISTRY_ROOT) ? INSTANCE_BYTES + LEASED_KEY_BYTES : 0);
 }
@@ -62,7 +67,7 @@ export function memoryOfZnode(path: string, acl: Acl): number {
   return bytes;
 }
 
-/** Bytes of it, at least, that a compaction gives back: keys that are deleted, and versions that were replaced. */
+/** Returns a lower bound on the bytes that a compaction would reclaim from deleted keys and superseded versions. */
 export function historyOf({ keys, live, older }: Pick<Contents, 'keys' | 'live' | 'older'>): number {
   return (keys - live) * KEY_BYTES + Math.max(0, older - (keys - live)) * VERSION_BYTES;
 }

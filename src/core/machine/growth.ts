@@ -1,26 +1,28 @@
-/** Estimates the memory that a command would add, from the current state before the command enters the log. */
+/** Estimates the memory that a command would add. Computed from the current state, before the command is proposed. */
 import { type Key, NO_LEASE } from '../../base/ids.js';
 import { LEASED_KEY_BYTES, memoryOfKey } from './footprint.js';
 import type { Parts } from './parts.js';
 import { surchargeOf } from './surcharge.js';
 
 /**
- * `new`: the state has more records afterwards. `change`: an existing record gets another version, which a compaction reclaims. `none`: the command frees memory
- * or keeps something alive.
+ * How a command affects the size of the state:
+ * - `new`: it adds records.
+ * - `change`: it adds a version to an existing record, which a compaction can reclaim.
+ * - `none`: it frees memory or keeps something alive.
  */
 export type GrowthKind = 'none' | 'change' | 'new';
 
 export interface Growth {
   readonly kind: GrowthKind;
-  /** Flat charges (footprint.ts), without history. */
+  /** Growth in flat charges (footprint.ts), excluding history. */
   readonly bytes: number;
-  /** For large records (surcharge.ts). Negative if they shrink. */
+  /** Growth in surcharges for large records (surcharge.ts). Negative if the records shrink. */
   readonly surcharge: number;
-  /** `bytes` is for new versions of existing documents, which may exceed the quota as old versions of keys may. */
+  /** True if `bytes` is for new versions of existing documents. Like key history, these may exceed the quota. */
   readonly isVersions?: boolean;
 }
 
-/** For commands that write one key with a short name. */
+/** Default estimates for commands that write one short key. */
 export const plainGrowth: Readonly<Record<GrowthKind, Growth>> = {
   none: { kind: 'none', bytes: 0, surcharge: 0 },
   change: { kind: 'change', bytes: 0, surcharge: 0 },

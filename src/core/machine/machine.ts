@@ -1,4 +1,7 @@
-/** The replicated state machine: batches in; results, changes and writes out. Equal batches make equal states, byte for byte. */
+/**
+ * The replicated state machine. It consumes batches and produces results, watch events and storage writes. It is
+ * deterministic: the same batches always produce the same state, byte for byte.
+ */
 
 import { assert, unreachable } from '../../base/assert.js';
 import { isDenial, isProvisional } from '../../base/errors.js';
@@ -71,21 +74,21 @@ import type {
 } from './types.js';
 import { ZnodeTree } from './znodes/tree.js';
 
-/** Records of the machine's image. */
+/** A record in a snapshot of the state machine. */
 type ImageRecord = Exclude<Write, { kind: 'dropVersion' }>;
 
 export interface MachineOptions {
-  /** Reads versions whose writes were reported with persisted(). */
+  /** Reads versions from storage once persisted() has reported them as written. */
   readonly reader: VersionReader;
-  /** Memory for newest values. */
+  /** The size of the value cache. */
   readonly cacheBytes: number;
-  /** Only tests set them. */
+  /** Overrides the limits. For tests only. */
   readonly boundsAt?: BoundsAt;
 }
 
 export class Machine {
   private readonly journal = new Journal();
-  /** Others only read it. */
+  /** Read-only outside the state machine. */
   readonly auth = new AuthTable(this.journal);
   private readonly deduplication: RequestDeduplication;
   private readonly bulk: BulkStreams;
@@ -132,15 +135,15 @@ export class Machine {
   get revision(): Revision {
     return this.keys.revision;
   }
-  /** The oldest revision that can be read; 0: nothing was compacted. */
+  /** The oldest revision that can be read, or 0 if nothing has been compacted. */
   get compactedRevision(): Revision {
     return this.keys.compactedRevision;
   }
-  /** Of the cluster: what all its members know how to do (base/levels.ts). */
+  /** The cluster's feature level (base/levels.ts). */
   get level(): number {
     return this.parts.level;
   }
-  /** What it takes of a member's memory, and what of that a compaction gives back; bytes, the same on all members (footprint.ts). */
+  /** The accounted memory of the state in bytes. It is the same on all members (footprint.ts). */
   get memoryBytes(): number {
     return memoryOf(this.contents) + this.znodes.memoryBytes;
   }
@@ -156,7 +159,7 @@ export class Machine {
     const { size: keys, live, characters, older } = this.keys.index;
     return { keys, live, characters, older, leases: leases.size, leased: leases.keys, instances: services.listed };
   }
-  /** Others only read it, at revisions that are kept. */
+  /** Read-only outside the state machine. Revisions passed to it must not be compacted. */
   get releases(): ReleaseTable {
     return this.parts.releases;
   }
@@ -169,7 +172,7 @@ export class Machine {
   get rules(): Omit<ConfigRules, 'write' | 'load'> {
     return this.parts.rules;
   }
-  /** Others only read it. */
+  /** Read-only outside the state machine. */
   get znodes(): ZnodeTree {
     return this.parts.znodes;
   }
@@ -183,7 +186,7 @@ export class Machine {
     return this.parts.batchIndex;
   }
 
-  /** Takes one record of an image into a new machine: versions in revision order, after all others. */
+  /** Loads one snapshot record into a new state machine. Key versions must come last, in revision order. */
   load(record: ImageRecord): void {
     switch (record.kind) {
       case 'version':
@@ -216,7 +219,7 @@ export class Machine {
     }
   }
 
-  /** Ends loading. Undefined: there was no image, the machine is empty. */
+  /** Finishes loading a snapshot. `meta` is undefined if there was no snapshot and the state is empty. */
   finishLoad(meta: MachineMeta | undefined): void {
     if (meta !== undefined) this.raise(meta.level);
     this.deduplication.finishLoad();
@@ -234,13 +237,17 @@ export class Machine {
   }
 
   /**
-   * Applies a committed entry: moves the clock, runs the commands (so a keep-alive in the entry wins over its clock), then expires leases
-   * that are due, lets instances pass that nothing checks any more, and scrubs on, each a bounded number.
-   * @param own whether callers of this origin wait here: only then are outcomes made
+   * Applies a committed entry. It advances the clock, runs the commands, and then does a bounded amount of background
+   * work: lease expiry, resetting the health of instances that lost their checks, and compaction. Commands run before
+   * expiry, so a keep-alive in the entry saves a lease that the entry's clock would expire.
+   * @param own returns true if this member has callers waiting for that origin's commands. Only those get outcomes.
    */
   apply(batch: Batch, own: (member: MemberId, incarnation: number) => boolean): Applied {
     const { parts } = this;
-    assert(batch.index === parts.batchIndex + 1, `entry ${batch.index} is applied after ${parts.batchIndex}`);
+    assert(
+      batch.index === parts.batchIndex + 1,
+      `entries must be applied in order, but got ${batch.index} after ${parts.batchIndex}`,
+    );
     parts.batchIndex = batch.index;
     parts.chosenIds = 0;
     this.appliedTerm = batch.term;
@@ -282,20 +289,21 @@ export class Machine {
     }
   }
 
-  /** Runs a request with an id, unless it was run before: then its outcome is the same again. */
+  /** Runs a request that has an id, or returns the cached outcome if it has already been applied. */
   private applyOnce({ requestId, command }: Request): Outcome {
     const name = nameOfUser(this.auth, this.parts.principal, requestId);
     const known = this.deduplication.find(name);
     if (known !== undefined) {
       if (known.command === command.kind) return known.outcome;
-      const result = failure('REQUEST_ID_REUSED', `request id ${requestId} was used for another request`, {
+      const result = failure('REQUEST_ID_REUSED', `request id ${requestId} was already used for a different request`, {
         requestId,
       });
       return { result, revision: this.revision };
     }
     const result = this.run(command, true);
     const outcome = { result, revision: this.revision };
-    // These are retried under the same ID: a denied request after a login, a provisional one by the member.
+    // Do not cache errors that are retried under the same id: a denial (after a login) or a provisional error (by the
+    // member).
     if (result.kind === 'error' && (isDenial(result.reason) || isProvisional(result.reason))) return outcome;
     this.deduplication.remember(name, {
       index: this.parts.batchIndex,
@@ -317,7 +325,7 @@ export class Machine {
     return checkFreshPacket(parts, command) ?? this.bulk.apply({ ...command, stream }, this.runOperation);
   }
 
-  /** An operation of a bulk command: a command as any other, of which nobody wants the details. */
+  /** Runs one operation of a bulk packet like any other command, but without a detailed result. */
   private readonly runOperation: RunOperation = (operation) => this.run(operation, false);
 
   private meta(): MachineMeta {
@@ -332,15 +340,16 @@ export class Machine {
     };
   }
 
-  /** The writes of batches up to `upTo` can now be read through the VersionReader. */
+  /** Reports that the writes of all batches up to `upTo` can now be read through the VersionReader. */
   persisted(upTo: Index): void {
     this.keys.pending.persisted(upTo);
   }
 
   /**
-   * Answers a range query with all of etcd's options.
-   * @param maxBytes of a plain query: bounds the keys and values that are read (at least one item); `more` tells that it did
-   * @param counting false: the `count` of a plain query need not go past the page, which spares a walk over the rest of the range
+   * Executes a range query. Supports all of etcd's options.
+   * @param maxBytes limits the size of a plain query's keys and values. At least one item is returned, and `more` is
+   * set if the result was truncated.
+   * @param counting if false, a plain query stops counting at the end of the page instead of scanning the whole range
    * @throws QuorateError REVISION_COMPACTED, REVISION_IN_FUTURE
    */
   range(query: RangeQuery, maxBytes: number = Number.POSITIVE_INFINITY, counting = true): RangeResult {
@@ -349,7 +358,7 @@ export class Machine {
   }
 
   /**
-   * The mere keys of a range. Nothing is read for them, while range() must read an old version to tell anything else of it.
+   * Lists the keys of a range from the index. Unlike range(), it never reads old versions from storage.
    * @throws QuorateError REVISION_COMPACTED, REVISION_IN_FUTURE
    */
   keysAt(query: KeysQuery): KeysResult {
@@ -357,13 +366,16 @@ export class Machine {
     return keysOf(this.keys, query);
   }
 
-  /** The revision in which a key of the range was last put or deleted; of deletions, compactions forget those before them. 0: none is known. */
+  /**
+   * Returns the last revision that put or deleted a key in the range, or 0 if none is known. Compacted deletes are
+   * lost.
+   */
   lastChange(range: Pick<KeysQuery, 'key' | 'end'>): Revision {
     return lastChangeIn(this.keys, range);
   }
 
   /**
-   * Answers a txn that changes nothing.
+   * Executes a read-only txn.
    * @throws QuorateError TOO_MANY_CHANGES, REVISION_COMPACTED, REVISION_IN_FUTURE
    */
   readTxn(txn: TxnCommand): TxnResult {
@@ -373,21 +385,26 @@ export class Machine {
   }
 
   /**
-   * A version by name, such as the previous one of a Change: sure to be there in the turn in which the change came out, and as long as
-   * no compaction has passed it.
+   * Reads a version by reference, such as `Change.previous`. The version is available in the event loop turn that
+   * produced the change, and afterward until it is compacted.
    */
   read(ref: VersionRef): KeyVersion {
     return this.keys.read(ref);
   }
 
-  /** The live version of `key` just before `revision`, if it is still kept (prev_kv of a history event). */
+  /**
+   * Returns the live version of `key` just before `revision`, unless compacted. Used for prev_kv in replayed events.
+   */
   versionBefore(key: Key, revision: Revision): VersionRef | undefined {
     const before = revisionOf(revision - 1);
     if (before < this.keys.compactedRevision) return undefined;
     return this.keys.index.get(key)?.liveAt(before);
   }
 
-  /** When the key was last deleted, whether or not it is there again; 0: never, or before a compaction. */
+  /**
+   * Returns the revision of the key's last delete, even if it was recreated. Returns 0 if there was none or it is
+   * compacted.
+   */
   lastDeletion(key: Key): Revision {
     return this.keys.index.get(key)?.lastDeletion ?? revisionOf(0);
   }
@@ -397,18 +414,18 @@ export class Machine {
     return times && { ...times, keys: [...(this.parts.leases.get(id)?.keys ?? [])].sort() };
   }
 
-  /** The same without its keys, of which there may be many. */
+  /** Like lease(), but without the list of keys, which can be long. */
   leaseTimes(id: LeaseId): { ttlMs: number; remainingMs: number } | undefined {
     const lease = this.parts.leases.get(id);
     return lease && { ttlMs: lease.ttlMs, remainingMs: Math.max(0, lease.deadline - this.clock) };
   }
 
-  /** Undefined: there is no such lease, or it is no session of ZooKeeper's protocol. */
+  /** Returns undefined if the lease does not exist or is not a ZooKeeper session. */
   sessionOf(id: LeaseId): SessionState | undefined {
     return this.parts.leases.get(id)?.session;
   }
 
-  /** Whether the lease is reserved for another user than the caller. */
+  /** Returns true if the lease is reserved for a user other than the caller. */
   isForeignLease(id: LeaseId, principal: Principal): boolean {
     return isForeignLease(this.parts, id, principal);
   }
@@ -422,33 +439,33 @@ export class Machine {
     return growthOf(this.parts, command);
   }
 
-  /** Whether a request of this id was applied, so that a repeat of it gets the first answer. */
+  /** Returns true if the request's outcome is cached, so that a retry would get the original response. */
   remembers(requestId: string, principal = ANONYMOUS): boolean {
     return this.deduplication.find(nameOfUser(this.auth, principal, requestId)) !== undefined;
   }
 
-  /** Why a release of the publication would be rejected now; undefined: it would begin. */
+  /** Returns the error that starting a release of the publication would cause now, or undefined if it would start. */
   checkRelease(publication: Publication): ErrorResult | undefined {
     return checkPublication(this.parts, publication) ?? checkRelease(this.parts, publication);
   }
 
-  /** Why the command would not be allowed if it were applied now; undefined: it would be. */
+  /** Returns the authorization error that the command would cause now, or undefined if it would be allowed. */
   denialOf(command: Command, principal: Principal, wallMs: number): ErrorResult | undefined {
     return denialOf(this.parts, command, principal, wallMs);
   }
 
-  /** The lease that a key hangs on; undefined: there is no such key. */
+  /** Returns the lease attached to the key, or undefined if the key does not exist. */
   leaseOf(key: Key): LeaseId | undefined {
     const entry = this.keys.index.get(key);
     return entry?.live ? entry.lease : undefined;
   }
 
-  /** Whether a client had it granted, or a registration: it is none of the machine's own. */
+  /** Returns true if the lease exists and was created by a client or a registration, rather than internally. */
   isOfClient(id: LeaseId): boolean {
     return this.parts.leases.ofClients(id) !== undefined;
   }
 
-  /** How many instances of a service the guard remembers and holds; undefined: there is nothing of the service. */
+  /** Returns a service's instance counts and settings, or undefined if the service has no state. */
   service(
     namespace: string,
     name: string,
@@ -460,12 +477,12 @@ export class Machine {
     return this.parts.leases.ids();
   }
 
-  /** The ids of all leases, the one that expires first before the others. */
+  /** Returns all lease ids, earliest deadline first. */
   leaseIdsByDeadline(): readonly LeaseId[] {
     return this.parts.leases.idsByDeadline();
   }
 
-  /** A compaction has more to forget. */
+  /** True while a compaction is still removing old versions. */
   get compacting(): boolean {
     return this.compaction.cursor !== undefined;
   }
@@ -487,7 +504,7 @@ export class Machine {
   }
 
   /**
-   * The document as of `revision` (0 = current); undefined when it did not exist then.
+   * Returns the document at `revision` (0 for the latest), or undefined if it did not exist then.
    * @throws QuorateError REVISION_COMPACTED, REVISION_IN_FUTURE
    */
   config(namespace: string, key: string, revision: Revision = revisionOf(0)): ConfigVersion | undefined {
@@ -495,17 +512,17 @@ export class Machine {
     return configAt(this.parts, namespace, key, revision);
   }
 
-  /** The version for all, which may be a deletion: newer ones are in a release, or were taken back. */
+  /** Returns the stable version, which may be a deletion. Any newer versions are in an open or aborted release. */
   configForAll(namespace: string, key: string): ConfigVersion | undefined {
     return this.configVersion(namespace, key, this.parts.documents.versionForAll(namespace, key));
   }
 
-  /** One kept version of a document, which may be a deletion. */
+  /** Returns one version from a document's history. The version may be a deletion. */
   configVersion(namespace: string, key: string, version: number): ConfigVersion | undefined {
     return configVersion(this.keys, namespace, key, version);
   }
 
-  /** Kept versions below `beforeVersion` (0 = from the newest), newest first. */
+  /** Returns the retained versions below `beforeVersion` (0 for all versions), newest first. */
   configHistory(namespace: string, key: string, beforeVersion: number, limit: number): readonly ConfigVersion[] {
     return configHistory(this.keys, this.parts.documents, namespace, key, beforeVersion, limit);
   }

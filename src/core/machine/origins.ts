@@ -1,4 +1,7 @@
-/** How far the commands of each origin were applied, so that a member may send again what it is not sure about. */
+/**
+ * Tracks the last applied sequence number of each member, so that a member can safely resend commands whose outcome it
+ * does not know.
+ */
 import type { MemberId } from '../../base/ids.js';
 import type { Run } from './batch.js';
 import type { Journal } from './kv/journal.js';
@@ -14,8 +17,8 @@ export class OriginTable {
   }
 
   /**
-   * Takes a run and tells how many of its requests to pass over because they were applied before. All of them when the run cannot be applied: it
-   * is of an older incarnation, or requests before it are missing. A new incarnation begins at sequence 1.
+   * Accepts a run and returns how many of its leading requests to skip as duplicates. Skips the whole run if it comes
+   * from an older incarnation or follows a gap. A new incarnation starts at sequence number 1.
    */
   accept(run: Run): number {
     const length = run.requests.length;

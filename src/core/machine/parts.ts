@@ -1,4 +1,4 @@
-/** What commands work on. */
+/** The components of the state machine, and the context of the entry being applied. Passed to every command. */
 
 import type { ClusterTime, Index, Principal } from '../../base/ids.js';
 import type { AuthTable } from './auth/table.js';
@@ -26,16 +26,16 @@ export interface Parts {
   readonly secrets: SecretView;
   readonly compaction: Compaction;
   readonly auth: AuthTable;
-  /** Of the cluster, as of the batch that is being applied (base/levels.ts), and the bounds that it brings. */
+  /** The cluster's feature level as of the current batch (base/levels.ts), and the limits for that level. */
   level: number;
   readonly bounds: Bounds;
-  /** Cluster clock of the batch that is being applied. */
+  /** The cluster clock as of the current batch. */
   clock: ClusterTime;
-  /** Wall-clock time of its leader, for people to read and for the end of tokens. */
+  /** The leader's wall-clock time for the current batch. See Batch.wallMs. */
   wallMs: number;
-  /** Its index; and how many lease ids the machine has chosen in it so far. */
+  /** The log index of the current batch, and the number of lease ids generated in it so far. */
   batchIndex: Index;
   chosenIds: number;
-  /** Who has asked for the command that is being applied. */
+  /** The caller of the command being applied. */
   principal: Principal;
 }

@@ -1,8 +1,10 @@
 /**
- * The memory of large records. Most values stay on disk, but members hold instances, Consul nodes and a few other records in parsed form. The flat charges of
- * footprint.ts cover those of ordinary size; a larger one pays a surcharge for the rest.
+ * Memory accounting for large records. Most values stay on disk, but members keep instances, Consul nodes and a few
+ * other records in parsed form. The flat charges in footprint.ts cover records of ordinary size, and larger ones pay a
+ * surcharge.
  *
- * Surcharges are derived from the records and only decide what a member admits to the log. They are not replicated state, so they need no feature level.
+ * Surcharges are derived from the records and affect only which commands a member admits to the log. They are not
+ * replicated state, so changing them needs no feature level.
  */
 import { asBuffer } from '../../base/bytes.js';
 import type { Key } from '../../base/ids.js';
@@ -13,16 +15,16 @@ import { LAYERS_ROOT } from '../model/layers.js';
 import { REGISTRY_ROOT, SERVICE_ROOT } from '../model/registry-keys.js';
 import { RELEASE_ROOT } from '../model/release.js';
 
-/** Copies of a record's text: one in a directory, one in a cache or in a response that is being built. */
+/** Assumed copies of a record's text: one in an in-memory directory, and one in a cache or a response being built. */
 const COPIES = 2;
 /** A string's header and its slot in an array or object. */
 const STRING_BYTES = 32;
-/** The probe, timers and bookkeeping of a Consul check. */
+/** The memory for a Consul check's probe, timers and bookkeeping. */
 const CHECK_BYTES = 2_048;
 
-/** Covers an instance with 4 KiB of metadata, or with 2 KiB and two checks. */
+/** Bytes exempt from the surcharge: enough for an instance with 4 KiB of metadata, or with 2 KiB and two checks. */
 const RECORD_ALLOWANCE = 12 * 1_024;
-/** Covers a user, role or token with a handful of grants. */
+/** Bytes exempt from the surcharge: enough for a user, role or token with a few grants. */
 const AUTH_ALLOWANCE = 4 * 1_024;
 
 const parsedRoots = [REGISTRY_ROOT, nodeRoot, SERVICE_ROOT, LAYERS_ROOT, RELEASE_ROOT];
@@ -30,7 +32,7 @@ const checkField = Buffer.from('"definition":');
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 
-/** Estimates the heap that a parsed record takes. It does not parse, because a stored record may hold anything. */
+/** Estimates the heap size of a parsed record without parsing it, because a stored record may not be valid JSON. */
 function parsedBytes(json: Uint8Array): number {
   let quotes = 0;
   let bits = 0;
@@ -53,13 +55,13 @@ export function surchargeOf(key: Key, value: Uint8Array): number {
   return Math.max(0, parsedBytes(value) - RECORD_ALLOWANCE);
 }
 
-/** For a user, role or token. */
+/** Returns the surcharge for a user, role or token. */
 export function surchargeOfAuth(record: unknown): number {
   if (record === undefined) return 0;
   return Math.max(0, parsedBytes(Buffer.from(JSON.stringify(record))) - AUTH_ALLOWANCE);
 }
 
-/** The surcharges of the live keys. */
+/** Tracks the surcharges of all live keys. */
 export class Surcharges {
   total = 0;
   private readonly byKey = new Map<Key, number>();
@@ -68,7 +70,7 @@ export class Surcharges {
     return this.byKey.get(key) ?? 0;
   }
 
-  /** Sees each new version, whether applied or loaded. */
+  /** Called for each key version that is applied or loaded. */
   update({ key, value }: KeyVersion): void {
     if (!key.startsWith(RESERVED_ROOT)) return;
     const bytes = surchargeOf(key, value);

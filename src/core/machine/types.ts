@@ -1,4 +1,7 @@
-/** The data types of the state machine: key operations, results, changes and writes. Nearly every file imports this one, so it imports none of them. */
+/**
+ * The state machine's data types: key operations, results, changes and writes. Nearly every file in this directory
+ * imports this one, so it must not import them.
+ */
 import type { Reason } from '../../base/errors.js';
 import type { ClusterTime, Index, Key, LeaseId, MemberId, Principal, Revision, Term } from '../../base/ids.js';
 import type { Command as CommandMessage } from '../../wire/proto/gen/internal.js';
@@ -12,20 +15,20 @@ export interface RangeQuery {
   readonly kind: 'range';
   readonly key: Key;
   readonly end: Key | undefined;
-  /** 0: no limit. */
+  /** The maximum number of keys to return, or 0 for no limit. */
   readonly limit: number;
-  /** 0: the current revision. */
+  /** The revision to read at, or 0 for the latest. */
   readonly revision: Revision;
   readonly sortOrder: 'none' | 'ascend' | 'descend';
   readonly sortTarget: 'key' | 'version' | 'create' | 'mod' | 'value';
   readonly keysOnly: boolean;
   readonly countOnly: boolean;
-  /** 0: no bound. */
+  /** Revision filters. 0 disables a filter. */
   readonly minModRevision: Revision;
   readonly maxModRevision: Revision;
   readonly minCreateRevision: Revision;
   readonly maxCreateRevision: Revision;
-  /** As if there were no keys under the reserved root. It follows from the caller's rights, and is not in the log. */
+  /** Hides the keys under the reserved prefix. Derived from the caller's permissions and not stored in the log. */
   readonly hidesReserved?: true;
 }
 export type CompareTarget =
@@ -52,7 +55,7 @@ export interface PutCommand {
   readonly ignoreLease: boolean;
 }
 
-/** `end`: undefined = the one key; '\0' = to the end of the key space; else exclusive. */
+/** `end` is exclusive. Undefined selects the single key, and '\0' selects all keys from `key` on. */
 export interface DeleteRangeCommand {
   readonly kind: 'deleteRange';
   readonly key: Key;
@@ -65,21 +68,27 @@ export interface TxnCommand {
   readonly compares: readonly Compare[];
   readonly success: readonly Operation[];
   readonly failure: readonly Operation[];
-  /** A protocol writes records of its own, which may lie under the reserved root. No caller can ask for that. */
+  /**
+   * Set by a protocol adapter that writes its own records, which may be under the reserved prefix. Clients cannot set
+   * it.
+   */
   readonly ownsRecords?: true;
-  /** With ownsRecords: what the caller must be allowed, since only the protocol knows what its records mean. Undefined: everything. */
+  /**
+   * With `ownsRecords`, the permissions that the caller must have, as determined by the protocol adapter. If undefined,
+   * the caller must be an administrator.
+   */
   readonly needs?: readonly Need[] | undefined;
-  /** With ownsRecords, from feature level `registryTxn` on: applied together with `success`. */
+  /** Registry changes to apply with `success`. Requires `ownsRecords` and feature level `registryTxn`. */
   readonly registry?: RegistryChanges | undefined;
 }
 
 export interface RegistryChanges {
-  /** Granted first, so that the txn's puts can use them. */
+  /** Leases to create. They are created first, so that the txn's puts can use them. */
   readonly grants: readonly { readonly id: LeaseId; readonly ttlMs: number }[];
   readonly renewals: readonly LeaseId[];
-  /** Revoked last, each only if no key is attached to it. The same holds for the leases that the txn grants. */
+  /** Leases to revoke at the end if they have no keys. Leases in `grants` that stay empty are revoked too. */
   readonly releases: readonly LeaseId[];
-  /** Each key at most once, and none that the txn also puts or deletes. */
+  /** Instances to write. Each key may appear only once, and must not also be put or deleted by the txn. */
   readonly instances: readonly InstanceWrite[];
   readonly nodeFaults: readonly NodeFault[];
 }
@@ -90,11 +99,11 @@ export interface InstanceWrite {
   readonly key: Key;
   /** Empty for `deregister`. */
   readonly json: Uint8Array;
-  /** Wall-clock time of an `update`, in milliseconds since 1970. */
+  /** The wall-clock time of an `update`, in Unix milliseconds. */
   readonly atMs: number;
 }
 
-/** Makes all instances of a node fail or recover, without the txn having to read them. */
+/** Marks all instances of a Consul node as failing or recovered, without the txn having to read them. */
 export interface NodeFault {
   /** The prefix of the index records whose values are the keys of the node's instances. */
   readonly index: Key;
@@ -107,7 +116,7 @@ export type Operation = RangeQuery | PutCommand | DeleteRangeCommand | TxnComman
 
 // ---- key space ----
 
-/** Names a version on disk. */
+/** Identifies a stored key version by revision and sub-revision. */
 export interface VersionRef {
   readonly revision: Revision;
   readonly sub: number;
@@ -115,7 +124,9 @@ export interface VersionRef {
 
 export interface Change {
   readonly current: KeyVersion;
-  /** The live version that it replaced or deleted; undefined when the key did not exist. Read it with machine.read. */
+  /**
+   * The version that was replaced or deleted, or undefined if the key did not exist. Read it with StateMachine.read().
+   */
   readonly previous: VersionRef | undefined;
 }
 /** All changes of one revision in operation order. */
@@ -144,36 +155,36 @@ export interface DeleteRangeResult {
 export interface RangeResult {
   readonly kind: 'range';
   readonly items: readonly KeyVersion[];
-  /** Keys in the range, whatever the limit and the revision filters (etcd). */
+  /** The number of keys in the range. As in etcd, it ignores the limit and the revision filters. */
   readonly count: number;
-  /** More keys than the limit (or the page) let through. */
+  /** True if the limit or the page size truncated the result. */
   readonly more: boolean;
 }
-/** A page of the keys that exist at a revision; `limit` is at least 1. */
+/** A query for one page of the keys that exist at a revision. `limit` must be at least 1. */
 export type KeysQuery = Pick<RangeQuery, 'key' | 'end' | 'revision' | 'limit' | 'hidesReserved'>;
 export interface KeysResult {
   readonly keys: readonly Key[];
   readonly more: boolean;
 }
-/** What became of the operations of a bulk command. */
+/** The result of a bulk packet. */
 export interface BulkResult {
   readonly kind: 'bulk';
-  /** The store's revision after the last of them, when they were applied. */
+  /** The store's revision after the packet's last operation was first applied. */
   readonly revision: Revision;
-  /** In order. All other operations were done. */
+  /** The operations that failed, in order. All others succeeded. */
   readonly refusals: readonly BulkRefused[];
 }
 export interface BulkRefused {
-  /** 0 is the first operation of the command. */
+  /** The zero-based position of the operation in its packet. */
   readonly position: number;
   readonly error: ErrorResult;
 }
-/** What became of a write or multi of a ZooKeeper client. */
+/** The result of a ZooKeeper write or multi. */
 export interface ZnodeOutcome {
   readonly code: ZnodeCode;
-  /** Of the operation that has failed. */
+  /** The position of the operation that failed. */
   readonly position: number;
-  /** By operation, if none has. */
+  /** One result per operation. Empty if an operation failed. */
   readonly written: readonly ZnodeWritten[];
   readonly revision: Revision;
 }
@@ -193,9 +204,9 @@ export type Result =
   | { readonly kind: 'compact'; readonly compactedRevision: Revision }
   | { readonly kind: 'leaseGrant'; readonly id: LeaseId; readonly ttlMs: number }
   | { readonly kind: 'leaseRevoke' }
-  /** ttlMs per id, 0 for one that does not exist, NOT_ALLOWED for one that its caller may not renew. */
+  /** The TTL of each lease in milliseconds: 0 if it does not exist, or NOT_ALLOWED if its caller may not renew it. */
   | { readonly kind: 'leaseKeepAlive'; readonly ttlsMs: readonly number[] }
-  /** New version of each change. */
+  /** The new version of each changed document. */
   | { readonly kind: 'configPublish'; readonly versions: readonly number[] }
   | { readonly kind: 'register'; readonly lease: LeaseId; readonly ttlMs: number }
   | { readonly kind: 'znodeWrite'; readonly outcomes: readonly ZnodeOutcome[] }
@@ -206,13 +217,13 @@ export type Result =
   | { readonly kind: 'changeAuth' }
   | BulkResult;
 
-/** The result of one command; `revision` is the store's revision after it (for the response header). */
+/** The result of one command, with the store's revision after it for the response header. */
 export interface Outcome {
   readonly result: Result;
   readonly revision: Revision;
 }
 
-// ---- writes: what storage must keep; also the records of the machine's image ----
+// ---- writes: changes for storage to persist, also used as snapshot records ----
 
 export type Write =
   | { readonly kind: 'version'; readonly version: KeyVersion }
@@ -227,26 +238,29 @@ export type Write =
 export interface LeaseState {
   readonly ttlMs: number;
   readonly deadline: ClusterTime;
-  /** Granted by a registration, not by a lease grant: it goes when its last instance moves to another lease. */
+  /**
+   * True if a registration created the lease implicitly. Such a lease is removed when its last instance moves to
+   * another lease.
+   */
   readonly ofRegistration: boolean;
-  /** Granted by the machine itself, for the guard of a service: nobody renews it. */
+  /** True for an internal lease, used for self-preservation or a status override. Clients cannot renew it. */
   readonly ofMachine: boolean;
   readonly session?: SessionState;
-  /** The id of the user whose ZooKeeper session or registration it is. */
+  /** The id of the user who owns the ZooKeeper session or registration. */
   readonly owner?: Principal;
 }
-/** Of a lease that is a session of ZooKeeper's protocol. */
+/** The extra state of a lease that backs a ZooKeeper session. */
 export interface SessionState {
-  /** Counts its connections. Writes of an earlier one are refused, however long they were on their way. */
+  /** Incremented on every connection. It fences off delayed writes from earlier connections. */
   readonly epoch: number;
   readonly passwordHash: string;
 }
 export interface RequestState {
-  /** Entry that applied it and its place among the requests remembered there: the order in which requests are forgotten. */
+  /** The log index that applied the request, and its position within that entry. Requests are evicted in this order. */
   readonly index: Index;
   readonly position: number;
   readonly appliedAt: ClusterTime;
-  /** A repeat must be of the same kind. */
+  /** The kind of command. A retry must be of the same kind. */
   readonly command: NonNullable<CommandMessage['kind']>;
   readonly outcome: Outcome;
 }
@@ -254,15 +268,15 @@ export interface OriginState {
   readonly incarnation: number;
   readonly lastSequence: number;
 }
-/** How far a stream of bulk writes came. */
+/** The progress of a bulk write stream. */
 export interface BulkState {
-  /** Number of the last operation applied. */
+  /** The sequence number of the last applied operation. */
   readonly last: number;
-  /** When its last packet was applied, by which entry, and its place among those of the entry: streams are forgotten in this order. */
+  /** The time, log index and position in the entry of the stream's last packet. Streams are evicted in this order. */
   readonly appliedAt: ClusterTime;
   readonly index: Index;
   readonly position: number;
-  /** Those whose answers the client may not have heard, oldest first; the last packet always. */
+  /** The packets whose results the client has not acknowledged, oldest first. Always includes the last packet. */
   readonly packets: readonly BulkPacket[];
 }
 export interface BulkPacket {
@@ -270,23 +284,25 @@ export interface BulkPacket {
   readonly count: number;
   readonly result: BulkResult;
 }
-/** Kept beside the writes of every batch. */
+/** State machine metadata, persisted with the writes of every batch. */
 export interface MachineMeta {
   readonly appliedIndex: Index;
   readonly appliedTerm: Term;
   readonly revision: Revision;
   readonly compactedRevision: Revision;
-  /** Where a compaction in progress stands; undefined: none in progress. */
+  /** The next key that the compaction will visit, or undefined if no compaction is in progress. */
   readonly compactionCursor: Key | undefined;
   readonly clock: ClusterTime;
-  /** See base/levels.ts. */
+  /** The cluster's feature level (base/levels.ts). */
   readonly level: number;
 }
 
-/** What applying one batch did. */
+/** The effects of applying one batch. */
 export interface Applied {
   readonly meta: MachineMeta;
-  /** For runs of the member that asked (see Machine.apply): outcome of each request; undefined for one that was a repeat or out of sequence. */
+  /**
+   * The outcomes of this member's own requests (see StateMachine.apply). Duplicate and out-of-order requests have none.
+   */
   readonly outcomes: readonly {
     readonly sequence: number;
     readonly outcome: Outcome;
@@ -296,7 +312,9 @@ export interface Applied {
   readonly writes: readonly Write[];
 }
 
-/** Reads versions that are no longer in memory. Synchronous: versions are immutable, so the answer depends on nothing else. */
+/**
+ * Reads versions that are no longer in memory. Reads are synchronous, and deterministic because versions are immutable.
+ */
 export interface VersionReader {
   read(ref: VersionRef): KeyVersion;
 }
@@ -304,8 +322,11 @@ export interface VersionReader {
 export interface MachineStatus {
   readonly keys: number;
   readonly leases: number;
-  /** Deadline of the lease or znode that expires first; undefined: there is none. */
+  /** The earliest deadline of any lease or znode, or undefined if there is none. */
   readonly nextDeadline: ClusterTime | undefined;
-  /** More leases are due, or a compaction is in progress: another batch (even an empty one) is wanted. */
+  /**
+   * True if expiry, compaction or other background work is pending, so the leader should append an entry, even an empty
+   * one.
+   */
   readonly backlog: boolean;
 }

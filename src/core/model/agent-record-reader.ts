@@ -14,16 +14,16 @@ import { printableId, StoredFields } from './stored-fields.js';
 export const maxDurationMs = 2 ** 63 / 1e6;
 export const minIntervalMs = 1_000;
 export const defaultTimeoutMs = 10_000;
-/** The weight of a DNS SRV record has 16 bits. */
+/** The weight of a DNS SRV record is a 16-bit number. */
 const maxWeight = 65_535;
 
-/** The fields of an instance's JSON that come from a Consul request, or follow from one. */
+/** The fields of an instance's JSON that are set by, or derived from, a Consul request. */
 export interface AgentInstance {
   readonly agent: AgentRecord;
   readonly address: string;
   readonly weight: number | undefined;
   readonly metadata: Readonly<Record<string, string>> | undefined;
-  /** Only present if a problem makes the instance fail, whatever health is stored. */
+  /** Present only if an invalid field makes the instance fail regardless of its stored health. */
   readonly health?: 'FAILING';
   readonly healthReason: string | undefined;
 }
@@ -80,7 +80,7 @@ function readAgent(fields: StoredFields, addressProblem: string | undefined): Ag
   };
 }
 
-/** @param name from the node's key, which is how the node is looked up */
+/** @param name the node name from the key, which is what lookups use */
 export function readNode(fields: StoredFields, name: string): NodeRecord {
   const problem = storedProblem(fields) ?? fields.problemUnlessText('address');
   fields.requiredText('name');
@@ -119,7 +119,7 @@ function readCheck(fields: StoredFields): CheckRecord {
     name,
     status: 'critical',
     notes,
-    // Not undefined, so that a member takes the check and stores its critical status.
+    // Empty rather than undefined, so that a member schedules the check and stores its critical status.
     definition: {},
     output: problemOutput(problem ?? ''),
     changedAtMs,
@@ -144,7 +144,7 @@ function readStatus(fields: StoredFields): CheckRecord['status'] {
 const targets = ['http', 'tcp', 'udp', 'grpc', 'h2ping', 'aliasNode', 'aliasService'];
 const httpTargets = [...targets, 'method', 'body'];
 
-/** Returns the problem instead if the check cannot be run. */
+/** Returns a description of the problem instead of a definition if the check cannot be run. */
 function readDefinition(fields: StoredFields): CheckDefinition | string {
   for (const name of fields.raw('http') === undefined ? targets : httpTargets) {
     const problem = fields.problemUnlessText(name);

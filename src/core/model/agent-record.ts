@@ -1,6 +1,7 @@
 /**
- * What an agent says of an instance beside what every instance has. An agent is Consul's word for who registers the services of a machine (a node) and looks
- * after their checks. It stands in the instance's JSON, so that whoever reads instances has one place to look; and what machines are called, in records of their own.
+ * Records for Consul's API. In Consul, an agent registers the services of one host (a node) and runs their checks. The
+ * Consul-specific fields of a service are stored in its instance's JSON, so that readers need only one key. Nodes have
+ * their own records.
  */
 import { asBuffer } from '../../base/bytes.js';
 import type { Key } from '../../base/ids.js';
@@ -10,9 +11,11 @@ import { StoredFields } from './stored-fields.js';
 
 export type CheckStatus = 'passing' | 'warning' | 'critical';
 
-/** How a check is made; durations in milliseconds. Absent: not of this kind, or the default. */
+/**
+ * The definition of a Consul check. Durations are in milliseconds. An absent field does not apply or has its default.
+ */
 export interface CheckDefinition {
-  /** Nobody looks: the service says that it is well, at least so often. */
+  /** Makes this a TTL check: nothing probes the service, which must report its own status at least this often. */
   readonly ttlMs?: number;
   readonly http?: string;
   readonly method?: string;
@@ -22,23 +25,23 @@ export interface CheckDefinition {
   readonly udp?: string;
   readonly grpc?: string;
   readonly h2ping?: string;
-  /** Over TLS, where the kind can be both. */
+  /** Use TLS, for check types where it is optional. */
   readonly tls?: boolean;
   /** Absent in checks stored by 0.2.0, which ignored TLS for TCP checks and verified no certificate for gRPC checks. */
   readonly strictTls?: boolean;
   readonly tlsServerName?: string;
   readonly tlsSkipVerify?: boolean;
   readonly disableRedirects?: boolean;
-  /** Copies the state of this service of the same node, or of this node. */
+  /** An alias check mirrors the health of this service on the same node, or of `aliasNode`. */
   readonly aliasService?: string;
   readonly aliasNode?: string;
   readonly intervalMs?: number;
   readonly timeoutMs?: number;
-  /** Results in a row that change the status, beyond the first. */
+  /** The number of consecutive results, beyond the first, that are needed to change the status. */
   readonly successBeforePassing?: number;
   readonly failuresBeforeWarning?: number;
   readonly failuresBeforeCritical?: number;
-  /** Critical for so long, and the service goes. */
+  /** Deregister the service once the check has been critical for this long. */
   readonly deregisterAfterMs?: number;
 }
 
@@ -48,13 +51,13 @@ export interface CheckRecord {
   readonly status: CheckStatus;
   readonly notes?: string;
   readonly output?: string;
-  /** Undefined: it is written as somebody says, and nobody looks. */
+  /** Undefined if the status is set externally and no member runs the check. */
   readonly definition?: CheckDefinition;
-  /** When the status last changed, milliseconds since 1970. */
+  /** When the status last changed, in Unix milliseconds. */
   readonly changedAtMs: number;
   /** When the output was last written. */
   readonly reportedAtMs?: number;
-  /** Why the stored check cannot be run. It is critical until it is registered again. */
+  /** The reason why the stored check cannot be run. The check stays critical until it is registered again. */
   readonly problem?: string;
 }
 
@@ -65,10 +68,10 @@ export interface TaggedAddress {
 
 export interface AgentRecord {
   readonly node: string;
-  /** As the agent knows the service: keys hold no such names. */
+  /** The original Consul service id and name, which may contain characters that keys do not allow. */
   readonly id: string;
   readonly name: string;
-  /** Absent: that of its node. */
+  /** If absent, the node's address is used. */
   readonly address?: string;
   readonly tags?: readonly string[];
   readonly taggedAddresses?: Readonly<Record<string, TaggedAddress>>;
@@ -76,37 +79,37 @@ export interface AgentRecord {
   readonly enableTagOverride?: boolean;
   readonly kind?: string;
   readonly checks?: readonly CheckRecord[];
-  /** Why its whole node is out of service. */
+  /** The reason why the service's whole node is out of service. */
   readonly nodeFault?: string;
-  /** Why the stored service cannot be used. It is critical until it is registered again. */
+  /** The reason why the stored service is unusable. The service stays critical until it is registered again. */
   readonly problem?: string;
 }
 
 export interface NodeRecord {
   readonly name: string;
   readonly address: string;
-  /** Chosen by who registered it; absent: made from the name. */
+  /** The node id from the registration. If absent, the id is derived from the name. */
   readonly id?: string;
   readonly meta?: Readonly<Record<string, string>>;
   readonly taggedAddresses?: Readonly<Record<string, string>>;
-  /** Registered by somebody else: no agent there says that it is alive. */
+  /** True for an external node, which has no agent to report that it is alive. */
   readonly external?: boolean;
   readonly checks?: readonly CheckRecord[];
-  /** Why the stored node has no address. */
+  /** The reason why the stored node has no address. */
   readonly problem?: string;
 }
 
-/** What programs look for that want to know Consul's servers: the members, each on a node of its own. Nobody registers it. */
+/** The built-in service through which Consul clients discover servers. It lists each member on its own node. */
 export const membersService = 'consul';
 
-/** Where nodes are in the key space, as JSON: `/quorate/consul/node/{name}`. */
+/** Nodes are stored as JSON at `/quorate/consul/node/{name}`. */
 export const nodeRoot = '/quorate/consul/node/' as Key;
 
 export function nodeKey(name: string): Key {
   return `${nodeRoot}${keyPart(name)}` as Key;
 }
 
-/** Whatever text, as a part of a key; half a character becomes a replacement character. */
+/** Percent-encodes arbitrary text for use in a key. A lone surrogate becomes U+FFFD. */
 export function keyPart(text: string): string {
   return encodeURIComponent(Buffer.from(text).toString());
 }
@@ -127,7 +130,7 @@ export function nodeRecordOf({ key, value }: KeyVersion, problems: string[] = []
 
 const agentField = Buffer.from('"agent":{');
 
-/** A test that needs no parsing. False means that the instance was not registered through Consul's API. */
+/** A cheap pre-check without parsing. If it returns false, the instance was not registered through Consul's API. */
 export function mayHaveAgent({ value }: KeyVersion): boolean {
   return asBuffer(value).includes(agentField);
 }

@@ -1,12 +1,12 @@
-/** How far a file of a member's audit has come. The log and the machine have it as JSON. */
+/** The last sealed position in one of a member's audit files. Stored as JSON in the Raft log and the state machine. */
 export interface AuditHead {
   readonly file: string;
-  /** Up to and with the last seal. */
+  /** The number of lines and bytes up to and including the last seal. */
   readonly lines: number;
   readonly bytes: number;
-  /** That of the last seal; empty: there is none. */
+  /** The hash of the last seal, or empty if there is none. */
   readonly hash: string;
-  /** Nothing will be added. */
+  /** True if the file is complete and will not be appended to. */
   readonly closed: boolean;
 }
 

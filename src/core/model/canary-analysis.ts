@@ -1,13 +1,16 @@
 /**
- * What the guard of a release makes of its consumers. The last judgement is JSON at `/quorate/judgement/{namespace}/{id, 16 digits}`. The replicated state
- * goes by these rules, which is why they compute in whole numbers, and why another threshold asks for a level (src/base/levels.ts).
+ * Canary analysis: compares the canaries of a release with the other consumers. The latest result is stored as JSON at
+ * `/quorate/judgement/{namespace}/{id, 16 digits}`.
+ *
+ * This code runs in the state machine, so it uses integer arithmetic. The `why` strings are stored in replicated state
+ * and must stay byte for byte. Changing a string or a threshold requires a feature level (src/base/levels.ts).
  */
 import type { Key } from '../../base/ids.js';
 import { type Guard, type Release, releasePath } from './release.js';
 
 export interface Counts {
   readonly consumers: number;
-  /** FAILING, or ended by themselves. */
+  /** The number of consumers that are FAILING or have exited unexpectedly. */
   readonly failing: number;
   readonly unchecked: number;
   readonly refused: number;
@@ -17,33 +20,36 @@ export interface Counts {
 
 export type Calls = Pick<Counts, 'calls' | 'errors'>;
 
-/** How consumers were before the release reached them. `calls` and `errors` are those of the canaries, as far as members still have them. */
+/**
+ * Measurements from before the release reached the canaries. `calls` and `errors` cover the canaries, as far as members
+ * still have the data.
+ */
 export interface Baseline extends Calls {
-  /** How many of `chosen.failing` were already failing when they got the release. */
+  /** How many of `chosen.failing` were already failing when they received the release. */
   readonly chosenFailing: number;
-  /** How many of `rest.failing` were already failing when the release began. */
+  /** How many of `rest.failing` were already failing when the release started. */
   readonly restFailing: number;
 }
 
-/** Members forget calls after 30 s, so the judgement keeps those of the baseline. */
+/** The baseline as stored in the analysis result, because members keep call counts for only 30 seconds. */
 export interface KeptBaseline extends Baseline {
   readonly step: number;
   /** The part of `calls` and `errors` that earlier steps contributed. */
   readonly earlier: Calls;
 }
 
-/** What the leader has gathered. */
+/** The measurements that the leader has collected. `chosen` are the canaries, and `rest` are the other consumers. */
 export interface Evidence {
   readonly chosen: Counts;
   readonly rest: Counts;
-  /** Of one of the chosen that fails, and of one that refuses, for people. */
+  /** Human-readable examples: one failing canary, and one canary that rejected the release. */
   readonly failure: string;
   readonly refusal: string;
-  /** Why the counts may be wrong; empty: they are whole. */
+  /** The reason why the counts may be wrong, or empty if they are complete. */
   readonly doubt: string;
-  /** A shorter step would be over before the checks of the chosen can fail. */
+  /** The minimum step duration. A shorter step would end before the canaries' health checks could fail. */
   readonly leastMs: number;
-  /** Only for releases that are `pinned`. */
+  /** Set only for `pinned` releases. */
   readonly baseline?: Baseline | undefined;
 }
 
@@ -53,15 +59,17 @@ export interface Finding {
 }
 
 export interface Judgement extends Finding, Pick<Evidence, 'chosen' | 'rest'> {
-  /** Counts the judgements of the release from 1. */
+  /** The number of this analysis round within the release, starting at 1. */
   readonly round: number;
-  /** `movedAt` of the release that was judged: times count anew once it has moved. */
+  /** The release's `movedAt` at the time of the analysis. The timers restart when it changes. */
   readonly movedAt: number;
-  /** Since the last good one. An unsure one, as after each election, does not break the row. */
+  /**
+   * Bad results since the last good one. An inconclusive result, as after a leader election, does not reset the count.
+   */
   readonly badInRow: number;
   readonly goodMs: number;
   readonly unsureMs: number;
-  /** By the cluster clock, and by the wall clock. */
+  /** The time of the analysis, on the cluster clock and on the wall clock. */
   readonly clock: number;
   readonly atMs: number;
   readonly baseline?: KeptBaseline | undefined;
@@ -84,7 +92,7 @@ export function weigh(evidence: Evidence, guard: Guard): Finding {
     return bad(`${chosen.refused} of ${chosen.consumers} that had it refused it (${evidence.refusal})`);
   if (doubt !== '') return unsure(doubt);
   if (chosen.consumers === 0) return unsure('nobody has it');
-  // A failure that is older than the release is not its fault, and must not hide one that is.
+  // Exclude failures that predate the release. They are not its fault and must not mask the failures that are.
   const [canaries, others] = [without(chosen, baseline?.chosenFailing), without(rest, baseline?.restFailing)];
   const outage = unsure(`${rest.failing} of ${rest.consumers} fail without it`);
   if (isOutage(others)) return outage;
@@ -115,7 +123,7 @@ function healthText({ chosen, rest, baseline }: Evidence): string {
   return `${canaries}, ${rest.failing} of ${rest.consumers} others${older > 0 ? `; ${older} already failed before the step` : ''}`;
 }
 
-/** Each step adds the largest sample that was reported of its new canaries. */
+/** Accumulates the baseline. Each step contributes the largest sample reported for its new canaries. */
 export function keepBaseline(last: KeptBaseline | undefined, reported: Baseline, step: number): KeptBaseline {
   const { calls, errors } = (last?.step === step ? last.earlier : last) ?? { calls: 0, errors: 0 };
   const sum = { calls: calls + reported.calls, errors: errors + reported.errors };
@@ -123,12 +131,14 @@ export function keepBaseline(last: KeptBaseline | undefined, reported: Baseline,
   return { ...reported, calls: largest.calls, errors: largest.errors, step, earlier: { calls, errors } };
 }
 
-/** A finding without what a consumer has said, which may quote from any document of the release. */
+/** Strips the consumer's error text from an analysis result, because it may quote any document in the release. */
 export function withoutQuote(why: string): string {
   return why.replace(/ \(.*/s, '');
 }
 
-/** Undefined: nothing speaks against it. Programs need not report their calls. */
+/**
+ * Compares error rates. Returns undefined if they give no cause for concern, or if consumers do not report their calls.
+ */
 function weighErrors(chosen: Counts, rest: Counts, baseline: Baseline | undefined): Finding | undefined {
   const usesBaseline = rest.consumers === 0 && baseline !== undefined && baseline.calls >= leastCalls;
   const [control, when] = usesBaseline ? [baseline, 'before the step'] : [rest, 'without'];
@@ -144,13 +154,16 @@ function weighErrors(chosen: Counts, rest: Counts, baseline: Baseline | undefine
     : undefined;
 }
 
-/** The first share is at least so many percentage points above the second, which is 0 where it is of nothing. */
+/** Returns true if the first ratio exceeds the second by at least `points` percentage points. 0/0 counts as 0. */
 function isAbove(points: number, part: number, whole: number, otherPart: number, otherWhole: number): boolean {
   const [n, m] = [BigInt(whole), BigInt(otherWhole || 1)];
   return 100n * (BigInt(part) * m - BigInt(otherPart) * n) >= BigInt(points) * n * m;
 }
 
-/** The error rates are three standard deviations apart: the pooled z-test of two proportions, squared and multiplied out. */
+/**
+ * Returns true if the error rates differ by at least three standard deviations. This is the pooled two-proportion
+ * z-test, squared and rearranged to avoid division.
+ */
 function isSignificant(a: Calls, b: Calls): boolean {
   const [n, m, errors] = [BigInt(a.calls), BigInt(b.calls), BigInt(a.errors + b.errors)];
   const difference = BigInt(a.errors) * m - BigInt(b.errors) * n;

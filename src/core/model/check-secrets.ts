@@ -1,23 +1,23 @@
-/** Header values, bodies and URL passwords of health checks may be credentials, so responses do not show them. */
+/** Redacts health checks in responses, because header values, bodies and URL passwords may be credentials. */
 import { asBuffer } from '../../base/bytes.js';
 import type { KeyVersion } from './key-version.js';
 import { REGISTRY_ROOT } from './registry-keys.js';
 
-/** Stands for a value that is not shown. */
+/** The placeholder for a redacted value. */
 export const hiddenValue = '[hidden]';
 
-/** Replaces the user and password of every URL in a text. */
+/** Redacts the user name and password of every URL in a string. */
 export function withoutLogins(text: string): string {
   return text.includes('@') ? text.replace(/:\/\/[^/?#\n]*@/g, `://${hiddenValue}@`) : text;
 }
 
 const signs = ['"header', '"body":', '@'].map((text) => Buffer.from(text));
-/** An encoder asks twice: for the length, and for the bytes. */
+/** Caches redacted values, because an encoder reads each one twice: for its length and for its bytes. */
 const redacted = new WeakMap<KeyVersion, Uint8Array>();
 
 /**
- * The value of a key as the APIs for raw keys show it. Instances are the only records with checks that callers other
- * than administrators can read.
+ * Returns a key's value as the raw key APIs expose it, with credentials redacted. Only instances need this: they are
+ * the only records with checks that non-administrators can read.
  */
 export function publicValue(version: KeyVersion): Uint8Array {
   const { key, value } = version;
@@ -64,7 +64,9 @@ function hideLogins(value: unknown): string {
   return typeof value === 'string' ? withoutLogins(value) : hiddenValue;
 }
 
-/** An unescaped `/` in the password or a missing scheme makes a URL invalid, and then its login may end at any `@`. */
+/**
+ * An unescaped `/` in the password or a missing scheme makes a URL invalid. Its credentials may then end at any `@`.
+ */
 function hideUrlLogin(url: unknown): string {
   if (typeof url !== 'string' || (/^https?:\/\//i.test(url) && URL.canParse(url))) return hideLogins(url);
   return url.includes('@') ? hiddenValue + url.slice(url.lastIndexOf('@')) : url;

@@ -1,6 +1,7 @@
 /**
- * Where config documents are in the key space. The document's bytes are at `/quorate/config/{namespace}/{key}`; every version of it is at
- * `/quorate/history/{namespace}/{key}/{version, ten digits}`: one line of JSON with what is known about it, then its bytes.
+ * The key layout of configuration documents. A document's value is stored at `/quorate/config/{namespace}/{key}`. Each
+ * version is stored at `/quorate/history/{namespace}/{key}/{version, ten digits}` as one line of JSON metadata followed
+ * by the value.
  */
 
 import { assert } from '../../base/assert.js';
@@ -27,25 +28,25 @@ export function fullName({ namespace, key }: DocumentName): string {
 export interface ConfigVersion {
   readonly namespace: string;
   readonly key: string;
-  /** Counts publications and deletions since the document first existed; never goes back. */
+  /** Increases with every publication and deletion of the document. It is never reset. */
   readonly version: number;
   /** Empty for a deletion. */
   readonly value: Uint8Array;
   readonly contentType: string;
-  /** It was emptied; with the revision that had published it. */
+  /** Set if the version was redacted. Holds the revision that originally published it. */
   readonly forgotten?: { readonly revision: Revision } | undefined;
-  /** Lower-case hex; of a secret, see isSecret. */
+  /** The value's hash in lowercase hex. For a secret, this is a keyed hash: see isSecret. */
   readonly sha256: string;
   readonly author: string;
   readonly comment: string;
-  /** Wall clock of the member that took the request. */
+  /** Wall-clock time on the member that received the request. */
   readonly publishedAtMs: number;
-  /** Revision that published it. */
+  /** The revision that published this version. */
   readonly revision: Revision;
-  /** The id of the release that has it, or took it back; undefined: it is or was for all. */
+  /** The id of the open or aborted release that contains this version. Undefined if the version is or was stable. */
   readonly release?: number | undefined;
   readonly deleted: boolean;
-  /** Of a layered document. */
+  /** The layers and overrides, if this is a layered document. */
   readonly source?: Source | undefined;
 }
 
@@ -53,7 +54,7 @@ export function configKey(namespace: string, key: string): Key {
   return `${CONFIG_ROOT}${namespace}/${key}` as Key;
 }
 
-/** Prefix of all documents of a namespace whose key begins with `prefix`. */
+/** Returns the key prefix for the namespace's documents whose key starts with `prefix`. */
 export function configPrefix(namespace: string, prefix: string): Key {
   return configKey(namespace, prefix);
 }
@@ -62,22 +63,22 @@ export function historyKey(namespace: string, key: string, version: number): Key
   return `${HISTORY_ROOT}${namespace}/${key}/${String(version).padStart(VERSION_DIGITS, '0')}` as Key;
 }
 
-/** Holds the highest version number that was purged in the namespace. */
+/** Returns the key that stores the highest version number purged in the namespace. */
 export function purgedKey(namespace: string): Key {
   return `${PURGED_ROOT}${namespace}` as Key;
 }
 
-/** Prefix of the history of all documents of a namespace whose key begins with `prefix`. */
+/** Returns the history key prefix for the namespace's documents whose key starts with `prefix`. */
 export function historyPrefix(namespace: string, prefix: string): Key {
   return `${HISTORY_ROOT}${namespace}/${prefix}` as Key;
 }
 
-/** Undefined: not the key of a document. */
+/** Returns undefined if `key` is not a document key. */
 export function parseConfigKey(key: Key): { namespace: string; key: string } | undefined {
   return key.startsWith(CONFIG_ROOT) ? splitNamespace(key.slice(CONFIG_ROOT.length)) : undefined;
 }
 
-/** Undefined: not the key of a document's version. */
+/** Returns undefined if `key` is not a history key. */
 export function parseHistoryKey(key: Key): { namespace: string; key: string; version: number } | undefined {
   const slash = key.length - VERSION_DIGITS - 1;
   if (!key.startsWith(HISTORY_ROOT) || slash <= HISTORY_ROOT.length || key[slash] !== '/') return undefined;
@@ -87,16 +88,16 @@ export function parseHistoryKey(key: Key): { namespace: string; key: string; ver
   return { ...document, version };
 }
 
-/** The reverse of fullName. */
+/** The inverse of fullName. */
 export function splitNamespace(path: string): DocumentName | undefined {
   const slash = path.indexOf('/');
   if (slash <= 0 || slash === path.length - 1) return undefined;
   return { namespace: path.slice(0, slash), key: path.slice(slash + 1) };
 }
 
-/** What a history record says besides the bytes; the order of the fields is part of the format. */
+/** The metadata of a history record. The order of the fields is part of the storage format. */
 export interface HistoryHead {
-  /** It was emptied; with the revision that had published it. */
+  /** Set if the version was redacted. Holds the revision that originally published it. */
   readonly forgotten?: { readonly revision: Revision } | undefined;
   readonly version: number;
   readonly release?: number | undefined;
@@ -106,7 +107,7 @@ export interface HistoryHead {
   readonly comment: string;
   readonly publishedAtMs: number;
   readonly deleted: boolean;
-  /** Of a layered document. */
+  /** The layers and overrides, if this is a layered document. */
   readonly source?: Source | undefined;
 }
 
@@ -118,13 +119,13 @@ export function historyRecord(head: HistoryHead, value: Uint8Array): Uint8Array 
   return record;
 }
 
-/** Reads what historyRecord made. The value is part of the record's memory, not a copy. */
+/** Parses a record created by historyRecord. The returned value is a view of the record, not a copy. */
 export function parseHistoryRecord(version: KeyVersion): ConfigVersion {
   const name = parseHistoryKey(version.key);
-  assert(name !== undefined, 'a history record has a history key');
+  assert(name !== undefined, 'a history record must have a history key');
   const { value: record } = version;
   const lineLength = record.indexOf(LINE_END);
-  assert(lineLength > 0, 'a history record begins with a line of JSON');
+  assert(lineLength > 0, 'a history record must start with a line of JSON');
   const line = Buffer.from(record.buffer, record.byteOffset, lineLength).toString('utf8');
   const head = JSON.parse(line) as HistoryHead;
   return {

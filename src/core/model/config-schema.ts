@@ -1,4 +1,6 @@
-/** A JSON Schema is at `/quorate/schema/{namespace}/{pattern}`, as it was written. A pattern is a key, or a prefix and `*`. */
+/**
+ * JSON Schemas are stored verbatim at `/quorate/schema/{namespace}/{pattern}`. A pattern is a key, or a prefix and `*`.
+ */
 
 import type { Key } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
@@ -16,7 +18,7 @@ export function schemaKey(namespace: string, pattern: string): Key {
   return `${SCHEMA_ROOT}${namespace}/${pattern}` as Key;
 }
 
-/** Undefined: the pattern is one key. */
+/** Returns the pattern's prefix, or undefined if the pattern matches a single key. */
 export function prefixOf(pattern: string): string | undefined {
   return pattern.endsWith('*') ? pattern.slice(0, -1) : undefined;
 }
@@ -26,14 +28,14 @@ export function covers(pattern: string, key: string): boolean {
   return prefix === undefined ? key === pattern : key.startsWith(prefix);
 }
 
-/** Of the documents that it covers. */
+/** Returns the key range of the documents that the schema matches. */
 export function coveredKeys({ namespace, pattern }: SchemaName): { readonly key: Key; readonly end: Key } {
   const prefix = prefixOf(pattern);
   const key = configKey(namespace, prefix ?? pattern);
   return prefix === undefined ? { key, end: `${key}\0` as Key } : prefixRange(key);
 }
 
-/** The right to all documents that it covers. */
+/** Returns the permission for all documents that the schema matches. */
 export function coveredBy(verb: 'read' | 'write', { namespace, pattern }: SchemaName): NamedGrant {
   const prefix = prefixOf(pattern);
   return prefix === undefined ? need.document(verb, namespace, pattern) : need.documents(verb, namespace, prefix);

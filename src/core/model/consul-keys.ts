@@ -1,14 +1,16 @@
-/** Where Consul's API keeps the records that decide who may renew its leases. The others are in protocols/consul/names.ts. */
+/**
+ * Key prefixes of the Consul records that determine who may renew a lease. The rest are in protocols/consul/names.ts.
+ */
 export const consulRoot = '/quorate/consul/';
 
-/** Who holds a key, on the lease of the session. */
+/** Records which session holds the lock on a key. Attached to the session's lease. */
 export const lockRoot = `${consulRoot}lock/`;
-/** Nobody else may lock the key; on a lease that outlives the session by its lock delay. */
+/** Blocks other sessions from locking a key. Attached to a lease that outlives the session by its lock delay. */
 export const delayRoot = `${consulRoot}delay/`;
 export const sessionRoot = `${consulRoot}session/`;
-/** Empty records on the leases of sessions. One keeps the lease of the lock delay from being revoked as unused. */
+/** Empty records attached to session leases. One of them keeps the lock delay's lease from being revoked as unused. */
 export const claimRoot = `${consulRoot}claim/`;
-/** By node and id: the key of the instance that has a check; empty for a check of the node. */
+/** Maps a node and check id to the key of the check's instance. The value is empty for a node check. */
 export const checkRoot = `${consulRoot}check/`;
-/** By node and id, on a lease while a service says in time that it is well. */
+/** One record per TTL check, by node and check id. Its lease expires when the service stops reporting in time. */
 export const ttlRoot = `${consulRoot}ttl/`;

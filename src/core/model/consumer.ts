@@ -1,4 +1,6 @@
-/** A consumer: a program that says who it is when it reads documents, so that releases can choose it. */
+/**
+ * A consumer is a client that identifies itself when it reads documents, so that releases can select it as a canary.
+ */
 import { limits } from '../../base/limits.js';
 import {
   checkAtMost,
@@ -11,7 +13,7 @@ import {
   shown,
 } from './validate.js';
 
-/** Texts are empty where it has said nothing. */
+/** A consumer's identity. Fields that the client did not set are empty strings. */
 export interface Consumer {
   readonly name: string;
   /** `{namespace}/{service}`. */
@@ -20,7 +22,7 @@ export interface Consumer {
   readonly zone: string;
   readonly version: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** The releases that it has, and so stays in. */
+  /** The ids of the releases that the consumer has already received, and therefore stays in. */
   readonly holds: readonly number[];
   /** Distinguishes processes that share a name. Clients of 0.2.0 do not send it. */
   readonly clientId?: string;
@@ -28,7 +30,7 @@ export interface Consumer {
 
 export type ConsumerInstance = Pick<Consumer, 'service' | 'instance'>;
 
-/** Tells it from the others, also after a restart. */
+/** Returns a name that uniquely identifies the consumer and is stable across restarts. */
 export function consumerName({ name, service, instance }: Consumer): string {
   return instance === '' ? name : `${service}/${instance}`;
 }
@@ -61,7 +63,7 @@ export function checkInstances(instances: readonly ConsumerInstance[]): void {
 /** @throws QuorateError INVALID_FIELD, INVALID_NAME */
 export function checkService(path: string, field: string): void {
   const slash = path.indexOf('/');
-  if (slash < 0) throw invalidField(field, `${shown(path)} must be namespace/service`);
+  if (slash < 0) throw invalidField(field, `${shown(path)} must have the form namespace/service`);
   checkNamespace(path.slice(0, slash), field);
   checkServiceName(path.slice(slash + 1), field);
 }

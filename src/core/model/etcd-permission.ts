@@ -1,4 +1,4 @@
-/** etcd's permissions are grants of the kind `key`. */
+/** Converts between etcd's permissions and grants of kind `key`. */
 import { keyBytes, keyOf } from '../../base/ids.js';
 import { upperBound } from '../../base/ranges.js';
 import { type Grant, type NamedGrant, need } from './grant.js';
@@ -12,13 +12,13 @@ interface Permission {
 const typeOfVerb = { read: 0, write: 1, readwrite: 2 } as const;
 const verbOfType = ['read', 'write', 'readwrite'] as const;
 
-/** Undefined: it has no key, an empty range, or a type that is none. */
+/** Returns undefined if the permission has no key, an empty range or an unknown type. */
 export function grantOf({ permType, key: start, range_end }: Permission): NamedGrant | undefined {
   const [verb, key, end] = [verbOfType[permType], keyOf(start), keyOf(range_end) || undefined];
   return verb && key !== '' && upperBound(key, end) > key ? need.keys(verb, key, end) : undefined;
 }
 
-/** By key. Grants of other kinds have no form in etcd's API. */
+/** Returns the permissions sorted by key. Grants of other kinds have no equivalent in etcd's API and are omitted. */
 export function permissionsOf(grants: readonly Grant[]) {
   return grants
     .flatMap((grant) => {
@@ -32,5 +32,5 @@ export function permissionsOf(grants: readonly Grant[]) {
     .sort((a, b) => Buffer.compare(a.key, b.key));
 }
 
-/** What etcd shows for the role root. */
+/** The permission that etcd reports for the root role. */
 export const rootPermission = { permType: typeOfVerb.readwrite, range_end: Buffer.of(0) };

@@ -1,21 +1,21 @@
-/** Conditions over the metadata of instances, as text: what `InstanceSelector.expressions` holds. */
+/** Label selector expressions over instance metadata, as used in `InstanceSelector.expressions`. */
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { shown } from './validate.js';
 
 export type Metadata = Readonly<Record<string, string>>;
-/** Whether metadata fulfil a condition. */
+/** Returns true if the metadata matches. */
 export type MetadataFilter = (metadata: Metadata) => boolean;
 
-/** A key of metadata as an expression can name it; `metadata` of the selector takes any other. */
+/** The metadata keys that an expression can refer to. For other keys, use the selector's `metadata` field. */
 const keyPattern = '[^\\s=!(),]+';
 const presence = new RegExp(`^(!?)\\s*(${keyPattern})$`);
 const comparison = new RegExp(`^(${keyPattern})\\s*(!?=)(?!=)\\s*(.*)$`, 's');
 const membership = new RegExp(`^(${keyPattern})\\s+(in|notin)\\s*\\(([^()]*)\\)$`, 's');
 
 /**
- * The filter that an expression describes: `key=value`, `key!=value`, `key in (a, b)`, `key notin (a, b)`, `key`, `!key`. The negative ones are also
- * fulfilled without the key. Blanks around keys and values mean nothing.
+ * Compiles an expression: `key=value`, `key!=value`, `key in (a, b)`, `key notin (a, b)`, `key` or `!key`. The negated
+ * forms also match when the key is absent. Whitespace around keys and values is ignored.
  * @throws QuorateError INVALID_FIELD
  */
 export function metadataFilter(expression: string, field: string): MetadataFilter {
@@ -42,7 +42,7 @@ export function metadataFilter(expression: string, field: string): MetadataFilte
   throw refused(
     expression,
     field,
-    'must be one of key=value, key!=value, key in (a, b), key notin (a, b), key and !key, where a key has no blanks and none of = ! ( ) ,',
+    'must be one of key=value, key!=value, key in (a, b), key notin (a, b), key or !key; a key cannot contain whitespace or any of = ! ( ) ,',
   );
 }
 

@@ -1,4 +1,7 @@
-/** Grants as people write them: `config read prod/web/*`, `service register prod/api`, `key readwrite /app/*`, `key read a m`, `metrics`. */
+/**
+ * The text syntax of grants, such as `config read prod/web/*`, `service register prod/api`, `key readwrite /app/*`,
+ * `key read a m` or `metrics`.
+ */
 import { QuorateError } from '../../base/errors.js';
 import { type Key, keyOfText } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -16,7 +19,7 @@ import {
 } from './grant.js';
 import { checkConfigKey, checkNamespace, checkServiceName, shown } from './validate.js';
 
-/** What parseGrant reads as the same again; printable ASCII. */
+/** Formats a grant as printable ASCII that parseGrant can read back. The output appears in replicated error results. */
 export function grantText(grant: Need): string {
   return 'verb' in grant ? `${grant.kind} ${grant.verb} ${namesText(grant)}` : grant.kind;
 }
@@ -29,23 +32,23 @@ export function namesText({ key, end }: Names): string {
 
 /** @throws QuorateError INVALID_FIELD, INVALID_NAME, INVALID_KEY */
 export function parseGrant(text: string): Grant {
-  if (text.length > limits.grantLength) throw refusal(text, `has more than ${limits.grantLength} characters`);
+  if (text.length > limits.grantLength) throw refusal(text, `is longer than ${limits.grantLength} characters`);
   const [kind = '', verb, name, end, ...rest] = text.trim().split(/\s+/);
   const plain = plainKinds.find((each) => each === kind);
   if (plain) {
-    if (verb !== undefined) throw refusal(text, `must be "${plain}" alone`);
+    if (verb !== undefined) throw refusal(text, `must be just "${plain}", without a verb or name`);
     return { kind: plain };
   }
   if (!isNamedKind(kind))
-    throw refusal(text, `must begin with one of ${[...Object.keys(verbs), ...plainKinds].join(', ')}`);
+    throw refusal(text, `must start with one of ${[...Object.keys(verbs), ...plainKinds].join(', ')}`);
   if (verb === undefined || !isVerb(kind, verb))
-    throw refusal(text, `must go on with one of ${Object.keys(verbs[kind]).join(', ')}`);
+    throw refusal(text, `must have one of these verbs: ${Object.keys(verbs[kind]).join(', ')}`);
   if (name === undefined || rest.length > 0 || (end !== undefined && kind !== 'key'))
-    throw refusal(text, 'must end with one name, or a prefix and *');
+    throw refusal(text, 'must end with a single name, or with a prefix followed by *');
   return { kind, verb, ...(kind === 'key' ? keysIn(text, name, end) : namesIn(text, kind, name)) };
 }
 
-/** Reads what namesText writes; undefined: it is nothing of the kind. */
+/** Parses the output of namesText. Returns undefined if the text is invalid. */
 export function parseNames(text: string): Names | undefined {
   try {
     const grant = parseGrant(`key read ${text}`);
@@ -63,7 +66,7 @@ function isVerb(kind: NamedKind, word: string): word is NamedGrant['verb'] {
   return Object.hasOwn(verbs[kind], word);
 }
 
-/** A namespace alone, or a name that ends with a slash, stands for all that is below it. */
+/** A bare namespace, or a name that ends with a slash, matches everything below it. */
 function namesIn(text: string, kind: NamedKind, written: string): Names {
   if (written === '*') return allNames;
   const whole = /[/*]/.test(written) ? written : `${written}/`;
@@ -81,7 +84,7 @@ function keysIn(text: string, first: string, second: string | undefined): Names 
   const key = unescaped(text, isPrefix ? first.slice(0, -1) : first);
   if (second === undefined) return isPrefix ? namesBelow(key) : { key };
   const end = unescaped(text, second);
-  if (upperBound(key, end) <= key) throw refusal(text, 'names a range that ends before it begins');
+  if (upperBound(key, end) <= key) throw refusal(text, 'has an empty key range: the end must sort after the start');
   return { key, end };
 }
 

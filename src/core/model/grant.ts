@@ -1,8 +1,10 @@
-/** What a role or a token allows, and what a call needs: a kind, a verb, and names (docs/operations/security.md). */
+/** Grants and required permissions. Each has a kind, a verb and a range of names. See docs/operations/security.md. */
 import type { Key } from '../../base/ids.js';
 import { prefixRange, TO_THE_END } from '../../base/ranges.js';
 
-/** The verbs of each kind that has names, with what each of them allows. Keys are etcd's: who writes them may not read them for that. */
+/**
+ * The verbs of each named kind, and the actions that each verb allows. As in etcd, writing keys does not imply reading.
+ */
 export const verbs = {
   config: {
     read: ['read'],
@@ -18,11 +20,11 @@ export const verbs = {
 export type NamedKind = keyof typeof verbs;
 export type VerbOf<Kind extends NamedKind> = keyof (typeof verbs)[Kind];
 
-/** Kinds without verbs and names. `admin` allows everything. */
+/** The kinds that have no verb or name. `admin` allows everything. */
 export const plainKinds = ['session', 'members', 'metrics', 'snapshot', 'audit', 'admin'] as const;
 export type PlainKind = (typeof plainKinds)[number];
 
-/** A range as in base/ranges.ts: of keys, or of `namespace/name` of documents or services. */
+/** A range (see base/ranges.ts) of raw keys, or of the `namespace/name` paths of documents or services. */
 export interface Names {
   readonly key: Key;
   readonly end?: Key | undefined;
@@ -36,8 +38,9 @@ export interface NamedGrant extends Names {
 export type Grant = NamedGrant | { readonly kind: PlainKind };
 
 /**
- * `some`: one of the names is enough, for a list from which the others are left out. `status` and `lease` are granted by nobody: every user has them, and callers
- * without a name have the first with any grant, the second with one that lets them write.
+ * A permission that a request requires. With `some`, permission for any one name in the range is enough, as for a list
+ * whose response is filtered. `status` and `lease` are implicit: every user has both. Anonymous callers get `status`
+ * with any grant, and `lease` with any grant that allows writing.
  */
 export type Need =
   | (NamedGrant & { readonly some?: true })
@@ -49,7 +52,7 @@ export function namesBelow(prefix: string): Names {
   return prefix === '' ? allNames : prefixRange(prefix as Key);
 }
 
-/** For showing: a key may have a megabyte, which takes long to escape. */
+/** Truncates a range for display, because a key can be a megabyte long and slow to escape. */
 export function cutNames({ key, end }: Names, most: number): Names {
   return { key: key.slice(0, most) as Key, end: end?.slice(0, most) as Key | undefined };
 }
@@ -62,7 +65,7 @@ export function allowedBy({ kind, verb }: NamedGrant): readonly string[] {
 export const need = {
   status: { kind: 'status' },
   lease: { kind: 'lease' },
-  /** Only ever lacked: see core/machine/auth/lease-rights.ts. */
+  /** Never granted, only reported as missing. See core/machine/auth/lease-rights.ts. */
   leasedKeys: { kind: 'leasedKeys' },
   session: { kind: 'session' },
   members: { kind: 'members' },
@@ -93,7 +96,7 @@ export const need = {
     end: undefined,
   }),
 
-  /** @param namespace undefined: those of all namespaces */
+  /** @param namespace undefined for the services of all namespaces */
   services: (verb: VerbOf<'service'>, namespace?: string): NamedGrant => ({
     kind: 'service',
     verb,

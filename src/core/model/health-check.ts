@@ -1,4 +1,4 @@
-/** Health checks in their two forms: the proto3 JSON that instances and service settings keep, and the message of the API. */
+/** Converts health checks between the API message and the proto3 JSON stored in instances and service settings. */
 import { isIP } from 'node:net';
 import { isHost } from '../../base/address.js';
 import { decodeJson } from '../../base/bytes.js';
@@ -10,13 +10,13 @@ import { hiddenValue } from './check-secrets.js';
 import type { KeyVersion } from './key-version.js';
 import { checkAtMost, checkLabel, checkPort, checkSpan, invalidField, shown } from './validate.js';
 
-/** What a check uses that leaves it to us. */
+/** The defaults for fields that a health check leaves unset. */
 export const checkDefaults = { intervalMs: 10_000, timeoutMs: 2_000, rise: 2, fall: 3, path: '/' } as const;
 
 type HttpCheck = NonNullable<HealthCheck['http']>;
 type TlsOptions = Pick<HttpCheck, 'tls' | 'verifyTls' | 'serverName'>;
 
-/** proto3 JSON of a check with its defaults filled in: absent means the field's default; 64-bit numbers are strings. */
+/** A stored check as proto3 JSON, with defaults filled in. Zero values are omitted, and 64-bit integers are strings. */
 export interface HealthCheckJson {
   readonly grpc?: Readonly<Partial<NonNullable<HealthCheck['grpc']>>>;
   readonly http?: Readonly<Partial<HttpCheck>>;
@@ -31,10 +31,10 @@ export interface HealthCheckJson {
 const tokenPattern = /^[\w!#$%&'*+.^`|~-]{1,128}$/;
 const pathPattern = /^\/[\x21-\x7e]*$/;
 
-/** @throws QuorateError INVALID_FIELD for checks that cannot be carried out */
+/** @throws QuorateError INVALID_FIELD if a check cannot be run */
 export function checkChecks(checks: readonly HealthCheck[], field: string): void {
   if (checks.length > limits.checksPerInstance)
-    throw invalidField(field, `of ${checks.length} entries must have at most ${limits.checksPerInstance}`);
+    throw invalidField(field, `has ${checks.length} entries, but the limit is ${limits.checksPerInstance}`);
   for (const [position, check] of checks.entries()) checkOne(check, `${field}[${position}]`);
 }
 
@@ -51,7 +51,7 @@ function checkOne(check: HealthCheck, field: string): void {
   checkSpan(check.fall, `${field}.fall`, 1, limits.maxCheckThreshold);
 }
 
-/** @throws QuorateError LEVEL_NOT_KNOWN when there may be members that would make a check in another way than it says */
+/** @throws QuorateError LEVEL_NOT_KNOWN if a check uses options that members of an older version would ignore */
 export function checkChecksAreKnown(checks: readonly HealthCheck[], level: number): void {
   if (
     level < since.checkOptions &&
@@ -59,12 +59,12 @@ export function checkChecksAreKnown(checks: readonly HealthCheck[], level: numbe
   )
     throw new QuorateError(
       'LEVEL_NOT_KNOWN',
-      `the method, headers, body, redirects and TLS verification of health checks need feature level ${since.checkOptions}: update all members, then run "quorate cluster upgrade"`,
+      `the method, headers, body, redirects and TLS verification of health checks require feature level ${since.checkOptions}: upgrade all members, then run "quorate cluster upgrade"`,
     );
   if (level >= since.encryptedChecks || !checks.some(({ grpc, http }) => grpc?.tls || http?.tls)) return;
   throw new QuorateError(
     'LEVEL_NOT_KNOWN',
-    'health checks over TLS need all members to know them: update all, then run "quorate cluster upgrade"',
+    `health checks over TLS require feature level ${since.encryptedChecks}: upgrade all members, then run "quorate cluster upgrade"`,
   );
 }
 
@@ -80,23 +80,23 @@ function checkHttp(http: HttpCheck, field: string): void {
   checkAtMost(field, bytes, 'bytes of headers and body', limits.checkRequestBytes);
   for (const [name, value] of headers) {
     if (!tokenPattern.test(name) || /^(?:content-length|transfer-encoding|trailer)$/i.test(name))
-      throw invalidField(`${field}.headers`, `must not have the name ${shown(name)}`);
+      throw invalidField(`${field}.headers`, `must not include the header ${shown(name)}`);
     if (/\p{Cc}/u.test(value.replaceAll('\t', '')))
       throw invalidField(`${field}.headers`, `must not have a control character in the value of ${shown(name)}`);
   }
-  // Otherwise writing back what was read would replace a secret with its placeholder.
+  // Otherwise a read-modify-write would replace a secret with its placeholder.
   if (body === hiddenValue || headers.some(([, value]) => value === hiddenValue))
-    throw invalidField(field, `must have the real headers and body, not ${hiddenValue}`);
+    throw invalidField(field, `must contain the real headers and body, not the placeholder ${hiddenValue}`);
 }
 
 function checkTls({ tls, verifyTls, serverName }: TlsOptions, field: string): void {
   if (!tls && (verifyTls || serverName !== ''))
-    throw invalidField(`${field}.tls`, 'must be set for verify_tls and server_name');
+    throw invalidField(`${field}.tls`, 'must be enabled to use verify_tls or server_name');
   if (serverName !== '' && !isHost(serverName) && isIP(serverName) === 0)
     throw invalidField(`${field}.server_name`, `${shown(serverName)} must be a host name or an IP address`);
 }
 
-/** The options that came with the level `checkOptions`, without those that have their default value. */
+/** Returns the options introduced with feature level `checkOptions`, omitting those that have their default value. */
 export function optionsOf(check: Partial<HttpCheck>): Partial<HttpCheck> {
   const { method, headers = {}, body, followRedirects, verifyTls, serverName } = check;
   const sorted = Object.entries(headers).sort(([a], [b]) => (a < b ? -1 : 1));
@@ -110,16 +110,16 @@ export function optionsOf(check: Partial<HttpCheck>): Partial<HttpCheck> {
   };
 }
 
-/** The path goes into the first line of a request as it is. */
+/** The path is inserted into the HTTP request line without escaping. */
 function checkPath(path: string, field: string): void {
   if (path !== '' && (path.length > limits.checkPathLength || !pathPattern.test(path)))
     throw invalidField(
       field,
-      `${shown(path)} must begin with / and have at most ${limits.checkPathLength} printable ASCII characters without blanks`,
+      `${shown(path)} must start with / and have at most ${limits.checkPathLength} printable ASCII characters, without spaces`,
     );
 }
 
-/** What is stored of a check that was let in: fields in number order, defaults filled in. */
+/** Converts a validated check to its stored form, with fields in protobuf order and defaults filled in. */
 export function healthCheckJson(check: HealthCheck): HealthCheckJson {
   const { grpc, http, tcp, port } = check;
   return {
@@ -136,7 +136,7 @@ export function healthCheckJson(check: HealthCheck): HealthCheckJson {
   };
 }
 
-/** The message for what is stored, with header values and body hidden. */
+/** Converts a stored check to its API message, with header values and the body redacted. */
 export function healthCheckFromJson(json: HealthCheckJson): HealthCheck {
   const check = messageOf(json);
   const { http } = check;
@@ -145,7 +145,7 @@ export function healthCheckFromJson(json: HealthCheckJson): HealthCheck {
   return { ...check, http: { ...http, headers, body: http.body && hiddenValue } };
 }
 
-/** The checks in the record of an instance or of a service's settings, with nothing hidden. */
+/** Returns the unredacted checks from the record of an instance or of a service's settings. */
 export function checksWithSecrets(version: KeyVersion | undefined): HealthCheck[] {
   if (!version || version.deleted) return [];
   return decodeJson<{ readonly checks?: readonly HealthCheckJson[] }>(version.value).checks?.map(messageOf) ?? [];

@@ -15,11 +15,14 @@ const healths = {
   UNCHECKED: Health.UNCHECKED,
 } as const;
 
-/** Names in the proto file, as they are stored. */
+/** Statuses are stored by their enum names from the proto file. */
 export type StatusName = keyof typeof statuses;
 export type HealthName = keyof typeof healths;
 
-/** Of an instance that says nothing of itself. The replicated state goes by it, as by the defaults of settings (service-settings.ts). */
+/**
+ * The defaults for an instance without a status or health. The state machine depends on them, so changing them requires
+ * a feature level.
+ */
 export const defaultStatus: StatusName = 'UP';
 export const defaultHealth: HealthName = 'PASSING';
 
@@ -32,27 +35,27 @@ function namesOf<Name extends string>(numbers: Readonly<Record<Name, number>>): 
   return names;
 }
 
-/** The name in the proto file of a status that an instance can have; undefined for any other number. */
+/** Returns the enum name of an instance status, or undefined if the number is not a valid status. */
 export function statusName(status: number): StatusName | undefined {
   return statusNames.get(status);
 }
 
-/** As statusName. */
+/** Returns the enum name of a health value, or undefined if the number is not valid. */
 export function healthName(health: number): HealthName | undefined {
   return healthNames.get(health);
 }
 
-/** Number of a stored name. */
+/** Converts a stored status name to its enum number. */
 export function statusOfName(name: StatusName | undefined): InstanceStatus__Output {
   return statuses[name ?? defaultStatus];
 }
 
-/** Number of a stored name. */
+/** Converts a stored health name to its enum number. */
 export function healthOfName(name: HealthName | undefined): Health__Output {
   return healths[name ?? defaultHealth];
 }
 
-/** @throws QuorateError INVALID_FIELD for anything but a status with a name (an unknown enum number is passed on by protobuf) */
+/** @throws QuorateError INVALID_FIELD if the status is not valid. Protobuf passes unknown enum numbers through. */
 export function checkStatus(status: InstanceStatus__Output, field = 'status'): StatusName {
   const name = statusNames.get(status);
   if (name !== undefined) return name;

@@ -1,4 +1,4 @@
-/** Registered instances in their two forms: the proto3 JSON that the key space holds, and the message of the API. */
+/** Converts service instances between the API message and the proto3 JSON stored in the key space. */
 import { AssertionFailure } from '../../base/assert.js';
 import { decodeJson } from '../../base/bytes.js';
 import { Health } from '../../wire/proto/gen/quorate/v1/Health.js';
@@ -29,10 +29,10 @@ import {
   checkWeight,
 } from './validate.js';
 
-/** Weight of an instance that names none. */
+/** The weight of an instance that does not specify one. */
 const defaultWeight = 100;
 
-/** proto3 JSON of an instance: absent means the field's default; 64-bit numbers are strings. */
+/** A stored instance as proto3 JSON. Zero values are omitted, and 64-bit integers are strings. */
 interface InstanceJson {
   readonly namespace: string;
   readonly service: string;
@@ -44,7 +44,7 @@ interface InstanceJson {
   readonly version?: string;
   readonly metadata?: Readonly<Record<string, string>>;
   readonly status?: StatusName;
-  /** Only of an instance whose lease has ended: that lease. */
+  /** The instance's expired lease. Set only on instances that self-preservation keeps. */
   readonly lease?: string;
   readonly registeredAtMs?: string;
   readonly checks?: readonly HealthCheckJson[];
@@ -62,13 +62,13 @@ interface InstanceJson {
   };
   readonly ownStatus?: StatusName;
   readonly ownStatusReason?: string;
-  /** Leases of older registrations that still live. For the machine alone. */
+  /** The live leases of superseded registrations. Internal to the state machine. */
   readonly formerLeases?: readonly string[];
   /** Present if the instance was registered through Consul's API. */
   readonly agent?: unknown;
 }
 
-/** What the owner of an instance says of it. */
+/** The fields that an instance's owner provides at registration. */
 type Registered = Pick<
   Instance,
   | 'namespace'
@@ -85,7 +85,7 @@ type Registered = Pick<
   | 'ports'
 >;
 
-/** @throws QuorateError INVALID_NAME or INVALID_FIELD for an instance that may not be registered */
+/** @throws QuorateError INVALID_NAME or INVALID_FIELD if the instance is invalid */
 export function checkInstance(instance: Instance): void {
   checkNamespace(instance.namespace, 'instance.namespace');
   checkServiceName(instance.service, 'instance.service');
@@ -102,10 +102,11 @@ export function checkInstance(instance: Instance): void {
 }
 
 /**
- * What the key space keeps of a checked instance, except for health and times, which the machine adds: proto3 JSON with fields in number order, maps
- * sorted and defaults filled in, so that equal instances have equal bytes. Lease and revisions are not in it: the key has them.
- * @param registeredAtMs wall-clock time, milliseconds since 1970
- * @param ofProtocol fields that only the protocol reads by which it came
+ * Serializes a validated instance as canonical proto3 JSON: fields in protobuf order, maps sorted and defaults filled
+ * in, so that equal instances have equal bytes. The state machine adds health and timestamps. The lease and revisions
+ * come from the key.
+ * @param registeredAtMs wall-clock time in Unix milliseconds
+ * @param ofProtocol extra fields that only the registering protocol reads
  */
 export function instanceJson(instance: Registered, registeredAtMs: number, ofProtocol?: object): Buffer {
   const json: InstanceJson = {
@@ -126,7 +127,7 @@ export function instanceJson(instance: Registered, registeredAtMs: number, ofPro
   return Buffer.from(JSON.stringify(Object.assign(json, ofProtocol)));
 }
 
-/** Undefined for an empty map, as proto3 JSON leaves it out. */
+/** Returns undefined for an empty map, because proto3 JSON omits it. */
 function sortedMap<T>(map: Readonly<Record<string, T>>): Readonly<Record<string, T>> | undefined {
   const entries = Object.entries(map).sort(byKey);
   return entries.length > 0 ? Object.fromEntries(entries) : undefined;
@@ -136,7 +137,7 @@ function byKey([a]: readonly [string, unknown], [b]: readonly [string, unknown])
   return a < b ? -1 : 1;
 }
 
-/** The message for a live version of a registry key. */
+/** Converts a live version of a registry key to the API message. */
 export function instanceFromVersion(version: KeyVersion): Instance {
   const json = parse(version);
   // Release 0.2.0 stored the fields of Consul registrations without validating them.
@@ -173,7 +174,7 @@ function markFromJson({ status, reason = '', operatorName, setAtMs }: NonNullabl
   return { status: statusOfName(status), reason, operatorName, setAtMs: Number(setAtMs) };
 }
 
-/** Whether consumers may be sent to an instance: it says that it is up, and nothing says that it does not work. */
+/** Returns true if the instance may receive traffic: its status is UP and its health is PASSING or SUSPECT. */
 export function isUsable({ status, health }: Pick<Instance, 'status' | 'health'>): boolean {
   return status === InstanceStatus.UP && (health === Health.PASSING || health === Health.SUSPECT);
 }
@@ -182,6 +183,6 @@ function parse({ key, value }: KeyVersion): InstanceJson {
   try {
     return decodeJson<InstanceJson>(value);
   } catch (cause) {
-    throw new AssertionFailure(`the value of ${key} is not JSON, though only the registry writes it: ${String(cause)}`);
+    throw new AssertionFailure(`the registry record ${key} is not valid JSON: ${String(cause)}`);
   }
 }

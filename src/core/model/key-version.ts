@@ -1,12 +1,14 @@
 import type { Key, LeaseId, Revision } from '../../base/ids.js';
 
-/** One version of a key (a tombstone when `deleted`: then only key and revision mean something). Immutable. */
+/**
+ * One immutable version of a key. If `deleted` is set, it is a tombstone and only the key and revision are meaningful.
+ */
 export interface KeyVersion {
   readonly key: Key;
   readonly value: Uint8Array;
   readonly createRevision: Revision;
   readonly modRevision: Revision;
-  /** Position among the changes of its revision, from 0. */
+  /** The sub-revision: the zero-based position of this change within its revision. */
   readonly sub: number;
   readonly version: number;
   readonly lease: LeaseId;

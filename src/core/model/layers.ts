@@ -1,6 +1,6 @@
 /**
- * Layered documents. Each of their versions keeps its source in its history record; the layers of the version for all are also at
- * `/quorate/layers/{namespace}/{key}`, from which a member knows what builds on what.
+ * Layered documents. Each version stores its layers and overrides in its history record. The stable version's layers
+ * are also stored at `/quorate/layers/{namespace}/{key}`, from which members build the dependency index.
  */
 
 import type { Key } from '../../base/ids.js';
@@ -11,17 +11,17 @@ export const LAYERS_ROOT = '/quorate/layers/';
 export interface Layer {
   readonly namespace: string;
   readonly key: string;
-  /** That was merged. */
+  /** The version of the layer that was merged. */
   readonly version: number;
 }
 
-/** Stored as JSON. */
+/** The inputs that a layered document was merged from. Stored as JSON. */
 export interface Source {
-  /** The lowest first. */
+  /** The layers, lowest precedence first. */
   readonly layers: readonly Layer[];
-  /** What the document lays over them, as it was written. */
+  /** The document's overrides, verbatim. */
   readonly own: string;
-  /** Absent for `patch`, so that such records are the same as before the setting existed. */
+  /** The merge mode. Absent for `patch`, which keeps those records identical to the ones older versions write. */
   readonly merge?: MergeRules | undefined;
 }
 

@@ -8,7 +8,7 @@ export function escapeNacosName(name: string): string {
   return prefix + name.replaceAll('_', '__').replaceAll(':', '_c');
 }
 
-/** Returns undefined if no name is escaped to this one. */
+/** Returns undefined if `escaped` is not a possible result of escapeNacosName. */
 export function unescapeNacosName(escaped: string): string | undefined {
   const name = escaped.startsWith(prefix)
     ? escaped.slice(prefix.length).replace(/_[_c]/g, (pair) => (pair === '__' ? '_' : ':'))

@@ -1,4 +1,4 @@
-/** What holds for all documents of a namespace: JSON at `/quorate/namespace/{namespace}`. */
+/** Settings for all documents in a namespace. Stored as JSON at `/quorate/namespace/{namespace}`. */
 
 import type { Key } from '../../base/ids.js';
 import type { MergeRules } from '../../base/merge-rules.js';
@@ -6,11 +6,11 @@ import type { MergeRules } from '../../base/merge-rules.js';
 export const NAMESPACE_ROOT = '/quorate/namespace/';
 
 export interface NamespaceSettings {
-  /** JSON, YAML and TOML must be well-formed, also where no schema covers them. */
+  /** Requires JSON, YAML and TOML documents to be syntactically valid, even if no schema matches them. */
   readonly checkForm: boolean;
-  /** Above 0, documents change only by proposals that so many other people approve. */
+  /** The number of approvals that a change requires. If above 0, documents can be changed only through proposals. */
   readonly approvals: number;
-  /** For documents that get their first layers from now on. Absent means `patch`. */
+  /** The merge mode for documents that are given layers from now on. Absent means `patch`. */
   readonly merge?: MergeRules;
 }
 

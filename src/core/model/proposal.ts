@@ -1,6 +1,8 @@
 /**
- * Changes that wait for approvals, for a time, or both: JSON at `/quorate/proposal/{namespace}/{id, 16 digits}`, and the content of its n-th change at `…/{n}`.
- * What is proposed never changes: an amendment is another proposal, so an approval of an id is one of those bytes, base versions, times and steps.
+ * A proposal is a set of changes that waits for approval, a scheduled time, or both. It is stored as JSON at
+ * `/quorate/proposal/{namespace}/{id, 16 digits}`, with the content of its nth change at `…/{n}`. The proposed changes
+ * are immutable. An amendment is a new proposal, so approving an id approves exactly that content, base version,
+ * schedule and rollout.
  */
 import { asBuffer, decodeJson } from '../../base/bytes.js';
 import type { Key, Principal, Revision } from '../../base/ids.js';
@@ -11,10 +13,10 @@ import type { ReleasePlan } from './rollout.js';
 
 export const PROPOSAL_ROOT = '/quorate/proposal/';
 
-/** TEMPORARY: published, and to be undone at `untilMs`; then it is EXPIRED. */
+/** A TEMPORARY proposal has been published and will be undone at `untilMs`, after which it is EXPIRED. */
 export type ProposalState = 'WAITING' | 'OUTDATED' | 'TEMPORARY' | 'PUBLISHED' | 'EXPIRED' | 'WITHDRAWN';
 
-/** A user, as it was when it proposed or approved. */
+/** A user's identity at the time they proposed or approved. */
 export interface Signature {
   readonly id: Principal;
   readonly user: string;
@@ -25,28 +27,28 @@ export interface ProposedChange extends DocumentName {
   readonly deleted: boolean;
   /** See ConfigChange. */
   readonly derived: boolean;
-  /** The version for all that it was made for, which may be a deletion; 0: there was none. */
+  /** The stable version that the change is based on, which may be a deletion, or 0 if there was none. */
   readonly base: number;
-  /** That it was published as; 0: it was not. */
+  /** The version that the change was published as, or 0 if it has not been published. */
   readonly version: number;
 }
 
-/** When and how changes are to be published. */
+/** When and how a proposal is to be published. */
 export interface Terms {
-  /** Milliseconds since 1970; 0: none. */
+  /** When to publish and when to undo the changes, in Unix milliseconds. 0 means not scheduled. */
   readonly atMs: number;
   readonly untilMs: number;
-  /** At least; its namespace may ask for more. */
+  /** The minimum number of approvals. The namespace may require more. */
   readonly approvals: number;
-  /** Why it goes without them; empty: it does not. */
+  /** The reason for bypassing review, or empty if review is not bypassed. */
   readonly override: string;
-  /** Undefined: to all at once. */
+  /** The canary release plan, or undefined to publish to all consumers at once. */
   readonly plan?: ReleasePlan | undefined;
 }
 
 export interface Proposal {
   readonly namespace: string;
-  /** The revision in which it was made. */
+  /** The revision at which the proposal was created. */
   readonly id: Revision;
   readonly changes: readonly ProposedChange[];
   readonly again: boolean;
@@ -54,14 +56,14 @@ export interface Proposal {
   readonly author: string;
   readonly comment: string;
   readonly proposedAtMs: number;
-  /** Of those that it replaces, then its own. None: the caller had no name. */
+  /** The authors of the superseded proposals, then of this one. Empty if the caller was anonymous. */
   readonly authors: readonly Signature[];
   readonly approvers: readonly Signature[];
-  /** It waits for no time, or no longer. */
+  /** True if the proposal is not scheduled or its scheduled time has arrived. */
   readonly isDue: boolean;
   readonly state: ProposalState;
   readonly why: string;
-  /** The revision that published it, and so the id of its release; 0: none. */
+  /** The revision that published the proposal, which is also the id of its release, or 0 if it is unpublished. */
   readonly publishedAt: Revision;
 }
 
@@ -73,7 +75,7 @@ export function contentKey(proposal: Proposal, position: number): Key {
   return `${proposalKey(proposal)}/${position}` as Key;
 }
 
-/** Undefined: not the key of a proposal itself. */
+/** Returns undefined if `key` is not a proposal's main record. */
 export function proposalIdOf(key: Key): number | undefined {
   const digits = key.startsWith(PROPOSAL_ROOT) && /\/(\d{16})$/.exec(key)?.[1];
   return digits ? Number(digits) : undefined;
@@ -83,7 +85,7 @@ export function parseProposal(record: Uint8Array): Proposal {
   return decodeJson<Proposal>(record);
 }
 
-/** A line of JSON, then the bytes. */
+/** Serializes content as one line of JSON metadata followed by the value. */
 export function contentRecord({ value, contentType, sha256, source }: ConfigContent): Uint8Array {
   return Buffer.concat([Buffer.from(`${JSON.stringify({ contentType, sha256, source })}\n`), value]);
 }
@@ -95,12 +97,12 @@ export function parseContent(record: Uint8Array): ConfigContent {
   return { ...head, value: bytes.subarray(end + 1) };
 }
 
-/** It has its contents, and may be renewed. */
+/** Returns true if the proposal is still unpublished, so its content is stored and it can be renewed. */
 export function isUnpublished({ state }: Proposal): boolean {
   return state === 'WAITING' || state === 'OUTDATED';
 }
 
-/** When something is to become of it by itself; Infinity: never. */
+/** Returns the time of the proposal's next scheduled transition, or Infinity if there is none. */
 export function nextTimeOf({ state, isDue, terms }: Proposal): number {
   if (state !== 'WAITING' && state !== 'TEMPORARY') return Number.POSITIVE_INFINITY;
   return (isDue ? terms.untilMs : terms.atMs) || Number.POSITIVE_INFINITY;
@@ -108,7 +110,7 @@ export function nextTimeOf({ state, isDue, terms }: Proposal): number {
 
 type Changing = { readonly changes: readonly (DocumentName & { readonly derived?: boolean | undefined })[] };
 
-/** @param proposal undefined: it is not known, which only those are told who have the verb for something */
+/** @param proposal undefined if it does not exist. Only callers with `verb` on some document may learn that. */
 export function needsFor(verb: VerbOf<'config'>, proposal: Changing | undefined): Need[] {
   if (!proposal) return [need.some({ kind: 'config', verb, ...allNames })];
   return proposal.changes.flatMap(({ namespace, key, derived }) =>

@@ -1,4 +1,4 @@
-/** Changes of documents that take effect together, as the log has them: merged, checked, and with their final bytes. */
+/** A publication is an atomic set of document changes, in its log form: merged, validated and with final values. */
 import type { Revision } from '../../base/ids.js';
 import { type Need, need } from './grant.js';
 import type { Source } from './layers.js';
@@ -7,7 +7,7 @@ export interface ConfigContent {
   readonly value: Uint8Array;
   readonly contentType: string;
   readonly sha256: string;
-  /** Of a layered document: what the value was merged from. */
+  /** For a layered document, the layers and overrides that the value was merged from. */
   readonly source?: Source | undefined;
 }
 
@@ -16,9 +16,9 @@ export interface ConfigChange {
   readonly key: string;
   readonly content: ConfigContent | 'delete';
   readonly ifVersion: number | undefined;
-  /** The caller has not named it: it builds on a document that changes. Such changes come last. */
+  /** Set if the document changes only because one of its layers does. Derived changes come last. */
   readonly derived?: true | undefined;
-  /** Set if an existing document keeps its content type. A new document gets this one. */
+  /** If set, an existing document keeps its content type, and a new document gets this one. */
   readonly defaultType?: string | undefined;
 }
 
@@ -26,7 +26,7 @@ interface Documents {
   config(namespace: string, key: string): { readonly contentType: string } | undefined;
 }
 
-/** Fills in the content type that the document keeps. Returns the same object if it is already correct. */
+/** Fills in the document's existing content type. Returns the same object if the type is already correct. */
 export function withKeptType<Change extends ConfigChange>(change: Change, documents: Documents): Change {
   const { namespace, key, content, defaultType } = change;
   if (defaultType === undefined || content === 'delete') return change;
@@ -44,15 +44,15 @@ export interface ConfigPrecondition {
   readonly version: number;
 }
 
-/** What releases would refuse otherwise. */
+/** Flags that force a publication past conflicts with releases. */
 export interface Insistence {
-  /** Open releases of its documents are taken back. */
+  /** Abort any open releases of the changed documents. */
   readonly replace?: boolean | undefined;
-  /** It may have contents that a guard has taken back. */
+  /** Allow content that canary analysis has rolled back before. */
   readonly again?: boolean | undefined;
 }
 
-/** Without what is false, so that commands do not grow by it. */
+/** Omits flags that are false, to keep commands small. */
 export function insistenceOf({ replace, again }: Insistence): Insistence {
   return { replace: replace || undefined, again: again || undefined };
 }
@@ -60,18 +60,21 @@ export function insistenceOf({ replace, again }: Insistence): Insistence {
 export interface Publication extends Insistence {
   readonly changes: readonly ConfigChange[];
   readonly preconditions: readonly ConfigPrecondition[];
-  /** The revision by whose schemas and layers it was prepared. Undefined: the member knew of none that apply. */
+  /** The revision whose schemas and layers were used to prepare the publication. Undefined if none applied. */
   readonly preparedAt?: Revision | undefined;
 }
 
-/** What history says of a publication. */
+/** The metadata that the version history records for a publication. */
 export interface Label {
   readonly author: string;
   readonly comment: string;
   readonly publishedAtMs: number;
 }
 
-/** Who has built a document on a layer has agreed to follow it, so derived changes need no right. */
+/**
+ * Returns the permissions that a publication requires. Derived changes require none, because a document that uses a
+ * layer has opted in to its changes.
+ */
 export function needsOf({ changes, preconditions }: Publication): Need[] {
   return [
     ...changes.filter(({ derived }) => !derived).map(({ namespace, key }) => need.document('write', namespace, key)),

@@ -1,9 +1,9 @@
 import type { Need } from './grant.js';
 import type { Rights } from './rights.js';
 
-/** Decides what goes into one answer, and remembers that something did not. */
+/** Filters one response by the caller's permissions, and records whether anything was omitted. */
 export class ReadFilter {
-  /** What the first thing that was left out would have needed. */
+  /** The permission that the first omitted item would have required. */
   lacked: Need | undefined;
 
   constructor(readonly rights: Rights) {}

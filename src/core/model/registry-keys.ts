@@ -1,7 +1,10 @@
 /**
- * Where services are in the key space. Instances, as proto3 JSON: `/quorate/registry/{namespace}/{service}/{instance}`; those whose lease has ended, while
- * the guard remembers them, under `/quorate/guard/` in the same way. Settings, as proto3 JSON: `/quorate/service/{namespace}/{service}`. How far the instances of
- * a service are made to pass that has lost its checks: `/quorate/passing/{namespace}/{service}`. What operators have set of instances: under `/quorate/mark/`.
+ * The key layout of the service registry:
+ * - `/quorate/registry/{namespace}/{service}/{instance}`: instances, as proto3 JSON
+ * - `/quorate/guard/…`: recently expired instances, for self-preservation
+ * - `/quorate/mark/…`: status overrides
+ * - `/quorate/service/{namespace}/{service}`: service settings, as proto3 JSON
+ * - `/quorate/passing/{namespace}/{service}`: the cursor for resetting health after a service's checks are removed
  */
 import type { Key } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
@@ -12,44 +15,44 @@ export const SERVICE_ROOT = '/quorate/service/';
 export const PASSING_ROOT = '/quorate/passing/';
 export const MARK_ROOT = '/quorate/mark/';
 
-/** All instances of all services. */
+/** The key range of all instances. */
 export const registrySpan = prefixRange(REGISTRY_ROOT as Key);
 
 export function instanceKey(namespace: string, service: string, instance: string): Key {
   return `${REGISTRY_ROOT}${namespace}/${service}/${instance}` as Key;
 }
 
-/** Prefix of all instances of a service. */
+/** Returns the key prefix of a service's instances. */
 export function servicePrefix(namespace: string, service: string): Key {
   return `${REGISTRY_ROOT}${namespace}/${service}/` as Key;
 }
 
-/** Prefix of all instances of a namespace. */
+/** Returns the key prefix of a namespace's instances. */
 export function namespacePrefix(namespace: string): Key {
   return `${REGISTRY_ROOT}${namespace}/` as Key;
 }
 
-/** Where an instance is remembered whose lease has ended. */
+/** Returns the key of the self-preservation record for an expired instance. */
 export function guardKey(instance: Key): Key {
   return `${GUARD_ROOT}${instance.slice(REGISTRY_ROOT.length)}` as Key;
 }
 
-/** Where it is kept what an operator has set of an instance. */
+/** Returns the key of an instance's status override. */
 export function markKey(instance: Key): Key {
   return `${MARK_ROOT}${instance.slice(REGISTRY_ROOT.length)}` as Key;
 }
 
-/** Where the settings of a service are. */
+/** Returns the key of a service's settings. */
 export function settingsKey(namespace: string, service: string): Key {
   return `${SERVICE_ROOT}${namespace}/${service}` as Key;
 }
 
-/** `{namespace}/{service}` of the key of an instance, listed or remembered, whose root has so many characters. */
+/** Extracts `{namespace}/{service}` from an instance or self-preservation key whose prefix has length `rootLength`. */
 export function serviceOf(key: Key, rootLength: number): string {
   return key.slice(rootLength, key.lastIndexOf('/'));
 }
 
-/** Undefined: not the key of an instance. */
+/** Returns undefined if `key` is not an instance key. */
 export function parseInstanceKey(key: Key): { namespace: string; service: string; instance: string } | undefined {
   if (!key.startsWith(REGISTRY_ROOT)) return undefined;
   const [namespace, service, instance, more] = key.slice(REGISTRY_ROOT.length).split('/', 4);
@@ -57,7 +60,7 @@ export function parseInstanceKey(key: Key): { namespace: string; service: string
   return { namespace, service, instance };
 }
 
-/** "namespace/service/instance" of the key of an instance. */
+/** Extracts `{namespace}/{service}/{instance}` from an instance key. */
 export function instancePath(key: Key): string {
   return key.slice(REGISTRY_ROOT.length);
 }

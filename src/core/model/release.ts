@@ -1,6 +1,7 @@
 /**
- * A release: changes of one namespace that go to some consumers first, and then to all or back. It is JSON at
- * `/quorate/release/{namespace}/{id, 16 digits}`; its contents are history records that name it. The documents themselves stay as they are until it is for all.
+ * A canary release is a set of changes in one namespace that goes to some consumers first and is then promoted or
+ * aborted. It is stored as JSON at `/quorate/release/{namespace}/{id, 16 digits}`. Its content is in history records
+ * that carry its id. The documents themselves do not change until the release is promoted.
  */
 import { decodeJson } from '../../base/bytes.js';
 import type { Key } from '../../base/ids.js';
@@ -9,39 +10,49 @@ import { type Metadata, metadataFilter } from './expression.js';
 export const RELEASE_ROOT = '/quorate/release/';
 const ID_DIGITS = 16;
 
-/** Places have 48 bits. As a limit, this one lets everybody in. */
+/**
+ * A consumer's place is a 48-bit hash that orders it for canary selection. As a limit, this value selects all
+ * consumers.
+ */
 export const LAST_PLACE = 2 ** 48 - 1;
-/** The limit that lets nobody in. */
+/** The limit that selects no consumers. */
 export const NO_PLACE = -1;
 
-/** WAITING: it stays with those who have it, and only a person moves it on. */
+/** WAITING means paused until an operator acts, FOR_ALL means promoted, and TAKEN_BACK means aborted or rolled back. */
 export type ReleaseState = 'RUNNING' | 'WAITING' | 'FOR_ALL' | 'TAKEN_BACK';
 
-/** All conditions given must hold; none selects everybody. */
+/** The consumers that a step targets. All given conditions must match. With no conditions, every consumer matches. */
 export interface Audience {
-  /** `{namespace}/{service}`. */
+  /** Service names in the form `{namespace}/{service}`. */
   readonly services: readonly string[];
   readonly zones: readonly string[];
   readonly versions: readonly string[];
-  /** Over labels, and over `zone`, `version` and `instance` where no label has that name; as in expression.ts. */
+  /**
+   * Selector expressions (expression.ts) over labels. `zone`, `version` and `instance` are available as implicit
+   * labels.
+   */
   readonly expressions: readonly string[];
 }
 
 export interface Step {
   readonly who: Audience;
-  /** At most one of the two is not 0; with neither, the step is for its whole audience. */
+  /** Only one of `count` and `percent` may be nonzero. If both are 0, the step selects its whole audience. */
   readonly count: number;
   readonly percent: number;
-  /** The fact (see `factsOf`) that gives a consumer its place; empty: its name does. */
+  /**
+   * The attribute (see `attributesOf`) that is hashed to get a consumer's place. If empty, the consumer's name is used.
+   */
   readonly by: string;
-  /** Good time after which the guard goes on; 0 without a guard. */
+  /** How long the analysis must be healthy before the release advances. 0 without canary analysis. */
   readonly forMs: number;
 }
 
-/** Changes to the canaries that a release lists by place. Unlike a limit, a list admits no consumer that starts later. */
+/**
+ * Changes to a release's explicit list of canary places. Unlike a limit, the list admits no consumers that start later.
+ */
 export interface Pins {
   readonly added: readonly number[];
-  /** Canaries that left and were replaced. If one returns, it gets the stable version. */
+  /** Canaries that left and were replaced. A removed canary that returns gets the stable version. */
   readonly removed: readonly number[];
 }
 
@@ -51,7 +62,7 @@ export interface Selection {
   readonly pins?: Pins | undefined;
 }
 
-/** A selection that is in force from `revision` on. */
+/** A selection that applies from `revision` on. */
 export interface Admission extends Selection {
   readonly step: number;
   readonly revision: number;
@@ -60,38 +71,40 @@ export interface Admission extends Selection {
 export interface ReleasedVersion {
   readonly key: string;
   readonly version: number;
-  /** The version for all when the release began, which may be a deletion; 0: there never was one. */
+  /** The stable version when the release started, which may be a deletion, or 0 if there was none. */
   readonly base: number;
-  /** The last revision in which an earlier release on the same base was taken back; 0: none was. */
+  /** The last revision at which an earlier release with the same base was aborted, or 0 if none was. */
   readonly takenBackAt: number;
-  /** It is in the release because it builds on a document that is. */
+  /** Set if the document is in the release only because one of its layers is. */
   readonly derived?: true;
 }
 
 export interface Guard {
-  /** So many consumers may refuse the release without its being taken back. */
+  /** The number of canaries that may reject the release without triggering a rollback. */
   readonly acceptRefusals: number;
 }
 
 export interface Release {
   readonly namespace: string;
-  /** The revision in which it began. */
+  /** The revision at which the release started. */
   readonly id: number;
   readonly versions: readonly ReleasedVersion[];
   readonly steps: readonly Step[];
-  /** Append-only: one for each step, and one each time that a step is refilled. */
+  /** The history of canary selections. An entry is appended for each step and each refill. */
   readonly admissions: readonly Admission[];
-  /** Set from level `canaryAccuracy` on. Older releases select by limits and labels only, and are analysed without a baseline. */
+  /**
+   * Set from feature level `canaryAccuracy` on. Older releases select only by limits and labels, and have no baseline.
+   */
   readonly pinned?: true;
-  /** Part of every place, so that not always the same consumer is first. */
+  /** Mixed into the hash of every place, so that different releases pick different canaries. */
   readonly salt: string;
-  /** Undefined: only people move it. */
+  /** The canary analysis settings, or undefined for a manual release. */
   readonly guard: Guard | undefined;
   readonly author: string;
   readonly comment: string;
   readonly beganAtMs: number;
   readonly state: ReleaseState;
-  /** Of the last change: its revision and wall-clock time, who made it, and why. */
+  /** The last transition: its revision, wall-clock time, author and reason. */
   readonly movedAt: number;
   readonly movedAtMs: number;
   readonly movedBy: string;
@@ -103,7 +116,7 @@ export function releasePrefix(namespace: string): Key {
   return `${RELEASE_ROOT}${namespace}/` as Key;
 }
 
-/** What follows the root in the keys of all records of a release. */
+/** Returns the key suffix that all records of a release share. */
 export function releasePath(namespace: string, id: number): string {
   return `${namespace}/${String(id).padStart(ID_DIGITS, '0')}`;
 }
@@ -120,12 +133,12 @@ export function parseRelease(record: Uint8Array): Release {
   return decodeJson<Release>(record);
 }
 
-/** It has not ended. */
+/** Returns true if the release is running or paused. */
 export function isOpen({ state }: Release): boolean {
   return state === 'RUNNING' || state === 'WAITING';
 }
 
-/** Index of the last step that was taken. */
+/** Returns the zero-based index of the current step. */
 export function currentStep({ admissions }: Release): number {
   return admissions.at(-1)?.step ?? 0;
 }
@@ -134,7 +147,7 @@ export function currentLimit({ admissions }: Release): number {
   return admissions.at(-1)?.limit ?? NO_PLACE;
 }
 
-/** What the rules of a release ask of a consumer. */
+/** The attributes of a consumer that canary selection uses. */
 export interface Candidate {
   readonly service: string;
   readonly instance: string;
@@ -164,21 +177,21 @@ function audienceFilter({ services, zones, versions, expressions }: Audience): (
     conditions.every((fulfilled) => fulfilled(factsOf(candidate)));
 }
 
-/** The facts that expressions and `by` can refer to. */
+/** Returns the attributes that expressions and `by` can refer to. */
 export function factsOf({ zone, version, instance, labels }: Candidate): Metadata {
   return { ...(zone && { zone }), ...(version && { version }), ...(instance && { instance }), ...labels };
 }
 
 export interface Membership {
-  /** The revision since which the consumer is in the release, or was until its end. */
+  /** The revision at which the consumer joined the release. */
   readonly enteredAt?: number;
-  /** The revision in which it was replaced, unless it has been selected again. */
+  /** The revision at which the consumer was replaced as a canary, unless it has been selected again. */
   readonly removedAt?: number;
 }
 
 /**
- * Replays the admissions for one consumer.
- * @param placeOf its place under the release's salt, by a fact or (empty) by its name; undefined if it has none
+ * Replays the admissions to determine whether a consumer is in the release.
+ * @param placeOf returns the consumer's salted place for an attribute (empty for its name), or undefined if it has none
  */
 export function membershipOf(
   { steps, admissions }: Release,
@@ -213,7 +226,7 @@ export function hasReplacedCanaries({ admissions }: Release): boolean {
   return admissions.some(({ pins }) => pins?.removed.length);
 }
 
-/** The places that are pinned by a step, or by earlier steps with the same audience and `by`. */
+/** Returns the places pinned by a step, or by earlier steps with the same audience and `by`. */
 export function pinnedPlaces({ steps, admissions }: Pick<Release, 'steps' | 'admissions'>, index: number): Set<number> {
   const scopes = steps.map(({ who, by }) => JSON.stringify([who, by]));
   const places = new Set<number>();

@@ -1,4 +1,4 @@
-/** What some grants allow together. */
+/** The effective permissions of a set of grants. */
 import type { Key } from '../../base/ids.js';
 import { type Interval, RangeSet } from '../../base/range-set.js';
 import { ABOVE_ALL_KEYS, prefixEnd, RESERVED_BOUND, RESERVED_ROOT, upperBound } from '../../base/ranges.js';
@@ -12,19 +12,19 @@ export const unreserved = new RangeSet([
   ['', RESERVED_ROOT],
   [RESERVED_BOUND, ABOVE_ALL_KEYS],
 ]);
-/** Documents and instances as raw keys. */
+/** The name of the range set that holds the raw keys of readable documents and instances. */
 const VIEWS = 'views';
 
-/** Never changes: what was found out about one stays true. */
+/** An immutable set of permissions. Checks against an instance can therefore be cached. */
 export class Rights {
   static readonly all = new Rights(true, new Map());
   static readonly none = new Rights(false, new Map());
 
-  /** Asked with every call of etcd's API. */
+  /** Kept in separate fields, because every etcd request checks them. */
   private readonly readable: RangeSet;
   private readonly writable: RangeSet;
 
-  /** @param sets names by `kind verb`; of a kind without names, all of them */
+  /** @param sets the allowed names, keyed by `kind verb`. A kind without names has the full range. */
   private constructor(
     readonly isAdmin: boolean,
     private readonly sets: ReadonlyMap<string, RangeSet>,
@@ -33,7 +33,7 @@ export class Rights {
     this.writable = this.set('key write');
   }
 
-  /** @param isNamed they are a user's */
+  /** @param isNamed true if the grants belong to an authenticated user */
   static of(grants: readonly Grant[], isNamed: boolean): Rights {
     if (grants.some(({ kind }) => kind === 'admin')) return Rights.all;
     const lists = new Map<string, Interval[]>();
@@ -72,7 +72,7 @@ export class Rights {
     return (need.verb === 'write' || this.reads(need)) && (need.verb === 'read' || this.writes(need));
   }
 
-  /** Whether they allow it for a name for which `before` do not. */
+  /** Returns true if these permissions allow `need` for at least one name for which `before` does not. */
   exceed(before: Rights, need: NamedGrant): boolean {
     const all = new RangeSet([intervalOf(need)]);
     const namesOf = (rights: Rights) =>
@@ -81,23 +81,25 @@ export class Rights {
     return JSON.stringify(had.union(namesOf(this))) !== JSON.stringify(had);
   }
 
-  /** What allows() says of writing one key. Every member asks it for every put. */
+  /** A fast path of allows() for writing one key. Every member calls it for every put. */
   writesKey(key: Key): boolean {
     return this.isAdmin || (!key.startsWith(RESERVED_ROOT) && this.writable.has(key));
   }
 
-  /** Undefined: it is allowed. */
+  /** Returns `need` if that permission is missing, or undefined if it is allowed. */
   lacks(need: Need): Need | undefined {
     return this.allows(need) ? undefined : need;
   }
 
-  /** The range may be read, if at all, without what lies under the reserved root: "all keys" opens no documents. */
+  /**
+   * Returns true if reads of the range must skip the reserved prefix. A grant for all keys does not expose documents.
+   */
   hidesReserved({ key, end }: Names): boolean {
     if (this.isAdmin || end === undefined) return false;
     return key < RESERVED_BOUND && upperBound(key, end) > RESERVED_ROOT && !isReserved(key, end);
   }
 
-  /** The keys that may be read, documents and instances among them. */
+  /** The readable keys, including the raw keys of readable documents and instances. */
   get readableKeys(): RangeSet {
     return this.isAdmin ? new RangeSet([everything]) : this.readable.intersection(unreserved).union(this.set(VIEWS));
   }
@@ -124,7 +126,7 @@ function covers(set: RangeSet, key: Key, end: Key | undefined): boolean {
   return end === undefined ? set.has(key) : set.covers(key || allNames.key, upperBound(key, end));
 }
 
-/** All of the range. */
+/** Returns true if the entire range is under the reserved prefix. */
 function isReserved(key: Key, end: Key | undefined): boolean {
   return key.startsWith(RESERVED_ROOT) && upperBound(key, end) <= RESERVED_BOUND;
 }

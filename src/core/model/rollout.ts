@@ -1,21 +1,24 @@
-/** How a release goes out. */
+/** The steps and analysis settings of a canary release. */
 import { type Guard, LAST_PLACE, NO_PLACE, type Selection, type Step } from './release.js';
 
 export interface Rollout {
   readonly steps: readonly Step[];
-  /** Undefined: only people move it. */
+  /** The canary analysis settings, or undefined for a manual release. */
   readonly guard: Guard | undefined;
 }
 
-/** All that the machine needs to begin. The selection is that of the first step; if it is empty, the leader fills it. */
+/**
+ * The input for starting a release. The selection is for the first step. If it is empty, the leader fills it in later.
+ */
 export interface ReleasePlan extends Rollout, Selection {
   readonly salt: string;
 }
 
 /**
- * For releases that are not `pinned`. The limit that lets in as many as the step asks for: the k-th lowest place.
- * @param places of the step's audience, rising
- * @param tooMany they are only a part of it
+ * Returns the limit that admits as many consumers as the step asks for, which is the kth lowest place. Only for
+ * releases that are not `pinned`.
+ * @param places the places of the step's audience, ascending
+ * @param tooMany true if `places` was truncated
  */
 export function limitFor(step: Step, places: readonly number[], tooMany: boolean): number {
   if (isForWholeAudience(step)) return LAST_PLACE;
@@ -26,9 +29,9 @@ export function limitFor(step: Step, places: readonly number[], tooMany: boolean
 /** The consumers in a step's audience that have the same place, and so are selected together. */
 export interface Group {
   readonly place: number;
-  /** One of them is in the release already. */
+  /** True if any consumer in the group is already in the release. */
   readonly admitted: boolean;
-  /** One of them fails its health checks, so it would show nothing about the release. */
+  /** True if any consumer in the group is failing its health checks, which makes it useless as a canary. */
   readonly failing: boolean;
 }
 
@@ -36,12 +39,13 @@ export interface Group {
 const maxPinnedShare = 100;
 
 /**
- * Selects the canaries of a step: first those that have the release, then healthy consumers, each by rising place.
+ * Selects the canaries of a step: first the consumers that already have the release, then healthy ones, each in order
+ * of place.
  *
- * A count only pins places, so it is a cap. A percentage also has a limit of at most that share of all places, which admits about that share of the
- * consumers that start later.
+ * A count step only pins places, so the count is a hard cap. A percentage step also sets a limit of at most that share
+ * of all places, which admits roughly that share of the consumers that start later.
  * @param pinned see `pinnedPlaces`
- * @param isComplete false if the census missed consumers, so that an absent canary may still be running
+ * @param isComplete false if the consumer list is incomplete, so an absent canary may still be running
  */
 export function select(
   step: Step,
@@ -66,7 +70,7 @@ export function select(
   return { limit, pins: { added, removed: isComplete ? absent : [] } };
 }
 
-/** Whether a running step has lost more than a tenth of its size, through canaries that left or through scale-out. */
+/** Returns true if a running step has under 90% of its target size, because canaries left or the service scaled out. */
 export function needsRefill(step: Step, groups: readonly Group[]): boolean {
   const admitted = groups.filter((group) => group.admitted).length;
   return !isForWholeAudience(step) && 10 * admitted < 9 * sizeOf(step, groups.length);

@@ -1,34 +1,38 @@
 /**
- * How secrets and their keys are stored. A master key, which is only in the members' files, wraps the data keys of each namespace; the newest of those seals
- * values. The records are JSON: the names of their fields are part of the format.
+ * The storage format for secrets, which use envelope encryption. A master key, kept only in the members' key files,
+ * wraps each namespace's data keys. The newest data key encrypts new values. The records are JSON, so their field names
+ * are part of the format.
  */
 import type { Key } from '../../base/ids.js';
 
 export const MASTER_KEY_RECORD = '/quorate/master-key' as Key;
 export const DATA_KEY_ROOT = '/quorate/secret/' as Key;
 export const KEYED_HASH = 'hmac:';
-/** What sealed bytes begin with, for those who get them without their history record. */
+/** The prefix of an encrypted value. It lets readers recognize a secret without its history record. */
 export const SEALED_MARK = Buffer.from('quorate:sealed:1\0');
 
 export interface MasterKeyId {
   readonly name: string;
-  /** Tells two keys of one name apart. */
+  /** Distinguishes different keys that have the same name. */
   readonly fingerprint: string;
 }
 
 export interface DataKeyName {
   readonly namespace: string;
-  /** From 1. */
+  /** The key's sequence number within its namespace, starting at 1. */
   readonly number: number;
 }
 
 export interface WrappedKey extends DataKeyName {
   readonly master: MasterKeyId;
-  /** Base64. */
+  /** The encrypted data key in base64. */
   readonly wrapped: string;
 }
 
-/** The kind of its hash says so. No caller chooses that, and whatever copies a content takes it along. */
+/**
+ * A secret is identified by its keyed hash. Clients cannot set the hash, and it is preserved whenever content is
+ * copied.
+ */
 export function isSecret(content: { readonly sha256: string } | undefined): boolean {
   return content?.sha256.startsWith(KEYED_HASH) ?? false;
 }

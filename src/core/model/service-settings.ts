@@ -1,4 +1,4 @@
-/** Settings of services in their two forms: the proto3 JSON that the key space holds, and the message of the API. */
+/** Converts service settings between the API message and the proto3 JSON stored in the key space. */
 import { AssertionFailure } from '../../base/assert.js';
 import { decodeJson } from '../../base/bytes.js';
 import { QuorateError } from '../../base/errors.js';
@@ -8,14 +8,17 @@ import { checkChecks, type HealthCheckJson, healthCheckFromJson, healthCheckJson
 import type { KeyVersion } from './key-version.js';
 import { checkNamespace, checkServiceName, checkSpan, shown } from './validate.js';
 
-/** How consumers may choose among instances. */
+/** The supported load balancing policies. */
 const policies = ['pick_first', 'round_robin', 'weighted_round_robin', 'least_request', 'consistent_hash'];
 
-/** What a service has that says nothing. The replicated state goes by it, so all members must have the same: another value asks for a level (src/base/levels.ts). */
+/**
+ * Defaults for a service without settings. The state machine depends on them, so changing a value requires a feature
+ * level (src/base/levels.ts).
+ */
 const defaultPolicy = 'weighted_round_robin';
 export const guardDefaults = { off: false, percent: 50, atLeast: 3, windowMs: 30_000, holdMs: 600_000 } as const;
 
-/** proto3 JSON of settings: absent means the field's default; 64-bit numbers are strings. */
+/** Stored settings as proto3 JSON. Zero values are omitted, and 64-bit integers are strings. */
 interface SettingsJson {
   readonly namespace: string;
   readonly name: string;
@@ -48,7 +51,9 @@ export function checkSettings(settings: ServiceSettings): void {
   checkChecks(settings.checks, 'settings.checks');
 }
 
-/** The bytes that the key space keeps of checked settings: fields in number order, defaults filled in. The key has the version. */
+/**
+ * Serializes validated settings, with fields in protobuf order and defaults filled in. The version comes from the key.
+ */
 export function settingsJson(settings: ServiceSettings): Buffer {
   const { guard } = settings;
   const json: SettingsJson = {
@@ -67,7 +72,7 @@ export function settingsJson(settings: ServiceSettings): Buffer {
   return Buffer.from(JSON.stringify(json));
 }
 
-/** The settings of a service; undefined: nobody has set any. */
+/** Returns a service's settings, or the defaults if `version` is undefined. */
 export function settingsFromVersion(namespace: string, name: string, version: KeyVersion | undefined): ServiceSettings {
   const json = version ? parse(version) : undefined;
   const guard = json?.guard;
@@ -91,6 +96,6 @@ function parse({ key, value }: KeyVersion): SettingsJson {
   try {
     return decodeJson<SettingsJson>(value);
   } catch (cause) {
-    throw new AssertionFailure(`the value of ${key} is not JSON, though only the registry writes it: ${String(cause)}`);
+    throw new AssertionFailure(`the registry record ${key} is not valid JSON: ${String(cause)}`);
   }
 }

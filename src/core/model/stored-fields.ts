@@ -11,8 +11,8 @@ export class StoredFields {
   private readonly json: Json;
 
   /**
-   * @param problems receives one message per invalid field; messages name the field and never quote its value
-   * @param path of this object in the record; empty for the record itself
+   * @param problems receives one message per invalid field. Messages name the field and never quote its value.
+   * @param path the path of this object within the record, or empty for the record itself
    */
   constructor(
     value: unknown,
@@ -42,7 +42,7 @@ export class StoredFields {
     return problem;
   }
 
-  /** Returns the problem if the field is present and not a string. For fields whose value cannot be guessed. */
+  /** Returns a problem if the field is present but not a string. Use it for fields that cannot be safely coerced. */
   problemUnlessText(name: string): string | undefined {
     const value = this.json[name];
     return value === undefined || typeof value === 'string' ? undefined : this.report(name, 'a string');
@@ -68,7 +68,7 @@ export class StoredFields {
     return typeof value === 'string' && Number.isFinite(Number(value)) ? Number(value) : undefined;
   }
 
-  /** Other numbers are rounded and clamped. */
+  /** Non-integer and out-of-range numbers are rounded and clamped. */
   integer(name: string, min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER): number | undefined {
     const value = this.number(name);
     if (value === undefined) return undefined;

@@ -1,25 +1,25 @@
-/** Users, roles and tokens, as the machine keeps them. */
+/** Users, roles and tokens as stored in the state machine. */
 import type { Principal } from '../../base/ids.js';
 import type { Grant } from './grant.js';
 
-/** Who has it may do everything, whether it was made or not (etcd). */
+/** The role with full access. As in etcd, it works without having been created. */
 export const ROOT_ROLE = 'root';
-/** The administrator that etcd's tools make. */
+/** The administrator account that etcd's tools create. */
 export const ROOT_USER = 'root';
-/** What callers without a name may do, and so everybody. */
+/** The role of anonymous callers. Its grants also apply to every authenticated user. */
 export const ANONYMOUS_ROLE = 'anonymous';
-/** What DNS tells. */
+/** The role that determines which services DNS queries can see. */
 export const DNS_ROLE = 'dns';
 
 export interface User {
-  /** Also the principal of its certificates. */
+  /** The user's id, which is also the principal for the user's client certificates. */
   readonly id: Principal;
   readonly name: string;
-  /** Sorted. */
+  /** The user's role names, sorted. */
   readonly roles: readonly string[];
-  /** Whose account it is: in a review, the accounts of one person count as one. Undefined: the person is called like the user. */
+  /** The person who owns this account. Reviews count all accounts of one person as one. Defaults to the user name. */
   readonly person?: string | undefined;
-  /** Each password is a principal of its own, so that sessions end with it. */
+  /** Each password is a separate principal, so that changing it invalidates its sessions. */
   readonly password?: { readonly id: Principal; readonly hash: string } | undefined;
 }
 
@@ -31,12 +31,12 @@ export interface Role {
 export interface Token {
   readonly id: Principal;
   readonly user: string;
-  /** Among those of its user. */
+  /** The token's name, unique per user. */
   readonly name: string;
-  /** Of its secret, hex. */
+  /** The hex hash of the token's secret. */
   readonly sha256: string;
-  /** It may do what these allow and its user may, too. */
+  /** The token's effective permissions are the intersection of these grants and its user's. */
   readonly grants: readonly Grant[];
-  /** Milliseconds since 1970. */
+  /** The expiry time in Unix milliseconds. */
   readonly expiresAtMs: number;
 }

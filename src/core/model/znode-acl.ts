@@ -17,10 +17,10 @@ export type Acl = readonly AclEntry[];
 
 export const OPEN_ACL: Acl = [{ permissions: Permission.all, scheme: 'world', id: 'anyone' }];
 export const READ_ONLY_ACL: Acl = [{ permissions: Permission.read, scheme: 'world', id: 'anyone' }];
-/** Of administrators: no ACL holds them back. */
+/** The identity of administrators, which bypasses all ACLs. */
 export const SUPER: Identity = { scheme: 'super', id: '' };
 
-/** @param permissions one of them is enough */
+/** @param permissions a bit mask. Any one of its permissions is enough. */
 export function permits(acl: Acl, permissions: number, identities: readonly Identity[]): boolean {
   if (acl === OPEN_ACL || identities.some(({ scheme }) => scheme === SUPER.scheme)) return true;
   return acl.some(
@@ -45,8 +45,8 @@ function subnetOf(text: string): { address: number; bits: number } | undefined {
 }
 
 /**
- * The ACL to store for one that a client has sent; undefined: it is invalid.
- * @param own what the scheme `auth` stands for
+ * Resolves an ACL from a client to its stored form. Returns undefined if the ACL is invalid.
+ * @param own the caller's identities, which replace entries with the `auth` scheme
  */
 export function resolvedAcl(sent: Acl, own: readonly Identity[]): Acl | undefined {
   if (isOpen(sent)) return OPEN_ACL;
@@ -75,7 +75,7 @@ function isOpen(acl: Acl): boolean {
   return only?.permissions === Permission.all && only.scheme === 'world' && only.id === 'anyone';
 }
 
-/** In the log and on disk the open ACL, which nearly all nodes have, is an empty list. */
+/** Encodes the open ACL, which nearly all znodes have, as an empty list for the log and for storage. */
 export function packedAcl(acl: Acl): AclEntry[] {
   return isOpen(acl) ? [] : [...acl];
 }

@@ -1,15 +1,15 @@
-/** Paths of ZooKeeper's nodes. The path of a znode is its key, so it has one character for each byte of UTF-8. */
+/** ZooKeeper paths. A znode's path is its key, so the string has one character per UTF-8 byte. */
 import { type Key, keyBytes } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { RESERVED_ROOT } from '../../base/ranges.js';
 
 export const ROOT = '/' as Key;
-/** Always there, empty and read-only. Curator would connect to any address that it finds in the second. */
+/** These znodes always exist and are empty and read-only. Curator would connect to any address in /zookeeper/config. */
 export const systemPaths = ['/zookeeper', '/zookeeper/config', '/zookeeper/quota'] as Key[];
 
 const segments = new RegExp(String.raw`^(?:/(?!\.\.?(?:/|$))[ -.0-~\x80-\xff]+){1,${limits.znodeDepth}}$`);
 const beyondAscii = /[\x80-\xff]/;
-/** Bytes that are no UTF-8 are decoded to U+FFFD, which is among these. */
+/** Characters that ZooKeeper forbids. Invalid UTF-8 decodes to U+FFFD, which is in this set. */
 const forbidden = /[\x80-\x9f\ud800-\uf8ff\ufff0-\uffff]/;
 const setApart = new RegExp(`^(?:/zookeeper|${RESERVED_ROOT.slice(0, -1)})(?:/|$)`);
 
@@ -18,12 +18,14 @@ export function isPath(key: Key): boolean {
   return !beyondAscii.test(key) || !forbidden.test(keyBytes(key).toString());
 }
 
-/** All that ZooKeeper asks of a path before it looks for the parent. */
+/** The only validation that ZooKeeper does on a path before it looks up the parent. */
 export function namesParent(path: Key): boolean {
   return path.includes('/') && !path.includes('\0');
 }
 
-/** Keys there are no znodes, and no znode can be made there. */
+/**
+ * Returns true for keys under /zookeeper or the reserved prefix. They are not znodes, and none can be created there.
+ */
 export function isSetApart(key: Key): boolean {
   return setApart.test(key);
 }
@@ -41,7 +43,7 @@ export function parentOf(path: Key): Key {
   return slash > 0 ? (path.slice(0, slash) as Key) : ROOT;
 }
 
-/** What the paths of its children begin with. */
+/** Returns the common prefix of the paths of a znode's children. */
 export function childPrefix(path: Key): Key {
   return path === ROOT ? ROOT : (`${path}/` as Key);
 }

@@ -1,4 +1,4 @@
-/** ZooKeeper's nodes: what is kept of one beside its key, and what can be done to it. Codes are those of the protocol. */
+/** Znode metadata and operations. The error codes are those of the ZooKeeper protocol. */
 import type { Key, LeaseId } from '../../base/ids.js';
 import { type Need, need } from './grant.js';
 import { type Acl, OPEN_ACL } from './znode-acl.js';
@@ -29,13 +29,13 @@ export type EventType = (typeof EventType)[keyof typeof EventType];
 export interface ZnodeEvent {
   readonly type: EventType;
   readonly path: Key;
-  /** Only who may read a node is told of it. */
+  /** The znode's ACL. Only clients with read permission are notified. */
   readonly acl: Acl;
-  /** Undefined: the children of the parent are as they were. */
+  /** The parent's ACL, or undefined if the parent's children did not change. */
   readonly parentAcl: Acl | undefined;
 }
 
-/** What an import carries over. Times are of the leader's wall clock. */
+/** The znode metadata that an import preserves. Timestamps come from the leader's wall clock. */
 export interface ZnodeHistory {
   ctime: number;
   mtime: number;
@@ -50,11 +50,11 @@ export interface ZnodeRecord extends ZnodeHistory {
   mzxid: number;
   pzxid: number;
   acl: Acl;
-  /** Its data are null, which is not the same as empty. */
+  /** True if the data is null, which ZooKeeper distinguishes from empty. */
   isNull: boolean;
   isContainer: boolean;
   ttlMs: number;
-  /** By the cluster clock: from then on it is deleted when it has no children. 0: never. */
+  /** The cluster time after which the znode is deleted if it has no children, or 0 if it never expires. */
   deadline: number;
 }
 
@@ -76,7 +76,9 @@ export function newRecord(zxid: number, wallMs: number): ZnodeRecord {
   };
 }
 
-/** Field by field: V8 is slow to spread what was itself made by spreading, and each write copies the last copy. */
+/**
+ * Copies field by field, because V8 is slow to spread an object made by spreading, and each write copies the last copy.
+ */
 export function copyOfRecord(record: Readonly<ZnodeRecord>): ZnodeRecord {
   return {
     czxid: record.czxid,
@@ -97,7 +99,7 @@ export function copyOfRecord(record: Readonly<ZnodeRecord>): ZnodeRecord {
 
 export interface Znode {
   readonly record: Readonly<ZnodeRecord>;
-  /** The session of an ephemeral node. */
+  /** The session that owns an ephemeral znode. */
   readonly owner: LeaseId;
   readonly children: number;
 }
@@ -118,7 +120,7 @@ export interface Stat {
 
 export function statOf({ record, owner, children }: Znode, dataLength: number): Stat {
   const { czxid, mzxid, ctime, mtime, version, aversion, pzxid } = record;
-  // Creations and deletions of children.
+  // cversion counts both creations and deletions of children.
   const cversion = (2 * record.childrenEver - children) | 0;
   return { czxid, mzxid, ctime, mtime, version, cversion, aversion, owner, dataLength, children, pzxid };
 }
@@ -129,7 +131,7 @@ export function historyOf({ ctime, mtime, version, aversion, cversion, children 
 
 export const ANY_VERSION = -1;
 
-/** Bits. */
+/** Bit flags for the create operation. */
 export const CreateFlag = { ephemeral: 1, sequential: 2, container: 4 } as const;
 
 interface Versioned {
@@ -148,9 +150,12 @@ export type ZnodeOperation =
   | ({ readonly kind: 'delete' | 'check' } & Versioned)
   | ({ readonly kind: 'setData'; readonly data: Uint8Array | null } & Versioned)
   | ({ readonly kind: 'setAcl'; readonly acl: Acl } & Versioned)
-  /** Of an import: makes or overwrites the node, whatever ACLs say. */
+  /** Used by imports. Creates or overwrites the znode regardless of ACLs. */
   | ({ readonly kind: 'restore'; readonly history: Readonly<ZnodeHistory> } & Content)
-  /** The member has found it wrong. It keeps its place, as one before it in a multi may fail first. */
+  /**
+   * An operation that failed validation on the member. It keeps its position, as an earlier one in the multi may fail
+   * first.
+   */
   | { readonly kind: 'invalid'; readonly path: Key; readonly code: ZnodeCode };
 
 export function needOf(operation: ZnodeOperation): Need {

@@ -1,4 +1,4 @@
-/** What operations on raw keys need, by etcd's rules. */
+/** Permission checks for operations on raw keys. They follow etcd's rules. */
 import { NO_LEASE, type Principal } from '../../../base/ids.js';
 import { type Names, type Need, need } from '../../model/grant.js';
 import type { Rights } from '../../model/rights.js';
@@ -6,7 +6,7 @@ import type { Parts } from '../parts.js';
 import type { Operation, PutCommand, TxnCommand } from '../types.js';
 import { lacksForLease } from './lease-rights.js';
 
-/** In a txn both branches count. */
+/** Returns the first permission that the caller is missing. A txn requires the permissions of both branches. */
 export function lacksForKeys(
   rights: Rights,
   operation: Operation,
@@ -41,7 +41,7 @@ export function lacksForPut(
   return lease === NO_LEASE ? undefined : lacksForLease(rights, lease, parts, principal);
 }
 
-/** A range or compare as who has these rights sees it: see Rights.hidesReserved. */
+/** Restricts a range or compare to the keys that the caller may see. See Rights.hidesReserved. */
 export function confined<Range extends Names>(rights: Rights, range: Range): Range {
   return rights.hidesReserved(range) ? { ...range, hidesReserved: true } : range;
 }

@@ -1,4 +1,4 @@
-/** Who keeps a lease alive, ends it or hangs a key on it decides about all its keys, and so must be allowed to write them (etcd). */
+/** As in etcd, renewing a lease, revoking it or attaching a key to it requires write permission for all of its keys. */
 
 import { asBuffer } from '../../../base/bytes.js';
 import type { Key, LeaseId, Principal } from '../../../base/ids.js';
@@ -14,8 +14,9 @@ import { type LeasedKeys, needToHold } from './leased-keys.js';
 const mostWriters = 8;
 
 /**
- * Whether a lease is reserved for another user. A ZooKeeper session always belongs to its user. Otherwise the keys decide who may use a lease, so the owner matters
- * only while there are none: for a registration that was taken over, and for a session whose user is unknown, which is left to administrators.
+ * Returns true if the lease is reserved for another user. A ZooKeeper session always belongs to its user. For other
+ * leases, the attached keys decide who has access, so the owner matters only while no key is attached. That happens
+ * when a registration was taken over. An empty session with an unknown user is reserved for administrators.
  */
 export function isForeignLease({ auth, leases }: Parts, id: LeaseId, principal: Principal): boolean {
   const lease = leases.get(id);
@@ -31,7 +32,9 @@ export function lacksForLease(rights: Rights, id: LeaseId, parts: Parts, princip
   return lacksOwnership(rights, id, parts, principal) ?? lacksForLeasedKeys(rights, parts.leases.get(id));
 }
 
-/** Below the feature level, the member that takes the request checks this: see server/call/foreign-leases.ts. */
+/**
+ * Below this feature level, the member that receives the request checks ownership: see server/call/foreign-leases.ts.
+ */
 function lacksOwnership(rights: Rights, id: LeaseId, parts: Parts, principal: Principal): Need | undefined {
   const isChecked = !rights.isAdmin && parts.level >= since.leaseOwners;
   return isChecked && isForeignLease(parts, id, principal) ? need.admin : undefined;
@@ -39,13 +42,16 @@ function lacksOwnership(rights: Rights, id: LeaseId, parts: Parts, principal: Pr
 
 function lacksForLeasedKeys(rights: Rights, lease: LeasedKeys | undefined): Need | undefined {
   if (!lease || lease.writers?.includes(rights)) return undefined;
-  // Not which key: that is not the caller's to know, and members have them in different orders.
+  // Do not name the key: the caller may not be allowed to see it, and the iteration order differs between members.
   for (const key of lease.keys) if (!rights.allows(needToHold(key))) return need.leasedKeys;
   if (lease.keys.size > 1) lease.writers = [rights, ...(lease.writers ?? [])].slice(0, mostWriters);
   return undefined;
 }
 
-/** Leases of Consul's sessions and checks are renewed by those whom they serve. To end them or add to them past that API is for administrators. */
+/**
+ * The lease of a Consul session or check may be renewed by any caller with permission for that session or check.
+ * Revoking such a lease, or attaching keys to it outside the Consul API, requires an administrator.
+ */
 export function mayRenewLease(rights: Rights, id: LeaseId, parts: Parts, principal: Principal): boolean {
   if (lacksOwnership(rights, id, parts, principal)) return false;
   const lease = parts.leases.ofClients(id);

@@ -7,7 +7,7 @@ import { isReserved } from '../kv/reserved.js';
 
 export interface LeasedKeys {
   readonly keys: ReadonlySet<Key>;
-  /** Some that may write all its keys: without them each put would look at every key of its lease. No part of the state. */
+  /** Caches callers that may write all keys of the lease, so a put need not check every key. Not replicated. */
   writers?: readonly Rights[];
 }
 

@@ -1,4 +1,4 @@
-/** Whether a caller may have a command applied. */
+/** Authorization of commands at apply time. */
 import type { Principal } from '../../../base/ids.js';
 import { type Command, lacksFor } from '../commands/all.js';
 import type { Parts } from '../parts.js';
@@ -6,7 +6,7 @@ import type { ErrorResult } from '../types.js';
 import { denied, invalidToken } from './refusals.js';
 import type { AuthTable } from './table.js';
 
-/** Undefined: it may. */
+/** Returns the error to respond with, or undefined if the caller is authorized. */
 export function denialOf(
   parts: Parts,
   command: Command,
@@ -21,7 +21,10 @@ export function denialOf(
   return lacking && denied(auth, principal, lacking);
 }
 
-/** Under which a request id or a stream of bulk writes is remembered: nobody gets another user's answer, or takes the place of their request. */
+/**
+ * Scopes a request id or bulk stream name to its user, so that one user can neither read another user's cached response
+ * nor suppress their request.
+ */
 export function nameOfUser(auth: AuthTable, principal: Principal, name: string): string {
   const user = auth.holderOf(principal)?.user.id;
   if (user !== undefined) return `${user}:${name}`;

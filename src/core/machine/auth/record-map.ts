@@ -1,12 +1,12 @@
 import type { Journal } from '../kv/journal.js';
 import { surchargeOfAuth } from '../surcharge.js';
 
-/** Records of one kind by their names, kept as JSON. */
+/** Auth records of one kind, indexed by name and stored as JSON. */
 export class RecordMap<Value> {
   surchargeBytes = 0;
   private readonly values = new Map<string, Value>();
 
-  /** @param prefix of their names in storage */
+  /** @param prefix prepended to each record's name in storage */
   constructor(
     private readonly journal: Journal,
     private readonly prefix: string,
@@ -21,7 +21,7 @@ export class RecordMap<Value> {
     return this.values.get(name);
   }
 
-  /** By name: the order in which they came differs between members. */
+  /** Returns the records sorted by name, because insertion order differs between members. */
   all(where: (value: Value) => boolean = () => true): Value[] {
     const found: [string, Value][] = [];
     this.values.forEach((value, name) => {
@@ -33,7 +33,7 @@ export class RecordMap<Value> {
   set(name: string, value: Value): void {
     const json = JSON.stringify(value);
     this.journal.write({ kind: 'auth', name: this.prefix + name, json });
-    // As a member has it that has loaded an image: the next change must make the same bytes of it there.
+    // Round-trip through JSON, as a snapshot restore does, so the next change serializes identically on all members.
     this.load(this.prefix + name, json);
   }
 
@@ -45,7 +45,7 @@ export class RecordMap<Value> {
     this.onChange?.(before, undefined);
   }
 
-  /** Takes a stored record if it is of this kind. */
+  /** Loads a stored record. Ignores records with a different prefix. */
   load(stored: string, json: string): void {
     if (!stored.startsWith(this.prefix)) return;
     const name = stored.slice(this.prefix.length);

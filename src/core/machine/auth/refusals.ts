@@ -1,4 +1,4 @@
-/** What callers are told about users and rights. */
+/** Errors for authentication and authorization. Their text is replicated state: see failure.ts before changing it. */
 import { ANONYMOUS, type Principal } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { cutNames, type Grant, type Need } from '../../model/grant.js';
@@ -8,7 +8,7 @@ import { failure } from '../failure.js';
 import type { ErrorResult } from '../types.js';
 import type { AuthTable } from './table.js';
 
-/** Keys may be long, and refusals of bulk writes are kept. */
+/** Limits the permission text in an error, because keys can be long and errors of bulk writes are stored. */
 const mostOfNeed = 400;
 
 export function denied(auth: AuthTable, principal: Principal, lacking: Need): ErrorResult {
@@ -26,7 +26,7 @@ export function denied(auth: AuthTable, principal: Principal, lacking: Need): Er
   return failure('PERMISSION_DENIED', `${who} ${why}`, { user: user.name, need });
 }
 
-export const invalidToken = failure('INVALID_TOKEN', 'the token or session is not known, has ended or was taken back');
+export const invalidToken = failure('INVALID_TOKEN', 'the token or session is unknown, expired or revoked');
 
 export function userNotFound(user: string): ErrorResult {
   return failure('USER_NOT_FOUND', `there is no user ${shown(user)}`, { user });

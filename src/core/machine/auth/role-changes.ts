@@ -1,4 +1,4 @@
-/** Changes of roles. One that is refused changes nothing. */
+/** Changes to roles. A rejected change has no effect. */
 import { limits } from '../../../base/limits.js';
 import type { Grant } from '../../model/grant.js';
 import { grantText } from '../../model/grant-text.js';
@@ -13,7 +13,7 @@ import { revokeRole } from './user-changes.js';
 export interface RoleGrants {
   readonly role: string;
   readonly grants: readonly Grant[];
-  /** A grant of the same names counts as the same one, whatever its verb (etcd). */
+  /** Match grants by their key range and ignore the verb, as etcd does. */
   readonly anyVerb?: true;
 }
 
@@ -23,7 +23,7 @@ export function addRole(auth: AuthTable, { role, grants }: RoleGrants): ErrorRes
   return store(auth, role, grants);
 }
 
-/** Its users lose it. */
+/** Deletes the role and revokes it from all users. */
 export function deleteRole(auth: AuthTable, role: string): ErrorResult | undefined {
   if (role === ROOT_ROLE && auth.enabled) return adminNeeded();
   if (!auth.roles.get(role)) return roleNotFound(role);
@@ -32,7 +32,7 @@ export function deleteRole(auth: AuthTable, role: string): ErrorResult | undefin
   return undefined;
 }
 
-/** The roles of callers without a name come to be with their first grant. */
+/** The built-in roles for anonymous and DNS callers are created by their first grant. */
 export function addGrants(auth: AuthTable, change: RoleGrants): ErrorResult | undefined {
   const role = auth.roles.get(change.role);
   if (!role && !isOfNobody(change.role)) return roleNotFound(change.role);

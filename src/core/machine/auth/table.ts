@@ -1,4 +1,4 @@
-/** Users, roles and tokens: records of the machine outside the key space, and what each principal may do by them. */
+/** Users, roles and tokens, and the permissions that they give each principal. Stored outside the key space. */
 import { ANONYMOUS, MEMBER, type MemberId, type Principal, UNKNOWN_CALLER } from '../../../base/ids.js';
 import type { AuditHead } from '../../model/audit-head.js';
 import type { Grant } from '../../model/grant.js';
@@ -7,19 +7,19 @@ import { ANONYMOUS_ROLE, DNS_ROLE, ROOT_ROLE, type Role, type Token, type User }
 import type { Journal } from '../kv/journal.js';
 import { RecordMap } from './record-map.js';
 
-/** Name of the record that snapshot files leave out: whoever has it can make sessions. */
+/** The record that holds the session signing key. Backups omit it, because the key allows forging sessions. */
 export const SIGNING_KEY_RECORD = 'key/';
 
 interface AuthState {
   readonly enabled: boolean;
-  /** Counts the changes, from 1 as etcd does. */
+  /** The auth revision. It starts at 1, as in etcd, and increases with every change. */
   readonly revision: number;
   readonly lastPrincipal: Principal;
 }
 
 const initial: AuthState = { enabled: false, revision: 1, lastPrincipal: UNKNOWN_CALLER };
 
-/** Whom a principal stands for. */
+/** The user behind a principal, and the token if the principal is a token. */
 export interface Holder {
   readonly user: User;
   readonly token?: Token;
@@ -28,17 +28,17 @@ export interface Holder {
 export class AuthTable {
   readonly users: RecordMap<User>;
   readonly roles: RecordMap<Role>;
-  /** By the hash of their secret. */
+  /** Tokens, indexed by the hash of their secret. */
   readonly tokens: RecordMap<Token>;
-  /** By member and file. They change no rights, so `revision` does not count them. */
+  /** Audit log heads, indexed by member and file. They affect no permissions, so they do not increase `revision`. */
   readonly auditHeads: RecordMap<{ readonly member: MemberId; readonly head: AuditHead }>;
   private readonly states: RecordMap<AuthState>;
   private readonly keys: RecordMap<string>;
   private state = initial;
   private readonly principals = new Map<Principal, User | Token>();
-  /** Until the next change. */
+  /** Permission cache, cleared on every auth change. */
   private readonly known = new Map<Principal, { readonly rights: Rights; readonly untilMs: number }>();
-  /** By roles and a token's grants: thousands of callers may have the same large role. */
+  /** Shares one Rights object among callers with the same roles and token grants. There may be thousands of them. */
   private readonly shared = new Map<string, Rights>();
   private ofDns: Rights | undefined;
 
@@ -57,12 +57,12 @@ export class AuthTable {
     });
   }
 
-  /** False: everybody may do everything. */
+  /** Whether authentication is enabled. While it is disabled, every caller has full access. */
   get enabled(): boolean {
     return this.state.enabled;
   }
 
-  /** No user or role was ever made. */
+  /** True if no user or role has ever been created. */
   get isUnused(): boolean {
     return this.state === initial;
   }
@@ -75,7 +75,7 @@ export class AuthTable {
     return this.state.revision;
   }
 
-  /** Of sessions; undefined: none was needed yet. */
+  /** The key that signs login sessions, or undefined if none has been created yet. */
   get signingKey(): string | undefined {
     return this.keys.get('');
   }
@@ -84,7 +84,7 @@ export class AuthTable {
     this.keys.set('', key);
   }
 
-  /** Undefined: it is no user's, or no longer. */
+  /** Returns undefined if the principal is unknown or has been deleted. */
   holderOf(principal: Principal): Holder | undefined {
     const record = this.principals.get(principal);
     if (!record || 'roles' in record) return record && { user: record };
@@ -93,8 +93,9 @@ export class AuthTable {
   }
 
   /**
-   * What a caller may do once users are on; undefined: what it has shown is not good, or no longer.
-   * @param wallMs by which tokens end
+   * Returns the caller's permissions when authentication is enabled, or undefined if its credentials are invalid or
+   * expired.
+   * @param wallMs the wall-clock time to compare with a token's expiry
    */
   rightsOf(principal: Principal, wallMs: number): Rights | undefined {
     if (principal === MEMBER) return Rights.all;
@@ -131,14 +132,17 @@ export class AuthTable {
     return (holder.token ? ofUser.intersection(Rights.of(holder.token.grants, true)) : ofUser).union(ofAll);
   }
 
-  /** Never used before, so a command that was long on its way is not taken for somebody else's. commit() keeps the count. */
+  /**
+   * Principals are never reused, so a delayed command cannot be attributed to another user. commit() persists the
+   * counter.
+   */
   newPrincipal(): Principal {
     const lastPrincipal = (this.state.lastPrincipal + 1) as Principal;
     this.state = { ...this.state, lastPrincipal };
     return lastPrincipal;
   }
 
-  /** Ends a change. */
+  /** Completes an auth change: increments the revision and clears the permission caches. */
   commit(enabled = this.enabled): void {
     this.states.set('', { enabled, revision: this.revision + 1, lastPrincipal: this.state.lastPrincipal });
     this.known.clear();
@@ -146,7 +150,7 @@ export class AuthTable {
     this.ofDns = undefined;
   }
 
-  /** Puts back a record of an image. */
+  /** Restores a record from a snapshot. */
   load(name: string, json: string): void {
     for (const map of [this.users, this.roles, this.tokens, this.states, this.keys, this.auditHeads])
       map.load(name, json);

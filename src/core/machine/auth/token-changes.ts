@@ -1,4 +1,4 @@
-/** Changes of tokens. One that is refused changes nothing. */
+/** Changes to tokens. A rejected change has no effect. */
 import { limits } from '../../../base/limits.js';
 import { allNames, type Grant, need } from '../../model/grant.js';
 import { grantText } from '../../model/grant-text.js';
@@ -12,7 +12,9 @@ import type { AuthTable } from './table.js';
 export type NewToken = Omit<Token, 'id'>;
 export type TokenName = Pick<Token, 'user' | 'name'>;
 
-/** Of a token that names none: what a program does, as far as its user may; nothing that administers. */
+/**
+ * Default grants of a token: everything an application needs, limited to its user's permissions, and no admin access.
+ */
 const ofPrograms: readonly Grant[] = [
   { kind: 'config', verb: 'write', ...allNames },
   { kind: 'service', verb: 'manage', ...allNames },
@@ -21,7 +23,7 @@ const ofPrograms: readonly Grant[] = [
   need.metrics,
 ];
 
-/** Tokens that have ended make room. */
+/** Adds a token and deletes all expired tokens. */
 export function addToken(auth: AuthTable, token: NewToken, wallMs: number): ErrorResult | undefined {
   const { user, name, sha256, expiresAtMs } = token;
   const owner = auth.users.get(user);
@@ -29,7 +31,7 @@ export function addToken(auth: AuthTable, token: NewToken, wallMs: number): Erro
   const rights = auth.rightsOf(owner.id, wallMs);
   const beyond = token.grants.find((grant) => !rights?.allows(grant));
   if (beyond) {
-    const sentence = `a token may do no more than its user, and ${shown(user)} lacks ${shown(grantText(beyond))}`;
+    const sentence = `a token cannot have more permissions than its user, and ${shown(user)} lacks ${shown(grantText(beyond))}`;
     return failure('PERMISSION_DENIED', sentence, { user });
   }
   const ended = auth.tokens.all((each) => each.expiresAtMs <= wallMs);

@@ -1,4 +1,4 @@
-/** Changes of users, and turning them on. One that is refused changes nothing. */
+/** Changes to users, and enabling authentication. A rejected change has no effect. */
 import { limits } from '../../../base/limits.js';
 import { ROOT_ROLE, ROOT_USER, type User } from '../../model/users.js';
 import { shown } from '../../model/validate.js';
@@ -9,7 +9,7 @@ import type { AuthTable } from './table.js';
 
 export interface NewUser {
   readonly user: string;
-  /** Undefined: it logs in by certificate or token. */
+  /** Undefined if the user authenticates only with a certificate or a token. */
   readonly passwordHash?: string | undefined;
 }
 
@@ -30,7 +30,7 @@ export function addUser(auth: AuthTable, change: NewUser, roles: readonly string
   return undefined;
 }
 
-/** With its tokens. */
+/** Deletes the user and all of its tokens. */
 export function deleteUser(auth: AuthTable, name: string): ErrorResult | undefined {
   const user = auth.users.get(name);
   if (!user) return userNotFound(name);
@@ -50,7 +50,7 @@ export function setPassword(auth: AuthTable, { user: name, passwordHash }: NewUs
 export function setPerson(auth: AuthTable, name: string, person: string | undefined): ErrorResult | undefined {
   const user = auth.users.get(name);
   if (!user) return userNotFound(name);
-  // The password stays last: that is where a member adds it that has read the record from its disk without one.
+  // Keep `password` last, so the JSON matches that of a member that loaded the record without one and adds it later.
   auth.users.set(name, { id: user.id, name, roles: user.roles, person, password: user.password });
   return undefined;
 }
@@ -76,8 +76,9 @@ export function revokeRole(auth: AuthTable, { user: name, role }: UserRole): Err
 }
 
 /**
- * Sees to it that somebody can administer a cluster whose users are turned on.
- * @param admin is made, or gets this password and the role; undefined: the user root must have the role (etcd)
+ * Ensures that the cluster has an administrator before authentication is enabled.
+ * @param admin the user to create, or to give this password and the root role. If undefined, the user root must already
+ * have the root role, as in etcd.
  */
 export function ensureAdmin(auth: AuthTable, admin: NewUser | undefined): ErrorResult | undefined {
   if (admin && !auth.users.get(admin.user)) return addUser(auth, admin, [ROOT_ROLE]);

@@ -1,4 +1,7 @@
-/** All commands of the log. A new one is its field in proto/quorate/internal/command.proto, its file here, and a line in each of the two lists. */
+/**
+ * All commands that can appear in the log. To add one, add a field to proto/quorate/internal/command.proto, a file in
+ * this directory, and a line to both lists below.
+ */
 
 import type { Principal } from '../../../base/ids.js';
 import type { CommandIn, Command as CommandOut } from '../../../wire/proto/gen/internal.js';
@@ -69,7 +72,7 @@ interface Commands {
   readonly auditHeads: AuditHeadsCommand;
 }
 
-/** One that stands alone. */
+/** Any command except a bulk packet. */
 export type SingleCommand = Commands[keyof Commands];
 export type Command = SingleCommand | BulkCommand;
 
@@ -113,7 +116,10 @@ export function applyCommand<K extends SingleKind>(parts: Parts, command: Of<K>,
   return types[command.kind].apply(parts, command, detail);
 }
 
-/** See CommandType.lacks. The operations of a bulk command are asked about one by one; its stream takes room as a lease does. */
+/**
+ * See CommandType.missingPermission. Opening a bulk stream requires the lease permission, because a stream uses memory
+ * as a lease does. Its operations are checked individually.
+ */
 export function lacksFor(rights: Rights, command: Command, parts: Parts, principal: Principal): Need | undefined {
   return command.kind === 'bulk' ? rights.lacks(need.lease) : lacksForSingle(rights, command, parts, principal);
 }
@@ -139,7 +145,7 @@ export function commandToMessage<K extends SingleKind>(command: Of<K>): CommandI
   return message;
 }
 
-/** Undefined: it is of a kind that this version does not know, or of none. */
+/** Returns undefined if the command's kind is missing or unknown to this version. */
 export function commandFromMessage(message: CommandOut): SingleCommand | undefined {
   const { kind } = message;
   return kind === undefined || kind === 'bulk' ? undefined : fromField(message, kind);

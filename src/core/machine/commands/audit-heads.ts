@@ -1,4 +1,4 @@
-/** The command by which a member has the cluster keep the heads of its audit files. */
+/** The command that records the heads of a member's audit log files in the replicated state. */
 import { MEMBER, type MemberId } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import type { AuditHead } from '../../model/audit-head.js';
@@ -6,15 +6,15 @@ import { need } from '../../model/grant.js';
 import { failure } from '../failure.js';
 import { asJson, type CommandType } from './command-type.js';
 
-/** The log has it as JSON: the names of the fields are part of the format. */
+/** Stored in the log as JSON, so the field names are part of the log format. */
 export interface AuditHeadsCommand {
   readonly kind: 'auditHeads';
   readonly member: MemberId;
-  /** Those that have moved. */
+  /** The heads that have advanced. */
   readonly heads: readonly AuditHead[];
-  /** Rotation has removed its files before this one. */
+  /** The member's oldest audit file. Rotation has deleted all earlier files. */
   readonly oldest: string;
-  /** Whose heads are forgotten: members that were removed, or those of the cluster that a snapshot came from. */
+  /** Members whose heads are deleted: removed members, and members of the cluster that a restored backup came from. */
   readonly gone: readonly MemberId[];
 }
 
@@ -23,7 +23,7 @@ export const auditHeads: CommandType<'auditHeads', AuditHeadsCommand> = {
   lacks: () => need.admin,
   apply({ auth: { auditHeads: kept }, level, principal }, { member, heads, oldest, gone }) {
     if (level < since.users) return failure('LEVEL_NOT_KNOWN', 'the audit needs all members to know it');
-    if (principal !== MEMBER) return failure('PERMISSION_DENIED', 'only members tell the heads of their audit');
+    if (principal !== MEMBER) return failure('PERMISSION_DENIED', 'only cluster members can record audit log heads');
     for (const head of heads) {
       const before = kept.get(nameOf(member, head))?.head;
       if (!before || isAfter(head, before)) kept.set(nameOf(member, head), { member, head });
@@ -35,7 +35,7 @@ export const auditHeads: CommandType<'auditHeads', AuditHeadsCommand> = {
   growth: () => 'none',
 };
 
-/** A head only moves forward, and not at all once its file is closed. */
+/** Returns true if `head` may replace `before`. A head only moves forward, and is final once its file is closed. */
 export function isAfter(head: AuditHead, before: AuditHead): boolean {
   return !before.closed && (head.bytes > before.bytes || (head.closed && head.hash === before.hash));
 }

@@ -1,19 +1,22 @@
 import type { DeleteRangeCommand, ErrorResult, PutCommand } from '../types.js';
 import type { ConfigPublishCommand } from './config-publish.js';
 
-/** One of a stream of bulk writes; one that was refused before it came into the log only takes its place in the order. */
+/**
+ * One operation of a bulk write stream. An operation that failed validation is logged as its error, to keep its
+ * position.
+ */
 export type BulkOperation = PutCommand | DeleteRangeCommand | ConfigPublishCommand | ErrorResult;
 
 /**
- * Operations of a stream of bulk writes: each is a write of its own, with a revision of its own. The machine's table of streams applies it
- * (bulk-streams.ts), and src/replica/codec/bulk-codec.ts writes and reads it.
+ * A packet of a bulk write stream. Each operation is a separate write with its own revision. bulk-streams.ts applies
+ * the packet, and src/replica/codec/bulk-codec.ts encodes and decodes it.
  */
 export interface BulkCommand {
   readonly kind: 'bulk';
   readonly stream: string;
-  /** Number of the first operation; they count from 1 in each stream. */
+  /** The sequence number of the first operation. Each stream starts at 1. */
   readonly first: number;
-  /** The client has heard of all up to this one. */
+  /** The client has received the results of all operations up to this sequence number. */
   readonly acknowledged: number;
   readonly operations: readonly BulkOperation[];
 }

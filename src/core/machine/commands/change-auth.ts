@@ -22,15 +22,15 @@ import { surchargeOfAuth } from '../surcharge.js';
 import type { ErrorResult } from '../types.js';
 import type { CommandType } from './command-type.js';
 
-/** The log has it as JSON: the names of the fields are part of the format. */
+/** Stored in the log as JSON, so the field names are part of the log format. */
 export type AuthChange =
-  /** `signingKey` counts if users were off: older sessions end. */
+  /** If authentication was disabled, `signingKey` replaces the old key, which invalidates existing sessions. */
   | { readonly action: 'enable'; readonly signingKey: string; readonly admin?: NewUser | undefined }
-  /** Unless there is one. */
+  /** Has no effect if a signing key already exists. */
   | { readonly action: 'setSigningKey'; readonly signingKey: string }
   | { readonly action: 'disable' }
   | ({ readonly action: 'addUser'; readonly roles?: readonly string[] } & NewUser)
-  /** `byUser`: the user itself may do it, too. */
+  /** With `byUser`, users may change their own password without admin permission. */
   | ({ readonly action: 'setPassword'; readonly byUser?: true } & NewUser)
   | { readonly action: 'setPerson'; readonly user: string; readonly person?: string | undefined }
   | { readonly action: 'deleteUser'; readonly user: string }
@@ -48,7 +48,7 @@ export interface ChangeAuthCommand {
 export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
   toMessage: ({ change }) => ({ json: JSON.stringify(change) }),
   fromMessage: ({ json }) => ({ kind: 'changeAuth', change: JSON.parse(json) as AuthChange }),
-  /** Users look after their own password and tokens; a token cannot, or it would outlive itself. */
+  /** Users manage their own password and tokens. A token may not, or it could extend its own access past its expiry. */
   lacks(rights, { change }, { auth }, principal) {
     const holder = auth.holderOf(principal);
     const isOwn = holder !== undefined && !holder.token && holder.user.name === ownerOf(change);
@@ -61,7 +61,7 @@ export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
     parts.auth.commit(change.action === 'enable' || (parts.auth.enabled && change.action !== 'disable'));
     return { kind: 'changeAuth' };
   },
-  // A full cluster must let in whoever frees memory, so only large records can be rejected.
+  // An operator must be able to log in to a full cluster to free memory, so the quota rejects only large auth records.
   growth: ({ auth }, { change }) => ({ kind: 'none', bytes: 0, surcharge: surchargeOfChange(auth, change) }),
 };
 
@@ -97,7 +97,8 @@ function make({ auth, wallMs }: Parts, change: AuthChange): ErrorResult | undefi
       auth.signingKey ??= change.signingKey;
       return undefined;
     case 'disable':
-      // Sessions stay until users are on again: a request that is repeated across this moment must still be its user's.
+      // Keep sessions valid until authentication is enabled again, so a retried request is still deduplicated for its
+      // user.
       return undefined;
     case 'addUser':
       return addUser(auth, change, change.roles);

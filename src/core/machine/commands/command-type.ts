@@ -7,25 +7,27 @@ import type { KeySpace } from '../kv/key-space.js';
 import type { Parts } from '../parts.js';
 import type { Result } from '../types.js';
 
-/** Kinds of commands, named like their fields in the message Command (proto/quorate/internal/command.proto). */
+/** Command kinds, named after the fields of the Command message in proto/quorate/internal/command.proto. */
 export type Kind = NonNullable<CommandOut['kind']>;
 
-/** All that there is to know of one kind of command; its file has its fields, too. */
+/** The encoding, authorization and state transition of one kind of command. */
 export interface CommandType<K extends Kind, C> {
   toMessage(command: C): NonNullable<CommandIn[K]>;
   fromMessage(message: NonNullable<CommandOut[K]>): C;
-  /** What its caller needs and does not have; undefined: nothing. Not asked about administrators. */
+  /**
+   * Returns a required permission that the caller lacks, or undefined if there is none. Not called for administrators.
+   */
   lacks(rights: Rights, command: C, parts: Parts, principal: Principal): Need | undefined;
   /**
-   * A command that fails changes nothing.
-   * @param detail somebody wants the whole result
+   * Applies the command. A failed command leaves the state unchanged.
+   * @param detail true if the full result is needed, including previous values and range results
    */
   apply(parts: Parts, command: C, detail: boolean): Result;
-  /** Estimated from the state before the command enters the log. A bare kind stands for one key with a short name. */
+  /** Estimates how much the command grows the state, before it is proposed. A GrowthKind alone means one short key. */
   growth(parts: Parts, command: C): Growth | GrowthKind;
 }
 
-/** For commands that the log has as JSON: the names of their fields are part of the format. */
+/** Codec for commands that are stored in the log as JSON. Their field names are part of the log format. */
 export const asJson = {
   toMessage: (command: object) => ({ json: JSON.stringify(command) }),
   fromMessage: <C>({ json }: { readonly json: string }) => JSON.parse(json) as C,

@@ -4,7 +4,7 @@ import type { CommandType } from './command-type.js';
 
 export interface CompactCommand {
   readonly kind: 'compact';
-  /** 0: the revision current when applied. */
+  /** The revision to compact to, or 0 for the current revision at apply time. */
   readonly revision: Revision;
 }
 

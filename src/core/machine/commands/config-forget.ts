@@ -1,4 +1,4 @@
-/** The command that empties an older version of a document. */
+/** The command that redacts an old version of a document by erasing its value. */
 import { NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { historyKey, historyRecord } from '../../model/config-keys.js';
@@ -19,7 +19,7 @@ export interface ConfigForgetCommand {
 export const configForget: CommandType<'configForget', ConfigForgetCommand> = {
   toMessage: ({ kind: _, ...message }) => message,
   fromMessage: ({ namespace, key, version }) => ({ kind: 'configForget', namespace, key, version }),
-  /** Who may write must not be able to hide what they wrote. */
+  /** Admin only: writers must not be able to hide what they wrote. */
   lacks: () => need.admin,
   apply(parts, command) {
     if (parts.level < since.secrets) return failure('LEVEL_NOT_KNOWN', 'forgetting needs all members to know it');
@@ -36,7 +36,7 @@ export const configForget: CommandType<'configForget', ConfigForgetCommand> = {
         facts,
       );
     if (!found.forgotten) {
-      // The hash goes too: a password can be guessed by it.
+      // Erase the hash too, because it would allow a brute-force search for a leaked password.
       const head = { ...found, sha256: '', source: undefined, forgotten: { revision: found.revision } };
       parts.keys.put(historyKey(namespace, key, version), historyRecord(head, EMPTY_VALUE), NO_LEASE);
       parts.keys.commit();

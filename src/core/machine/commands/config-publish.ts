@@ -11,7 +11,7 @@ export interface ConfigPublishCommand extends Publication, Label {
 export const configPublish: CommandType<'configPublish', ConfigPublishCommand> = {
   toMessage: publicationToMessage,
   fromMessage: (message) => ({ kind: 'configPublish', ...publicationFromMessage(message) }),
-  /** All changes or none. */
+  /** Applies all changes atomically. */
   apply(parts, given) {
     const command = withCurrentTypes(parts, given);
     const refused = checkPublication(parts, command);

@@ -7,17 +7,17 @@ import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
 import { asJson, type CommandType } from './command-type.js';
 
-/** The log has it as JSON: the names of the fields are part of the format. */
+/** Stored in the log as JSON, so the field names are part of the log format. */
 export interface ConfigPurgeCommand {
   readonly kind: 'configPurge';
   readonly namespace: string;
-  /** Each with its last version. A document that has a newer one by now is skipped. */
+  /** The documents to purge, each with its last version. A document that has since gained a version is skipped. */
   readonly documents: readonly { readonly key: string; readonly version: number }[];
 }
 
 export const configPurge: CommandType<'configPurge', ConfigPurgeCommand> = {
   ...asJson,
-  /** Writers must not be able to hide what they wrote. */
+  /** Admin only: writers must not be able to hide what they wrote. */
   lacks: () => need.admin,
   /** The result has the number of versions removed from each document. */
   apply(parts, command) {
@@ -45,7 +45,7 @@ interface State {
   readonly releases: Parts['releases'];
 }
 
-/** True if no reader gets the document, not even through an open release. */
+/** Returns true if no consumer receives the document, not even through an open release. */
 export function isDeleted({ documents, releases }: State, { namespace, key }: DocumentName): boolean {
   return documents.currentVersion(namespace, key) === 0 && !releases.holding(namespace, key);
 }

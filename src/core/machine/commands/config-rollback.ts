@@ -15,7 +15,7 @@ export interface ConfigRollbackCommand extends Label, Insistence {
   readonly key: string;
   readonly toVersion: number;
   readonly ifVersion: number | undefined;
-  /** What is published where schemas or layers apply. Undefined: the version as it is kept. */
+  /** The prepared publication, if schemas or layers apply. If undefined, the old version is republished unchanged. */
   readonly prepared?: Publication | undefined;
 }
 
@@ -36,7 +36,7 @@ export const configRollback: CommandType<'configRollback', ConfigRollbackCommand
     prepared: prepared ? publicationFromMessage(prepared) : undefined,
     ...insistenceOf(rest),
   }),
-  /** Publishes the content of a kept version as a new version; a version that records a deletion has no content. */
+  /** Republishes an old version's content as a new version. Fails if the old version is a deletion. */
   apply(parts, command) {
     const { namespace, key, toVersion, ifVersion } = command;
     const mismatch = ifVersion === undefined ? undefined : checkVersion(parts, namespace, key, ifVersion);

@@ -34,7 +34,7 @@ export function deleteRangeFromMessage({ key, rangeEnd, prevKv }: DeleteRange): 
   return { kind: 'deleteRange', key: keyOf(key), end: endOf(rangeEnd), prevKv };
 }
 
-/** As ranges have it in messages: empty for the one key. */
+/** Decodes a protobuf `range_end`. An empty value selects a single key and decodes to undefined. */
 export function endOf(bytes: Buffer): Key | undefined {
   return bytes.length === 0 ? undefined : keyOf(bytes);
 }

@@ -25,8 +25,9 @@ export const deregister: CommandType<'deregister', DeregisterCommand> = {
     lease: lease as LeaseId,
   }),
   /**
-   * Removes an instance; with a lease named, only if it hangs on that lease, or did until it ended. One that the guard remembers is forgotten, so that it
-   * keeps no instance whose owner does not want it.
+   * Removes an instance. If the command names a lease, the instance must be attached to that lease, or have been until
+   * it expired. The instance's self-preservation record is deleted too, so that self-preservation never keeps an
+   * instance that its owner has deregistered.
    */
   apply(parts, command) {
     const { keys } = parts;
@@ -45,7 +46,7 @@ export const deregister: CommandType<'deregister', DeregisterCommand> = {
   growth: () => 'none',
 };
 
-/** Deletes a live instance, or the guard's record of one, in the open revision. */
+/** Deletes a live instance, or its self-preservation record, in the open revision. */
 export function removeInstance(parts: Parts, key: Key, entry: KeyEntry): void {
   const { lease } = entry;
   deleteLeased(parts, key, entry);

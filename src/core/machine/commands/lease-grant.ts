@@ -5,7 +5,7 @@ import type { CommandType } from './command-type.js';
 
 export interface LeaseGrantCommand {
   readonly kind: 'leaseGrant';
-  /** NO_LEASE: the machine chooses. */
+  /** The requested lease id, or NO_LEASE to let the state machine assign one. */
   readonly id: LeaseId;
   readonly ttlMs: number;
 }

@@ -7,11 +7,11 @@ import type { CommandType } from './command-type.js';
 export interface LeaseKeepAliveCommand {
   readonly kind: 'leaseKeepAlive';
   readonly ids: readonly LeaseId[];
-  /** Who has asked for each; undefined: the caller of the command, for all. */
+  /** The caller that requested each renewal. If undefined, the command's caller requested all of them. */
   readonly principals?: readonly Principal[] | undefined;
 }
 
-/** In the place of a TTL. */
+/** Returned instead of a TTL when the caller may not renew the lease. */
 export const NOT_ALLOWED = -1;
 
 export const leaseKeepAlive: CommandType<'leaseKeepAlive', LeaseKeepAliveCommand> = {
@@ -21,7 +21,7 @@ export const leaseKeepAlive: CommandType<'leaseKeepAlive', LeaseKeepAliveCommand
     ids: ids as LeaseId[],
     ...(principals.length > 0 && { principals: principals as Principal[] }),
   }),
-  /** Renews each lease that exists for its TTL from now. */
+  /** Renews each existing lease for its full TTL. */
   apply(parts, { ids, principals }) {
     const { leases, clock, auth } = parts;
     const ttlsMs: number[] = [];
@@ -36,7 +36,7 @@ export const leaseKeepAlive: CommandType<'leaseKeepAlive', LeaseKeepAliveCommand
     }
     return { kind: 'leaseKeepAlive', ttlsMs };
   },
-  // Each lease has its own caller and its own answer.
+  // Permissions are checked per lease in apply(), because each renewal has its own caller and result.
   lacks: () => undefined,
   growth: () => 'none',
 };

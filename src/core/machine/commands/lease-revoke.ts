@@ -13,7 +13,7 @@ export interface LeaseRevokeCommand {
 export const leaseRevoke: CommandType<'leaseRevoke', LeaseRevokeCommand> = {
   toMessage: ({ id }) => ({ id }),
   fromMessage: ({ id }) => ({ kind: 'leaseRevoke', id: id as LeaseId }),
-  /** Deletes all keys of the lease in one revision, in key order; without keys no revision is made (etcd). */
+  /** Deletes all keys of the lease in one revision, in key order. As in etcd, an empty lease creates no revision. */
   apply(parts, { id }) {
     const { keys, leases } = parts;
     const lease = leases.get(id);

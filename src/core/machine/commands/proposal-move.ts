@@ -1,4 +1,8 @@
-/** What people, and time, do to a proposal. */
+/**
+ * State transitions of a proposal: approval, withdrawal, and reaching a scheduled time.
+ *
+ * The reasons and messages in this file are stored in replicated state and must stay byte for byte.
+ */
 import { need } from '../../model/grant.js';
 import { isUnpublished, needsFor, nextTimeOf, type Proposal } from '../../model/proposal.js';
 import { isAmong, isReady, signatureOf } from '../config/approvals.js';
@@ -20,16 +24,16 @@ import { asJson, type CommandType } from './command-type.js';
 export type ProposalMove =
   | { readonly move: 'approve' }
   | { readonly move: 'withdraw'; readonly author: string; readonly reason: string }
-  /** `nowMs`: what the clocks of most voters have reached. */
+  /** `nowMs` is the wall-clock time that a majority of voters have reached. */
   | { readonly move: 'due'; readonly nowMs: number };
 
-/** The log has it as JSON: the names of the fields are part of the format. */
+/** Stored in the log as JSON, so the field names are part of the log format. */
 export type ProposalMoveCommand = ProposalMove & {
   readonly kind: 'proposalMove';
   readonly id: number;
-  /** Of its documents, for the audit. */
+  /** The names of the proposal's documents, for the audit log. */
   readonly names: readonly string[];
-  /** Required where the move publishes a layer or a layered document. */
+  /** Required if the transition publishes a layer or a layered document. */
   readonly remerged?: Remerged | undefined;
 };
 
@@ -39,7 +43,7 @@ type Moved = number[] | ErrorResult;
 export const proposalMove: CommandType<'proposalMove', ProposalMoveCommand> = {
   toMessage({ remerged, ...command }) {
     if (!remerged) return asJson.toMessage(command);
-    // The changes may fill the command, and only the member that submits it needs the names.
+    // Drop `names`: the changes may already fill the command, and only the submitting member needs the names.
     const { json } = asJson.toMessage({ ...command, names: [], obstacle: remerged.obstacle });
     return { json, remerged: publicationToMessage({ ...remerged, author: '', comment: '', publishedAtMs: 0 }) };
   },
@@ -53,7 +57,7 @@ export const proposalMove: CommandType<'proposalMove', ProposalMoveCommand> = {
     const proposal = proposals.get(id);
     const lacking = (verb: 'approve' | 'write') => needsFor(verb, proposal).find((each) => !rights.allows(each));
     if (move === 'approve') return lacking('approve');
-    // Who may approve may also turn down, but not undo what is published.
+    // An approver may also reject a proposal, but undoing a published one requires write permission.
     return proposal?.state !== 'TEMPORARY' && !lacking('approve') ? undefined : lacking('write');
   },
   apply(parts, command) {
@@ -63,7 +67,7 @@ export const proposalMove: CommandType<'proposalMove', ProposalMoveCommand> = {
     parts.keys.commit();
     return { kind: 'configPublish', versions: moved };
   },
-  // Room was taken when it was proposed.
+  // The quota was checked when the proposal was created.
   growth: () => 'none',
 };
 
@@ -82,7 +86,7 @@ function make(parts: Parts, proposal: Proposal, command: ProposalMoveCommand): M
   return isUnpublished(proposal) ? note(parts, { ...proposal, state: 'WITHDRAWN', why }) : proposalEnded(proposal);
 }
 
-/** Whether the move can publish or undo the proposal. */
+/** Returns true if the transition can publish or undo the proposal. */
 export function mayPublish(proposal: Proposal, how: ProposalMove): boolean {
   if (how.move === 'due') return how.nowMs >= nextTimeOf(proposal);
   return proposal.state === (how.move === 'approve' ? 'WAITING' : 'TEMPORARY');
@@ -107,7 +111,7 @@ function approve(parts: Parts, proposal: Proposal, remerged?: Remerged): Moved {
   return cannotApprove(`${approver.person} has approved proposal ${id} already`);
 }
 
-/** Does nothing when it comes again, as it may from the next leader. */
+/** Handles a scheduled time. Idempotent, because a new leader may submit the same command again. */
 function passTime(parts: Parts, proposal: Proposal, nowMs: number, remerged?: Remerged): Moved {
   if (nowMs < nextTimeOf(proposal)) return [];
   if (proposal.state === 'TEMPORARY') return expire(parts, proposal, remerged);
@@ -119,7 +123,7 @@ function passTime(parts: Parts, proposal: Proposal, nowMs: number, remerged?: Re
   return isReady(parts, due) ? publishProposal(parts, due, publication) : note(parts, due);
 }
 
-/** A blocked undo stays due, so the leader keeps trying. */
+/** Undoes a temporary proposal. If the undo is blocked, it stays due and the leader retries. */
 function expire(parts: Parts, proposal: Proposal, remerged?: Remerged): Moved {
   const undone = undoProposal(parts, proposal, 'its time is up', remerged);
   if (typeof undone !== 'string') return undone;

@@ -17,11 +17,11 @@ import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 import type { CommandType } from './command-type.js';
 
-/** The revision that it makes is the proposal's id. */
+/** Creates a proposal. The proposal's id is the revision that this command creates. */
 export interface ProposeCommand extends Publication, Label {
   readonly kind: 'propose';
   readonly terms: Terms;
-  /** The proposal that is withdrawn for it; 0: none. */
+  /** The id of the proposal that this one supersedes and withdraws, or 0 for none. */
   readonly replaces: number;
 }
 
@@ -33,7 +33,7 @@ export const propose: CommandType<'propose', ProposeCommand> = {
   }),
   fromMessage: ({ publication, terms, replaces }) => ({
     kind: 'propose',
-    ...publicationFromMessage(present(publication ?? undefined, 'a proposal has a publication')),
+    ...publicationFromMessage(present(publication ?? undefined, 'a propose command must contain a publication')),
     terms: JSON.parse(terms) as Terms,
     replaces,
   }),
@@ -50,6 +50,7 @@ export const propose: CommandType<'propose', ProposeCommand> = {
     const proposal = proposalOf(parts, command, former);
     const refused = checkAuthors(parts, proposal) ?? checkRoom(parts, proposal, former);
     if (refused) return refused;
+    // The reason is stored in replicated state and must stay byte for byte.
     if (former) parts.proposals.write({ ...former, state: 'WITHDRAWN', why: `proposal ${proposal.id} replaces it` });
     const versions = isReady(parts, proposal)
       ? publishProposal(parts, proposal, command)
@@ -57,7 +58,7 @@ export const propose: CommandType<'propose', ProposeCommand> = {
     parts.keys.commit();
     return { kind: 'configPublish', versions };
   },
-  // Or nobody could make room in a namespace that asks for approvals.
+  // A proposal that only deletes must pass the quota, or nobody could free space in a namespace that requires review.
   growth(parts, command) {
     const growth = growthOfPublication(parts, command);
     return growth.kind === 'none' ? growth : { ...growth, kind: 'new' };
@@ -87,7 +88,7 @@ function checkUndoable({ documents, secrets }: Parts, { changes }: Publication):
   });
 }
 
-/** At its end it would bring back the other one's value, for good. */
+/** Rejects stacked temporary values: undoing the second one would restore the first one's value permanently. */
 function checkNotTemporary({ proposals }: Parts, { changes }: Publication): ErrorResult | undefined {
   for (const change of changes) {
     if (change.derived && proposals.mergesAgain) continue;
@@ -107,7 +108,7 @@ function checkFormer(id: number, former: Proposal | undefined): ErrorResult | un
 function checkAuthors({ auth }: Parts, { authors, terms }: Proposal): ErrorResult | undefined {
   if (authors.length > 0 || terms.approvals === 0) return undefined;
   if (!auth.enabled) return reviewNeedsUsers();
-  return failure('LOGIN_REQUIRED', 'log in to propose: a review must know who the author is');
+  return failure('LOGIN_REQUIRED', 'log in to propose a change: a review requires a known author');
 }
 
 function checkRoom(parts: Parts, proposal: Proposal, former: Proposal | undefined): ErrorResult | undefined {
@@ -121,7 +122,7 @@ function checkRoom(parts: Parts, proposal: Proposal, former: Proposal | undefine
 
 function proposalOf(parts: Parts, command: ProposeCommand, former: Proposal | undefined): Proposal {
   const { terms } = command;
-  const { namespace } = present(command.changes[0], 'a proposal has a change');
+  const { namespace } = present(command.changes[0], 'a proposal must contain at least one change');
   const author = signatureOf(parts);
   return {
     namespace,

@@ -5,11 +5,11 @@ import { checkApprovals } from '../config/review.js';
 import { failure } from '../failure.js';
 import { asJson, type CommandType, isLive } from './command-type.js';
 
-/** The log has it as JSON: the names of the fields are part of the format. */
+/** Stored in the log as JSON, so the field names are part of the log format. */
 export interface PutNamespaceCommand {
   readonly kind: 'putNamespace';
   readonly namespace: string;
-  /** What it leaves out stays as it is. */
+  /** The settings to change. Omitted settings keep their values. */
   readonly change: Partial<NamespaceSettings>;
 }
 

@@ -12,12 +12,12 @@ import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 import { asJson, type CommandType, isLive } from './command-type.js';
 
-/** The log has it as JSON: the names of the fields are part of the format. */
+/** Stored in the log as JSON, so the field names are part of the log format. */
 export interface PutSchemaCommand extends SchemaName {
   readonly kind: 'putSchema';
-  /** Undefined: it is deleted. */
+  /** The schema text, or undefined to delete the schema. */
   readonly text?: string | undefined;
-  /** All that it covers did fit at this revision. Undefined: it is for what comes from now on. */
+  /** The revision at which all matching documents were validated. If undefined, existing documents were not checked. */
   readonly checkedAt?: Revision | undefined;
 }
 
@@ -51,12 +51,15 @@ function check({ keys, rules, level }: Parts, command: PutSchemaCommand): ErrorR
     return failure('SCHEMA_INVALID', `${namespace} has ${limits.schemasPerNamespace} schemas, which is the most`);
   if (checkedAt !== undefined && rangesOf(command).some((range) => lastChangeIn(keys, range) > checkedAt))
     return stale(
-      `what ${namespace}/${pattern} covers keeps changing: set it with --from-now-on, then check with --dry-run`,
+      `documents matching ${namespace}/${pattern} keep changing: use --skip-existing, then check them with --dry-run`,
     );
   return undefined;
 }
 
-/** Where contents come from that must fit. A proposal for a layer has documents of other namespaces, too. */
+/**
+ * The key ranges with content that must satisfy the schema. Includes the proposals of all namespaces, because a
+ * proposal that changes a layer also changes documents in other namespaces.
+ */
 function rangesOf(name: SchemaName): { readonly key: Key; readonly end: Key }[] {
   return [coveredKeys(name), prefixRange(releasePrefix(name.namespace)), prefixRange(PROPOSAL_ROOT as Key)];
 }

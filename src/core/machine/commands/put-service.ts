@@ -1,4 +1,4 @@
-/** The command that settles how a service is treated. */
+/** The command that sets a service's settings. */
 import { asBuffer } from '../../../base/bytes.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import { prefixEnd } from '../../../base/ranges.js';
@@ -36,8 +36,8 @@ export const putService: CommandType<'putService', PutServiceCommand> = {
 };
 
 /**
- * Sets the settings. Where there are no default checks any more, instances that only those had checked pass again (see passing.ts); where the guard is switched off,
- * it lets go of what it holds and remembers.
+ * Stores the settings. If the default health checks are removed, instances that had no other checks return to passing
+ * (see passing.ts). If self-preservation is disabled, its held instances and records are released.
  */
 function putSettings(parts: Parts, command: PutServiceCommand): Result {
   const { namespace, service, ifVersion } = command;
@@ -67,7 +67,7 @@ function putSettings(parts: Parts, command: PutServiceCommand): Result {
   return { kind: 'putService', version: actual + 1 };
 }
 
-/** What the guard holds and remembers of a service goes now. */
+/** Expires all instances that self-preservation is holding for a service, along with its records. */
 function letGo({ keys, leases, services, clock }: Parts, state: ServiceState): void {
   services.shortenHolds(state, clock);
   const memory = new Set<LeaseId>();

@@ -1,4 +1,4 @@
-/** The put command, alone or inside a txn. The log has it as src/replica/codec/put-codec.ts writes it, which is the same message. */
+/** The put command, alone or inside a txn. src/replica/codec/put-codec.ts is a faster encoder for the same message. */
 import { asBuffer } from '../../../base/bytes.js';
 import { keyBytes, keyOf, type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import type { Put, PutIn } from '../../../wire/proto/gen/internal.js';
@@ -39,26 +39,28 @@ export function putFromMessage(message: Put): PutCommand {
   return { kind: 'put', key: keyOf(message.key), value, lease: lease as LeaseId, prevKv, ignoreValue, ignoreLease };
 }
 
-/** What a put answers when nobody asked for the previous version. */
+/** The shared result of a put that does not return the previous version. */
 const DONE: PutResult = { kind: 'put', previous: undefined };
 
-/** What etcd checks before it applies a put that stands alone: first its lease. */
+/** Validates a standalone put. The lease is checked first, as in etcd. */
 function checkPut(parts: Parts, command: PutCommand): ErrorResult | undefined {
   return checkPutLease(parts, command) ?? checkPutKeeps(parts, command);
 }
 
-/** A lease must exist. */
+/** Checks that the put's lease exists. */
 export function checkPutLease(parts: Parts, { ignoreLease, lease }: PutCommand): ErrorResult | undefined {
   return ignoreLease || lease === NO_LEASE || parts.leases.ofClients(lease) ? undefined : leaseNotFound(lease);
 }
 
-/** A value or lease is kept of a key that exists. */
+/** Checks that the key exists if the put sets `ignoreValue` or `ignoreLease`. */
 export function checkPutKeeps(parts: Parts, { key, ignoreValue, ignoreLease }: PutCommand): ErrorResult | undefined {
   if ((!ignoreValue && !ignoreLease) || parts.keys.index.get(key)?.live) return undefined;
   return failure('KEY_NOT_FOUND', 'a put that keeps the value or the lease needs a key that exists');
 }
 
-/** Applies a put that was checked. Without `detail` the previous version is not looked up: nobody on this member waits for it. */
+/**
+ * Applies a validated put. Without `detail`, no caller on this member is waiting, so the previous version is not read.
+ */
 export function runPut(parts: Parts, command: PutCommand, detail: boolean): PutResult {
   const { keys } = parts;
   if (!command.ignoreValue && !command.ignoreLease && !(command.prevKv && detail)) {

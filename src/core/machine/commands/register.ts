@@ -37,8 +37,9 @@ export const register: CommandType<'register', RegisterCommand> = {
     ttlMs,
   }),
   /**
-   * Registers or replaces an instance, on the lease named or on a new one. The newest registration has it: the lease of an older one lives on without it, so that
-   * its owner does not take it for lost, and does not get it back by an update.
+   * Registers or replaces an instance, on the given lease or a new one. The newest registration wins. A superseded
+   * registration keeps its lease, so its client does not treat the lease as expired and register again, and it cannot
+   * reclaim the instance with an update.
    */
   apply(parts, command) {
     const { keys, leases } = parts;
@@ -81,7 +82,7 @@ function replacedAt(parts: Parts, key: Key): Replaced {
   return { known, before, older };
 }
 
-/** Stores a registration of any protocol in the open revision. The lease must exist. */
+/** Stores a registration from any protocol in the open revision. The lease must exist. */
 export function storeRegistration(
   parts: Parts,
   key: Key,
@@ -100,14 +101,14 @@ export function storeRegistration(
   forget(parts, key);
 }
 
-/** Leases of registrations that have the instance, or had it, and still live; the newest first. */
+/** Returns the live leases of the instance's current and superseded registrations, newest first. */
 function olderLeases({ leases }: Parts, known: JsonObject | undefined, before: LeaseId): readonly LeaseId[] {
   return [before, ...formerLeases(known)]
     .filter((id) => leases.ofClients(id)?.ofRegistration)
     .slice(0, MOST_FORMER_LEASES);
 }
 
-/** Who is registered has not ended. */
+/** Deletes the self-preservation record of an instance that has registered again. */
 function forget(parts: Parts, instance: Key): void {
   const { keys } = parts;
   const key = guardKey(instance);

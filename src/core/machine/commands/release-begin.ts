@@ -11,7 +11,7 @@ import type { CommandType } from './command-type.js';
 
 export interface ReleaseBeginCommand extends Publication, Label {
   readonly kind: 'releaseBegin';
-  /** The log has it as JSON. */
+  /** Stored in the log as JSON. */
   readonly plan: ReleasePlan;
 }
 
@@ -19,10 +19,10 @@ export const releaseBegin: CommandType<'releaseBegin', ReleaseBeginCommand> = {
   toMessage: (command) => ({ publication: publicationToMessage(command), plan: JSON.stringify(command.plan) }),
   fromMessage: ({ publication, plan }) => ({
     kind: 'releaseBegin',
-    ...publicationFromMessage(present(publication ?? undefined, 'a release has its publication')),
+    ...publicationFromMessage(present(publication ?? undefined, 'a release command must contain a publication')),
     plan: JSON.parse(plan) as ReleasePlan,
   }),
-  /** The revision of its outcome is the id of the release. */
+  /** Starts a canary release. The release's id is the revision that this command creates. */
   apply(parts, command) {
     const refused = checkPublication(parts, command) ?? checkRelease(parts, command);
     if (refused !== undefined) return refused;

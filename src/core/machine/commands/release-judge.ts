@@ -1,4 +1,8 @@
-/** The leader brings numbers and the machine decides, so an election forgets nothing. */
+/**
+ * Canary analysis. The leader submits measurements and the state machine decides, so progress survives a leader change.
+ *
+ * The reasons and messages in this file are stored in replicated state and must stay byte for byte.
+ */
 import { MEMBER, NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import {
@@ -17,23 +21,26 @@ import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
 import { asJson, type CommandType } from './command-type.js';
 
-/** The log has it as JSON: the names of the fields are part of the format. */
+/** Stored in the log as JSON, so the field names are part of the log format. */
 export interface ReleaseJudgeCommand {
   readonly kind: 'releaseJudge';
   readonly namespace: string;
   readonly id: number;
-  /** Of the release and of its last judgement when the leader began to gather: what comes late, or from two leaders, must not count. */
+  /**
+   * The release's `movedAt` and analysis round when the leader started collecting. They fence off late commands and
+   * duplicates from two leaders.
+   */
   readonly movedAt: number;
   readonly round: number;
-  /** Undefined: the release has no guard. */
+  /** The collected measurements. Undefined if the release has no canary analysis. */
   readonly evidence?: Evidence | undefined;
   /** A selection that refills the current step. */
   readonly limit?: number | undefined;
   readonly pins?: Pins | undefined;
-  /** That of the next step; undefined: not gathered, as it is not due. */
+  /** The consumer selection for the next step. Undefined if the next step is not due yet. */
   readonly nextLimit?: number | undefined;
   readonly nextPins?: Pins | undefined;
-  /** The step still has canaries, so a refill does not restart its time. */
+  /** True if the step still has canaries, in which case a refill does not restart the step's timer. */
   readonly hasCanaries?: boolean | undefined;
 }
 
@@ -41,7 +48,8 @@ export const releaseJudge: CommandType<'releaseJudge', ReleaseJudgeCommand> = {
   ...asJson,
   apply(parts, command) {
     if (parts.level < since.releaseGuard) return failure('LEVEL_NOT_KNOWN', 'the guard needs all members to know it');
-    if (parts.principal !== MEMBER) return failure('PERMISSION_DENIED', 'only members judge releases');
+    if (parts.principal !== MEMBER)
+      return failure('PERMISSION_DENIED', 'only cluster members can submit canary analysis results');
     const release = parts.releases.get(command.namespace, command.id);
     if (!release || !isCurrent(parts, release, command))
       return failure('RELEASE_MOVED', `release ${command.id} has moved since its consumers were counted`);
@@ -53,7 +61,7 @@ export const releaseJudge: CommandType<'releaseJudge', ReleaseJudgeCommand> = {
     return { kind: 'configPublish', versions: [] };
   },
   lacks: () => need.admin,
-  // A full store must not keep a bad release out there.
+  // A bad release must be rolled back even when the store is over quota.
   growth: () => 'none',
 };
 
@@ -62,7 +70,7 @@ function isCurrent({ releases }: Parts, release: Release, { movedAt, round }: Re
   return (releases.judgementOf(release)?.round ?? 0) === round;
 }
 
-/** @returns whether the release has moved */
+/** Records the analysis result and acts on it. Returns true if the release advanced, paused or rolled back. */
 function judge(parts: Parts, release: Release, command: ReleaseJudgeCommand): boolean {
   const { evidence, limit, pins, nextLimit, nextPins, hasCanaries } = command;
   const { guard, steps } = release;

@@ -6,15 +6,15 @@ import { failure } from '../failure.js';
 import type { ErrorResult } from '../types.js';
 import { asJson, type CommandType } from './command-type.js';
 
-/** The log has it as JSON: the names of the fields are part of the format. */
+/** Stored in the log as JSON, so the field names are part of the log format. */
 export interface ReleaseMoveCommand {
   readonly kind: 'releaseMove';
   readonly namespace: string;
   readonly id: number;
   readonly move: 'NEXT' | 'FINISH' | 'BACK' | 'HOLD';
-  /** From 1; 0: whichever it is at. */
+  /** The step that the release must be at, starting from 1. Use 0 to skip this check. */
   readonly ifStep: number;
-  /** Of the next step. */
+  /** The consumer selection limit for the next step. */
   readonly limit: number;
   readonly pins?: Pins | undefined;
   readonly author: string;
@@ -45,7 +45,10 @@ export const releaseMove: CommandType<'releaseMove', ReleaseMoveCommand> = {
   growth: (_parts, { move }) => (move === 'BACK' || move === 'HOLD' ? 'none' : 'change'),
 };
 
-/** Who may write one of its documents may take it back. All else needs the rights that its beginning did. */
+/**
+ * Aborting a release requires write permission for any one of its documents. Every other transition requires the same
+ * permissions as starting the release.
+ */
 function lacksForMove(
   rights: Rights,
   { namespace, versions }: Release,

@@ -1,4 +1,4 @@
-/** The command that keeps the wrapped keys of secrets. The machine never sees a key itself. */
+/** The command that stores wrapped data keys for secrets. The state machine never sees an unwrapped key. */
 import { type Key, NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
@@ -14,7 +14,7 @@ import type { Parts } from '../parts.js';
 import type { Result } from '../types.js';
 import { asJson, type CommandType } from './command-type.js';
 
-/** The log has it as JSON: the names of the fields are part of the format. */
+/** Stored in the log as JSON, so the field names are part of the log format. */
 export type SecretKeysCommand = { readonly kind: 'secretKeys' } & (
   | { readonly action: 'use'; readonly master: MasterKeyId }
   | { readonly action: 'add'; readonly key: WrappedKey }
@@ -23,7 +23,7 @@ export type SecretKeysCommand = { readonly kind: 'secretKeys' } & (
 
 export const secretKeys: CommandType<'secretKeys', SecretKeysCommand> = {
   ...asJson,
-  /** The first data key of a namespace comes with its first secret. */
+  /** Any writer may add a namespace's first data key, because it is created along with the first secret. */
   lacks: (rights, command) =>
     command.action === 'add' && command.key.number === 1
       ? rights.lacks(need.some(need.documents('write', command.key.namespace, '')))
@@ -35,7 +35,7 @@ export const secretKeys: CommandType<'secretKeys', SecretKeysCommand> = {
     const { master } = parts.secrets;
     if (!keys.every((key) => isSameMaster(key.master, master)))
       return failure('CHANGE_IN_PROGRESS', 'another master key has come into use meanwhile: try again');
-    // Of two members that add the same number the first wins, and both go on with its key.
+    // If two members add the same key number, the first one wins and both use that key.
     const isTaken = command.action === 'add' && parts.secrets.dataKey(command.key);
     return write(parts, isTaken ? [] : keys.map((key) => [dataKeyRecord(key), key]));
   },

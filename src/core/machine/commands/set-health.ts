@@ -12,7 +12,7 @@ export interface SetHealthCommand {
   readonly health: 'PASSING' | 'FAILING';
   readonly reason: string;
   readonly atMs: number;
-  /** Of the registration that was checked. */
+  /** The lease of the registration that was checked. */
   readonly lease: LeaseId;
 }
 
@@ -28,7 +28,9 @@ export const setHealth: CommandType<'setHealth', SetHealthCommand> = {
     atMs,
     lease: lease as LeaseId,
   }),
-  /** Changes the health that its checks found; nothing changes when it is no longer the registration that was checked, or has that health already. */
+  /**
+   * Records a health check result. Has no effect if the health is unchanged or the instance has since re-registered.
+   */
   apply({ keys, services, level }, { namespace, service, instance, health, reason, atMs, lease }) {
     const key = instanceKey(namespace, service, instance);
     const entry = keys.index.get(key);

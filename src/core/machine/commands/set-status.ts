@@ -18,11 +18,11 @@ export interface SetStatusCommand {
   readonly instance: string;
   readonly status: string;
   readonly reason: string;
-  /** Wall-clock time where the request was taken, milliseconds since 1970. */
+  /** Wall-clock time on the member that received the request, in Unix milliseconds. */
   readonly atMs: number;
-  /** The owner says it: only while the instance hangs on this lease. */
+  /** Set if the instance's owner sent the request. The instance must still be attached to this lease. */
   readonly lease?: LeaseId | undefined;
-  /** Name of the operator who says it. */
+  /** Set if an operator sent the request. */
   readonly operatorName?: string | undefined;
 }
 
@@ -39,7 +39,7 @@ export const setStatus: CommandType<'setStatus', SetStatusCommand> = {
     ...(lease === '' ? {} : { lease: lease as LeaseId }),
     ...(operatorName === '' ? {} : { operatorName }),
   }),
-  /** Changes the status in the instance's JSON; lease and all other fields stay. */
+  /** Changes the status in the instance's JSON. The lease and all other fields are unchanged. */
   apply(parts, command) {
     const { keys } = parts;
     const marking = parts.level >= since.marks;
@@ -64,7 +64,10 @@ export const setStatus: CommandType<'setStatus', SetStatusCommand> = {
   growth: () => 'change',
 };
 
-/** An operator sets the status, UP to end what he had set: also of an instance that the guard remembers, or that is gone and still marked. */
+/**
+ * Sets an operator's status override, or clears it if the status is UP. Also works for an expired instance that has a
+ * self-preservation record or an existing override.
+ */
 function mark(parts: Parts, command: SetStatusCommand, operatorName: string): Result {
   const { keys } = parts;
   const { status, reason, atMs } = command;

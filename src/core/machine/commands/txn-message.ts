@@ -1,4 +1,6 @@
-/** Txns to and from their messages in the log. Members use src/replica/codec/txn-codec.ts, which is quicker and is tested against this. */
+/**
+ * Reference protobuf codec for txns. Members use the faster src/replica/codec/txn-codec.ts, which is tested against it.
+ */
 
 import { unreachable } from '../../../base/assert.js';
 import { asBuffer } from '../../../base/bytes.js';

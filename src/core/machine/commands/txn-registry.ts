@@ -1,6 +1,6 @@
 /**
- * Changes to instances and leases inside a txn with `ownsRecords`. They run the code of the commands that do the same
- * alone, and take effect only if the txn's compares hold.
+ * Instance and lease changes inside a txn with `ownsRecords`. They share code with the standalone commands, and take
+ * effect only if the txn's compares succeed.
  */
 import { asBuffer } from '../../../base/bytes.js';
 import { type Key, keyBytes, keyOf, type LeaseId, NO_LEASE } from '../../../base/ids.js';
@@ -20,7 +20,7 @@ import { storeRegistration } from './register.js';
 
 const actions = ['register', 'update', 'deregister'] as const;
 
-/** Grants all leases or none. */
+/** Creates all of the leases, or none if one fails. */
 export function grantLeases(parts: Parts, { grants }: RegistryChanges): ErrorResult | undefined {
   for (const [at, { id, ttlMs }] of grants.entries()) {
     const granted = grant(parts, id, ttlMs, 'client');

@@ -1,4 +1,4 @@
-/** What is refused in a txn before anything is looked up. Pure, so that protocols call it too. */
+/** Stateless txn validation. The protocol adapters also call it before proposing a txn. */
 
 import type { Key } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
@@ -8,10 +8,12 @@ import { failure } from '../failure.js';
 import type { ErrorResult, Operation, TxnCommand } from '../types.js';
 
 /**
- * etcd's rules: each list has at most 128 elements (a nested txn's lists at most 128 less the longest list around it); whatever
- * path is taken, no key is put twice, and none is put and deleted. Deletes may overlap, and the two branches of a txn may share keys,
- * because only one of them runs. (etcd overlooks a put before a delete in sibling nested txns; here the order does not matter.)
- * @returns undefined: valid
+ * Validates a txn by etcd's rules:
+ * - Each list has at most 128 elements. A nested txn gets 128 minus the length of the longest enclosing list.
+ * - No execution path puts a key twice, or both puts and deletes a key.
+ * - Deletes may overlap, and the two branches may share keys because only one of them runs.
+ * Unlike etcd, this also detects a put followed by a delete in sibling nested txns.
+ * @returns undefined if the txn is valid
  */
 export function validateTxn(txn: TxnCommand, level: number = since.first): ErrorResult | undefined {
   const maxRecords = maxRecordsAt(level);
@@ -28,12 +30,14 @@ export function validateTxn(txn: TxnCommand, level: number = since.first): Error
   return footprint === undefined ? failure('DUPLICATE_KEY', 'a txn changes a key twice') : undefined;
 }
 
-/** For a txn over a protocol's own records. */
+/** The size limit for a txn with `ownsRecords`, in which a protocol adapter changes its own records. */
 export function maxRecordsAt(level: number): number {
   return level >= since.registryTxn ? limits.recordsPerRegistryTxn : limits.recordsPerTxn;
 }
 
-/** As most branches are, and told without making anything: beside ranges it has one delete, or puts of rising keys. */
+/**
+ * Allocation-free fast path. A branch is valid if, ignoring ranges, it is one delete or puts in ascending key order.
+ */
 function isPlainlyValid(operations: readonly Operation[]): boolean {
   let last: Operation | undefined;
   for (const operation of operations) {
@@ -60,11 +64,11 @@ interface Footprint {
 }
 interface Span {
   readonly start: Key;
-  /** Exclusive. */
+  /** The exclusive upper bound. */
   readonly bound: Key;
 }
 
-/** Of both branches together; undefined: one of them conflicts with itself. */
+/** Returns the combined footprint of both branches, or undefined if either branch has a conflict. */
 function footprintOf(txn: TxnCommand): Footprint | undefined {
   const success = branchFootprint(txn.success);
   const failed = branchFootprint(txn.failure);
@@ -100,8 +104,8 @@ function branchFootprint(operations: readonly Operation[]): Footprint | undefine
 }
 
 /**
- * Whether a key is in the range of a delete by another operation than the one that puts it. One sweep in key order: of the ranges begun so
- * far, the furthest bound counts, and the furthest by an operation other than that one's.
+ * Returns true if one operation deletes a key that another operation puts. Sweeps the keys in order and tracks two
+ * bounds: the furthest end of any delete range started so far, and the furthest end from a different operation.
  */
 function deletesAPut(
   putBy: ReadonlyMap<Key, Operation>,

@@ -1,4 +1,4 @@
-/** Transactions: compare, then or else, all in one revision. */
+/** etcd-style transactions: evaluate the compares, then run the success or failure branch in one revision. */
 
 import { assert, unreachable } from '../../../base/assert.js';
 import type { Key, LeaseId } from '../../../base/ids.js';
@@ -41,8 +41,9 @@ export const txn: CommandType<'txn', TxnCommand> = {
 };
 
 /**
- * Applies a txn. All compares, nested ones too, are decided on the state before it (etcd), so the whole path is known and every operation on it
- * is checked before the first one changes anything: a txn is refused whole, and on every member alike, whoever waits for its results.
+ * Applies a txn. As in etcd, all compares, including nested ones, are evaluated against the state before the txn. The
+ * execution path is therefore known up front, and every operation on it is validated before any is applied. A txn fails
+ * atomically, and identically on all members regardless of `detail`.
  */
 function runTxn(parts: Parts, txn: TxnCommand, detail: boolean): TxnResult | ErrorResult {
   const invalid = validateTxn(txn, parts.level);
@@ -65,20 +66,20 @@ function runTxn(parts: Parts, txn: TxnCommand, detail: boolean): TxnResult | Err
   return result;
 }
 
-/** Answers a txn that has no operations but ranges, on whatever level: nothing changes, so it needs no entry of the log. */
+/** Executes a read-only txn. It changes nothing, so it needs no log entry and works at any feature level. */
 export function readTxn(parts: Parts, txn: TxnCommand): TxnResult | ErrorResult {
-  assert(isReadOnly(txn), 'only a txn that changes nothing is read');
+  assert(isReadOnly(txn), 'readTxn requires a read-only txn');
   return runTxn(parts, txn, true);
 }
 
-/** Whether no branch of a txn changes anything. */
+/** Returns true if neither branch of the txn writes. */
 export function isReadOnly(txn: TxnCommand): boolean {
   const reads = (operation: Operation) =>
     operation.kind === 'range' || (operation.kind === 'txn' && isReadOnly(operation));
   return txn.success.every(reads) && txn.failure.every(reads);
 }
 
-/** Which branch each txn on the path takes, in the order in which a walk along the path meets them. */
+/** The branch that each txn on the execution path takes, in depth-first order. */
 class Path {
   private readonly taken: boolean[] = [];
   private position = 0;
@@ -89,7 +90,7 @@ class Path {
 
   next(): boolean {
     const succeeded = this.taken[this.position++];
-    assert(succeeded !== undefined, 'a walk meets the txns that were decided');
+    assert(succeeded !== undefined, 'every txn on the path must have been evaluated');
     return succeeded;
   }
 
@@ -108,7 +109,7 @@ function decide(keys: KeySpace, txn: TxnCommand, path: Path): void {
 
 type Check = (parts: Parts, operation: Operation) => ErrorResult | undefined;
 
-/** Checks the operations on the path, those of nested txns too. */
+/** Validates the operations on the execution path, including those of nested txns. */
 function checkPath(parts: Parts, txn: TxnCommand, path: Path, check: Check): ErrorResult | undefined {
   path.rewind();
   return checkBranch(parts, txn, path, check);
@@ -122,7 +123,7 @@ function checkBranch(parts: Parts, txn: TxnCommand, path: Path, check: Check): E
   return undefined;
 }
 
-/** First, as in etcd: a txn with a refused put and a refused range is refused for the put. */
+/** Writes are validated before reads. As in etcd, a txn with an invalid put and an invalid range reports the put. */
 function checkWrite(parts: Parts, operation: Operation): ErrorResult | undefined {
   return operation.kind === 'put' ? (checkPutKeeps(parts, operation) ?? checkPutLease(parts, operation)) : undefined;
 }
@@ -135,7 +136,7 @@ function run(parts: Parts, txn: TxnCommand, path: Path, detail: boolean): TxnRes
   const succeeded = path.next();
   const responses: OperationResult[] = [];
   for (const operation of succeeded ? txn.success : txn.failure) {
-    // Ranges change nothing, so a member on which nobody waits leaves them out.
+    // Ranges have no side effects, so skip them if this member does not need the result.
     if (operation.kind === 'range' && !detail) continue;
     responses.push(runOperation(parts, operation, path, detail));
   }
@@ -157,10 +158,10 @@ function runOperation(parts: Parts, operation: Operation, path: Path, detail: bo
   }
 }
 
-/** Deleted keys of one command that are counted at most. */
+/** The maximum number of deleted keys to count for one command. */
 const mostDeleted = 1_000;
 
-/** What a txn would do now: one that deletes as many keys as it makes, such as a rename, is no growth. */
+/** Estimates a txn's net growth. A txn that deletes as many keys as it creates, such as a rename, adds no keys. */
 class Balance {
   private born = 0;
   private replaced = 0;
@@ -176,7 +177,7 @@ class Balance {
     return { kind, bytes: Math.max(0, bytes), surcharge };
   }
 
-  /** The branch that would be taken: all compares, nested ones too, are decided on the state before the txn. */
+  /** Adds the branch that would run now. All compares, including nested ones, see the state before the txn. */
   add({ compares, success, failure, registry }: TxnCommand): void {
     const succeeded = compares.every((compare) => holds(this.parts.keys, compare));
     for (const operation of succeeded ? success : failure) {

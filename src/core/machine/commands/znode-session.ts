@@ -1,4 +1,7 @@
-/** Begins, moves or ends a session of ZooKeeper's protocol, which is a lease. Members ask for it, after they have checked the password. */
+/**
+ * Creates, reconnects or closes a ZooKeeper session, which is stored as a lease. The member that proposes the command
+ * has already verified the session password.
+ */
 import type { LeaseId, Principal } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
@@ -11,9 +14,9 @@ import { leaseRevoke } from './lease-revoke.js';
 export interface ZnodeSessionCommand {
   readonly kind: 'znodeSession';
   readonly id: LeaseId;
-  /** That the session must have; it has the next one afterwards. 0: it is new. */
+  /** The session's expected epoch, or 0 for a new session. The command increments the epoch. */
   readonly epoch: number;
-  /** 0: it ends. */
+  /** The session timeout, or 0 to close the session. */
   readonly ttlMs: number;
   readonly passwordHash: string;
   /** The id of the user who has logged in. For an existing session the command then changes only the owner, not the epoch. */
@@ -46,7 +49,8 @@ export const znodeSession: CommandType<'znodeSession', ZnodeSessionCommand> = {
     return { kind: 'leaseGrant', id, ttlMs };
   },
   lacks: () => need.admin,
-  // Not `new`: without a session nobody could read, or delete to make room. But the first one also builds the child index.
+  // Not `new`: clients need a session to read, or to delete data in a full cluster. The first session also builds the
+  // child index, so count that.
   growth: ({ znodes }, { epoch }) =>
     epoch === 0 ? { kind: 'change', bytes: LEASE_BYTES + znodes.bytesToActivate, surcharge: 0 } : 'none',
 };

@@ -1,4 +1,4 @@
-/** The writes that a ZooKeeper session has sent in a row. Each is a transaction of its own, with its own revision and outcome. */
+/** Consecutive writes from one ZooKeeper session. Each is a separate transaction with its own revision and result. */
 import { present } from '../../../base/assert.js';
 import { asBuffer } from '../../../base/bytes.js';
 import { keyBytes, keyOf, type LeaseId } from '../../../base/ids.js';
@@ -15,7 +15,7 @@ export interface ZnodeWriteCommand {
   readonly session: LeaseId;
   /** See SessionState. */
   readonly epoch: number;
-  /** What ACLs are checked against. */
+  /** The session's identities, for ACL checks. */
   readonly identities: readonly Identity[];
   readonly transactions: readonly (readonly ZnodeOperation[])[];
 }
@@ -38,7 +38,7 @@ export const znodeWrite: CommandType<'znodeWrite', ZnodeWriteCommand> = {
   apply(parts, command, detail) {
     const { session, epoch, transactions } = command;
     if (parts.leases.get(session)?.session?.epoch !== epoch) return leaseNotFound(session);
-    // A rescue may have saved the session and none of the records.
+    // Recovery from corruption may have salvaged the session but none of the znode records.
     parts.znodes.activate();
     const outcomes = transactions.map((operations) => new Transaction(parts, command).run(operations, detail));
     return { kind: 'znodeWrite', outcomes };
@@ -53,7 +53,7 @@ export const znodeWrite: CommandType<'znodeWrite', ZnodeWriteCommand> = {
   growth: (parts, { transactions }) => growthOfOperations(parts, transactions.flat()),
 };
 
-/** By their numbers in the log. */
+/** The index of each kind is its number in the log format. */
 const kinds = ['create', 'delete', 'check', 'setData', 'setAcl', 'restore', 'invalid'] as const;
 
 function operationToMessage(operation: ZnodeOperation): MessageIn {
@@ -70,7 +70,7 @@ function operationToMessage(operation: ZnodeOperation): MessageIn {
 }
 
 function operationFromMessage(message: Message): ZnodeOperation {
-  const kind = present(kinds[message.kind], 'members write only operations that all know');
+  const kind = present(kinds[message.kind], 'unknown znode operation kind in the log');
   const path = keyOf(message.path);
   const data = message.data ?? null;
   switch (kind) {
@@ -84,7 +84,10 @@ function operationFromMessage(message: Message): ZnodeOperation {
     case 'setAcl':
       return { kind, path, acl: unpackedAcl(message.acl), version: message.version };
     case 'restore': {
-      const { ctime, mtime, version, aversion, childrenEver } = present(message.history ?? undefined, 'it has one');
+      const { ctime, mtime, version, aversion, childrenEver } = present(
+        message.history ?? undefined,
+        'a restore operation must contain a history',
+      );
       const history = { ctime, mtime, version, aversion, childrenEver };
       return { kind, path, data, acl: unpackedAcl(message.acl), history };
     }

@@ -1,4 +1,4 @@
-/** Whose approvals count: those of people, not of accounts. */
+/** Approval counting. Approvals are counted per person, not per user account. */
 import type { Proposal, Signature } from '../../model/proposal.js';
 import type { AuthTable } from '../auth/table.js';
 import type { Parts } from '../parts.js';
@@ -8,13 +8,13 @@ interface State {
   readonly rules: Pick<Parts['rules'], 'settingsOf'>;
 }
 
-/** Of the caller, or of the user whose token calls; undefined: it has no name. */
+/** Returns the identity of the calling user or of the calling token's user, or undefined if the caller is anonymous. */
 export function signatureOf({ auth, principal }: Parts): Signature | undefined {
   const user = auth.enabled ? auth.holderOf(principal)?.user : undefined;
   return user && { id: user.id, user: user.name, person: user.person ?? user.name };
 }
 
-/** By what was said of them when they signed, or is said now. */
+/** Returns true if the same person is among `others`, going by the user-to-person mapping at signing time or now. */
 export function isAmong(auth: AuthTable, signature: Signature, others: readonly Signature[]): boolean {
   const namesOf = ({ user, person }: Signature) => [user, person, auth.users.get(user)?.person ?? user];
   const names = namesOf(signature);
@@ -25,7 +25,9 @@ export function approversOf({ auth }: State, { authors, approvers }: Proposal): 
   return approvers.filter((each, i) => !isAmong(auth, each, [...authors, ...approvers.slice(0, i)]));
 }
 
-/** A namespace that asks for more by now gets them. One that asks for fewer sets nothing off that waits. */
+/**
+ * Raising a namespace's required approvals applies to pending proposals. Lowering it does not, so it publishes nothing.
+ */
 export function approvalsNeeded({ rules }: State, { namespace, terms }: Pick<Proposal, 'namespace' | 'terms'>): number {
   return terms.override ? 0 : Math.max(terms.approvals, rules.settingsOf(namespace).approvals);
 }

@@ -1,11 +1,11 @@
-/** Reads of config documents. Revisions were checked. */
+/** Reads of configuration documents. The caller must have validated the revision. */
 import type { Revision } from '../../../base/ids.js';
 import { type ConfigVersion, configKey, historyKey, parseHistoryRecord } from '../../model/config-keys.js';
 import type { KeySpace } from '../kv/key-space.js';
 import type { DocumentVersions } from './document-versions.js';
 import type { ReleaseTable } from './release-table.js';
 
-/** The value for all as of `revision` (0 = now); undefined when it did not exist then. */
+/** Returns the stable version at `revision` (0 for the latest), or undefined if the document did not exist then. */
 export function configAt(
   { keys, documents, releases }: { keys: KeySpace; documents: DocumentVersions; releases: ReleaseTable },
   namespace: string,
@@ -21,7 +21,7 @@ export function configAt(
   return found?.release === undefined ? found : releases.standing(namespace, key, revision)?.base;
 }
 
-/** One kept version, which may be a deletion. */
+/** Returns one version from the document's history. The version may be a deletion. */
 export function configVersion(
   keys: KeySpace,
   namespace: string,
@@ -32,7 +32,7 @@ export function configVersion(
   return entry?.live ? parseHistoryRecord(keys.newest(entry)) : undefined;
 }
 
-/** Kept versions below `beforeVersion` (0: all), newest first. */
+/** Returns the retained versions below `beforeVersion` (0 for all versions), newest first. */
 export function configHistory(
   keys: KeySpace,
   documents: DocumentVersions,

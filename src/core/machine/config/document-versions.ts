@@ -1,4 +1,6 @@
-/** The version numbers of every document, deleted ones too. Derived from the history, release and purge records of the key space. */
+/**
+ * The version numbers of every document, including deleted ones. Derived from the history, release and purge records.
+ */
 
 import { decodeJson } from '../../../base/bytes.js';
 import { NO_LEASE } from '../../../base/ids.js';
@@ -17,9 +19,9 @@ import type { KeySpace } from '../kv/key-space.js';
 
 interface Versions {
   last: number;
-  /** Lower than `last` while that is in a release, or after it was aborted. */
+  /** The stable version. It is lower than `last` while `last` is in a release or after that release was aborted. */
   forAll: number;
-  /** The versions that have a history record, ascending. Replaced rather than changed, so that it has no spare capacity. */
+  /** The versions that have a history record, ascending. The array is copied on write, so it has no spare capacity. */
   kept: readonly number[];
   /** The versions that are in an open release or were aborted. */
   unstable: readonly number[];
@@ -28,7 +30,7 @@ interface Versions {
 const none: readonly number[] = [];
 
 export class DocumentVersions {
-  /** By `{namespace}/{key}`. */
+  /** Keyed by `{namespace}/{key}`. */
   private readonly documents = new Map<string, Versions>();
   /** The highest version that was purged, by namespace. */
   private readonly purgedUpTo = new Map<string, number>();
@@ -46,17 +48,17 @@ export class DocumentVersions {
     return (kept.length > 0 ? last : Math.max(last, this.highestPurged(namespace))) + 1;
   }
 
-  /** It may be a deletion; 0: there never was one. */
+  /** Returns the stable version, which may be a deletion, or 0 if the document never had one. */
   versionForAll(namespace: string, key: string): number {
     return this.find(namespace, key)?.forAll ?? 0;
   }
 
-  /** What `if_version` and preconditions compare with: 0 when the document does not exist now. */
+  /** Returns the version that `if_version` and preconditions are compared with, or 0 if the document does not exist. */
   currentVersion(namespace: string, key: string): number {
     return this.keys.index.get(configKey(namespace, key))?.live ? this.versionForAll(namespace, key) : 0;
   }
 
-  /** Ascending, and possibly with gaps. */
+  /** Returns the retained versions in ascending order. There may be gaps. */
   keptVersions(namespace: string, key: string): readonly number[] {
     return this.find(namespace, key)?.kept ?? none;
   }
@@ -74,7 +76,10 @@ export class DocumentVersions {
     }
   }
 
-  /** The newest version made at or before `revision` (0: now), for all or not; 0: none that is known. */
+  /**
+   * Returns the newest version, stable or not, created at or before `revision` (0 for the latest), or 0 if none is
+   * known.
+   */
   versionAt(namespace: string, key: string, revision: number): number {
     const last = this.lastVersion(namespace, key);
     if (revision === 0) return last;
@@ -84,16 +89,16 @@ export class DocumentVersions {
     let high = last || purged;
     while (low < high) {
       const middle = (low + high + 1) >> 1;
-      // A version without an entry was pruned and compacted away: it is older than any revision that can be asked for.
+      // A version without an entry was pruned and compacted, so it is older than any revision that can still be read.
       const entry = entryOf(middle);
       if (entry === undefined || entry.firstRevision <= revision) low = middle;
       else high = middle - 1;
     }
-    // After a purge, it may also be a number that was skipped.
+    // After a purge, a missing entry may instead be a skipped version number, so fall back to a scan.
     return low > 0 && low <= purged && !entryOf(low) ? this.scanForVersion(namespace, key, low, revision) : low;
   }
 
-  /** A history record was written. The record of its release follows, if it has one. */
+  /** Called after a history record is written. If the version belongs to a release, released() is called next. */
   added(namespace: string, key: string, version: number, isStable: boolean): void {
     const versions = this.findOrAdd(namespace, key);
     versions.kept = including(versions.kept, version);
@@ -101,14 +106,14 @@ export class DocumentVersions {
     else if (version > versions.last) Object.assign(versions, { last: version, forAll: version });
   }
 
-  /** The record of the release that has `version` says which one is for all. */
+  /** Called with the stable version according to the record of the release that contains `version`. */
   released(namespace: string, key: string, version: number, forAll: number): void {
     const versions = this.findOrAdd(namespace, key);
     versions.unstable = (forAll === version ? excluding : including)(versions.unstable, version);
     if (version >= versions.last) Object.assign(versions, { last: version, forAll });
   }
 
-  /** A history record was deleted. */
+  /** Called after a history record is deleted. */
   pruned(namespace: string, key: string, version: number): void {
     const versions = this.find(namespace, key);
     if (!versions) return;
@@ -116,7 +121,7 @@ export class DocumentVersions {
     versions.unstable = excluding(versions.unstable, version);
   }
 
-  /** Forgets documents whose history records were all deleted, in the revision that is being made. */
+  /** Drops documents whose history records were all deleted. Writes the purge record in the open revision. */
   purged(namespace: string, keys: readonly string[]): void {
     const highest = Math.max(0, ...keys.map((key) => this.lastVersion(namespace, key)));
     for (const key of keys) this.documents.delete(`${namespace}/${key}`);
@@ -125,7 +130,7 @@ export class DocumentVersions {
     this.keys.put(purgedKey(namespace), Buffer.from(String(highest)), NO_LEASE);
   }
 
-  /** Sees every version of an image, in revision order. */
+  /** Called for every key version in a snapshot, in revision order. */
   load({ key, value, deleted }: KeyVersion): void {
     if (key.startsWith(PURGED_ROOT) && !deleted)
       this.purgedUpTo.set(key.slice(PURGED_ROOT.length), decodeJson<number>(value));

@@ -1,4 +1,6 @@
-/** The member that took a put filled in the content type from its own state, which may have been behind. */
+/**
+ * Content type inheritance. The member that received a write fills in the type from its own state, which may be stale.
+ */
 
 import { revision } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
@@ -9,7 +11,7 @@ import type { ErrorResult } from '../types.js';
 import { configAt } from './config-view.js';
 import { stale } from './staleness.js';
 
-/** Corrects the types of a publication that was not prepared. No check or merge depended on them. */
+/** Corrects the content types of an unprepared publication. This is safe because no validation or merge used them. */
 export function withCurrentTypes<Command extends Publication>(parts: Parts, command: Command): Command {
   if (parts.level < since.stickyContentType || command.preparedAt !== undefined) return command;
   return withKeptTypes(command, documentsOf(parts));

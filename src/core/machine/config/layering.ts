@@ -5,13 +5,13 @@ import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 
-/** Notes on what the document builds, with every version that becomes the one for all. */
+/** Records the document's layers. Called whenever a version becomes the stable version. */
 export function writeLayers({ rules }: Parts, namespace: string, key: string, source: Source | undefined): void {
   if (!source && rules.isEmpty) return;
   rules.write(layersKey(namespace, key), source && Buffer.from(JSON.stringify(source.layers)));
 }
 
-/** A release merges nothing when it ends, so nothing may begin to build on a document that it has. */
+/** Rejects adding a layer that is in an open release, because dependents are not merged again when the release ends. */
 export function checkNewLayers(parts: Parts, { changes }: Publication): ErrorResult | undefined {
   if (parts.releases.openCount === 0) return undefined;
   for (const { namespace, key } of changes.flatMap((change) => newLayersOf(parts, change))) {
@@ -23,7 +23,10 @@ export function checkNewLayers(parts: Parts, { changes }: Publication): ErrorRes
   return undefined;
 }
 
-/** For a release: a layer knows its dependents only once they are for all, and would change without them meanwhile. */
+/**
+ * Rejects a release that adds layers. A layer tracks only the dependents' stable versions, so it could change during
+ * the release without updating the canary version.
+ */
 export function checkSameLayers(parts: Parts, { changes }: Publication): ErrorResult | undefined {
   const change = changes.find((each) => newLayersOf(parts, each).length > 0);
   if (!change) return undefined;

@@ -1,4 +1,4 @@
-/** The records of proposals. Of each, memory has what it takes to find, count and schedule it. */
+/** Stores proposals. Memory holds only a small head for each one, enough to look it up, count it and schedule it. */
 import { type Key, NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
@@ -23,11 +23,11 @@ import { configVersion } from './config-view.js';
 import type { DocumentVersions } from './document-versions.js';
 
 export interface ProposalHead extends Pick<Proposal, 'namespace' | 'id'> {
-  /** Somebody, or time, has yet to act on it. */
+  /** True while the proposal can still be approved, withdrawn, published or undone. */
   readonly isOpen: boolean;
   readonly nextTimeMs: number;
   readonly changedAt: number;
-  /** The revision that published it for a limited time; 0: none did. */
+  /** The revision at which the proposal was published as a temporary change, or 0 if it was not. */
   readonly temporaryAt: number;
 }
 
@@ -42,7 +42,7 @@ export class ProposalTable {
     private readonly level: () => number,
   ) {}
 
-  /** Layers are merged again when a proposal is published or undone, so changes to other documents are no obstacle. */
+  /** True if layers are merged again when a proposal is published or undone. Changes to layers then do not block it. */
   get mergesAgain(): boolean {
     return this.level() >= since.stableHistory;
   }
@@ -57,12 +57,15 @@ export class ProposalTable {
     return this.byId.get(id)?.isOpen ?? false;
   }
 
-  /** The last revision that wrote its record. */
+  /** Returns the revision of the proposal's last change. */
   changedAt(id: number): number {
     return this.byId.get(id)?.changedAt ?? 0;
   }
 
-  /** The newest first. @param namespace empty: of all */
+  /**
+   * Returns the proposal heads, newest first.
+   * @param namespace empty for all namespaces
+   */
   heads(namespace = ''): ProposalHead[] {
     const heads = namespace === '' ? this.byId.values() : (this.byNamespace.get(namespace) ?? []);
     return [...heads].sort((a, b) => b.id - a.id);
@@ -72,13 +75,15 @@ export class ProposalTable {
     return this.timed.size > 0;
   }
 
-  /** Those whose time has come by then, the earliest first. */
+  /** Returns the proposals that are due at wall-clock time `ms`, earliest first. */
   dueAt(ms: number): ProposalHead[] {
     const due = [...this.timed].filter(({ nextTimeMs }) => nextTimeMs <= ms);
     return due.sort((a, b) => a.nextTimeMs - b.nextTimeMs || a.id - b.id);
   }
 
-  /** What a change proposes, which history has once it is published. Undefined: that is not kept. */
+  /**
+   * Returns the content of a proposed change, read from the history once published. Undefined if no longer retained.
+   */
   proposed(proposal: Proposal, position: number): ConfigChange['content'] | undefined {
     const change = proposal.changes[position];
     if (change?.deleted) return 'delete';
@@ -87,7 +92,9 @@ export class ProposalTable {
     return record && parseContent(record);
   }
 
-  /** What a change would publish next: of a temporary one, what was there before. */
+  /**
+   * Returns the content that a change would publish next. For an active temporary change, that is the previous content.
+   */
   pending(proposal: Proposal, position: number): ConfigChange['content'] | undefined {
     const change = proposal.changes[position];
     if (proposal.state === 'WAITING') return this.proposed(proposal, position);
@@ -95,7 +102,7 @@ export class ProposalTable {
     return change.base === 0 ? 'delete' : this.kept(change, change.base);
   }
 
-  /** The proposal that has published the version for all, and has yet to undo it. */
+  /** Returns the active temporary proposal that published the document's stable version, if any. */
   limiting(name: DocumentName): ProposalHead | undefined {
     const version = this.documents.versionForAll(name.namespace, name.key);
     if (this.mergesAgain) return this.temporaryOrigin(name, version, this.timed);
@@ -103,7 +110,7 @@ export class ProposalTable {
     return [...this.timed].find(({ temporaryAt }) => temporaryAt === changedAt);
   }
 
-  /** The temporary proposal that named the document and gave this version its own content. */
+  /** Returns the temporary proposal that directly changed the document and produced this version's overrides. */
   temporaryOrigin(
     { namespace, key }: DocumentName,
     version: number,
@@ -122,32 +129,35 @@ export class ProposalTable {
     });
   }
 
-  /** The keys of a namespace's documents that a proposal has yet to publish or undo. */
+  /** Returns the keys of the namespace's documents that a proposal has yet to publish or undo. */
   pendingKeys(namespace: string): Set<string> {
     const proposals = this.heads(namespace).flatMap(({ id, isOpen }) => (isOpen && this.get(id)) || []);
     const pending = proposals.filter(({ state }) => state !== 'OUTDATED');
     return new Set(pending.flatMap(({ changes }) => changes.flatMap(({ key, derived }) => (derived ? [] : key))));
   }
 
-  /** Says which document somebody else has published since; undefined: none. */
+  /**
+   * Returns a message if one of the proposal's documents has been changed by someone else, or undefined if none has.
+   */
   overtaken({ changes }: Proposal): string | undefined {
     for (const change of changes) {
       if (change.derived && this.mergesAgain) continue;
       const expected = change.version || change.base;
       const actual = this.documents.versionForAll(change.namespace, change.key);
+      // The message is stored in replicated state and must stay byte for byte.
       if (!this.isUnedited(change, expected, actual))
         return `${fullName(change)} has version ${actual} now, the proposal was made for ${expected || 'a new document'}`;
     }
     return undefined;
   }
 
-  /** Into the revision that is being made, like the following. */
+  /** Writes the proposal in the open revision. */
   write(proposal: Proposal): void {
     const { keys } = this;
     keys.put(proposalKey(proposal), Buffer.from(JSON.stringify(proposal)), NO_LEASE);
     this.note(proposal, keys.revision + 1);
     if (isUnpublished(proposal)) return;
-    // It may have had more changes before its layers were merged again.
+    // Check every position, because the proposal may have had more changes before its layers were merged again.
     for (let position = 0; position < limits.changesPerPublish; position++)
       keys.deleteIfLive(contentKey(proposal, position));
     this.prune(proposal.namespace);
@@ -157,7 +167,7 @@ export class ProposalTable {
     this.keys.put(contentKey(proposal, position), contentRecord(content), NO_LEASE);
   }
 
-  /** Sees every version of an image, in revision order. */
+  /** Called for every key version in a snapshot, in revision order. */
   load(version: KeyVersion): void {
     const id = proposalIdOf(version.key);
     if (id === undefined) return;
@@ -165,7 +175,7 @@ export class ProposalTable {
     else this.note(parseProposal(version.value), version.modRevision);
   }
 
-  /** Whether nothing but the document's layers changed between two versions. */
+  /** Returns true if only the document's layers changed between the two versions. */
   private isUnedited({ namespace, key }: DocumentName, from: number, to: number): boolean {
     if (from === to) return true;
     if (!this.mergesAgain || to < from) return false;
@@ -213,7 +223,9 @@ export class ProposalTable {
   }
 }
 
-/** False if no layer has moved either: then someone has published the same overrides again on purpose. */
+/**
+ * Returns false if the layers did not change either, because then someone deliberately republished the same overrides.
+ */
 function differsOnlyByLayers({ source: before }: ConfigVersion, { source: after }: ConfigVersion): boolean {
   if (!before || !after) return false;
   const withoutVersions = (source: Source) => JSON.stringify({ ...source, layers: source.layers.map(fullName) });

@@ -1,4 +1,8 @@
-/** How a proposal is published, and a temporary one undone. The caller commits. */
+/**
+ * Publishes proposals and undoes temporary ones. The caller commits the revision.
+ *
+ * The reasons and messages in this file are stored in replicated state and must stay byte for byte.
+ */
 import { revision } from '../../../base/ids.js';
 import { fullName } from '../../model/config-keys.js';
 import { needsFor, type Proposal, type ProposedChange } from '../../model/proposal.js';
@@ -11,7 +15,7 @@ import { checkPublication, writePublication } from './publication.js';
 import { beginRelease, checkRelease } from './releasing.js';
 import type { Remerged } from './remerging.js';
 
-/** What a waiting or temporary proposal would publish now, or a sentence that says why it cannot. */
+/** Returns the publication that a pending or temporary proposal would make now, or a message saying why it cannot. */
 export function pendingPublication(parts: Parts, proposal: Proposal, remerged?: Remerged): Publication | string {
   const isUndoing = proposal.state === 'TEMPORARY';
   const obstacle =
@@ -41,7 +45,7 @@ export function pendingPublication(parts: Parts, proposal: Proposal, remerged?: 
   return `${namespace}/${key} is in release ${release}`;
 }
 
-/** What somebody has scheduled must not outlast their rights. */
+/** A scheduled change must not be published after its author has lost the permission for it. */
 function lostRight({ auth, wallMs }: Parts, proposal: Proposal): string | undefined {
   const author = proposal.authors.at(-1);
   if (!auth.enabled || !author) return undefined;
@@ -50,7 +54,9 @@ function lostRight({ auth, wallMs }: Parts, proposal: Proposal): string | undefi
   return needs.every((each) => rights?.allows(each)) ? undefined : `${author.user} may no longer publish it`;
 }
 
-/** Layers that are published along with a document get their version numbers only now. */
+/**
+ * Fills in the version numbers of layers that are published together with their dependents. They are unknown until now.
+ */
 function renumberLayers({ documents }: Parts, changes: readonly ConfigChange[]): ConfigChange[] {
   const next = new Map(changes.map((each) => [fullName(each), documents.nextVersion(each.namespace, each.key)]));
   return changes.map((change) => {
@@ -64,7 +70,7 @@ function renumberLayers({ documents }: Parts, changes: readonly ConfigChange[]):
   });
 }
 
-/** Describes changes that are about to be published, or to wait. */
+/** Converts a publication's changes to the form in which a proposal stores them. */
 export function proposedChanges({ documents }: Parts, { changes }: Publication): ProposedChange[] {
   return changes.map(({ namespace, key, content, derived = false }) => ({
     namespace,
@@ -76,7 +82,7 @@ export function proposedChanges({ documents }: Parts, { changes }: Publication):
   }));
 }
 
-/** @returns the new version of each change */
+/** Publishes the proposal and returns the new version of each changed document. */
 export function publishProposal(parts: Parts, proposal: Proposal, publication: Publication): number[] {
   const { plan, untilMs, override } = proposal.terms;
   const approvers = approversOf(parts, proposal).map(({ user }) => user);
@@ -94,8 +100,8 @@ export function publishProposal(parts: Parts, proposal: Proposal, publication: P
 }
 
 /**
- * Brings back what was for all before a temporary proposal, unless that would undo somebody else's work.
- * @returns the new versions; or an obstacle that may go away, in which case nothing was written
+ * Restores the stable versions from before a temporary proposal, unless that would overwrite someone else's change.
+ * @returns the new versions, or a message describing a transient obstacle, in which case nothing was written
  */
 export function undoProposal(parts: Parts, proposal: Proposal, why: string, remerged?: Remerged): number[] | string {
   const publication = pendingPublication(parts, proposal, remerged);
@@ -109,7 +115,7 @@ export function undoProposal(parts: Parts, proposal: Proposal, why: string, reme
   return versions;
 }
 
-/** In the comment, so that every reader of history shows it. */
+/** Puts the proposal's id and approvers in the version comment, so that every history view shows them. */
 function labelOf({ wallMs }: Parts, { id, author, comment }: Proposal, how: string): Label {
   return { author, comment: `proposal ${id}${how}${comment && `: ${comment}`}`, publishedAtMs: wallMs };
 }

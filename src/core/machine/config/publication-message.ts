@@ -1,4 +1,4 @@
-/** A publication to and from the message ConfigPublish, which every command has that brings one. */
+/** Converts a publication to and from the ConfigPublish message, which all publishing commands embed. */
 import { asBuffer } from '../../../base/bytes.js';
 import { revision } from '../../../base/ids.js';
 import type * as wire from '../../../wire/proto/gen/internal.js';

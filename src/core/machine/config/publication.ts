@@ -1,4 +1,4 @@
-/** A publication is checked and written here, whichever command brings it. */
+/** Validates and writes a publication. Shared by all commands that publish documents. */
 
 import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
@@ -19,13 +19,13 @@ import { checkReview } from './review.js';
 import { checkFresh, stale } from './staleness.js';
 
 export interface Circumstances {
-  /** It has waited in the state, and is published now. */
+  /** The publication comes from a stored proposal. */
   readonly stored?: boolean;
-  /** It is a proposal, which counts its approvals itself, or a recent version that comes back. */
+  /** Skips the review check, for a proposal (which counts its own approvals) or a rollback to a recent version. */
   readonly needsNoReview?: boolean;
 }
 
-/** Undefined: it may be written. */
+/** Returns an error, or undefined if the publication can be written. */
 export function checkPublication(
   parts: Parts,
   publication: Publication,
@@ -44,7 +44,7 @@ export function checkPublication(
   );
 }
 
-/** Into the revision that is being made. @returns the new version of each change */
+/** Writes the publication in the open revision and returns the new version of each changed document. */
 export function writePublication(parts: Parts, publication: Publication, label: Label): number[] {
   takeBackReplaced(parts, publication, label);
   return publication.changes.map((change) => publish(parts, change, label));
@@ -56,7 +56,7 @@ export function growthOfPublication(parts: Parts, { changes }: Publication): Gro
   let bytes = 0;
   let surcharge = 0;
   for (const { namespace, key, content } of changes) {
-    // At the limit, an older version makes room. Aborted versions have a limit of their own.
+    // At the history limit, a new version replaces an old one. Aborted versions have a separate limit.
     const kept = parts.documents.keptVersions(namespace, key).length;
     const stable = kept - parts.documents.unstableVersions(namespace, key).length;
     if (stable < parts.bounds.keptVersions) bytes += memoryOfKey(historyKey(namespace, key, 1));
@@ -109,7 +109,7 @@ function checkDeletions(parts: Parts, { changes }: Publication): ErrorResult | u
   return undefined;
 }
 
-/** A secret stays one. */
+/** Rejects a plain-text value for a document that is a secret. */
 function checkSealed({ secrets }: Parts, { changes }: Publication): ErrorResult | undefined {
   const open = changes.find(
     ({ namespace, key, content }) => content !== 'delete' && !isSecret(content) && secrets.has(namespace, key),

@@ -1,4 +1,4 @@
-/** New versions of documents, each with its history record. */
+/** Writes new document versions and their history records. */
 import { NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import {
@@ -15,7 +15,7 @@ import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 import { writeLayers } from './layering.js';
 
-/** Undefined: the document has this version, 0 for one that does not exist. */
+/** Returns an error unless the document is at the expected version. Version 0 means that it must not exist. */
 export function checkVersion(parts: Parts, namespace: string, key: string, expected: number): ErrorResult | undefined {
   const actual = parts.documents.currentVersion(namespace, key);
   if (actual === expected) return undefined;
@@ -29,7 +29,7 @@ export function checkVersion(parts: Parts, namespace: string, key: string, expec
   });
 }
 
-/** Writes the document and a new version of it. */
+/** Writes the document and its history record. Returns the new version. */
 export function publish(parts: Parts, change: ConfigChange, label: Label): number {
   const { namespace, key } = change;
   const former = parts.documents.versionForAll(namespace, key);
@@ -39,7 +39,10 @@ export function publish(parts: Parts, change: ConfigChange, label: Label): numbe
   return version;
 }
 
-/** Makes the version of a release the one for all. Its record is written again without the mark, so plain watches hear of a publication as any other. */
+/**
+ * Promotes a canary version to stable. Its history record is rewritten without the release id, so ordinary watchers see
+ * a normal publication.
+ */
 export function publishReleased(parts: Parts, released: ConfigVersion): void {
   const { namespace, key, version, value } = released;
   const former = parts.documents.versionForAll(namespace, key);
@@ -56,8 +59,9 @@ export function publishReleased(parts: Parts, released: ConfigVersion): void {
 const deletion: ConfigContent = { value: EMPTY_VALUE, contentType: '', sha256: '' };
 
 /**
- * Writes a history record, and prunes the history.
- * @param release that has it; its record must follow. Undefined: it is for all
+ * Writes a history record and prunes the history.
+ * @param release the id of the release that contains the version. The caller must then write the release's record.
+ * Undefined for a stable version.
  */
 export function addVersion(parts: Parts, change: ConfigChange, label: Label, release?: number): number {
   const { keys, documents, bounds } = parts;
@@ -82,9 +86,9 @@ function writeDocument(parts: Parts, { namespace, key, content }: Omit<ConfigCha
 }
 
 /**
- * Stable and aborted versions are counted separately, so that failed releases never push out a version that one could roll back to. Nothing older than the
- * oldest stable version stays once those are at their limit.
- * @param promoted a version whose release is being finished
+ * Prunes stable and aborted versions separately, so that failed releases never evict a rollback target. Once the stable
+ * versions are at their limit, everything older than the oldest of them is pruned.
+ * @param promoted a version whose release is being promoted
  */
 function pruneHistory(parts: Parts, name: DocumentName, promoted?: number): void {
   const { documents, bounds } = parts;
@@ -96,7 +100,10 @@ function pruneHistory(parts: Parts, name: DocumentName, promoted?: number): void
   for (const version of kept) if (version < oldestStable || surplus.includes(version)) prune(parts, name, version);
 }
 
-/** Below `since.stableHistory`, only the current stable version outlasts any number of aborted releases. */
+/**
+ * Pruning below `since.stableHistory`. Only the current stable version may outlive the history limit, until it is
+ * replaced.
+ */
 function pruneIfOverdue(parts: Parts, name: DocumentName, former: number, newest: number): void {
   if (former <= newest - parts.bounds.keptVersions) prune(parts, name, former);
 }

@@ -1,4 +1,4 @@
-/** What releases mean for other publications of their documents. */
+/** Detects conflicts between a publication and the releases of its documents. */
 
 import { withoutQuote } from '../../model/canary-analysis.js';
 import type { ConfigVersion } from '../../model/config-keys.js';
@@ -22,7 +22,10 @@ export function checkAgainstReleases(parts: Parts, publication: Publication): Er
   return undefined;
 }
 
-/** Only the releases of what the caller names: to the documents that build on those it may have no right. */
+/**
+ * Returns the releases that `replace` would abort. Only documents that the caller names count, because the caller may
+ * have no permission for their dependents.
+ */
 export function replacedBy({ releases }: Parts, { changes, replace }: Publication): readonly Release[] {
   if (!replace) return [];
   const named = changes.filter(({ derived }) => !derived);
@@ -30,6 +33,7 @@ export function replacedBy({ releases }: Parts, { changes, replace }: Publicatio
 }
 
 export function takeBackReplaced(parts: Parts, publication: Publication, { author }: Label): void {
+  // The reason is stored in replicated state and must stay byte for byte.
   for (const release of replacedBy(parts, publication))
     takeBack(parts, release, { movedBy: author, byGuard: false, why: 'replaced' });
 }
@@ -45,16 +49,16 @@ function releaseRunning({ id }: Release, { namespace, key, derived }: ConfigChan
   });
 }
 
-/** So that a job which publishes a repository again and again does not bring back what the guard has removed. */
+/** Rejects content that canary analysis has rolled back, so that a periodic sync job does not publish it again. */
 function checkNotTakenBack({ keys, documents, releases }: Parts, change: ConfigChange): ErrorResult | undefined {
   const { namespace, key, content } = change;
   const isSame = (version: number) => hasContent(configVersion(keys, namespace, key, version), content);
   const version = releases.rejectedVersions(namespace, key).findLast(isSame);
   if (version === undefined || isSame(documents.versionForAll(namespace, key))) return undefined;
-  // Somebody has said `again` before.
+  // A later version has the same content, so someone has already forced it through with `again`.
   if (documents.keptVersions(namespace, key).some((later) => later > version && isSame(later))) return undefined;
   const release = releases.ofVersion(namespace, key, version);
-  // The caller need not be allowed to read a document that it has not named.
+  // Strip quoted error text: it may come from a document that the caller did not name and is not allowed to read.
   const why = release?.versions.length === 1 && !change.derived ? release.why : withoutQuote(release?.why ?? '');
   const [what, advice] = content === 'delete' ? ['this deletion was', ''] : ['these bytes were', 'change them, or '];
   return failure(

@@ -1,4 +1,4 @@
-/** What can become of an open release. Each writes into the revision that is being made. */
+/** State transitions of an open release. Each one writes in the open revision. */
 import {
   currentLimit,
   currentStep,
@@ -13,7 +13,7 @@ import { publishReleased } from './publishing.js';
 
 export type Mover = Pick<Release, 'movedBy' | 'byGuard' | 'why'>;
 
-/** To the next step with this selection; after the last one, to all. */
+/** Advances the release to its next step with the given consumers, or promotes it after the last step. */
 export function goOn(parts: Parts, release: Release, selection: Selection, mover: Mover): void {
   const step = currentStep(release) + 1;
   if (step < release.steps.length) admit(parts, release, step, selection, mover);
@@ -31,14 +31,14 @@ export function isRefill(release: Release, { limit, pins }: Selection): boolean 
 
 export function finish(parts: Parts, release: Release, mover: Mover): void {
   for (const { key, version } of release.versions) {
-    // Only a rescued store can lack it.
+    // The version can be missing only in a store that was salvaged after corruption.
     const released = configVersion(parts.keys, release.namespace, key, version);
     if (released) publishReleased(parts, released);
   }
   move(parts, { ...release, state: 'FOR_ALL' }, mover);
 }
 
-/** Nothing is published: who had it gets what the others have. */
+/** Aborts the release. Nothing is published: the canaries return to the stable version. */
 export function takeBack(parts: Parts, release: Release, mover: Mover): void {
   move(parts, { ...release, state: 'TAKEN_BACK' }, mover);
 }

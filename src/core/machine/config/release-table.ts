@@ -1,4 +1,4 @@
-/** Releases, now and as of a revision. Derived from their records in the key space. */
+/** Looks up releases, now or at a past revision. Derived from the release records in the key space. */
 
 import { decodeJson } from '../../../base/bytes.js';
 import { type Key, NO_LEASE, type Revision, revision as revisionOf } from '../../../base/ids.js';
@@ -20,32 +20,32 @@ import type { KeyEntry } from '../kv/key-index.js';
 import type { KeySpace } from '../kv/key-space.js';
 import type { DocumentVersions } from './document-versions.js';
 
-/** A document whose newest version is not for all. */
+/** The state of a document whose newest version is not its stable version. */
 export interface Standing {
-  /** Open, or taken back. */
+  /** The release that contains the newest version. It is either open or aborted. */
   readonly release: Release;
-  /** What those have, or had, who are in the release. */
+  /** The version that the canaries receive, or received until the release was aborted. */
   readonly released: ConfigVersion;
-  /** The version for all, which may be a deletion; undefined: there never was one. */
+  /** The stable version, which may be a deletion. Undefined if the document never had one. */
   readonly base: ConfigVersion | undefined;
-  /** The last revision in which a release on this base was taken back; 0: none was. */
+  /** The last revision at which a release based on this stable version was aborted, or 0 if none was. */
   readonly takenBackAt: number;
 }
 
 const now = revisionOf(0);
-/** All streams ask for the same few records. */
+/** Size of the cache of parsed releases. It can be small, because all watch streams read the same few records. */
 const mostParsed = 256;
 
 export class ReleaseTable {
-  /** By id. */
+  /** Open releases by id. */
   private readonly opened = new Map<number, Release>();
-  /** The id of the release that brought a version, by the key of its history record. */
+  /** Maps a history record's key to the id of the release that introduced that version. */
   private readonly origins = new Map<Key, number>();
-  /** Ids of those that a guard is timing. */
+  /** The ids of running releases that have canary analysis. */
   private readonly timed = new Set<number>();
-  /** Versions that a guard has taken back, rising, by `{namespace}/{key}`. */
+  /** Versions that canary analysis has rolled back, ascending. Keyed by `{namespace}/{key}`. */
   private readonly rejected = new Map<string, readonly number[]>();
-  /** The last revision that wrote a release, by namespace. */
+  /** The last revision that changed a release, by namespace. */
   private readonly written = new Map<string, number>();
   private readonly parsed = new RecentMap<string, Release>(mostParsed);
 
@@ -58,7 +58,7 @@ export class ReleaseTable {
     return this.written.size === 0;
   }
 
-  /** The cluster clock must go on. */
+  /** True if canary analysis is timing a release, in which case the leader must keep the cluster clock advancing. */
   get areTimed(): boolean {
     return this.timed.size > 0;
   }
@@ -67,10 +67,10 @@ export class ReleaseTable {
     return this.opened.size;
   }
 
-  /** Those that have not ended, of one namespace or of all. */
+  /** Returns the open releases of one namespace, or of all namespaces. */
   open(namespace?: string): readonly Release[] {
     const found = [...this.opened.values()].filter((each) => namespace === undefined || each.namespace === namespace);
-    // An image has them in the order of their last changes.
+    // Sort by id, because a snapshot restores releases in the order of their last change.
     return found.sort((a, b) => a.id - b.id);
   }
 
@@ -92,7 +92,10 @@ export class ReleaseTable {
     return entry && this.read(entry, revision);
   }
 
-  /** The ids of a namespace below `before`, falling. The index can only be walked upwards, so it is done in windows that grow. */
+  /**
+   * Returns the namespace's release ids below `before`, descending. The index can only be scanned in ascending order,
+   * so this scans backward in windows of doubling size.
+   */
   idsBefore(namespace: string, before: number, most: number): readonly number[] {
     let ids: readonly number[] = [];
     for (let end = before, span = most; end > 0 && ids.length < most; end -= span, span *= 2) {
@@ -110,7 +113,7 @@ export class ReleaseTable {
     return ids.slice(0, most);
   }
 
-  /** Of the releases that brought the kept versions of a document, falling. */
+  /** Returns the ids of the releases that introduced the document's retained versions, newest first. */
   idsOf(namespace: string, key: string): readonly number[] {
     return this.documents
       .keptVersions(namespace, key)
@@ -118,31 +121,33 @@ export class ReleaseTable {
       .reverse();
   }
 
-  /** The guard's last one. */
+  /** Returns the release's latest analysis result. */
   judgementOf(release: Release): Judgement | undefined {
     const entry = this.keys.index.get(judgementKey(release));
     return entry?.live ? decodeJson<Judgement>(this.keys.newest(entry).value) : undefined;
   }
 
-  /** Kept versions that a guard has taken back, rising. */
+  /** Returns the retained versions that canary analysis has rolled back, ascending. */
   rejectedVersions(namespace: string, key: string): readonly number[] {
     return this.rejected.get(`${namespace}/${key}`)?.filter((version) => this.isKept(namespace, key, version)) ?? [];
   }
 
-  /** The open release that has the document. */
+  /** Returns the open release that contains the document, if any. */
   holding(namespace: string, key: string): Release | undefined {
     if (this.opened.size === 0) return undefined;
     const id = this.origins.get(historyKey(namespace, key, this.documents.lastVersion(namespace, key)));
     return id === undefined ? undefined : this.opened.get(id);
   }
 
-  /** The release that brought a kept version, however it ended. */
+  /** Returns the release that introduced a retained version, whatever its state. */
   ofVersion(namespace: string, key: string, version: number): Release | undefined {
     const id = this.origins.size === 0 ? undefined : this.origins.get(historyKey(namespace, key, version));
     return id === undefined ? undefined : this.get(namespace, id);
   }
 
-  /** Undefined: the newest version as of the revision is for all, or there is none. */
+  /**
+   * Returns the document's canary state at the revision, or undefined if its newest version is stable or it has none.
+   */
   standing(namespace: string, key: string, revision = now): Standing | undefined {
     if (!this.written.has(namespace)) return undefined;
     const { documents } = this;
@@ -158,13 +163,13 @@ export class ReleaseTable {
     return { release, released, base: this.version(namespace, key, named.base, revision), takenBackAt };
   }
 
-  /** Puts it into the revision that is being made, after its history records. */
+  /** Writes the release in the open revision. Call this after writing its history records. */
   write(release: Release): void {
     this.keys.put(releaseKey(release.namespace, release.id), releaseRecord(release), NO_LEASE);
     this.note(release);
   }
 
-  /** A history record was deleted. A release goes with the last one that it names. */
+  /** Called after a history record is deleted. A release is deleted along with the last of its versions. */
   pruned(namespace: string, key: string, version: number): void {
     const release = this.ofVersion(namespace, key, version);
     if (!release) return;
@@ -175,7 +180,7 @@ export class ReleaseTable {
     this.keys.deleteIfLive(judgementKey(release));
   }
 
-  /** Sees every version of an image, in revision order. */
+  /** Called for every key version in a snapshot, in revision order. */
   load({ key, value, deleted }: KeyVersion): void {
     if (deleted) this.origins.delete(key);
     else if (key.startsWith(RELEASE_ROOT)) this.note(parseRelease(value));

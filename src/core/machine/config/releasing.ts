@@ -1,4 +1,4 @@
-/** The beginning of a release, for all commands that make one. */
+/** Starts a canary release. Shared by all commands that create one. */
 
 import { present } from '../../../base/assert.js';
 import { since } from '../../../base/levels.js';
@@ -13,7 +13,7 @@ import { checkSameLayers } from './layering.js';
 import { addVersion } from './publishing.js';
 import { replacedBy, takeBackReplaced } from './release-conflicts.js';
 
-/** What a release asks of a publication beyond checkPublication. */
+/** The checks that a release needs in addition to checkPublication. */
 export function checkRelease(parts: Parts, publication: Publication): ErrorResult | undefined {
   const { releases, level } = parts;
   if (level < since.releases) return failure('LEVEL_NOT_KNOWN', 'releases need all members to know them');
@@ -43,8 +43,8 @@ function tooMany(where: string, most: number): ErrorResult {
 }
 
 /**
- * Writes a checked publication as a release into the revision that is being made, which is its id.
- * @returns the version of each change
+ * Writes a validated publication as a release. The open revision becomes the release's id.
+ * @returns the new version of each changed document
  */
 export function beginRelease(parts: Parts, publication: Publication, label: Label, plan: ReleasePlan): number[] {
   takeBackReplaced(parts, publication, label);
@@ -52,7 +52,7 @@ export function beginRelease(parts: Parts, publication: Publication, label: Labe
   const versions = publication.changes.map((change) => addReleased(parts, change, label, id));
   const pinned = parts.level >= since.canaryAccuracy;
   parts.releases.write({
-    namespace: present(publication.changes[0], 'a release has a change').namespace,
+    namespace: present(publication.changes[0], 'a release must contain at least one change').namespace,
     id,
     versions,
     steps: plan.steps,

@@ -1,6 +1,6 @@
 /**
- * The layers and dependents of a proposal may change while it waits or is in effect. The state machine cannot merge, so the member that moves the proposal merges
- * them again, and the command carries the result.
+ * A proposal's layers and dependents may change while it is pending or active. The state machine cannot merge
+ * documents, so the member that submits a transition merges them again and includes the result in the command.
  */
 import type { Proposal } from '../../model/proposal.js';
 import type { ConfigChange, Publication } from '../../model/publication.js';
@@ -10,7 +10,7 @@ import type { ErrorResult } from '../types.js';
 import { checkFresh, stale } from './staleness.js';
 
 export interface Remerged extends Publication {
-  /** The reason why the merge or a schema check failed. There are no changes then. */
+  /** Why the merge or a schema check failed. If set, `changes` is empty. */
   readonly obstacle?: string | undefined;
 }
 
@@ -19,12 +19,14 @@ interface State {
   readonly rules: Pick<Parts['rules'], 'mergedAt'>;
 }
 
-/** Returns the named changes that the proposal's next publication must merge, or none if no layers are involved. */
+/**
+ * Returns the proposal's direct changes that must be merged before it is next published, or none if it has no layers.
+ */
 export function changesToMerge({ proposals, rules }: State, proposal: Proposal): ConfigChange[] {
   if (!proposals.mergesAgain || proposals.overtaken(proposal)) return [];
   const changes = proposal.changes.flatMap(({ namespace, key, derived }, position): ConfigChange | [] => {
     const content = derived ? undefined : proposals.pending(proposal, position);
-    // Secrets neither are nor have layers, and stay encrypted.
+    // Secrets cannot have or be layers, and stay encrypted.
     if (!content || (content !== 'delete' && isSecret(content))) return [];
     return { namespace, key, content, ifVersion: undefined };
   });
@@ -33,11 +35,11 @@ export function changesToMerge({ proposals, rules }: State, proposal: Proposal):
   return changes.some(involvesLayers) ? changes : [];
 }
 
-/** Makes the member merge again if the proposal, or anything that went into the merge, has changed since. */
+/** Returns a stale error, which makes the member merge again, if the proposal or any merge input has changed. */
 export function checkRemerged(parts: Parts, proposal: Proposal, remerged?: Remerged): ErrorResult | undefined {
   const isNeeded = changesToMerge(parts, proposal).length > 0;
   if (!isNeeded && !remerged) return undefined;
   if (!isNeeded || !remerged || parts.proposals.changedAt(proposal.id) > (remerged.preparedAt ?? 0))
-    return stale(`proposal ${proposal.id} or its layers have changed meanwhile`);
+    return stale(`proposal ${proposal.id} or its layers were changed concurrently`);
   return remerged.obstacle ? undefined : checkFresh(parts, remerged, false);
 }

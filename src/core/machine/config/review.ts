@@ -1,4 +1,4 @@
-/** What a namespace that asks for approvals lets through. */
+/** Enforces review in namespaces that require approvals. */
 import { limits } from '../../../base/limits.js';
 import { type ConfigVersion, type DocumentName, fullName } from '../../model/config-keys.js';
 import type { Publication } from '../../model/publication.js';
@@ -9,7 +9,7 @@ import { configVersion } from './config-view.js';
 
 type ApprovalsOf = (namespace: string) => number;
 
-/** @param exempt from approvals, but not from the rule for layers */
+/** @param exempt skip the approval requirement. The rule for layers still applies. */
 export function checkReview({ rules }: Parts, { changes }: Publication, exempt: boolean): ErrorResult | undefined {
   if (rules.isEmpty) return undefined;
   const approvalsOf: ApprovalsOf = (namespace) => rules.settingsOf(namespace).approvals;
@@ -25,7 +25,7 @@ export function checkReview({ rules }: Parts, { changes }: Publication, exempt: 
   return undefined;
 }
 
-/** Whether a namespace may ask for so many from now on. */
+/** Checks whether a namespace can be set to require this many approvals. */
 export function checkApprovals({ auth, rules }: Parts, namespace: string, approvals: number): ErrorResult | undefined {
   if (approvals > 0 && !auth.enabled) return reviewNeedsUsers();
   const approvalsOf: ApprovalsOf = (each) => (each === namespace ? approvals : rules.settingsOf(each).approvals);
@@ -40,7 +40,7 @@ export function reviewNeedsUsers(): ErrorResult {
   return failure('USERS_OFF', 'a review needs users, to tell people apart: turn them on with "quorate auth enable"');
 }
 
-/** Who may change a layer changes all that builds on it. */
+/** A layer must require at least as many approvals as its dependents, because changing the layer changes them too. */
 function checkLayers(
   document: DocumentName,
   layers: readonly DocumentName[],
@@ -57,7 +57,10 @@ function asks(namespace: string, approvals: number): string {
   return `${namespace} asks for ${approvals} approval${approvals === 1 ? '' : 's'}`;
 }
 
-/** Undoing must not wait for a second person: what was for all within the last day may come back. */
+/**
+ * Returns true if a rollback can skip review, because the target was the stable version within the last day. An urgent
+ * rollback must not wait for a second person.
+ */
 export function mayComeBack({ keys, documents, releases, rules, wallMs }: Parts, target: ConfigVersion): boolean {
   const { namespace, key } = target;
   if (rules.settingsOf(namespace).approvals === 0 || target.release !== undefined) return false;
@@ -71,7 +74,10 @@ export function mayComeBack({ keys, documents, releases, rules, wallMs }: Parts,
   return true;
 }
 
-/** What was approved for a limited time must not stay for good by a rollback: to it, or of one of its documents, after which none would be undone. */
+/**
+ * Prevents a rollback from making a temporary change permanent without review. That could happen by rolling back to the
+ * temporary version, or by rolling back one of the proposal's documents, which would cancel the undo for all of them.
+ */
 export function checkTimeLimit({ proposals, rules }: Parts, target: ConfigVersion): ErrorResult | undefined {
   const { namespace } = target;
   if (rules.settingsOf(namespace).approvals === 0) return undefined;

@@ -1,4 +1,7 @@
-/** Which schemas, layers and settings apply to a document. Derived from their records, so that a publication to which none apply reads none. */
+/**
+ * An in-memory index of the schemas, layers and settings that apply to each document. It lets a publication with no
+ * applicable rules skip all reads.
+ */
 import { decodeJson } from '../../../base/bytes.js';
 import { type Key, NO_LEASE, type Revision, revision as revisionOf } from '../../../base/ids.js';
 import { RESERVED_ROOT } from '../../../base/ranges.js';
@@ -16,7 +19,7 @@ export interface SchemaHead {
 
 export interface LayeredDocument extends DocumentName {
   readonly layers: readonly Layer[];
-  /** In which it was last published. */
+  /** The revision at which the document was last published. */
   readonly revision: Revision;
 }
 
@@ -24,7 +27,7 @@ export class ConfigRules {
   private readonly schemas = new Map<string, readonly SchemaHead[]>();
   private readonly namespaces = new Map<string, { settings: NamespaceSettings; revision: Revision }>();
   private readonly layered = new Map<string, LayeredDocument>();
-  /** By the name of a layer. */
+  /** Maps a layer's name to the documents that use it. */
   private readonly dependents = new Map<string, Set<LayeredDocument>>();
 
   constructor(private readonly keys: KeySpace) {}
@@ -37,7 +40,7 @@ export class ConfigRules {
     return this.namespaces.get(namespace)?.settings ?? defaultNamespaceSettings;
   }
 
-  /** In the order of their patterns. */
+  /** Returns the namespace's schemas, sorted by pattern. */
   schemasIn(namespace: string): readonly SchemaHead[] {
     return this.schemas.get(namespace) ?? [];
   }
@@ -46,12 +49,12 @@ export class ConfigRules {
     return this.schemasIn(namespace).filter(({ pattern }) => covers(pattern, key));
   }
 
-  /** Undefined: it is not layered. */
+  /** Returns the document's layers, or undefined if it has none. */
   layersOf(name: DocumentName): readonly Layer[] | undefined {
     return this.layered.get(fullName(name))?.layers;
   }
 
-  /** In the order of their last publications. */
+  /** Returns all layered documents, least recently published first. */
   layeredDocuments(): Iterable<LayeredDocument> {
     return this.layered.values();
   }
@@ -60,32 +63,39 @@ export class ConfigRules {
     return this.layersOf(name)?.some((layer) => layer.key === key && layer.namespace === namespace) ?? false;
   }
 
-  /** Those that name it as a layer, in the order of their last publications. */
+  /** Returns the documents that use this one as a layer, least recently published first. */
   dependentsOf(name: DocumentName): LayeredDocument[] {
     return [...(this.dependents.get(fullName(name)) ?? [])];
   }
 
-  /** The revision of the newest rule for the document's content; 0: it may hold anything. */
+  /**
+   * Returns the revision of the newest schema or syntax rule for the document, or 0 if its content is not validated.
+   */
   checkedSince(name: DocumentName): number {
     const ofNamespace = this.namespaces.get(name.namespace);
     const form = ofNamespace?.settings.checkForm ? ofNamespace.revision : 0;
     return Math.max(form, ...this.schemasOf(name).map(({ revision }) => revision));
   }
 
-  /** The revision in which the document, or one that builds on it, was last merged; 0: it has no layers and is none. */
+  /**
+   * Returns the revision at which the document or a dependent was last merged, or 0 if it has no layers or dependents.
+   */
   mergedAt(name: DocumentName): number {
     const own = this.layered.get(fullName(name))?.revision ?? 0;
     return Math.max(own, ...this.dependentsOf(name).map(({ revision }) => revision));
   }
 
-  /** Sets one of the records in the revision that is being made. @param value undefined: it is deleted, if it is there */
+  /**
+   * Writes a schema, layer or namespace record in the open revision.
+   * @param value undefined to delete the record
+   */
   write(key: Key, value: Uint8Array | undefined): void {
     if (value) this.keys.put(key, value, NO_LEASE);
     else this.keys.deleteIfLive(key);
     this.note(key, value, revisionOf(this.keys.revision + 1));
   }
 
-  /** Sees every version of an image, in revision order. */
+  /** Called for every key version in a snapshot, in revision order. */
   load(version: KeyVersion): void {
     if (version.key.startsWith(RESERVED_ROOT))
       this.note(version.key, version.deleted ? undefined : version.value, version.modRevision);

@@ -16,14 +16,14 @@ import { eachKey } from '../kv/range.js';
 import { configVersion } from './config-view.js';
 import type { DocumentVersions } from './document-versions.js';
 
-/** Reads of what the key space says about secrets. The records of keys are never deleted. */
+/** Read-only view of secrets and their encryption keys. Key records are never deleted. */
 export class SecretView {
   constructor(
     private readonly keys: KeySpace,
     private readonly documents: DocumentVersions,
   ) {}
 
-  /** That wraps new data keys; undefined: none was chosen yet. */
+  /** The master key that wraps new data keys, or undefined if none has been selected yet. */
   get master(): MasterKeyId | undefined {
     return this.read(MASTER_KEY_RECORD);
   }
@@ -41,12 +41,12 @@ export class SecretView {
     return this.keysBelow(DATA_KEY_ROOT).flatMap((key) => this.read<WrappedKey>(key) ?? []);
   }
 
-  /** Asked for every publication, so nothing is read for it. */
+  /** Returns true if the namespace has a data key. Called for every publication, so it consults only the index. */
   areUsedIn(namespace: string): boolean {
     return this.keys.index.get(MASTER_KEY_RECORD) !== undefined && this.keysBelow(dataKeyPrefix(namespace)).length > 0;
   }
 
-  /** Whether the document is a secret: by its value for all, or by a newer one that was released to some. */
+  /** Returns true if the document's stable version, or a newer canary version, is a secret. */
   has(namespace: string, key: string): boolean {
     if (!this.areUsedIn(namespace)) return false;
     const { keys, documents } = this;

@@ -1,6 +1,7 @@
 /**
- * Whether a publication would still be prepared as it was. The machine parses and merges nothing: engines differ in what they take for a pattern, and a slow one
- * would stop all members. It compares revisions.
+ * Detects a publication that was prepared from state that has since changed. The state machine only compares revisions.
+ * It never validates or merges content, because regular expression support differs between Node versions and a slow
+ * pattern would stall every member.
  */
 
 import { configKey, type DocumentName, fullName } from '../../model/config-keys.js';
@@ -10,12 +11,14 @@ import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 
-/** Has the member that took the call prepare its command anew. */
+/** Returns the error that makes the member that received the request prepare its command again. */
 export function stale(why: string): ErrorResult {
   return failure('PUBLICATION_STALE', why);
 }
 
-/** @param stored it has waited in the state, where each new schema was checked against it */
+/**
+ * @param stored true for a stored proposal. Schemas added since it was prepared have already been checked against it.
+ */
 export function checkFresh(parts: Parts, publication: Publication, stored: boolean): ErrorResult | undefined {
   const { changes, preparedAt = 0 } = publication;
   if (preparedAt === 0 && parts.rules.isEmpty) return undefined;

@@ -1,4 +1,7 @@
-/** Forgetting old revisions: at once for readers, a few keys with each entry on disk and in memory. */
+/**
+ * MVCC compaction. Old revisions become unreadable immediately, and are then removed from disk and memory
+ * incrementally, a few keys per log entry.
+ */
 import { type Key, type Revision, revision as revisionOf } from '../../../base/ids.js';
 import { ABOVE_ALL_KEYS } from '../../../base/ranges.js';
 import type { Bounds } from '../bounds.js';
@@ -10,7 +13,7 @@ import type { KeySpace } from './key-space.js';
 const FIRST_KEY = '' as Key;
 
 export class Compaction {
-  /** The next key to scrub; undefined: none in progress. */
+  /** The next key to scrub, or undefined if no compaction is in progress. */
   cursor: Key | undefined;
 
   constructor(
@@ -20,8 +23,8 @@ export class Compaction {
   ) {}
 
   /**
-   * Makes a revision (0: the current one) the oldest that can be read. One that was compacted before is refused, and so is one in the future (etcd). The
-   * scrub begins; if one is under way it starts over, because keys that it has passed have more to forget now.
+   * Compacts to a revision (0 for the current one). As in etcd, a future or already compacted revision is an error. A
+   * scrub that is in progress restarts, because the keys it has already visited now have more versions to drop.
    */
   begin(revision: Revision): Result {
     const { keys } = this;
@@ -43,11 +46,14 @@ export class Compaction {
     return { kind: 'compact', compactedRevision: keys.compactedRevision };
   }
 
-  /** Scrubs on from the cursor for one entry. Versions at and above the compacted revision, and the newest below it of a key that lived there, stay. */
+  /**
+   * Does one log entry's share of the scrub, starting at the cursor. Keeps all versions at or above the compacted
+   * revision, and the newest older version of each key that was live at that revision.
+   */
   scrub(): void {
     if (this.cursor === undefined) return;
     const { compactedRevision, index } = this.keys;
-    // Of keys visited, and of versions dropped.
+    // Limits both the keys visited and the versions dropped.
     const most = this.bounds.scrubsPerEntry;
     let visited = 0;
     let dropped = 0;

@@ -1,4 +1,4 @@
-/** The conditions of a txn. */
+/** Evaluates the compares of a txn. */
 import { unreachable } from '../../../base/assert.js';
 import { type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import type { Compare } from '../types.js';
@@ -7,8 +7,9 @@ import type { KeySpace } from './key-space.js';
 import { eachVisibleKey } from './range.js';
 
 /**
- * Whether the condition holds now. On a range it must hold for every key; an empty range counts as one missing key, which has version,
- * create revision, mod revision and lease 0 but no value: any compare of its value is false, even "not equal" (etcd).
+ * Returns true if the compare succeeds. On a range, it must succeed for every key. As in etcd, an empty range counts as
+ * one missing key, whose version, create revision, mod revision and lease are 0. Any compare of a missing key's value
+ * fails, even "not equal".
  */
 export function holds(keys: KeySpace, compare: Compare): boolean {
   if (compare.end !== undefined || compare.hidesReserved) return holdsForAll(keys, compare);
@@ -47,7 +48,7 @@ function accepts(operator: Compare['operator'], difference: number): boolean {
   }
 }
 
-/** Negative, 0 or positive: what the key has, against what the condition names. */
+/** Compares the key's actual field with the compare's operand. Returns a negative number, 0 or a positive number. */
 function difference(keys: KeySpace, { target }: Compare, entry: KeyEntry): number {
   switch (target.kind) {
     case 'version':
@@ -80,7 +81,7 @@ function missingDifference({ target }: Compare): number {
   }
 }
 
-/** Lease ids compare as the signed 64-bit numbers that they are in etcd's API. */
+/** Compares lease ids as signed 64-bit integers, as etcd's API does. */
 function compareLeases(a: LeaseId, b: LeaseId): number {
   if (a === b) return 0;
   return leaseNumber(a) < leaseNumber(b) ? -1 : 1;

@@ -1,4 +1,4 @@
-/** Collects what a batch does: writes for storage and changes for watches, both in order. */
+/** Collects the effects of a batch in order: writes for storage and changes for watches. */
 import type { Revision } from '../../../base/ids.js';
 import type { Change, RevisionChanges, Write } from '../types.js';
 
@@ -14,7 +14,7 @@ export class Journal {
     this.revisions.push({ revision, changes });
   }
 
-  /** Hands out everything collected since the last call. */
+  /** Returns and clears everything collected since the last call. */
   take(): { writes: readonly Write[]; changes: readonly RevisionChanges[] } {
     const taken = { writes: this.writes, changes: this.revisions };
     this.writes = [];

@@ -1,6 +1,6 @@
 /**
- * The index of keys: for each key its newest version without the value, and the names of its older versions. Everything that a range, a compare
- * or a compaction must know about a key is here; only values are elsewhere.
+ * The in-memory key index. For each key it holds the newest version's metadata and references to older versions.
+ * Ranges, compares and compactions need nothing else except values.
  */
 
 import type { Key, LeaseId, Revision } from '../../../base/ids.js';
@@ -10,25 +10,26 @@ import type { VersionRef } from '../types.js';
 import { ShardedMap } from './sharded-map.js';
 import { SortedMap } from './sorted-map.js';
 
-/** Up to this many older versions the list is kept exactly as long as needed, which neither push nor a spread does. */
+/** Up to this length, the array of older versions has no spare capacity. Both push() and spread would over-allocate. */
 const EXACT_LENGTH = 16;
 
-/** A key with its newest version inline: a million of these are in memory, so there is one object per key and few fields. */
+/** A key's index entry. There can be millions, so the newest version is stored inline and the fields are kept few. */
 export class KeyEntry {
   modRevision: Revision;
   sub: number;
   createRevision: Revision;
-  /** 0: the newest version is a tombstone. */
+  /** The key's etcd version, or 0 if the newest version is a tombstone. */
   version: number;
   lease: LeaseId;
   /**
-   * Older versions, oldest first, two numbers each: revision, then sub × 2 (+ 1 for a tombstone). Example: a key put at 5, deleted as
-   * third change of 7 and put again at 9 has [5, 0, 7, 5] here.
+   * Older versions, oldest first, as pairs of numbers: the revision, then sub * 2 (plus 1 for a tombstone). For
+   * example, a key put at revision 5, deleted by the third change of revision 7 and put again at revision 9 has [5, 0,
+   * 7, 5].
    */
   older: number[] | undefined = undefined;
-  /** The newest version with its value while the value cache holds it. */
+  /** The newest version including its value, if it is in the value cache. */
   cached: KeyVersion | undefined = undefined;
-  /** Bits of the value cache. */
+  /** Flags owned by the value cache. */
   cacheBits = 0;
 
   constructor(first: KeyVersion) {
@@ -57,7 +58,7 @@ export class KeyEntry {
     this.lease = next.lease;
   }
 
-  /** The version that was live at `revision`; undefined when the key did not exist then. */
+  /** Returns the version that was live at `revision`, or undefined if the key did not exist then. */
   liveAt(revision: Revision): VersionRef | undefined {
     if (this.modRevision <= revision) {
       return this.version > 0 ? { revision: this.modRevision, sub: this.sub } : undefined;
@@ -70,29 +71,29 @@ export class KeyEntry {
     return { revision: older[at] as Revision, sub: code / 2 };
   }
 
-  /** Whether the key existed at `revision`; 0: whether it exists now. */
+  /** Returns true if the key existed at `revision` (0 for the latest). */
   existsAt(revision: Revision): boolean {
     if (revision === 0 || this.modRevision <= revision) return this.version > 0;
     return this.liveAt(revision) !== undefined;
   }
 
-  /** Revision of the newest tombstone that is kept; 0: there is none. */
+  /** The revision of the newest retained tombstone, or 0 if there is none. */
   get lastDeletion(): Revision {
     if (!this.live) return this.modRevision;
-    // What came before the key was created anew is its deletion.
+    // The version just before the key was recreated is its tombstone.
     return (this.older?.[lastAtOrBefore(this.older, this.createRevision - 1)] ?? 0) as Revision;
   }
 
-  /** Revision of the oldest version that is kept. */
+  /** The revision of the oldest retained version. */
   get firstRevision(): Revision {
     return (this.older?.[0] ?? this.modRevision) as Revision;
   }
 
   /**
-   * Forgets what nobody can ask for after a compaction at `revision`: versions older than the newest one at or before it, and that one
-   * too if it is a tombstone. What was made in `revision` itself stays, tombstones too: a watch may begin there. At most
-   * `most` versions at a time, oldest first.
-   * @returns whether all are forgotten; an entry with a tombstone that is left alone and to be dropped is `isGhost` then
+   * Drops up to `max` versions that are unreachable after a compaction at `revision`, oldest first. These are the
+   * versions before the newest one at or below `revision`, and that one too if it is a tombstone. Versions created at
+   * `revision` itself stay, even tombstones, because a watch may start there.
+   * @returns true if no such versions remain. The caller should then check `isDead` to drop a lone tombstone.
    */
   forget(revision: Revision, most: number, drop: (revision: Revision, sub: number) => void): boolean {
     const older = this.older;
@@ -111,13 +112,13 @@ export class KeyEntry {
     return now === cut;
   }
 
-  /** Nothing is left but a tombstone from before a compaction at `revision`. */
+  /** Returns true if only a tombstone from before the compaction at `revision` remains. */
   isGhost(revision: Revision): boolean {
     return this.version === 0 && this.modRevision < revision && this.older === undefined;
   }
 }
 
-/** Position of the last pair with a revision at or before `revision`; -2 when there is none. */
+/** Returns the position of the last pair with a revision at or before `revision`, or -2 if there is none. */
 function lastAtOrBefore(pairs: readonly number[], revision: number): number {
   let low = 0;
   let high = pairs.length / 2;
@@ -129,25 +130,25 @@ function lastAtOrBefore(pairs: readonly number[], revision: number): number {
   return (low - 1) * 2;
 }
 
-/** All keys that have a version that is kept, tombstones included. */
+/** Indexes all keys with a retained version, including deleted keys. */
 export class KeyIndex {
   private readonly sorted = new SortedMap<Key, KeyEntry>();
   /**
-   * Most commands ask for one key, and the tree takes three times as long to find it. Keys of an image enter when they are asked for first: many never are, and
-   * the start of a member is quicker.
+   * A hash index for point lookups, which are the common case and take three times as long in the B-tree. Keys loaded
+   * from a snapshot are added lazily on first access, which speeds up startup.
    */
   private readonly entries = new ShardedMap<Key, KeyEntry>();
-  /** Keys that are only in the tree. */
+  /** The number of keys that are in the B-tree but not yet in the hash index. */
   private unasked = 0;
-  /** No key that was loaded comes after it. */
+  /** The largest key loaded from the snapshot so far. */
   private largest: Key | undefined;
-  /** Keys that exist now. */
+  /** The number of live keys. */
   live = 0;
-  /** Characters of all keys that are here, and versions that are kept beside the newest ones: what they take of memory (footprint.ts). */
+  /** The total length of all keys, and the number of older versions. Used for memory accounting (footprint.ts). */
   characters = 0;
   older = 0;
 
-  /** Keys of which a version is kept. */
+  /** The number of keys with a retained version, including deleted keys. */
   get size(): number {
     return this.sorted.size;
   }
@@ -164,7 +165,7 @@ export class KeyIndex {
     return entry;
   }
 
-  /** Makes `next` the newest version of its key. `known`: what get() has of the key. */
+  /** Makes `next` the newest version of its key. `known` must be the result of get() for that key. */
   add(next: KeyVersion, known: KeyEntry | undefined): KeyEntry {
     if (known !== undefined) return this.renew(known, next);
     const entry = new KeyEntry(next);
@@ -183,12 +184,12 @@ export class KeyIndex {
     return known;
   }
 
-  /** The entry of a key while an image is loaded: most keys come for the first time, and many in order. */
+  /** Looks up a key during a snapshot load. Skips the B-tree for keys that arrive in ascending order, as many do. */
   loaded(key: Key): KeyEntry | undefined {
     return this.largest === undefined || key > this.largest ? undefined : this.sorted.get(key);
   }
 
-  /** Adds a version of an image; they come in revision order. `known`: what loaded() has of the key. */
+  /** Adds a version from a snapshot, in revision order. `known` must be the result of loaded() for that key. */
   load(next: KeyVersion, known: KeyEntry | undefined): void {
     if (known !== undefined) {
       this.renew(known, next);
@@ -208,12 +209,14 @@ export class KeyIndex {
     this.characters -= key.length;
   }
 
-  /** Visits from ≤ key < bound in order until `visit` returns false; the index must not change meanwhile. */
+  /**
+   * Visits the keys in [from, bound) in order until `visit` returns false. The index must not change during the scan.
+   */
   scan(from: Key, bound: Key, visit: (key: Key, entry: KeyEntry) => boolean): void {
     this.sorted.scan(from, bound, visit);
   }
 
-  /** Whether a key exists now in from ≤ key < bound. */
+  /** Returns true if there is a live key in [from, bound). */
   anyLive(from: Key, bound: Key = ABOVE_ALL_KEYS): boolean {
     let found = false;
     this.sorted.scan(from, bound, (_key, entry) => {

@@ -1,4 +1,4 @@
-/** The revisioned key space: index, values and the revision that is being made. */
+/** The MVCC key space: the index, the values, and the open revision, which collects changes until commit(). */
 import { assert } from '../../../base/assert.js';
 import { type Key, type LeaseId, NO_LEASE, type Revision, revision as revisionOf } from '../../../base/ids.js';
 import type { KeyVersion } from '../../model/key-version.js';
@@ -11,7 +11,7 @@ import { type KeyEntry, KeyIndex } from './key-index.js';
 import { PendingVersions } from './pending-versions.js';
 import { EMPTY_VALUE, keepable, ValueCache } from './values.js';
 
-/** An empty store has revision 1, so that the first change makes revision 2 (etcd). */
+/** As in etcd, an empty store is at revision 1, so the first write creates revision 2. */
 const FIRST_REVISION = revisionOf(1);
 
 export class KeySpace {
@@ -20,10 +20,10 @@ export class KeySpace {
   readonly surcharges = new Surcharges();
   revision = FIRST_REVISION;
   compactedRevision = revisionOf(0);
-  /** Hears of each change, once the index has it. */
+  /** Called for each change, after the index is updated. */
   observer: ((current: KeyVersion) => void) | undefined;
   private readonly values: ValueCache;
-  /** Changes of the revision that is being made. */
+  /** The changes in the open revision. */
   private open: Change[] = [];
 
   constructor(
@@ -36,12 +36,12 @@ export class KeySpace {
     this.values = new ValueCache(cacheBytes);
   }
 
-  /** Whether the revision that is being made has changes. */
+  /** True if the open revision has changes. */
   get changed(): boolean {
     return this.open.length > 0;
   }
 
-  /** Sets the key in the revision that is being made. The lease must exist. */
+  /** Sets the key in the open revision. The lease must exist. */
   put(key: Key, value: Uint8Array, lease: LeaseId): void {
     const entry = this.index.get(key);
     const before = entry?.live ? entry : undefined;
@@ -58,9 +58,9 @@ export class KeySpace {
     });
   }
 
-  /** Deletes a key that exists, in the revision that is being made. */
+  /** Deletes a live key in the open revision. */
   delete(key: Key, entry: KeyEntry): void {
-    assert(entry.live, 'only a live key is deleted');
+    assert(entry.live, 'the key to delete must be live');
     this.change(entry, {
       key,
       value: EMPTY_VALUE,
@@ -88,13 +88,13 @@ export class KeySpace {
     else this.values.replace(changed, current);
     this.pending.add(current);
     this.journal.write({ kind: 'version', version: current });
-    // Most revisions have one change and are kept for watches; an empty array that grows takes room for seventeen.
+    // Most revisions have one change and are retained for watches. push() on an empty array would allocate 17 slots.
     if (this.open.length === 0) this.open = [{ current, previous }];
     else this.open.push({ current, previous });
     this.observer?.(current);
   }
 
-  /** Ends the revision that is being made; without changes there is none. */
+  /** Commits the open revision. Does nothing if it has no changes. */
   commit(): void {
     if (this.open.length === 0) return;
     this.revision = revisionOf(this.revision + 1);
@@ -125,25 +125,28 @@ export class KeySpace {
     };
   }
 
-  /** A version by name, from memory or from storage. */
+  /** Reads a version by its revision and sub-revision, from memory or from storage. */
   read(ref: VersionRef): KeyVersion {
     return this.pending.find(ref) ?? this.reader.read(ref);
   }
 
-  /** The version of the key that was live at `revision` (0: that is live now); undefined when it did not exist then. */
+  /** Returns the key's version at `revision` (0 for the latest), or undefined if the key did not exist then. */
   at(entry: KeyEntry, revision: Revision): KeyVersion | undefined {
     if (revision === 0 || entry.modRevision <= revision) return entry.live ? this.newest(entry) : undefined;
     const ref = entry.liveAt(revision);
     return ref === undefined ? undefined : keepable(this.read(ref));
   }
 
-  /** The same without the value, unless the version is an old one: that can only be read as a whole. */
+  /** Like at(), but omits the value of the newest version. Older versions can only be read in full. */
   headerAt(key: Key, entry: KeyEntry, revision: Revision): KeyVersion | undefined {
     if (revision === 0 || entry.modRevision <= revision) return entry.live ? this.header(key, entry) : undefined;
     return this.at(entry, revision);
   }
 
-  /** Puts back a version of an image; they come in revision order. Its value is read when somebody asks for it: most would be evicted at once. */
+  /**
+   * Restores a version from a snapshot, in revision order. The value is not cached, since most would be evicted at
+   * once.
+   */
   load(version: KeyVersion): void {
     const known = this.index.loaded(version.key);
     this.services.moved(known?.live ? known : undefined, version);

@@ -1,4 +1,7 @@
-/** Versions that were applied and are not yet readable from storage: they stay in memory until persisted() says so. */
+/**
+ * Versions that have been applied but are not yet readable from storage. They stay in memory until persisted() is
+ * called.
+ */
 
 import { Fifo } from '../../../base/fifo.js';
 import type { Index } from '../../../base/ids.js';
@@ -7,7 +10,7 @@ import type { VersionRef } from '../types.js';
 
 export class PendingVersions {
   private readonly versions = new Fifo<KeyVersion>();
-  /** After each batch that added versions: its index and how many were added in all. */
+  /** For each batch that added versions: its log index and the running total of versions added. */
   private readonly batches = new Fifo<{ readonly index: Index; readonly added: number }>();
   private added = 0;
   private addedAtLastBatch = 0;
@@ -17,7 +20,7 @@ export class PendingVersions {
     return this.versions.length;
   }
 
-  /** Versions come in order of revision and sub. */
+  /** Versions must be added in order of revision and sub-revision. */
   add(version: KeyVersion): void {
     this.versions.push(version);
     this.added++;

@@ -5,13 +5,13 @@ import type { RangeQuery } from '../types.js';
 
 const unbounded = 0 as Revision;
 
-/** A key as this member has it now; undefined: it does not exist. */
+/** Returns the key's latest version on this member, or undefined if the key does not exist. */
 export function current(machine: Machine, key: Key): KeyVersion | undefined {
   const { revision } = machine;
   return machine.range(rangeQuery(key, `${key}\0` as Key, { revision, limit: 1, keysOnly: false })).items[0];
 }
 
-/** A plain read of a range in key order; 0 for revision or limit: the current one, no limit. */
+/** Builds an unfiltered range query in key order. Revision 0 means the latest, and limit 0 means no limit. */
 export function rangeQuery(
   key: Key,
   end: Key,
@@ -34,7 +34,7 @@ export function rangeQuery(
   };
 }
 
-/** What a key was before a revision; undefined: it did not exist, or that is compacted. */
+/** Returns the key's version just before `revision`, or undefined if it did not exist or has been compacted. */
 export function previous(machine: Machine, key: Key, revision: number): KeyVersion | undefined {
   const ref = machine.versionBefore(key, revision as Revision);
   return ref && machine.read(ref);

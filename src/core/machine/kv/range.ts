@@ -9,7 +9,7 @@ import type { KeyEntry } from './key-index.js';
 import type { KeySpace } from './key-space.js';
 import { EMPTY_VALUE } from './values.js';
 
-/** Whether a read at `revision` (0 = current) can be answered. */
+/** Returns an error if `revision` (0 for the latest) is compacted or in the future. */
 export function checkRevision(keys: KeySpace, revision: Revision): ErrorResult | undefined {
   if (revision <= 0) return undefined;
   if (revision > keys.revision) {
@@ -21,7 +21,7 @@ export function checkRevision(keys: KeySpace, revision: Revision): ErrorResult |
   return revision < keys.compactedRevision ? compacted(keys, revision) : undefined;
 }
 
-/** The same in a txn, where etcd takes a negative revision for an old one and not for the current one. */
+/** Like checkRevision, but for a range inside a txn, where etcd treats a negative revision as compacted. */
 export function checkRevisionInTxn(keys: KeySpace, revision: Revision): ErrorResult | undefined {
   return revision < 0 ? compacted(keys, revision) : checkRevision(keys, revision);
 }
@@ -35,9 +35,9 @@ function compacted(keys: KeySpace, revision: Revision): ErrorResult {
 }
 
 /**
- * Answers a query whose revision was checked. At revision 0 it sees the changes of the revision that is being made (a txn reads its own
- * writes). Plain queries come in pages: `maxBytes` bounds the keys and values that are read, but one item is always let through. Without `counting`,
- * `count` stops at the page's end.
+ * Executes a range query whose revision has been validated. At revision 0 it sees the open revision, so a txn reads its
+ * own writes. Plain queries are paginated: `maxBytes` limits the size of keys and values, but at least one item is
+ * returned. Without `counting`, `count` stops at the end of the page.
  */
 export function rangeOf(keys: KeySpace, query: RangeQuery, maxBytes: number, counting: boolean): RangeResult {
   if (!isPlain(query)) return arrangedRange(keys, query);
@@ -51,7 +51,10 @@ function oneKey(keys: KeySpace, { key, revision }: RangeQuery): RangeResult {
   return { kind: 'range', items: found ? [found] : [], count: found ? 1 : 0, more: false };
 }
 
-/** In key order and unfiltered: answered in one pass, stopping to load values at the limit. */
+/**
+ * Returns true if the query is unfiltered and in key order, so it can run in one pass and load no values past the
+ * limit.
+ */
 export function isPlain(query: RangeQuery): boolean {
   return query.sortTarget === 'key' && query.sortOrder !== 'descend' && isUnfiltered(query);
 }
@@ -65,7 +68,7 @@ function isUnfiltered(query: RangeQuery): boolean {
   );
 }
 
-const existing = 'a key that exists at a revision has a version then';
+const existing = 'a key that exists at a revision must have a version at that revision';
 
 function plainRange(keys: KeySpace, query: RangeQuery, maxBytes: number, counting: boolean): RangeResult {
   const { limit, revision, keysOnly, countOnly } = query;
@@ -89,7 +92,7 @@ function plainRange(keys: KeySpace, query: RangeQuery, maxBytes: number, countin
   return { kind: 'range', items, count, more };
 }
 
-/** Filtered, then sorted, then limited; `count` is taken before all that (etcd). */
+/** Filters, then sorts, then applies the limit. As in etcd, `count` is taken before all three. */
 function arrangedRange(keys: KeySpace, query: RangeQuery): RangeResult {
   const looked = beforeArranging(query);
   const { items: found, count } = plainRange(keys, looked, Number.POSITIVE_INFINITY, true);
@@ -99,7 +102,7 @@ function arrangedRange(keys: KeySpace, query: RangeQuery): RangeResult {
   return { kind: 'range', items: looked.keysOnly && !query.keysOnly ? items.map(whole) : items, count, more };
 }
 
-/** Asks the index only. */
+/** Lists the keys of a range using only the index. */
 export function keysOf(keys: KeySpace, query: KeysQuery): KeysResult {
   const { revision, limit } = query;
   const found: Key[] = [];
@@ -114,8 +117,8 @@ export function keysOf(keys: KeySpace, query: KeysQuery): KeysResult {
 }
 
 /**
- * What has to be read, in key order, before arrange() can answer a query. With a sort target but no order etcd means the order to be ascending, but has then
- * looked at one key more than the limit only: so it answers the least ones of the first keys, and so does this.
+ * Returns the key-ordered query that fetches the input for arrange(). This reproduces an etcd quirk: with a sort target
+ * but no sort order, etcd fetches only the first limit + 1 keys and sorts those in ascending order.
  */
 export function beforeArranging(query: RangeQuery): RangeQuery {
   const { limit, sortOrder, sortTarget } = query;
@@ -133,7 +136,7 @@ export function beforeArranging(query: RangeQuery): RangeQuery {
   };
 }
 
-/** Filters, sorts and limits what was found. `more`: the limit left something out. */
+/** Filters, sorts and limits the fetched versions. `more` is true if the limit truncated the result. */
 export function arrange(found: readonly KeyVersion[], query: RangeQuery): { items: KeyVersion[]; more: boolean } {
   const passed = found.filter((version) => passes(version, query)).sort((a, b) => order(a, b, query));
   const items = query.limit > 0 ? passed.slice(0, query.limit) : passed;
@@ -141,7 +144,7 @@ export function arrange(found: readonly KeyVersion[], query: RangeQuery): { item
   return { items: query.keysOnly ? items.map(withoutValue) : items, more };
 }
 
-/** The revision in which a key of the range was last put or deleted, as far as that is remembered; 0: none is known. */
+/** Returns the last revision that put or deleted a key in the range, or 0 if the index has no such change. */
 export function lastChangeIn(keys: KeySpace, { key, end }: Pick<KeysQuery, 'key' | 'end'>): Revision {
   let last = 0 as Revision;
   eachKey(keys, key, end, (_key, { modRevision }) => {
@@ -151,7 +154,7 @@ export function lastChangeIn(keys: KeySpace, { key, end }: Pick<KeysQuery, 'key'
   return last;
 }
 
-/** Visits the index entries of a range in key order; a range with `end` before `key` has none. */
+/** Visits the index entries of a range in key order. The range is empty if `end` sorts before `key`. */
 export function eachKey(
   keys: KeySpace,
   key: Key,
@@ -165,7 +168,7 @@ export function eachKey(
   }
 }
 
-/** The same without the keys that are hidden from the caller. */
+/** Like eachKey, but skips the keys that are hidden from the caller. */
 export function eachVisibleKey(
   keys: KeySpace,
   { key, end, hidesReserved }: Pick<RangeQuery, 'key' | 'end' | 'hidesReserved'>,
@@ -192,7 +195,7 @@ function passes(version: KeyVersion, query: RangeQuery): boolean {
   );
 }
 
-/** A sort target without an order means ascending (etcd); equal ones stay in key order. */
+/** As in etcd, a sort target without an order means ascending. Ties stay in key order. */
 function order(a: KeyVersion, b: KeyVersion, query: RangeQuery): number {
   const ascending = compareBy(a, b, query.sortTarget);
   return query.sortOrder === 'descend' ? -ascending : ascending;
@@ -215,7 +218,7 @@ function compareBy(a: KeyVersion, b: KeyVersion, target: RangeQuery['sortTarget'
   }
 }
 
-/** Bytes of key and value. */
+/** Returns the size of the key and value in bytes. */
 export function sizeOf(item: KeyVersion): number {
   return item.key.length + item.value.byteLength;
 }

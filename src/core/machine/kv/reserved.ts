@@ -1,17 +1,20 @@
-/** The root that the typed views own. Raw commands may read it and not write there. */
+/**
+ * The reserved key prefix, which holds configuration and registry data. Raw key commands can read it but not write it.
+ */
 import type { Key } from '../../../base/ids.js';
 import { RESERVED_BOUND, RESERVED_ROOT, upperBound } from '../../../base/ranges.js';
 import { failure } from '../failure.js';
 import type { ErrorResult, Operation } from '../types.js';
 
 interface Keys {
-  /** Whether a key exists in from ≤ key < bound. */
+  /** Returns true if there is a live key in [from, bound). */
   readonly index: { anyLive(from: Key, bound: Key): boolean };
 }
 
 /**
- * Whether a raw command (put, delete range, txn) writes under the reserved root: a put or delete of one key there always does, a delete of a range if
- * a key there exists in it. In a txn the operations of both branches count, so that the answer does not hang on its compares.
+ * Returns true if a put, delete or txn writes under the reserved prefix. A single-key operation there always counts. A
+ * range delete counts only if it covers a live reserved key. Both branches of a txn count, so the result does not
+ * depend on its compares.
  */
 export function touchesReserved(keys: Keys, command: Operation): boolean {
   switch (command.kind) {

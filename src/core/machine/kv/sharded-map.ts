@@ -1,4 +1,4 @@
-/** A hash map that never stops the event loop to grow: it is many small ones, and only one of them grows at a time. */
+/** A hash map split into many small shards, so that rehashing never blocks the event loop for long. */
 
 const SHARDS = 1024;
 const SHARD_BITS = 10;
@@ -14,12 +14,12 @@ export class ShardedMap<K extends string, V> {
     this.shardOf(key).set(key, value);
   }
 
-  /** Returns whether it was there. */
+  /** Returns true if the key was present. */
   delete(key: K): boolean {
     return this.shardOf(key).delete(key);
   }
 
-  /** By a few characters, most of them from the end, where keys differ. Keys that are alike there only share a larger map. */
+  /** Hashes a few characters, mostly from the end, where keys tend to differ. Collisions only make one shard larger. */
   private shardOf(key: K): Map<K, V> {
     const { length } = key;
     const last = key.charCodeAt(length - 1) | (key.charCodeAt(length - 2) << 7) | (key.charCodeAt(length - 3) << 14);

@@ -1,9 +1,9 @@
-/** The sorted map of the library, ordered by byte. */
+/** A thin wrapper around sorted-btree with bytewise key order. */
 import sortedBtree from 'sorted-btree';
 
 type Library = typeof sortedBtree;
 
-/** Node hands a CommonJS module's exports over whole, some test runners hand over its default export. */
+/** Node imports a CommonJS module as its exports object, while some test runners unwrap the default export. */
 function constructorOf(loaded: Library | Library['default']): Library['default'] {
   return typeof loaded === 'function' ? loaded : loaded.default;
 }
@@ -14,12 +14,14 @@ function byteOrder(a: string, b: string): number {
   return a < b ? -1 : a === b ? 0 : 1;
 }
 
-/** Entries of a tree node: measured, a million keys take 5 % less memory than with the library's 32, at the same speed. */
+/**
+ * Entries per B-tree node. With a million keys, 64 uses 5% less memory than the library's default of 32 and is as fast.
+ */
 const NODE_SIZE = 64;
 
 const STOP = { break: true } as const;
 
-/** Map from key to value in byte order of the keys. */
+/** A map whose keys are sorted bytewise. */
 export class SortedMap<K extends string, V> {
   private readonly tree = new BTree<K, V>(undefined, byteOrder, NODE_SIZE);
 
@@ -39,7 +41,7 @@ export class SortedMap<K extends string, V> {
     this.tree.delete(key);
   }
 
-  /** Visits `from` ≤ key < `bound` in order until `visit` returns false. The map must not change meanwhile. */
+  /** Visits the keys in [from, bound) in order until `visit` returns false. The map must not change during the scan. */
   scan(from: K, bound: K, visit: (key: K, value: V) => boolean): void {
     if (from >= bound) return;
     this.tree.forRange(from, bound, false, (key, value) => (visit(key, value) ? undefined : STOP));

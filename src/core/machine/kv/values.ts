@@ -1,30 +1,35 @@
-/** Newest values in memory within a byte budget. What is not here is read by revision from where the machine's writes went. */
+/** A size-limited cache of the newest values. On a miss, the value is read from storage by revision. */
 
 import { Fifo } from '../../../base/fifo.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import type { KeyEntry } from './key-index.js';
 
-/** What a cached version costs besides the bytes of its value: the objects and the allocator's share. */
+/** The memory cost of a cached version in addition to its value: object headers and allocator overhead. */
 const OVERHEAD_BYTES = 300;
-/** In the queue; a key is there at most once. */
+/** The entry is in the eviction queue. An entry is never queued twice. */
 const QUEUED = 1;
-/** Read since it was queued: it gets a second round. */
+/** The entry has been read since it was queued, so it gets a second chance before eviction. */
 const TOUCHED = 2;
-/** Read since it was written. */
+/** The entry has been read since it was last written. */
 const READ = 4;
-/** So many keys that are not cached any more may be in the queue, beside as many as are. */
+/** The queue is swept when its stale entries outnumber the cached ones by more than this. */
 const MOST_LEFTOVERS = 1024;
 
 export const EMPTY_VALUE = new Uint8Array(0);
 
-/** Small values share pieces of memory of this size: a piece of its own would cost each more time and memory than its bytes do. */
+/** Small values share slabs of this size, because a separate ArrayBuffer would cost more than the value itself. */
 const PIECE_BYTES = 2048;
-/** A larger one has its own. Values that are replaced at different times keep their piece until the last is: the smaller the piece, the less is wasted. */
+/**
+ * Larger values get their own buffer. A slab stays alive until its last value is replaced, so small slabs waste less.
+ */
 const SHARING_BYTES = 512;
 let piece = new Uint8Array(0);
 let pieceUsed = 0;
 
-/** A value that may be kept for long: copied if it would otherwise pin a much larger buffer (a batch that came in as one message). */
+/**
+ * Returns a value that is safe to retain. Copies it if it would pin a much larger buffer, such as a whole network
+ * message.
+ */
 export function owned(value: Uint8Array): Uint8Array {
   const { byteLength } = value;
   if (byteLength === 0) return EMPTY_VALUE;
@@ -40,17 +45,17 @@ export function owned(value: Uint8Array): Uint8Array {
   return copy;
 }
 
-/** The version with a value that may be kept for long. */
+/** Returns the version with a value that is safe to retain. See owned(). */
 export function keepable(version: KeyVersion): KeyVersion {
   const value = owned(version.value);
   return value === version.value ? version : { ...version, value };
 }
 
-/** Second-chance queue (CLOCK): nearly as good as least-recently-used, and a hit costs one bit. */
+/** Uses CLOCK (second-chance) eviction, which is nearly as good as LRU and only sets a bit on a hit. */
 export class ValueCache {
   private readonly queue = new Fifo<KeyEntry>();
   private used = 0;
-  /** Entries with a cached version. */
+  /** The number of entries with a cached version. */
   private held = 0;
 
   constructor(private readonly budgetBytes: number) {}
@@ -60,8 +65,8 @@ export class ValueCache {
   }
 
   /**
-   * The entry's key was written. The new value takes the place of the old one if that was read: many keys are written far more often than anybody asks
-   * for them, and each value that is kept costs a copy and outlives the collector's first look.
+   * Called when a key is written. The new value is cached only if the old one was read. Many keys are written far more
+   * often than they are read, and each cached value costs a copy and survives a minor GC.
    */
   replace(entry: KeyEntry, newest: KeyVersion): void {
     if ((entry.cacheBits & READ) === 0) {
@@ -72,7 +77,7 @@ export class ValueCache {
     this.put(entry, keepable(newest));
   }
 
-  /** The newest version of the entry's key was read from elsewhere. */
+  /** Caches the newest version of a key after a cache miss. */
   add(entry: KeyEntry, read: KeyVersion): KeyVersion {
     const kept = keepable(read);
     this.put(entry, kept);
@@ -93,12 +98,12 @@ export class ValueCache {
     while (this.used > this.budgetBytes && this.evictOne());
   }
 
-  /** The cached version was read. */
+  /** Records a cache hit. */
   touch(entry: KeyEntry): void {
     entry.cacheBits |= TOUCHED | READ;
   }
 
-  /** The entry's key was deleted. */
+  /** Removes the key's value from the cache. */
   drop(entry: KeyEntry): void {
     if (entry.cached === undefined) return;
     this.used -= entry.cached.value.byteLength + OVERHEAD_BYTES;
@@ -106,7 +111,10 @@ export class ValueCache {
     this.held--;
   }
 
-  /** Lets go of keys that were deleted or are written but not read: while there is room nothing else would, and they may be gone from the index. */
+  /**
+   * Removes uncached entries from the queue. While the cache is under budget nothing else would, so deleted keys would
+   * leak.
+   */
   private sweep(): void {
     for (let left = this.queue.length; left > 0; left--) {
       const entry = this.queue.shift() as KeyEntry;

@@ -1,14 +1,16 @@
-/** A heap of what ends by the cluster clock: the next deadline in O(1), moving one in O(log n). */
+/** A binary min-heap of deadlines on the cluster clock. Peeking is O(1) and changing a deadline is O(log n). */
 import type { ClusterTime, LeaseId } from '../../../base/ids.js';
 
 export interface Timed<Id extends string = LeaseId> {
   readonly id: Id;
   deadline: ClusterTime;
-  /** Where the heap holds it; kept by the heap. */
+  /** The item's position in the heap, maintained by the heap. */
   slot: number;
 }
 
-/** The order is total (ties go by id), so it does not depend on how the heap came to be: every member expires in the same order. */
+/**
+ * Ties are broken by id, so the order is independent of insertion order and all members expire items in the same order.
+ */
 function before(a: Timed<string>, b: Timed<string>): boolean {
   return a.deadline < b.deadline || (a.deadline === b.deadline && a.id < b.id);
 }
@@ -26,7 +28,7 @@ export class DeadlineHeap<T extends Timed<string>> {
     this.rise(item);
   }
 
-  /** The deadline of `item` was changed. */
+  /** Restores the heap order after the deadline of `item` has changed. */
   moved(item: T): void {
     this.rise(item);
     this.sink(item);

@@ -1,9 +1,11 @@
 /**
- * Where leases end: when the cluster clock has passed their deadline, every member deletes their keys right after the same entry. No command says so.
+ * Lease expiry and self-preservation. Expiry needs no command: once the cluster clock passes a lease's deadline, every
+ * member deletes its keys after applying the same log entry.
  *
- * Instances are guarded (self-preservation). One whose lease expires is not forgotten at once: for a window it is remembered under
- * `/quorate/guard/`. When so many of a service are remembered that most of it has ended, they did not go by themselves: all of them are listed again as
- * SUSPECT, on leases of the machine that end the hold. Whoever registers again, or deregisters, is no longer suspect.
+ * An instance whose lease expires is remembered under `/quorate/guard/` for the self-preservation window. If too large
+ * a share of a service expires within the window, a network failure is the likely cause. All those instances are then
+ * relisted as SUSPECT, on internal leases that last for the hold time. An instance stops being suspect when it
+ * registers again or deregisters.
  */
 import { assert } from '../../../base/assert.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
@@ -22,8 +24,8 @@ import type { Lease } from './leases.js';
 type Fate = 'forgotten' | 'remembered' | 'suspect';
 
 /**
- * Ends the leases whose time is up, the longest overdue first, each in a revision of its own, and goes on to list suspects where the last entry stopped; a
- * bounded number with one entry.
+ * Expires overdue leases, earliest deadline first, each in its own revision. Also continues relisting suspect instances
+ * where the previous log entry stopped. The work per log entry is bounded.
  */
 export function expire(parts: Parts): void {
   const { services, leases, clock, bounds } = parts;
@@ -43,30 +45,30 @@ export function expire(parts: Parts): void {
   services.endBatch(clock);
 }
 
-/** A lease of the machine goes with its last key. */
+/** Removes an internal lease once it has no keys. */
 function releaseLease({ leases }: Parts, id: LeaseId): void {
   const lease = leases.get(id);
   if (lease?.ofMachine && lease.keys.size === 0) leases.remove(lease);
 }
 
-/** Expiries of one entry: what they put under a lease of the machine shares one for each service. */
+/** The expiries of one log entry. Instances of the same service share one internal lease. */
 class Expiry {
   private readonly windowLeases = new Map<string, Lease>();
   private readonly holdLeases = new Map<string, Lease>();
-  /** So many more instances may be listed as suspect in the revision that is being made. */
+  /** How many more instances may be listed as suspect in the open revision. */
   private suspectsLeft = 0;
 
   constructor(private readonly parts: Parts) {}
 
   /**
-   * A lease of a client ends, in one revision; more follow while some of its instances are yet to be marked suspect.
-   * @returns how many leases or instances that counts for
+   * Expires a client's lease. This takes one revision, or more if too many instances become suspect to fit in one.
+   * @returns the units of work done, counted against the per-entry limit
    */
   endClientLease(lease: Lease): number {
     const { keys, leases, services, bounds, level } = this.parts;
     const names = [...lease.keys].sort();
     const fates = this.fatesOf(names);
-    // From this level on those that find no room stay listed as they are until their revision comes.
+    // From this feature level on, instances that do not fit in this revision stay listed until a later one marks them.
     const patient = level >= since.patientGuard;
     const waiting: Key[] = [];
     this.suspectsLeft = bounds.instancesPerRevision;
@@ -96,7 +98,7 @@ class Expiry {
     return 1 + waiting.length;
   }
 
-  /** What becomes of the instances among these keys, by service. */
+  /** Decides, per service, what happens to the instances among these keys. */
   private fatesOf(names: readonly Key[]): ReadonlyMap<string, Fate> {
     const { services } = this.parts;
     const counts = new Map<string, number>();
@@ -120,9 +122,11 @@ class Expiry {
       return;
     }
     const { guard } = state.settings;
+    // The reason is stored in replicated state and must stay byte for byte.
     const reason = `its lease of ${lease.ttlMs} ms was not renewed, as those of most of its service`;
     const json = suspected(keys.newest(entry).value, lease.id, reason, wallMs);
-    // With no room left the rest is remembered. One must be suspect all the same: only then the rest is listed in the next revisions.
+    // If the revision is full, only remember the instance. Mark at least one suspect, which triggers relisting the
+    // rest.
     if (fate === 'suspect' && (this.suspectsLeft > 0 || state.suspects === 0)) {
       this.suspectsLeft--;
       keys.put(key, json, this.machineLeaseFor(this.holdLeases, service, guard.holdMs).id);
@@ -132,7 +136,10 @@ class Expiry {
     deleteLeased(this.parts, key, entry);
   }
 
-  /** Lists remembered instances of a service again, in the revision that is being made. @returns how many; at least one */
+  /**
+   * Relists a service's remembered instances as suspect in the open revision. Returns their number, which is at least
+   * 1.
+   */
   listAgain(state: ServiceState, most: number): number {
     const { keys } = this.parts;
     const prefix = `${GUARD_ROOT}${state.name}/` as Key;
@@ -141,7 +148,7 @@ class Expiry {
       if (entry.live) found.push({ key, entry });
       return found.length < most;
     });
-    assert(found.length > 0, 'a service with ended instances has them under its guard');
+    assert(found.length > 0, 'a service with expired instances must have self-preservation records');
     for (const { key, entry } of found) {
       const memory = entry.lease;
       const { value } = keys.newest(entry);
@@ -153,7 +160,11 @@ class Expiry {
     return found.length;
   }
 
-  /** A lease of the machine ends: what the guard remembered or held, or an operator has set, is gone for good. @returns how many keys, or 1 */
+  /**
+   * Expires an internal lease, which permanently deletes its suspect instances, self-preservation records or status
+   * override.
+   * @returns the number of keys deleted, or 1 if there were none
+   */
   endMachineLease(lease: Lease, most: number): number {
     const { keys, leases } = this.parts;
     if (isKeptOn(this.parts, lease)) return 1;
@@ -171,7 +182,7 @@ class Expiry {
     const known = shared.get(service);
     if (known !== undefined && this.parts.leases.get(known.id) === known) return known;
     const granted = grant(this.parts, NO_LEASE, ttlMs, 'machine');
-    assert(granted.kind === 'granted', 'settings of the guard have positive times');
+    assert(granted.kind === 'granted', 'self-preservation durations must be positive');
     shared.set(service, granted.lease);
     return granted.lease;
   }

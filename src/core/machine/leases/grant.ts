@@ -1,4 +1,4 @@
-/** How leases come to be: those of clients, of registrations, and of the machine itself. */
+/** Creates leases: for clients, for registrations, and for the state machine's internal use. */
 import { mix } from '../../../base/hash.js';
 import { type Index, type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
@@ -7,7 +7,7 @@ import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 import type { Lease, LeaseOrigin } from './leases.js';
 
-/** Grants a lease, under an id of the machine's choice for NO_LEASE. How long a TTL may be is the protocols' business. */
+/** Creates a lease. If `id` is NO_LEASE, the state machine assigns one. The protocol adapters enforce TTL limits. */
 export function grant(
   parts: Parts,
   id: LeaseId,
@@ -34,7 +34,10 @@ function freeId(parts: Parts): LeaseId {
   }
 }
 
-/** A nonzero id of at most 63 bits for the `counter`-th try at log position `index`: the same on every member, and unlikely to collide with a client's. */
+/**
+ * Derives a nonzero lease id of at most 63 bits from the log index and a counter. It is the same on every member and
+ * unlikely to collide with an id that a client chose.
+ */
 function leaseIdAt(index: Index, counter: number): LeaseId {
   const low = index >>> 0;
   const high = Math.floor(index / 4_294_967_296) >>> 0;

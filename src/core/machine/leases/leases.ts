@@ -1,4 +1,4 @@
-/** The table of leases and the keys that hang on them. */
+/** The table of leases and the keys attached to them. */
 import { assert } from '../../../base/assert.js';
 import { type ClusterTime, clusterTime, type Key, type LeaseId, type Principal } from '../../../base/ids.js';
 import { type LeasedKeys, onKeyLeased } from '../auth/leased-keys.js';
@@ -7,24 +7,24 @@ import type { LeaseState, SessionState } from '../types.js';
 import { DeadlineHeap, type Timed } from './deadlines.js';
 
 export interface Lease extends Timed, LeasedKeys {
-  /** Only that of a session changes. */
+  /** Constant, except for a ZooKeeper session. */
   ttlMs: number;
   session?: SessionState;
   /** See LeaseState. */
   owner?: Principal;
   readonly ofRegistration: boolean;
   readonly ofMachine: boolean;
-  /** Keys whose newest version hangs on the lease. */
+  /** The keys that are currently attached to the lease. */
   readonly keys: Set<Key>;
 }
 
-/** Who had it granted: a client by itself, a registration, or the machine for the guard of a service and for marks of operators. */
+/** What created a lease. 'machine' marks an internal lease, used for self-preservation and status overrides. */
 export type LeaseOrigin = 'client' | 'registration' | 'machine';
 
 export class LeaseTable {
   private readonly leases = new Map<LeaseId, Lease>();
   private readonly deadlines = new DeadlineHeap<Lease>();
-  /** Keys that hang on leases. */
+  /** The number of keys attached to any lease. */
   keys = 0;
 
   constructor(private readonly journal: Journal) {}
@@ -41,13 +41,13 @@ export class LeaseTable {
     return this.leases.has(id);
   }
 
-  /** As get, for who asks from outside: leases of the machine's own can neither be renewed nor used. */
+  /** Like get(), but hides internal leases, which clients can neither renew nor attach keys to. */
   ofClients(id: LeaseId): Lease | undefined {
     const lease = this.leases.get(id);
     return lease?.ofMachine ? undefined : lease;
   }
 
-  /** All ids in the order of their text. */
+  /** Returns all lease ids, sorted as strings. */
   ids(): LeaseId[] {
     return [...this.leases.keys()].sort();
   }
@@ -61,7 +61,7 @@ export class LeaseTable {
     return { sessions: sessions.length, ephemerals: sessions.reduce((sum, { keys }) => sum + keys.size, 0) };
   }
 
-  /** The lease that ends first. */
+  /** The lease with the earliest deadline. */
   get next(): Lease | undefined {
     return this.deadlines.first;
   }
@@ -85,7 +85,7 @@ export class LeaseTable {
     this.record(lease);
   }
 
-  /** Lets a lease end at `deadline` if that is earlier. */
+  /** Moves a lease's deadline to `deadline`, unless it is already earlier. */
   shorten(lease: Lease, deadline: ClusterTime): void {
     if (lease.deadline <= deadline) return;
     lease.deadline = deadline;
@@ -93,15 +93,18 @@ export class LeaseTable {
     this.record(lease);
   }
 
-  /** Forgets a lease that no key hangs on any more. */
+  /** Removes a lease. It must have no keys attached. */
   remove(lease: Lease): void {
-    assert(lease.keys.size === 0, 'a lease with keys is not removed');
+    assert(lease.keys.size === 0, 'a lease must have no keys when it is removed');
     this.leases.delete(lease.id);
     this.deadlines.remove(lease);
     this.journal.write({ kind: 'lease', id: lease.id, lease: undefined });
   }
 
-  /** The newest version of `key` moves from one lease to another ('' = none). A lease that is gone is passed over: an image holds old versions too. */
+  /**
+   * Moves `key` from one lease to another ('' for none). Unknown leases are ignored, because a snapshot also contains
+   * old versions whose leases have expired.
+   */
   move(key: Key, from: LeaseId, to: LeaseId): void {
     if (from === to) return;
     if (from !== '' && this.leases.get(from)?.keys.delete(key)) this.keys--;
@@ -112,7 +115,7 @@ export class LeaseTable {
     this.keys++;
   }
 
-  /** Puts back a lease of an image. */
+  /** Restores a lease from a snapshot. */
   load(id: LeaseId, state: LeaseState): Lease {
     const { ttlMs, deadline, ofRegistration, ofMachine } = state;
     const lease: Lease = { id, ttlMs, deadline, ofRegistration, ofMachine, slot: 0, keys: new Set() };

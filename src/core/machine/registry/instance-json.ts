@@ -1,4 +1,6 @@
-/** What the machine does to the JSON of instances (see src/core/model/instance.ts for its form): health, reasons, times. */
+/**
+ * Updates the health, reason and timestamp fields in an instance's JSON. src/core/model/instance.ts defines the format.
+ */
 
 import type { LeaseId } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
@@ -7,7 +9,7 @@ import { registeredStatus, type StatusMark } from './instance-status-json.js';
 import { type JsonObject, objectBytes, parseObject } from './json-object.js';
 import { reportedFault } from './reported-health.js';
 
-/** The fields that the machine adds to a registration; the order is that of their numbers. */
+/** The fields that the state machine adds to a registration, in the order of their protobuf field numbers. */
 interface Added {
   readonly health: unknown;
   readonly healthReason: unknown;
@@ -16,13 +18,13 @@ interface Added {
   readonly statusChangedAtMs: unknown;
 }
 
-/** What the machine knows of a registration beside its JSON. */
+/** The state that affects a registration, apart from its JSON. */
 export interface Circumstances {
-  /** Whether instances of the service are checked that name no checks of their own. */
+  /** True if the service has default checks, which apply to instances without their own. */
   readonly serviceChecks: boolean;
-  /** The mark of an operator; false: the level knows none yet. */
+  /** The operator's status override, or false if the feature level does not support overrides. */
   readonly mark: StatusMark | undefined | false;
-  /** Leases of older registrations of this instance that still live, the newest first. */
+  /** The live leases of this instance's superseded registrations, newest first. */
   readonly formerLeases: readonly LeaseId[];
 }
 
@@ -31,9 +33,9 @@ function healthOf(instance: JsonObject): unknown {
 }
 
 /**
- * A registration with its health, and when and why health and status last changed. Instances without checks pass, others begin unchecked; who registers
- * the same endpoint with the same checks again keeps what is known of it.
- * @param known what it replaces
+ * Adds health and status fields to a registration. An instance without checks starts as PASSING, and any other as
+ * UNCHECKED. Re-registering the same endpoint with the same checks keeps the known health.
+ * @param known the registration being replaced
  */
 export function registered(
   json: Uint8Array,
@@ -50,7 +52,7 @@ export function registered(
   );
 }
 
-/** An instance whose stored check results have changed, with the health that follows from them. */
+/** Recomputes an instance's health after its stored check results have changed. */
 export function withResults(
   instance: JsonObject,
   known: JsonObject | undefined,
@@ -60,7 +62,7 @@ export function withResults(
   return objectBytes(instance, healthAtFirst(instance, known, serviceChecks, text(atMs)));
 }
 
-/** Whether the checks of a service must leave the health of this instance alone, because its own results make it fail. */
+/** Returns true if the instance's stored check results make it fail. The service's checks must not override that. */
 export function failsByResults(json: Uint8Array, level: number): boolean {
   return level >= since.registryTxn && reportedFault(parseObject(json) ?? {}) !== undefined;
 }
@@ -88,7 +90,7 @@ function healthAtFirst(
   };
 }
 
-/** Equal ones have equal JSON: who writes it sorts the names. */
+/** Comparing JSON text is safe here, because the writer sorts the property names. */
 function sameEndpoint(a: JsonObject, b: JsonObject): boolean {
   return (
     a.address === b.address &&
@@ -98,7 +100,7 @@ function sameEndpoint(a: JsonObject, b: JsonObject): boolean {
   );
 }
 
-/** Only below since.marks; later it is instance-status-json.ts that says so. */
+/** Used only below feature level `since.marks`. From that level on, see instance-status-json.ts. */
 function statusSince(
   instance: JsonObject,
   known: JsonObject | undefined,
@@ -111,7 +113,7 @@ function statusSince(
   };
 }
 
-/** Only below since.marks. Undefined: what is registered is not a JSON object. */
+/** Used only below feature level `since.marks`. Returns undefined if the registration is not a JSON object. */
 export function withStatus(json: Uint8Array, status: string, reason: string, atMs: number): Uint8Array | undefined {
   const instance = parseObject(json);
   if (instance === undefined) return undefined;
@@ -120,12 +122,12 @@ export function withStatus(json: Uint8Array, status: string, reason: string, atM
   return objectBytes({ ...rest, status, statusReason: reason || undefined, statusChangedAtMs: changedAt });
 }
 
-/** The guard holds it: its lease has ended. */
+/** Returns true if the instance's lease has expired and self-preservation is holding it. */
 function isHeld({ lease }: JsonObject): boolean {
   return lease !== undefined;
 }
 
-/** Undefined: nothing changes, because its health is that already, the guard holds it, or nothing checks it. */
+/** Returns undefined if nothing changes: the health is the same, the instance is held, or it has no checks. */
 export function withHealth(
   json: Uint8Array,
   health: 'PASSING' | 'FAILING',
@@ -139,17 +141,18 @@ export function withHealth(
   return changedHealth(instance, health, reason, atMs);
 }
 
-/** Passing, for one that nothing checks any more; undefined: nothing changes. */
+/** Resets an instance that no longer has any checks to PASSING. Returns undefined if nothing changes. */
 export function withoutChecks(json: Uint8Array, atMs: number): Uint8Array | undefined {
   const instance = parseObject(json);
   if (instance === undefined || instance.checks !== undefined) return undefined;
   if (isHeld(instance) || healthOf(instance) === 'PASSING') return undefined;
+  // The reason is stored in replicated state and must stay byte for byte.
   return changedHealth(instance, 'PASSING', 'the service has no checks any more', atMs);
 }
 
 /**
- * What the guard keeps of an instance whose lease has ended: suspect, with that lease, by which its owner can still remove it. One that was failing goes on
- * failing: that its lease has ended as well makes it no better.
+ * Returns the record that self-preservation keeps for an expired instance. It includes the expired lease, so the owner
+ * can still deregister. The health becomes SUSPECT, unless it was already FAILING.
  */
 export function suspected(json: Uint8Array, lease: LeaseId, reason: string, atMs: number): Uint8Array {
   const instance = parseObject(json);
@@ -158,12 +161,12 @@ export function suspected(json: Uint8Array, lease: LeaseId, reason: string, atMs
   return healthOf(held) === 'FAILING' ? objectBytes(held) : changedHealth(held, 'SUSPECT', reason, atMs);
 }
 
-/** The lease by which the owner of a suspect instance may still remove it. */
+/** Returns the expired lease with which the owner of a suspect instance can still deregister it. */
 export function endedLease(json: Uint8Array): unknown {
   return parseObject(json)?.lease;
 }
 
-/** Of registrations that this one has replaced. */
+/** Returns the leases of the registrations that this one superseded. */
 export function formerLeases(known: JsonObject | undefined): readonly LeaseId[] {
   return (known?.formerLeases ?? []) as readonly LeaseId[];
 }
@@ -187,7 +190,7 @@ function changedHealth(instance: JsonObject, health: string, reason: string, atM
   });
 }
 
-/** 64-bit numbers are strings in proto3 JSON; a time that is not known is left out. */
+/** Formats a timestamp as a string, as proto3 JSON does for 64-bit integers. An unknown time is omitted. */
 function text(atMs: number): string | undefined {
   return atMs > 0 ? String(atMs) : undefined;
 }

@@ -1,11 +1,14 @@
 /**
- * Who says what of an instance's status. The owner says it, with its registration or later by its lease; an operator marks the instance, and his mark stays
- * through all that the owner does. The worse of the two counts. Who does not tell which of them he is changes what counts, unless a mark is worse.
+ * Computes an instance's effective status. The owner reports a status when it registers, or later using its lease. An
+ * operator can set a status override, which survives anything the owner does. The worse of the two takes effect. A
+ * caller that identifies as neither sets the effective status directly, unless the override is worse.
  */
 import { defaultStatus } from '../../model/instance-status.js';
 import { type JsonObject, objectBytes, parseObject } from './json-object.js';
 
-/** What an operator has set, as the instance and the record of the mark have it; the names are those of registry.proto. */
+/**
+ * An operator's status override, as stored in the instance and in its own record. Field names follow registry.proto.
+ */
 export interface StatusMark {
   readonly status: string;
   readonly reason?: string | undefined;
@@ -18,7 +21,7 @@ interface Word {
   readonly reason: unknown;
 }
 
-/** Fields of the JSON of an instance that follow from the words; those that are undefined are left out. */
+/** The status fields of an instance's JSON. Undefined fields are omitted. */
 type StatusFields = Readonly<
   Record<'status' | 'statusReason' | 'statusChangedAtMs' | 'mark' | 'ownStatus' | 'ownStatusReason', unknown>
 >;
@@ -26,7 +29,10 @@ type StatusFields = Readonly<
 const UP: Word = { status: defaultStatus, reason: undefined };
 const fromBest: readonly unknown[] = ['UP', 'STARTING', 'DRAINING', 'DOWN'];
 
-/** Of a registration. `known`: what it replaces; who says the same again keeps reason and time. */
+/**
+ * Computes the status fields of a registration. If the status is the same as in `known`, the registration being
+ * replaced, its reason and timestamp are kept.
+ */
 export function registeredStatus(
   instance: JsonObject,
   known: JsonObject | undefined,
@@ -37,7 +43,7 @@ export function registeredStatus(
   return settled(known, said, said, mark, instance.registeredAtMs);
 }
 
-/** Undefined: what is registered is not a JSON object. */
+/** Applies a reported status. Returns undefined if the registration is not a JSON object. */
 export function withWord(
   json: Uint8Array,
   by: 'owner' | 'anybody',
@@ -51,7 +57,10 @@ export function withWord(
   return objectBytes(instance, settled(instance, said, by === 'owner' ? said : UP, markIn(instance), String(atMs)));
 }
 
-/** With the mark of an operator, or without one: then the owner's own word counts again. Undefined: as withWord. */
+/**
+ * Sets or clears the override. Clearing it restores the owner's status. Returns undefined if `json` is not a JSON
+ * object.
+ */
 export function withMark(json: Uint8Array, mark: StatusMark | undefined, atMs: number): Uint8Array | undefined {
   const instance = parseObject(json);
   if (instance === undefined) return undefined;
@@ -59,7 +68,7 @@ export function withMark(json: Uint8Array, mark: StatusMark | undefined, atMs: n
   return objectBytes(instance, settled(instance, own, own, mark, String(atMs)));
 }
 
-/** The bytes of the record that outlives the instance. */
+/** Serializes the override for its own record, which outlives the instance. */
 export function markJson(mark: StatusMark): Uint8Array {
   return Buffer.from(JSON.stringify(mark));
 }
@@ -95,7 +104,7 @@ function settled(
   };
 }
 
-/** Why the owner of a known instance has said this status, if it was he and the same. */
+/** Returns the reason that the instance's owner gave, if the owner last reported this same status. */
 function reasonFor(known: JsonObject, status: unknown): unknown {
   if (known.ownStatus !== undefined || known.mark !== undefined)
     return known.ownStatus === status ? known.ownStatusReason : undefined;

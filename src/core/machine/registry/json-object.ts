@@ -1,9 +1,9 @@
-/** JSON that the protocols wrote: the machine changes single fields of it. */
+/** Helpers for changing individual fields of JSON records written by the protocol adapters. */
 import { asBuffer } from '../../../base/bytes.js';
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
-/** Undefined: it is not a JSON object (applying a command must not throw for it). */
+/** Returns undefined if the input is not a JSON object. It never throws, because applying a command must not. */
 export function parseObject(json: Uint8Array): JsonObject | undefined {
   try {
     const value: unknown = JSON.parse(asBuffer(json).toString('utf8'));
@@ -18,8 +18,8 @@ export function isObject(value: unknown): value is JsonObject {
 }
 
 /**
- * The object with other fields; those that are undefined are left out. It takes them itself: V8 needs six times as long for a copy of an object that was
- * parsed.
+ * Serializes `parsed` with the changes applied, omitting undefined fields. Mutates `parsed`, because copying a parsed
+ * object is six times slower in V8.
  */
 export function objectBytes(parsed: JsonObject, ...changes: readonly object[]): Uint8Array {
   return Buffer.from(JSON.stringify(Object.assign(parsed, ...changes)));

@@ -1,6 +1,7 @@
 /**
- * Marks of operators. What an operator has set of an instance is kept under `/quorate/mark/`, apart from its registration, until he ends it or the instance has
- * been gone for a day: each mark hangs on a lease of the machine that begins anew while the instance is listed, and when it leaves the list.
+ * Status overrides. An operator's override is stored under `/quorate/mark/`, separately from the registration. It lasts
+ * until an operator clears it or the instance has been gone for a day. Each override is attached to an internal lease,
+ * which is renewed while the instance is listed and once more when it is removed.
  */
 import { assert } from '../../../base/assert.js';
 import { type Key, NO_LEASE } from '../../../base/ids.js';
@@ -12,13 +13,13 @@ import type { Lease } from '../leases/leases.js';
 import type { Parts } from '../parts.js';
 import { markJson, parseMark, type StatusMark } from './instance-status-json.js';
 
-/** @param instance its key in the registry */
+/** @param instance the instance's registry key */
 export function markOf({ keys }: Parts, instance: Key): StatusMark | undefined {
   const entry = keys.index.get(markKey(instance));
   return entry?.live ? parseMark(keys.newest(entry).value) : undefined;
 }
 
-/** In the revision that is being made. Undefined: the mark ends. */
+/** Sets the override in the open revision, or clears it if `mark` is undefined. */
 export function setMark(parts: Parts, instance: Key, mark: StatusMark | undefined): void {
   const { keys, leases } = parts;
   const key = markKey(instance);
@@ -33,11 +34,13 @@ export function setMark(parts: Parts, instance: Key, mark: StatusMark | undefine
 
 function leaseOfMark(parts: Parts): Lease {
   const granted = grant(parts, NO_LEASE, MARK_KEPT_MS, 'machine');
-  assert(granted.kind === 'granted', 'a day is a positive time');
+  assert(granted.kind === 'granted', 'the override retention time must be positive');
   return granted.lease;
 }
 
-/** Deletes a key of a lease, in the revision that is being made. If it is that of an instance, its mark has a day from now on. */
+/**
+ * Deletes a leased key in the open revision. If the key is an instance, restarts the retention period of its override.
+ */
 export function deleteLeased(parts: Parts, key: Key, entry: KeyEntry): void {
   parts.keys.delete(key, entry);
   if (key.startsWith(REGISTRY_ROOT)) keepOn(parts, markKey(key));
@@ -49,7 +52,9 @@ function keepOn({ keys, leases, clock }: Parts, mark: Key): void {
   if (lease !== undefined) leases.renew(lease, clock);
 }
 
-/** A lease of the machine is due: whether it is that of a mark whose instance is listed, and has begun anew. */
+/**
+ * Called when an internal lease is due. Renews it and returns true if it belongs to the override of a listed instance.
+ */
 export function isKeptOn(parts: Parts, lease: Lease): boolean {
   const [mark] = lease.keys;
   if (!mark?.startsWith(MARK_ROOT)) return false;

@@ -1,4 +1,4 @@
-/** Whose an instance is: that of the lease that it hangs on. */
+/** Instance ownership. An instance belongs to the holder of the lease that it is attached to. */
 import { type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import { failure } from '../failure.js';
 import type { KeyEntry } from '../kv/key-index.js';
@@ -6,7 +6,7 @@ import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 import { endedLease } from './instance-json.js';
 
-/** Undefined: the instance hangs on this lease, or did until that ended; or none is named. */
+/** Returns an error unless the instance is attached to `lease`, or was until it expired. NO_LEASE skips the check. */
 export function checkOwner({ keys, leases }: Parts, entry: KeyEntry, lease: LeaseId): ErrorResult | undefined {
   if (lease === NO_LEASE) return undefined;
   const actual = entry.lease;
@@ -19,7 +19,7 @@ export function leaseMismatch(expected: LeaseId, actual: LeaseId): ErrorResult {
   return failure('LEASE_MISMATCH', `the instance hangs on lease ${actual}, not on ${expected}`, { expected, actual });
 }
 
-/** A lease without keys is of no use, unless a client was granted it. */
+/** Removes a lease that has no keys. With `onlyOfRegistration`, keeps a lease that a client created explicitly. */
 export function removeIfIdle({ leases }: Parts, id: LeaseId, onlyOfRegistration: boolean): void {
   const lease = leases.get(id);
   if (lease === undefined || lease.keys.size > 0) return;

@@ -1,6 +1,7 @@
 /**
- * Services that have no checks any more: instances that only those had checked pass again, since nobody would ever say so. A watch must be able to send a
- * revision as one message, and an entry must not take long; so while there are more of them, a key under `/quorate/passing/` tells where to go on.
+ * When a service's default checks are removed, instances without their own checks are reset to PASSING, because nothing
+ * would update their health again. The reset runs in batches, so that each revision fits in one watch message and
+ * applying an entry stays fast. A key under `/quorate/passing/` holds the cursor.
  */
 import { assert } from '../../../base/assert.js';
 import { type Key, NO_LEASE } from '../../../base/ids.js';
@@ -11,32 +12,35 @@ import { eachKey } from '../kv/range.js';
 import type { Parts } from '../parts.js';
 import { failsByResults, withoutChecks } from './instance-json.js';
 
-/** Lets the first instances of a service pass, in the revision that is being made. @param service `{namespace}/{name}` */
+/**
+ * Resets the first batch of a service's instances in the open revision.
+ * @param service `{namespace}/{name}`
+ */
 export function beginPassing(parts: Parts, service: string): void {
   pass(parts, service, '');
 }
 
-/** The service has checks again. */
+/** Cancels a reset in progress, because the service has checks again. */
 export function endPassing({ keys }: Parts, service: string): void {
   const cursor = cursorOf(service);
   const entry = keys.index.get(cursor);
   if (entry?.live) keys.delete(cursor, entry);
 }
 
-/** Goes on, a bounded number with one entry. */
+/** Continues the resets in progress. The work per log entry is bounded. */
 export function passOn(parts: Parts): void {
   const { keys, services, bounds } = parts;
   for (let left = bounds.expiriesPerEntry; left > 0; left -= bounds.instancesPerRevision) {
     const service = services.nextPassing;
     if (service === undefined) return;
     const entry = keys.index.get(cursorOf(service));
-    assert(entry?.live, 'a service whose instances are to pass has its cursor');
+    assert(entry?.live, 'a service with a health reset in progress must have a cursor');
     pass(parts, service, Buffer.from(keys.newest(entry).value).toString('latin1'));
     keys.commit();
   }
 }
 
-/** @param from the first instance that is looked at */
+/** @param from the id of the first instance to process */
 function pass({ keys, bounds, level, wallMs }: Parts, service: string, from: string): void {
   const prefix = `${REGISTRY_ROOT}${service}/` as Key;
   const found: { readonly key: Key; readonly entry: KeyEntry }[] = [];

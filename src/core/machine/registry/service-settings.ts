@@ -1,4 +1,4 @@
-/** What the settings of a service (src/core/model/service-settings.ts has their form) say to the machine. */
+/** Parses the service settings that the state machine needs. src/core/model/service-settings.ts defines the format. */
 import { guardDefaults } from '../../model/service-settings.js';
 import { isObject, type JsonObject, parseObject } from './json-object.js';
 
@@ -12,11 +12,11 @@ export interface GuardSettings {
 
 export interface MachineSettings {
   readonly guard: GuardSettings;
-  /** Instances that name no checks have those of the service. */
+  /** True if the service has default checks, which apply to instances without their own. */
   readonly checked: boolean;
 }
 
-/** Of a service that nobody has settled anything for. */
+/** The defaults for a service that has no stored settings. */
 export const NO_SETTINGS: MachineSettings = { guard: guardDefaults, checked: false };
 
 export function parseSettings(json: Uint8Array): MachineSettings {
@@ -34,7 +34,7 @@ export function parseSettings(json: Uint8Array): MachineSettings {
   };
 }
 
-/** A whole number, as JSON number or string (proto3 JSON writes 64-bit ones so). */
+/** Parses a positive integer from a JSON number or string. Proto3 JSON writes 64-bit integers as strings. */
 function positive(value: unknown, byDefault: number): number {
   const number = Number(value);
   return Number.isSafeInteger(number) && number > 0 ? number : byDefault;

@@ -1,6 +1,6 @@
 /**
- * What the machine knows of each service beside its instances: the settings that concern the machine, and how many instances are listed, suspect and
- * remembered by the guard. All of it follows from the keys, so it is kept up with every version, lived through or loaded, and is not stored.
+ * Per-service state: the settings, and the counts of listed, suspect and recently expired instances. It is derived from
+ * the keys and not stored, so it is updated for every key version that is applied or loaded.
  */
 import { clusterTime, type LeaseId } from '../../../base/ids.js';
 import { RESERVED_ROOT } from '../../../base/ranges.js';
@@ -12,34 +12,34 @@ import { type MachineSettings, NO_SETTINGS, parseSettings } from './service-sett
 
 export class ServiceState {
   settings: MachineSettings = NO_SETTINGS;
-  /** Instances, suspect ones among them. */
+  /** The number of listed instances, including suspect ones. */
   listed = 0;
-  /** Instances that the guard lists though their leases have ended. */
+  /** The number of instances that self-preservation keeps listed although their leases have expired. */
   suspects = 0;
-  /** The leases of the machine that they hang on, with how many of them. */
+  /** The number of suspect instances attached to each internal lease. */
   readonly holds = new Map<LeaseId, number>();
-  /** Instances that have ended within the guard's window and are not listed. */
+  /** The number of unlisted instances that expired within the self-preservation window. */
   ended = 0;
 
   constructor(readonly name: string) {}
 
-  /** Instances whose leases are alive. */
+  /** The number of instances with a live lease. */
   get alive(): number {
     return this.listed - this.suspects;
   }
 
-  /** The guard holds instances, and has more to list again. */
+  /** True if self-preservation is active and there are more expired instances to relist. */
   get isPending(): boolean {
     return this.suspects > 0 && this.ended > 0 && !this.settings.guard.off;
   }
 
-  /** Whether the guard steps in when so many instances have ended of so many. */
+  /** Returns true if self-preservation triggers when `ended` out of `all` instances have expired. */
   isEmptiedBy(ended: number, all: number): boolean {
     const { off, percent, atLeast } = this.settings.guard;
     return !off && ended >= atLeast && ended * 100 > percent * all;
   }
 
-  /** Enough instances are alive again. */
+  /** True if enough instances are alive again to end self-preservation. */
   get isRecovered(): boolean {
     return this.alive * 100 >= (100 - this.settings.guard.percent) * (this.listed + this.ended);
   }
@@ -50,14 +50,14 @@ export class ServiceState {
 }
 
 export class ServiceTable {
-  /** By `{namespace}/{service}`. */
+  /** Keyed by `{namespace}/{service}`. */
   private readonly states = new Map<string, ServiceState>();
   private readonly pending = new Set<string>();
-  /** Services that have lost their checks, while not all of their instances were told. */
+  /** Services whose checks were removed and whose instances are still being reset to PASSING. */
   private readonly passing = new Set<string>();
-  /** Services that the guard holds instances of, and that were changed by the entry that is being applied. */
+  /** Services with suspect instances that the current log entry has changed. */
   private readonly touched = new Set<ServiceState>();
-  /** Instances that are listed, of all services. */
+  /** The number of listed instances across all services. */
   listed = 0;
 
   constructor(private readonly leases: LeaseTable) {}
@@ -66,7 +66,7 @@ export class ServiceTable {
     return this.states.get(name);
   }
 
-  /** The state of a service that there may be no key of yet. */
+  /** Returns the state of a service, creating it if necessary. */
   of(name: string): ServiceState {
     const known = this.states.get(name);
     if (known !== undefined) return known;
@@ -75,7 +75,10 @@ export class ServiceTable {
     return state;
   }
 
-  /** Sees each newest version, before the index and the leases know it. `before`: the live version that it replaces. */
+  /**
+   * Called for each new key version, before the index and leases are updated. `before` is the live version being
+   * replaced.
+   */
   moved(before: KeyEntry | undefined, current: KeyVersion): void {
     const { key } = current;
     if (!key.startsWith(RESERVED_ROOT)) return;
@@ -131,23 +134,25 @@ export class ServiceTable {
     if (state.isForgettable) this.states.delete(state.name);
   }
 
-  /** A service whose ended instances are to be listed again: the same one on every member. */
+  /** The next service with expired instances to relist. All members pick the same one. */
   get nextPending(): ServiceState | undefined {
     const name = least(this.pending);
     return name === undefined ? undefined : this.states.get(name);
   }
 
-  /** There is more to do with the next entry. */
+  /** True if there is background work left for the next log entry. */
   get hasWork(): boolean {
     return this.pending.size > 0 || this.passing.size > 0;
   }
 
-  /** A service of which more instances are to pass: the same one on every member. */
+  /** The next service with instances to reset to PASSING. All members pick the same one. */
   get nextPassing(): string | undefined {
     return least(this.passing);
   }
 
-  /** Ends an entry: where enough instances are alive again, what is suspect has one window left. */
+  /**
+   * Finishes a log entry. In a service that has recovered, the remaining suspect instances expire within one window.
+   */
   endBatch(now: number): void {
     if (this.touched.size === 0) return;
     for (const state of this.touched) {
@@ -157,7 +162,7 @@ export class ServiceTable {
     this.touched.clear();
   }
 
-  /** Lets all suspects of a service go at `deadline` at the latest. */
+  /** Makes all suspect instances of a service expire no later than `deadline`. */
   shortenHolds(state: ServiceState, deadline: number): void {
     for (const id of [...state.holds.keys()].sort()) {
       const lease = this.leases.get(id);
@@ -165,13 +170,13 @@ export class ServiceTable {
     }
   }
 
-  /** Loading is no change. */
+  /** Loading a snapshot does not count as changing a service. */
   finishLoad(): void {
     this.touched.clear();
   }
 }
 
-/** The first by its text, so that it does not depend on how the set came to be. */
+/** Returns the lexicographically smallest name, so that the choice is independent of insertion order. */
 function least(names: ReadonlySet<string>): string | undefined {
   let first: string | undefined;
   for (const name of names) if (first === undefined || name < first) first = name;

@@ -5,11 +5,11 @@ import { CHILD_BYTES, PARENT_BYTES } from '../footprint.js';
 const none: ReadonlySet<Key> = new Set();
 
 /**
- * The children of each znode, derived from the keys. The key index could tell them, too, but only by walking over all descendants and over the tombstones
- * that a busy lock leaves by the million.
+ * The children of each znode, derived from the keys. Listing children through the key index would scan all descendants,
+ * and the millions of tombstones that a busy lock leaves behind.
  */
 export class ChildIndex {
-  /** Nodes that have a parent. */
+  /** The number of znodes that have a parent. */
   size = 0;
   private parentBytes = 0;
   private readonly byParent = new Map<Key, Set<Key>>();
@@ -18,12 +18,12 @@ export class ChildIndex {
     return this.size * CHILD_BYTES + this.parentBytes;
   }
 
-  /** Their paths, in an order that differs between members. */
+  /** Returns the paths of a znode's children. The order differs between members. */
   of(parent: Key): ReadonlySet<Key> {
     return this.byParent.get(parent) ?? none;
   }
 
-  /** @returns whether it is the first of its parent */
+  /** Adds a child. Returns true if it is its parent's first child. */
   add(path: Key): boolean {
     const parent = parentOf(path);
     const siblings = this.byParent.get(parent);

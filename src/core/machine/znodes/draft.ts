@@ -11,11 +11,14 @@ export interface DraftNode {
   readonly owner: LeaseId;
   children: number;
   state: 'read' | 'changed' | 'created' | 'deleted';
-  /** To be put; undefined: its key stays as it is. */
+  /** The value to put, or undefined to leave the key unchanged. */
   value: Uint8Array | undefined;
 }
 
-/** The tree as a transaction sees it. Nothing is changed before commit(), which writes each key once: a revision has one version of a key. */
+/**
+ * A transaction's working copy of the znode tree. Nothing changes until commit(), which writes each key once, because a
+ * revision can hold only one version of a key.
+ */
 export class Draft {
   private readonly nodes = new Map<Key, DraftNode>();
   private readonly events: ZnodeEvent[] = [];
@@ -32,7 +35,7 @@ export class Draft {
     if (!found) return undefined;
     const { record, owner, children } = found;
     const node: DraftNode = { path, record: copyOfRecord(record), owner, children, state: 'read', value: undefined };
-    // When its children changed last is not known, and an earlier zxid would hide that from a watch that reconnects.
+    // The time of the last child change is unknown. Assume now, or a reconnecting watch could miss the change.
     if (!this.parts.znodes.records.get(path)) node.record.pzxid = this.parts.keys.revision;
     this.nodes.set(path, node);
     return node;
@@ -42,7 +45,7 @@ export class Draft {
     return node.value ?? this.parts.znodes.dataOf(node.path, node) ?? EMPTY_VALUE;
   }
 
-  /** Its record, to be changed. */
+  /** Marks the node as changed and returns its mutable record. */
   edit(node: DraftNode): ZnodeRecord {
     if (node.state === 'read') node.state = 'changed';
     return node.record;
@@ -88,7 +91,7 @@ export class Draft {
     for (const node of this.nodes.values()) this.writeRecord(node);
     for (const event of this.events) znodes.emit(event);
     for (const { type, path } of this.events) {
-      // A parent that is gone has no record any more.
+      // Skip a parent that was deleted too. It no longer has a record.
       if (type === EventType.deleted && znodes.records.get(parentOf(path))) znodes.prune(parentOf(path), keys.revision);
     }
   }
@@ -109,7 +112,7 @@ export class Draft {
       children.delete(path);
       return;
     }
-    // A child that came and went in one multi has made no revision.
+    // A child that was created and deleted in the same multi created no revision, so clamp pzxid.
     record.pzxid = Math.min(record.pzxid, this.parts.keys.revision);
     records.set(path, record);
     if (state === 'created') children.add(path);

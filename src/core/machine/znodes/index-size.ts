@@ -5,7 +5,10 @@ import { childPrefix, isZnode, parentOf, ROOT } from '../../model/znode-path.js'
 import { CHILD_BYTES, PARENT_BYTES } from '../footprint.js';
 import type { KeySpace } from '../kv/key-space.js';
 
-/** A prediction is reused until this share of the keys has changed: a rejected client retries at once, and each scan blocks the event loop. */
+/**
+ * The estimate is cached until this fraction of the keys has changed, because a rejected client retries immediately and
+ * each scan blocks the event loop.
+ */
 const staleShare = 0.01;
 
 export class IndexSize {
@@ -22,7 +25,9 @@ export class IndexSize {
     return this.last.bytes;
   }
 
-  /** The descendants of a node are adjacent in key order, so a parent is new unless the previous key is below it too. */
+  /**
+   * A node's descendants are adjacent in key order, so a parent has been counted if the previous key is also below it.
+   */
   private scan(): number {
     const { index } = this.keys;
     let bytes = 0;

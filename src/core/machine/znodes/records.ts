@@ -1,4 +1,7 @@
-/** The records of znodes. One that changes many times in a batch, as the parent of a lock does, is written once. */
+/**
+ * The metadata records of znodes. A record that changes many times in a batch, such as a lock's parent, is written
+ * once.
+ */
 import type { Key } from '../../../base/ids.js';
 import type { ZnodeRecord } from '../../model/znode.js';
 import { type Acl, OPEN_ACL } from '../../model/znode-acl.js';
@@ -9,7 +12,7 @@ export class ZnodeRecords {
   memoryBytes = 0;
   private readonly records = new Map<Key, Readonly<ZnodeRecord>>();
   private changed = new Set<Key>();
-  /** How many entries of ACLs have each id. */
+  /** The number of ACL entries that refer to each id. */
   private readonly named = new Map<string, number>();
 
   constructor(private readonly journal: Journal) {}
@@ -26,7 +29,7 @@ export class ZnodeRecords {
     return this.records.keys();
   }
 
-  /** Whether some ACL has this id. */
+  /** Returns true if any ACL refers to this id. */
   names(id: string): boolean {
     return this.named.has(id);
   }
@@ -52,7 +55,7 @@ export class ZnodeRecords {
     this.changed.add(path);
   }
 
-  /** Hands what has changed to the journal. */
+  /** Writes the changed records to the journal. */
   flush(onWritten: (path: Key, record: Readonly<ZnodeRecord> | undefined) => void): void {
     if (this.changed.size === 0) return;
     for (const path of this.changed) {

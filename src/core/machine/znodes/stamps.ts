@@ -1,4 +1,4 @@
-/** What changes do to the record of a znode, whichever protocol they came by. */
+/** Updates a znode's stat fields after a change. Shared by writes from all protocols. */
 import type { ZnodeRecord } from '../../model/znode.js';
 import { EMPTY_CONTAINER_MS } from '../bounds.js';
 

@@ -1,4 +1,4 @@
-/** ZooKeeper's rules for writes. Each checks in the order in which ZooKeeper does, so that the same error wins. */
+/** ZooKeeper's write semantics. Checks run in the same order as in ZooKeeper, so the same error takes precedence. */
 import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import { ANY_VERSION, CreateFlag, statOf, ZnodeCode, type ZnodeOperation } from '../../model/znode.js';
 import { type Identity, Permission, permits } from '../../model/znode-acl.js';
@@ -9,7 +9,7 @@ import type { ZnodeOutcome, ZnodeWritten } from '../types.js';
 import { Draft, type DraftNode } from './draft.js';
 
 type Operation<Kind> = ZnodeOperation & { readonly kind: Kind };
-/** The node that was written, or why not. */
+/** The node that was written, or an error code. */
 type Step = DraftNode | ZnodeCode;
 
 interface Author {
@@ -17,7 +17,7 @@ interface Author {
   readonly identities: readonly Identity[];
 }
 
-/** One write, or a multi: all of its operations in one revision, or none. */
+/** A single write or a multi. Its operations are applied atomically in one revision. */
 export class Transaction {
   private readonly draft: Draft;
 
@@ -28,7 +28,7 @@ export class Transaction {
     this.draft = new Draft(parts);
   }
 
-  /** @param detail somebody waits for the paths and stats */
+  /** @param detail true if a caller on this member needs the resulting paths and stats */
   run(operations: readonly ZnodeOperation[], detail: boolean): ZnodeOutcome {
     const { draft, parts } = this;
     const written: ZnodeWritten[] = [];
@@ -114,7 +114,7 @@ export class Transaction {
     const node = draft.get(path) ?? this.restoreMissing(operation);
     if (typeof node === 'number') return node;
     if (Buffer.compare(draft.valueOf(node), data ?? EMPTY_VALUE) !== 0) draft.setData(node, data);
-    // No sequential name is given twice.
+    // Never lower the counter, or a sequential name could be reused.
     const childrenEver = Math.max(history.childrenEver, node.record.childrenEver);
     Object.assign(draft.edit(node), history, { acl, childrenEver, isNull: data === null });
     return node;
@@ -126,7 +126,7 @@ export class Transaction {
     if (parent.owner !== NO_LEASE) return ZnodeCode.noChildrenForEphemerals;
     const { childrenEver } = parent.record;
     const node = this.draft.create(parent, operation.path, operation);
-    // A parent that was restored has counted it already.
+    // A restored parent's counter already includes this child.
     if (childrenEver >= parent.children - (isBuiltIn(parent.path) ? 1 : 0)) parent.record.childrenEver = childrenEver;
     return node;
   }
@@ -154,7 +154,10 @@ export class Transaction {
   }
 }
 
-/** Past 2³¹ ZooKeeper's numbers turn negative, which breaks its locks; these go on. Joined, since + would keep both halves in memory. */
+/**
+ * Appends the sequence number. ZooKeeper's overflows at 2^31, which breaks its locks; this one keeps counting. Uses
+ * join() because + would create a V8 rope that retains both halves.
+ */
 function numbered(prefix: Key, number: number): Key {
   return [prefix, String(number).padStart(10, '0')].join('') as Key;
 }

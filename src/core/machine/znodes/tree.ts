@@ -1,8 +1,9 @@
 /**
- * The keys as ZooKeeper's tree. A znode is a key that is a path, or an *implied* parent: one without a key, which is there while something is below it. A node has
- * a record once a ZooKeeper client has written it or a child of it.
+ * Presents the key space as a ZooKeeper tree. A znode is either a key that is a valid path, or an implied parent, which
+ * has no key and exists while it has descendants. A znode gets a metadata record once a ZooKeeper client writes it or a
+ * child.
  *
- * Until the first session of the cluster there is no tree, and nothing here costs anything.
+ * The tree is not built until the cluster's first ZooKeeper session, and costs nothing before then.
  */
 import { present } from '../../../base/assert.js';
 import { clusterTime, type Key, NO_LEASE } from '../../../base/ids.js';
@@ -35,11 +36,11 @@ const systemRecord: ZnodeRecord = { ...newRecord(0, 0), acl: READ_ONLY_ACL };
 export class ZnodeTree {
   readonly records: ZnodeRecords;
   readonly children = new ChildIndex();
-  /** Read-only for others. */
+  /** True once the tree has been built. Read-only outside this class. */
   isActive = false;
   private readonly indexSize: IndexSize;
   private events: ZnodeEvent[] = [];
-  /** Containers and TTL nodes without children. */
+  /** Container and TTL znodes that have no children and will therefore expire. */
   private readonly expiring = new Map<Key, Timed<Key>>();
   private readonly deadlines = new DeadlineHeap<Timed<Key>>();
 
@@ -70,7 +71,7 @@ export class ZnodeTree {
     return bytes;
   }
 
-  /** The node that expires first. */
+  /** The znode with the earliest deadline. */
   get next(): Timed<Key> | undefined {
     return this.deadlines.first;
   }
@@ -88,7 +89,7 @@ export class ZnodeTree {
     return entry?.live && record !== systemRecord ? this.keys.newest(entry).value : EMPTY_VALUE;
   }
 
-  /** A session begins. */
+  /** Builds the tree if necessary. Called when a session starts. */
   activate(): void {
     if (this.isActive) return;
     this.build();
@@ -98,7 +99,7 @@ export class ZnodeTree {
   finishLoad(): void {
     if (this.records.size === 0) return;
     this.build();
-    // Only a rescue leaves records without their nodes, or the root without its record.
+    // Records without nodes, or a root without a record, occur only in a store that was salvaged after corruption.
     if (!this.records.get(ROOT)) this.records.set(ROOT, newRecord(0, 0));
     for (const path of this.records.paths()) {
       if (this.exists(path)) this.schedule(path, this.records.get(path));
@@ -117,7 +118,9 @@ export class ZnodeTree {
     });
   }
 
-  /** For a transaction, which sees to records, children and events itself. */
+  /**
+   * Changes keys without triggering the observer. For a Transaction, which updates records, children and events itself.
+   */
   unobserved(changeKeys: () => void): void {
     this.keys.observer = undefined;
     changeKeys();
@@ -128,7 +131,7 @@ export class ZnodeTree {
     this.events.push(event);
   }
 
-  /** Removes a node that has neither key nor children any more, and the parents that only it implied. */
+  /** Removes a znode that no longer has a key or children, along with any implied parents that become empty. */
   prune(from: Key, zxid: number): void {
     for (let path = from; !this.exists(path); path = parentOf(path)) {
       this.emitOf(EventType.deleted, path);
@@ -138,13 +141,13 @@ export class ZnodeTree {
     }
   }
 
-  /** Deletes at most so many nodes whose time is up, and writes the records. @returns what has happened in the batch */
+  /** Deletes up to `maxExpiries` expired znodes and flushes the records. Returns the batch's znode events. */
   endBatch(mostExpiries: number): readonly ZnodeEvent[] {
     if (!this.isActive) return noEvents;
     const { keys } = this;
     this.records.flush(this.schedule);
     for (let left = mostExpiries; left > 0 && this.next && this.next.deadline <= this.clocks().clock; left--) {
-      keys.delete(this.next.id, present(keys.index.get(this.next.id), 'a node without children has a key'));
+      keys.delete(this.next.id, present(keys.index.get(this.next.id), 'a znode without children must have a key'));
       keys.commit();
       this.records.flush(this.schedule);
     }
@@ -153,7 +156,7 @@ export class ZnodeTree {
     return events;
   }
 
-  /** By another protocol, or by the end of a session. */
+  /** Updates the tree after a key is changed through another protocol or deleted because its session ended. */
   private readonly onKeyChanged = ({ key, deleted, version, modRevision }: KeyVersion): void => {
     if (!isZnode(key)) return;
     if (version > 1 || key === ROOT || this.children.of(key).size > 0) {
@@ -205,7 +208,10 @@ export class ZnodeTree {
   };
 }
 
-/** Of a node that only other protocols have written; undefined: there is no such node. */
+/**
+ * Synthesizes a record for a znode that only other protocols have written. Returns undefined if the znode does not
+ * exist.
+ */
 function assumedRecord(path: Key, entry: KeyEntry | undefined, children: number): ZnodeRecord | undefined {
   if (systemPaths.includes(path)) return systemRecord;
   if (children === 0 && !(entry?.live && isZnode(path))) return undefined;
