@@ -1,4 +1,4 @@
-/** Lays out what one turn of the loop writes. Hot: everything per command happens here. */
+/** Encodes the disk writes of one event loop turn into a batch. This is on the hot path of every command. */
 import { assert, unreachable } from '../base/assert.js';
 import { type Index, index } from '../base/ids.js';
 import { since } from '../base/levels.js';
@@ -27,12 +27,12 @@ import { encodeZnode } from './znode-record.js';
 export class BatchEncoder {
   private readonly out = new RecordBuffer();
   private readonly chain = new ChainHash();
-  /** The chain after each of the last entries. */
+  /** The chain hash after each recently applied entry. */
   readonly chains = new ChainRing();
   private versions = 0;
   private generation = 0;
 
-  /** Continues after what is on disk. */
+  /** Resumes from the state on disk. */
   reset(generation: number, machine: MachineState | undefined): void {
     this.generation = generation;
     this.versions = machine?.versions ?? 0;
@@ -41,15 +41,15 @@ export class BatchEncoder {
   }
 
   /**
-   * Appends entries; those from the first one's index up to `lastIndex` are replaced (Raft §5.3).
-   * @returns the highest level that one of them raises the cluster to
+   * Appends log entries, replacing any existing ones from the first entry's index up to `lastIndex` (Raft §5.3).
+   * @returns the highest feature level that any of the entries sets
    */
   entries(batch: DiskBatch, entries: readonly Entry[], lastIndex: Index): number {
     const { out } = this;
     let level: number = since.first;
     let expected = entries[0]?.index;
     for (const entry of entries) {
-      assert(entry.index === expected, 'entries of a batch follow each other');
+      assert(entry.index === expected, 'the entries of a batch must be contiguous');
       begin.entry(out, this.generation, entry.index);
       writeEntry(out, entry);
       out.finish();
@@ -68,7 +68,7 @@ export class BatchEncoder {
     batch.put(this.out.key, this.out.value);
   }
 
-  /** Adds the writes and the machine's state after them, which is returned. */
+  /** Adds the state machine's writes and the resulting state record to the batch. Returns that state. */
   applied(batch: DiskBatch, applied: readonly AppliedWrites[]): MachineState | undefined {
     let last: AppliedWrites | undefined;
     for (const step of applied) {
@@ -78,7 +78,7 @@ export class BatchEncoder {
       last = step;
     }
     if (!last) return undefined;
-    assert(this.versions >= 0, 'no more versions are dropped than were written');
+    assert(this.versions >= 0, 'more versions were dropped than written');
     const state: MachineState = {
       ...last.meta,
       membership: last.membership,

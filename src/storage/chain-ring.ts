@@ -1,4 +1,7 @@
-/** The newest values of the chain hash, one for each entry that was applied: what members compare with each other. Hot: an entry costs two stores. */
+/**
+ * A ring buffer with the chain hash after each recently applied entry. Members compare these hashes to detect
+ * divergence. It is on the hot path, so adding an entry costs only two array stores.
+ */
 import type { Index } from '../base/ids.js';
 import { limits } from '../base/limits.js';
 import { type ChainHash, hex } from './chain.js';
@@ -9,7 +12,7 @@ export class ChainRing {
   private first = 0;
   private last = 0;
 
-  /** Goes on from a state that was stored or installed; nothing before it is known. */
+  /** Restarts from a stored state or an installed snapshot. Earlier hashes are unknown. */
   reset(at: Index, chain: ChainHash): void {
     this.first = at;
     this.last = at - 1;
@@ -17,7 +20,7 @@ export class ChainRing {
   }
 
   add(at: Index, chain: ChainHash): void {
-    // Only tests leave entries out.
+    // Only tests skip indexes.
     if (at !== this.last + 1) this.first = at;
     const slot = at % limits.comparableEntries;
     this.high[slot] = chain.high;
@@ -25,7 +28,7 @@ export class ChainRing {
     this.last = at;
   }
 
-  /** Undefined: not applied yet, or too long ago. */
+  /** Returns undefined if the entry has not been applied yet or is too old. */
   get(at: Index): string | undefined {
     if (at < this.first || at > this.last || at <= this.last - limits.comparableEntries) return undefined;
     const slot = at % limits.comparableEntries;

@@ -1,12 +1,12 @@
 /**
- * A hash chained over everything that was applied: members that applied the same batches have the same one, so comparing two strings shows whether
- * their states are equal. Not cryptographic: it finds bugs and damage, not attackers.
+ * A running hash of everything applied. Members that applied the same batches have the same hash, so one comparison
+ * shows whether their states are equal. It is not cryptographic: it detects bugs and corruption, not attacks.
  */
 import { assert } from '../base/assert.js';
 import { since } from '../base/levels.js';
 import type { AppliedWrites } from './store.js';
 
-/** Of a machine that has applied nothing. */
+/** The hash of a state machine that has applied nothing. */
 export const EMPTY_CHAIN = '51756f7261746521';
 
 const DELETED = 0x64656c21;
@@ -19,32 +19,34 @@ export class ChainHash {
     this.set(EMPTY_CHAIN);
   }
 
-  /** Continues from an earlier toString(). */
+  /** Restores the hash from the output of toString(). */
   set(hex: string = EMPTY_CHAIN): void {
-    assert(/^[0-9a-f]{16}$/.test(hex), 'a chain hash has 16 hex digits');
+    assert(/^[0-9a-f]{16}$/.test(hex), 'a chain hash must have 16 hex digits');
     this.high = Number.parseInt(hex.slice(0, 8), 16) | 0;
     this.low = Number.parseInt(hex.slice(8), 16) | 0;
   }
 
-  /** A record was written; `checksum` covers its key (without generation) and value. */
+  /** Adds a written record. `checksum` covers its key, without the generation, and its value. */
   written(checksum: number): void {
     this.mix(checksum);
   }
 
-  /** A record was deleted; `checksum` covers its key. */
+  /** Adds a deleted record. `checksum` covers its key. */
   deleted(checksum: number): void {
     this.mix(DELETED);
     this.mix(checksum);
   }
 
-  /** Ends a batch: a chain does not depend on how many batches went to disk together. */
+  /**
+   * Adds a batch's metadata. Called per log entry, so the hash is independent of how entries were grouped for writing.
+   */
   batchEnds({ meta, membership }: AppliedWrites): void {
     this.number(meta.appliedIndex);
     this.number(meta.appliedTerm);
     this.number(meta.revision);
     this.number(meta.compactedRevision);
     this.number(meta.clock);
-    // While the first level counts, members that know nothing of levels must come to the same hash.
+    // Omit the first feature level, so the hash matches that of members that predate feature levels.
     if (meta.level >= since.level) this.number(meta.level);
     if (meta.compactionCursor !== undefined) {
       for (let i = 0; i < meta.compactionCursor.length; i++) this.mix(meta.compactionCursor.charCodeAt(i));
@@ -71,7 +73,7 @@ export class ChainHash {
   }
 }
 
-/** Eight digits of an integer of 32 bits. */
+/** Formats a 32-bit integer as eight hex digits. */
 export function hex(value: number): string {
   return (value >>> 0).toString(16).padStart(8, '0');
 }

@@ -1,10 +1,10 @@
-/** The CRC-32 at the end of every value, over key and value. */
+/** Every stored value ends with a CRC-32 of its key and value. */
 import { crc32 } from 'node:zlib';
 import { uncoveredBytes } from './schema.js';
 
 export const CHECKSUM_BYTES = 4;
 
-/** A stored value without its checksum, as a view; undefined when that is not the one of the record. */
+/** Verifies a record. Returns a view of the value without its checksum, or undefined if the checksum does not match. */
 export function intactValue(key: Uint8Array, stored: Buffer): Buffer | undefined {
   const end = stored.length - CHECKSUM_BYTES;
   if (end < 0) return undefined;
@@ -18,7 +18,7 @@ const crcTable = Int32Array.from({ length: 256 }, (_, byte) => {
   return value;
 });
 
-/** The CRC-32 of what begins at `from`. Of a few bytes it is made sooner here than a call into zlib is. */
+/** Returns the CRC-32 of the bytes from `from` on. For short inputs this is faster than calling zlib. */
 function shortCrc32(bytes: Uint8Array, from: number): number {
   let crc = -1;
   for (let i = from; i < bytes.length; i++)

@@ -1,15 +1,17 @@
-/** Sentences for what can be wrong with a data directory. Each says what, where and what to do. */
+/** Errors for problems with a data directory. Each message says what is wrong, where, and what to do. */
 import { ExitCode, FatalError } from '../base/errors.js';
 import { moreFiles } from '../base/open-files.js';
 
 const recover =
-  'stop this member, move its data directory away and start it again: it rejoins empty and catches up from the others while it does not vote';
+  'stop this member, move its data directory aside and restart it: it will rejoin empty and catch up from the other members before it votes again';
 
-/** Something on disk is not what was written, and what is left is no state that once was whole. Nothing in the directory was changed. */
+/**
+ * The data on disk is corrupt and cannot be repaired to any earlier consistent state. The directory was not modified.
+ */
 export class DamagedDirectory extends FatalError {
   /**
-   * @param what names the file or record and what is wrong with it, as the beginning of a sentence
-   * @param advice the way out: it depends on whether other members have the data, which storage does not know
+   * @param what the affected file or record and what is wrong with it, phrased as the first clause of the message
+   * @param advice how to recover. That depends on whether other members have the data, which storage does not know.
    */
   constructor(
     readonly directory: string,
@@ -20,7 +22,7 @@ export class DamagedDirectory extends FatalError {
     super(`data directory ${directory}: ${what}; ${advice}`, ExitCode.DATA, { cause });
   }
 
-  /** The same with another way out. */
+  /** Returns a copy of this error with different recovery advice. */
   advise(advice: string): DamagedDirectory {
     return new DamagedDirectory(this.directory, this.what, this.cause, advice);
   }
@@ -30,7 +32,7 @@ export function damage(directory: string, what: string, cause?: unknown): Damage
   return new DamagedDirectory(directory, what, cause);
 }
 
-/** The directory is sound but not for this member or this version of Quorate. */
+/** The error for a directory that is intact but belongs to another member or another version of Quorate. */
 export function foreign(directory: string, sentence: string): FatalError {
   return new FatalError(`data directory ${directory} ${sentence}`, ExitCode.DATA);
 }
@@ -40,26 +42,28 @@ interface Details {
   readonly text: string;
 }
 
-/** Turns an error of the database or of the file system into the sentence for it. `doing` is what was tried ("write to", "open"). */
+/**
+ * Converts a database or file system error to a FatalError. `doing` is the failed action, such as "write to" or "open".
+ */
 export function diskFailure(directory: string, doing: string, error: unknown): FatalError {
   if (error instanceof FatalError) return error;
   const { codes, text } = details(error);
   const has = (code: string): boolean => codes.includes(code);
   if (has('LEVEL_LOCKED'))
     return new FatalError(
-      `data directory ${directory} is in use by another process: stop the member that runs there, or give this one its own directory`,
+      `data directory ${directory} is in use by another process: stop the member that is using it, or give this member its own directory`,
       ExitCode.DATA,
       { cause: error },
     );
   if (has('ENOSPC') || has('EDQUOT') || /no space left|quota exceeded/i.test(text))
     return new FatalError(
-      `cannot ${doing} data directory ${directory}: the disk is full; make room and start this member again`,
+      `cannot ${doing} data directory ${directory}: the disk is full; free some space and restart this member`,
       ExitCode.DISK,
       { cause: error },
     );
   if (has('EMFILE') || has('ENFILE') || /too many open files/i.test(text))
     return new FatalError(
-      `cannot ${doing} data directory ${directory}: too many files are open, and nothing is wrong with the disk; ${moreFiles}, and start it again`,
+      `cannot ${doing} data directory ${directory}: too many open files (the disk itself is fine); ${moreFiles}, and restart it`,
       ExitCode.DISK,
       { cause: error },
     );
@@ -71,26 +75,26 @@ export function diskFailure(directory: string, doing: string, error: unknown): F
     );
   if (has('ENOENT') && doing === 'list')
     return new FatalError(
-      `data directory ${directory} is gone while this member runs: whatever it writes would be lost; put the directory back, or start the member again to catch up from the others`,
+      `data directory ${directory} disappeared while this member was running, so further writes would be lost; restore the directory, or restart the member to catch up from the others`,
       ExitCode.DISK,
       { cause: error },
     );
   if (has('ENOTDIR') || has('EEXIST'))
     return new FatalError(
-      `cannot ${doing} data directory ${directory}: it, or a part of its path, is a file; remove the file or name another directory`,
+      `cannot ${doing} data directory ${directory}: the path, or a part of it, is a file; remove the file or choose another directory`,
       ExitCode.DISK,
       { cause: error },
     );
   if (has('LEVEL_CORRUPTION') || /corruption|corrupted/i.test(text))
-    return damage(directory, `the database is damaged (${text})`, error);
+    return damage(directory, `the database is corrupt (${text})`, error);
   return new FatalError(
-    `cannot ${doing} data directory ${directory}: ${text}; check the disk, then start this member again; if that does not help, ${recover}`,
+    `cannot ${doing} data directory ${directory}: ${text}; check the disk, then restart this member; if that does not help, ${recover}`,
     ExitCode.DISK,
     { cause: error },
   );
 }
 
-/** The database wraps causes in causes. */
+/** Collects the error codes and the innermost message from the database's nested causes. */
 function details(error: unknown): Details {
   const codes: string[] = [];
   let text = String(error);

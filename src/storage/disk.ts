@@ -1,30 +1,42 @@
-/** What the store needs of an ordered byte store: LevelDB (leveldb.ts) or memory (test/support/memory-store.ts). Keys and values are copied when given. */
+/**
+ * The ordered key-value engine under the store: LevelDB (leveldb.ts), or memory in tests
+ * (test/support/memory-store.ts). Keys and values are copied when passed in.
+ */
 import type { KeyVersion } from '../core/model/key-version.js';
 import type { Loss } from './store.js';
 
 export interface Disk {
-  /** For messages: where the data is. */
+  /** The data directory, for error messages. */
   readonly directory: string;
-  /** What is missing of that which was synced, when the rest is a state that once was whole. @throws FatalError when it is not */
+  /**
+   * Opens the database. If synced data is missing but the rest is an earlier consistent state, returns the loss.
+   * @throws FatalError if the remaining data is not consistent
+   */
   open(): Promise<Loss | undefined>;
   close(): Promise<void>;
-  /** Looks whether everything is still there. Returns what had to be put right, as a sentence. @throws FatalError when something is lost */
+  /**
+   * Checks that all files are still present. Returns a message if something had to be repaired.
+   * @throws FatalError if data has been lost
+   */
   check(): Promise<string | undefined>;
-  /** The member has all that it ever had: what an earlier start kept of damaged files may go. */
+  /** Deletes the corrupt files that an earlier start set aside. Call this once the member has fully recovered. */
   forgetDamage(): Promise<void>;
   get(key: Buffer): Buffer | undefined;
-  /** It holds memory until it is written, or the disk closes. */
+  /** Creates a batch. It holds native memory until it is written or the disk is closed. */
   batch(): DiskBatch;
-  /** Writes all or nothing, in the order of calls. `synced`: with everything before it durable when done is called. */
+  /**
+   * Writes a batch atomically, in call order. If `synced`, this and all earlier writes are durable when `done` is
+   * called.
+   */
   write(batch: DiskBatch, synced: boolean, done: (error: unknown) => void): void;
-  /** Makes earlier writes durable whatever happens to files that the database has already put aside. */
+  /** Makes all earlier writes durable, including those in write-ahead logs that the database has already rotated. */
   flush(): Promise<void>;
   snapshot(): DiskSnapshot;
-  /** Records with from ≤ key < to, in order, as of the snapshot or the time of the call. */
+  /** Scans the records in [from, to) in key order, as of `snapshot` or the time of the call. */
   scan(from: Buffer, to: Buffer, snapshot?: DiskSnapshot): Scan;
   /**
-   * The same for a range of machineRange (schema.ts) that nobody has written to since the disk was opened; the first call may be much quicker, for the
-   * start of a member.
+   * Like scan(), for a machineRange (schema.ts) that has not been written since the disk was opened. The first call can
+   * be much faster, which speeds up startup.
    */
   scanFound(from: Buffer, to: Buffer): Scan<FoundPage>;
   bytes(): Promise<number>;
@@ -45,23 +57,26 @@ export type DiskRecord = readonly [key: Buffer, value: Buffer];
 
 export type FoundPage = readonly DiskRecord[] | FoundVersions;
 
-/** Versions of keys that were checked and decoded elsewhere, all of one generation. Those outside the reserved root have no values. */
+/** Key versions of one generation, already verified and decoded. Values are included only under the reserved prefix. */
 export interface FoundVersions {
   readonly generation: number;
   readonly versions: readonly KeyVersion[];
   readonly length: number;
 }
 
-/** A scan that is read page by page. */
+/** A paginated scan. */
 export interface Scan<Page extends { readonly length: number } = readonly DiskRecord[]> {
-  /** The next page, at most 1000 records and about a quarter MiB; empty at the end. One call at a time. */
+  /**
+   * Returns the next page, of at most 1000 records and about 256 KiB, or an empty page at the end. Calls must not
+   * overlap.
+   */
   next(): Promise<Page>;
   close(): Promise<void>;
 }
 
 /**
- * Calls visit with every page of a scan while the next one is already being read, and closes the scan. `visit` returns false to stop. Between pages
- * the event loop turns.
+ * Calls `visit` for each page of a scan while prefetching the next, and then closes the scan. `visit` returns false to
+ * stop. Yields to the event loop between pages.
  */
 export async function forEachPage<Page extends { readonly length: number }>(
   scan: Scan<Page>,

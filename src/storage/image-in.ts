@@ -1,4 +1,6 @@
-/** An image on its way in: verified, and staged under a generation that nobody reads until commit. */
+/**
+ * Receives a Raft snapshot. Its records are verified and staged under a new generation that is invisible until commit.
+ */
 import { createHash } from 'node:crypto';
 import { assert } from '../base/assert.js';
 import { limits } from '../base/limits.js';
@@ -12,14 +14,14 @@ import { begin, GENERATION_BYTES, Kind } from './schema.js';
 import { ImageError, type StagedImage, type StoredState } from './store.js';
 import type { Writer } from './writer.js';
 
-/** No key or value of a record is larger: a larger length is garbage and must not reserve memory. */
+/** The maximum size of a record. A larger length is corrupt and must not cause an allocation. */
 const LARGEST_RECORD_BYTES = limits.peerMessageBytes;
 
-/** What the store does with an image that is complete and right. */
+/** The store operations that install or discard a staged snapshot. */
 export interface Installer {
   readonly knownLevel: number;
   install(generation: number, state: MachineState, start: SnapshotMeta, hardState: HardState): Promise<StoredState>;
-  /** Clears the records of a generation that will not be used. */
+  /** Deletes the records of an abandoned generation. */
   discard(generation: number): Promise<void>;
 }
 
@@ -55,12 +57,12 @@ export class ImageIn implements StagedImage {
       const keyLength = bytes.readUInt32BE(at);
       const valueLength = bytes.readUInt32BE(at + 4);
       if (keyLength + valueLength > LARGEST_RECORD_BYTES)
-        throw new ImageError('the image is not valid: a record has an impossible length');
+        throw new ImageError('invalid snapshot: a record has an impossible length');
       const end = at + FRAME_BYTES + keyLength + valueLength;
       if (end > bytes.length) break;
       const valueStart = at + FRAME_BYTES + keyLength;
       this.take(bytes.subarray(at + FRAME_BYTES, valueStart), bytes.subarray(valueStart, end));
-      // Not earlier: a chunk may end no record, and a batch holds its memory until it is written.
+      // Create the batch lazily: a chunk may complete no record, and an unwritten batch would leak memory.
       batch ??= this.disk.batch();
       batch.put(this.out.key, this.out.value);
       at = end;
@@ -76,7 +78,7 @@ export class ImageIn implements StagedImage {
     const problem = this.problem(start, sha256);
     if (problem !== undefined || this.state === undefined) {
       await this.installer.discard(this.generation);
-      throw new ImageError(`the image is not valid: ${problem ?? 'it is empty'}`);
+      throw new ImageError(`invalid snapshot: ${problem ?? 'it is empty'}`);
     }
     return this.installer.install(this.generation, this.state, start, hardState);
   }
@@ -88,7 +90,9 @@ export class ImageIn implements StagedImage {
     await this.installer.discard(this.generation);
   }
 
-  /** A write that is still under way would land after its records were cleared. Its failure was told to who called it. */
+  /**
+   * Waits for the in-flight write, which could otherwise land after the records are cleared. Its caller handles errors.
+   */
   private async settled(): Promise<void> {
     await this.pending.catch(() => undefined);
   }
@@ -96,18 +100,18 @@ export class ImageIn implements StagedImage {
   private problem(start: SnapshotMeta, sha256: string): string | undefined {
     const found = this.hash.digest('hex');
     if (found !== sha256) return `its SHA-256 is ${found}, not ${sha256}`;
-    if (this.rest.length > 0) return 'it ends within a record';
-    if (!this.state) return 'it does not say where the machine stands';
+    if (this.rest.length > 0) return 'it ends in the middle of a record';
+    if (!this.state) return 'it has no state machine metadata';
     if (this.state.appliedIndex !== start.index || this.state.appliedTerm !== start.term)
-      return `it stands at index ${this.state.appliedIndex}, not at ${start.index}`;
+      return `its applied index is ${this.state.appliedIndex}, not ${start.index}`;
     if (this.state.versions !== this.versions) return `it has ${this.versions} versions, not ${this.state.versions}`;
     return undefined;
   }
 
-  /** Checks one record and lays it out with its checksum. */
+  /** Validates one record and encodes it with its checksum. */
   private take(suffix: Buffer, value: Buffer): void {
     if (this.previous && Buffer.compare(this.previous, suffix) >= 0)
-      throw new ImageError('the image is not valid: its records are out of order');
+      throw new ImageError('invalid snapshot: its records are out of order');
     this.previous = suffix;
     begin.machine(this.out, this.generation, suffix);
     this.out.bytes(value);
@@ -116,7 +120,7 @@ export class ImageIn implements StagedImage {
       if (suffix.length === 1 && suffix[0] === Kind.state) this.state = this.understood(decodeMachineState(value));
       else decodeImageRecord(Buffer.concat([ZEROS, suffix]), value);
     } catch (error) {
-      if (error instanceof DecodeError) throw new ImageError(`the image is not valid: ${error.message}`);
+      if (error instanceof DecodeError) throw new ImageError(`invalid snapshot: ${error.message}`);
       throw error;
     }
     if (suffix[0] === Kind.version) this.versions++;
@@ -126,13 +130,13 @@ export class ImageIn implements StagedImage {
     const { knownLevel } = this.installer;
     if (state.level <= knownLevel) return state;
     throw new ImageError(
-      `the cluster has level ${state.level}, this version of Quorate knows ${knownLevel}: update this member`,
+      `the cluster is at feature level ${state.level}, but this version of Quorate supports only up to ${knownLevel}: upgrade this member`,
     );
   }
 
   private assertOpen(): void {
-    if (this.closed) throw new ImageError('the image was given up for another one');
-    assert(this.generation > 0, 'a staged image has a generation');
+    if (this.closed) throw new ImageError('the snapshot was superseded by another one');
+    assert(this.generation > 0, 'a staged snapshot must have a generation');
   }
 }
 

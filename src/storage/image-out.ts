@@ -1,4 +1,4 @@
-/** An image on its way out: the machine's records in key order, without anything that differs between members. */
+/** Streams a Raft snapshot: the state machine's records in key order, without anything that differs between members. */
 import { createHash, type Hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { assert } from '../base/assert.js';
@@ -12,19 +12,19 @@ import { isSameKey } from './leveldb-files/run.js';
 import { GENERATION_BYTES, generationKey, Kind, Prefix } from './schema.js';
 import type { Image } from './store.js';
 
-/** Bytes before a record in the stream: lengths of key and value, four bytes each. */
+/** The size of a record's header in the stream: the key length and the value length, four bytes each. */
 export const FRAME_BYTES = 8;
 
 /**
- * The stream is a sequence of records: length of the key without its generation, length of the value without its checksum, that key, that value.
- * It is cut into chunks of equal size wherever that falls.
+ * The stream is a sequence of records, each with a key length, a value length, the key without its generation, and the
+ * value without its checksum. It is split into fixed-size chunks regardless of record boundaries.
  */
 export class ImageOut implements Image {
-  /** Over all chunks, once they were read. */
+  /** The hash of the whole stream. Set once all chunks have been read. */
   private sha256: Hash | undefined;
   private closed = false;
 
-  /** @param check the verified value of a record @throws FatalError */
+  /** @param check verifies a record and returns its value. Throws a FatalError if the record is corrupt. */
   constructor(
     readonly start: SnapshotMeta,
     private readonly disk: Disk,
@@ -58,7 +58,7 @@ export class ImageOut implements Image {
 
   async hash(following: Uint8Array = new Uint8Array(0)): Promise<string> {
     if (this.sha256 === undefined) for await (const _ of this.chunks());
-    assert(this.sha256 !== undefined, 'an image that was read to its end has a hash');
+    assert(this.sha256 !== undefined, 'a fully read snapshot must have a hash');
     return this.sha256.copy().update(following).digest('hex');
   }
 
@@ -69,7 +69,7 @@ export class ImageOut implements Image {
   ): Promise<{ readonly hash: string; readonly to: Uint8Array | undefined }> {
     const begin = generationKey(Prefix.machine, this.generation);
     const end = to.length === 0 ? generationKey(Prefix.machine, this.generation + 1) : Buffer.concat([begin, to]);
-    // Each record's checksum covers its key and value, so that they stand for it.
+    // Hashing each record's checksum is enough, because the checksum covers its key and value.
     const hash = new ChainHash();
     let bytes = 0;
     let next: Uint8Array | undefined;
@@ -95,7 +95,7 @@ export class ImageOut implements Image {
   }
 }
 
-/** Fills chunks of one size with framed records. */
+/** Packs framed records into fixed-size chunks. */
 class Cutter {
   private chunk = Buffer.allocUnsafe(limits.snapshotChunkBytes);
   private filled = 0;
@@ -108,7 +108,10 @@ class Cutter {
     if (!this.addIntact(record[0], record[1])) this.addAcross(record[0], this.check(record));
   }
 
-  /** False: it does not fit into the chunk, or not its checksum. In the chunk lies side by side just what that covers, so one call checks it. */
+  /**
+   * Fast path. Returns false if the record does not fit in the chunk or fails its checksum. The key and value are
+   * adjacent in the chunk, so a single CRC call verifies them.
+   */
   private addIntact(key: Buffer, stored: Buffer): boolean {
     const { chunk, filled } = this;
     const keyBytes = key.length - GENERATION_BYTES;
@@ -116,7 +119,7 @@ class Cutter {
     const keyAt = filled + FRAME_BYTES;
     const end = keyAt + keyBytes + valueBytes;
     if (valueBytes < 0 || end + CHECKSUM_BYTES > limits.snapshotChunkBytes) return false;
-    // The frame is written over the key's generation, and the next one over the checksum.
+    // The header overwrites the key's generation prefix, and the next header overwrites the checksum.
     chunk.set(key, keyAt - GENERATION_BYTES);
     chunk.writeUInt32BE(keyBytes, filled);
     chunk.writeUInt32BE(valueBytes, filled + 4);

@@ -1,11 +1,14 @@
-/** Clears ranges of records in small batches between the writes of the loop. */
+/** Deletes key ranges in small batches, interleaved with the replica's writes. */
 import type { Disk } from './disk.js';
 import type { Writer } from './writer.js';
 
-/** Small enough that a synced write hardly waits for one. */
+/** The number of deletes per batch. Small enough not to delay a synced write noticeably. */
 const BATCH = 500;
 
-/** Removes the records with from ≤ key < to. Not synced: what is cleared is already invisible, and is cleared again after a crash. */
+/**
+ * Deletes the records in [from, to). Not synced, because the records are already invisible and are cleared again after
+ * a crash.
+ */
 export async function clearRange(disk: Disk, writer: Writer, from: Buffer, to: Buffer): Promise<void> {
   const scan = disk.scan(from, to);
   try {

@@ -1,4 +1,4 @@
-/** A member's disk on LevelDB. */
+/** The LevelDB implementation of Disk. */
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { Level } from 'level';
@@ -21,19 +21,22 @@ const WRITE_BUFFER_BYTES = 8 * 1024 * 1024;
 const databaseOptions = () => ({
   keyEncoding: 'buffer',
   valueEncoding: 'buffer',
-  // Uncompressed blocks are read where the file is mapped: a cold read() blocks the event loop for 5 µs instead of 10-50 µs, writing costs the same,
-  // less memory is used; the price is disk (values of text would shrink to a quarter).
+  // Uncompressed blocks are read in place through mmap. A cold read() then blocks the event loop for 5 µs instead of
+  // 10-50 µs and uses less memory, while writes cost the same. The tradeoff is disk space: text would compress to a
+  // quarter.
   compression: false,
-  // Twice the default: half as many tables to merge. More would lengthen the start, which replays it, and two of it are in memory. Members write the same,
-  // so with equal buffers all of them would make a table of theirs, and be slow, at the same moment.
+  // Twice the default, which halves the number of tables to compact. More would slow down log replay at startup, and
+  // two memtables can be in memory. The jitter keeps members, which all write the same data, from flushing at the same
+  // time.
   writeBufferSize: Math.round(WRITE_BUFFER_BYTES * (0.75 + 0.5 * Math.random())),
-  // A quarter of the index entries of the default; reads are no slower, because mapped blocks are searched in place.
+  // Four times the default, for a quarter of the index entries. Reads are no slower, as mapped blocks are searched in
+  // place.
   blockSize: 16 * 1024,
 });
 
-/** The store of a real member: one LevelDB in `directory`. */
+/** A member's persistent store: one LevelDB database in `directory`. */
 export class LevelStore extends RecordStore {
-  /** @param options.verified the files of the directory, if somebody has begun with them: it takes a while */
+  /** @param options.verified a verification of the directory's files that was started early, because it is slow */
   constructor(directory: string, options: StoreOptions & { readonly verified?: Promise<Verified> | undefined }) {
     super(new LevelDisk(directory, options.verified), options);
   }
@@ -47,7 +50,9 @@ const iterate = (db: Database, from: Buffer, to: Buffer, snapshot: LevelSnapshot
 
 class LevelDisk implements Disk {
   private opened: Database | undefined;
-  /** The machine as the files had it; undefined once it is read, or when only the database can read it. */
+  /**
+   * The files for loading the state machine directly. Undefined once they are read, or if only LevelDB can read them.
+   */
   private found: Files | undefined;
   private readonly files: DataFiles;
   private closing = false;
@@ -63,7 +68,7 @@ class LevelDisk implements Disk {
     try {
       this.found = await this.files.prepare(this.verified);
       const createIfMissing = await this.files.isNew();
-      // Not earlier: a database begins to open, and to rewrite its files, as soon as it is constructed.
+      // Construct it only now, because the constructor immediately starts opening the database and rewriting its files.
       this.opened = new Level<Buffer, Buffer>(this.directory, { ...databaseOptions(), createIfMissing });
       await this.opened.open();
       const what = await this.files.opened();
@@ -99,7 +104,10 @@ class LevelDisk implements Disk {
     return diskFailure(this.directory, doing, error);
   }
 
-  /** What is read while the disk closes fails, and nothing is wrong with it: nobody hears of that, for whoever reads is being stopped. */
+  /**
+   * Runs an async read. If it fails because the disk is closing, the promise never settles, since the caller is
+   * stopping too.
+   */
   async read<T>(doing: string, act: () => Promise<T>): Promise<T> {
     try {
       return await act();
@@ -109,18 +117,18 @@ class LevelDisk implements Disk {
     }
   }
 
-  /** The same for those who cannot wait. */
+  /** Like read(), but synchronous. Throws MEMBER_STOPPING if the disk is closing. */
   readNow<T>(act: () => T): T {
     try {
       return act();
     } catch (error) {
-      if (this.closing) throw new QuorateError('MEMBER_STOPPING', 'this member is stopping; ask another one');
+      if (this.closing) throw new QuorateError('MEMBER_STOPPING', 'this member is shutting down; try another member');
       throw diskFailure(this.directory, 'read', error);
     }
   }
 
   private get db(): Database {
-    assert(this.opened !== undefined, 'the disk is open');
+    assert(this.opened !== undefined, 'the disk must be open');
     return this.opened;
   }
 
@@ -133,11 +141,11 @@ class LevelDisk implements Disk {
   }
 
   write(batch: DiskBatch, synced: boolean, done: (error: unknown) => void): void {
-    assert(batch instanceof LevelBatch, 'a batch goes to the disk that made it');
+    assert(batch instanceof LevelBatch, 'a batch must be written to the disk that created it');
     const isEmpty = batch.length === 0;
     batch.chained
       .write({ sync: synced })
-      // The database ignores an empty batch.
+      // LevelDB ignores an empty batch.
       .then(() => (isEmpty ? undefined : this.files.wrote(synced)))
       .then(
         () => done(undefined),
@@ -145,10 +153,10 @@ class LevelDisk implements Disk {
       );
   }
 
-  /** Writes out the table in memory: LevelDB does not sync a log file that it has put aside before its table is written. */
+  /** Flushes the memtable to a table. LevelDB does not sync a rotated log, so its data is not durable until then. */
   async flush(): Promise<void> {
     const { db } = this;
-    assert(canCompact(db), 'the database can be told to compact');
+    assert(canCompact(db), 'the database must support compactRange');
     await this.read('write to', () => db.compactRange(keys.identity, keys.identity));
   }
 
@@ -157,7 +165,10 @@ class LevelDisk implements Disk {
   }
 
   scan(from: Buffer, to: Buffer, snapshot?: DiskSnapshot): Scan {
-    assert(snapshot === undefined || snapshot instanceof LevelSnapshot, 'a snapshot is read on the disk that made it');
+    assert(
+      snapshot === undefined || snapshot instanceof LevelSnapshot,
+      'a snapshot must be read on the disk that created it',
+    );
     return new LevelScan(
       this,
       this.readNow(() => iterate(this.db, from, to, snapshot)),
@@ -176,7 +187,7 @@ class LevelDisk implements Disk {
       throw diskFailure(this.directory, 'list', error);
     });
     for (const name of names) {
-      // The database may delete the file meanwhile.
+      // LevelDB may have deleted the file since the listing.
       const found = await stat(path.join(this.directory, name)).catch(() => undefined);
       total += found?.size ?? 0;
     }
@@ -237,7 +248,7 @@ class FoundScan implements Scan<FoundPage> {
   }
 }
 
-/** `level` declares only what browsers can do too. */
+/** The `level` package's types declare only the methods that also exist in browsers. */
 function canCompact(db: object): db is { compactRange(from: Buffer, to: Buffer): Promise<void> } {
   return 'compactRange' in db && typeof db.compactRange === 'function';
 }

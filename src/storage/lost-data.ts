@@ -1,4 +1,4 @@
-/** What becomes of a member whose data directory lacks something, and whom no majority of others can help. */
+/** Handles a member that has lost data, including the case where no majority has intact data to restore it from. */
 import { readdir, rename } from 'node:fs/promises';
 import path from 'node:path';
 import { AUDIT_FOLDER } from '../base/audit-folder.js';
@@ -10,68 +10,74 @@ import { foreign } from './damage.js';
 import { LevelStore } from './leveldb.js';
 import type { Loss, Store, StoredState } from './store.js';
 
-/** Where a directory that cannot be used is kept, beside the one that takes its place. */
+/** Returns the sibling path to which a corrupt data directory is moved. */
 function asideOf(directory: string): string {
   return `${path.resolve(directory)}.damaged`;
 }
 
-/** No majority is left that has everything. `others` have lost data, too. */
+/** The error for when no majority has intact data. `others` names the other members that have also lost data. */
 export function unrecoverable(directory: string, loss: Loss | undefined, others: readonly string[]): FatalError {
-  const what = loss?.what ?? 'it was empty, and the cluster is not new';
+  const what = loss?.what ?? 'it was empty, but the cluster is not new';
   const whom =
     others.length === 0
-      ? 'no other member is known that has what is missing'
-      : `${others.join(' and ')} lost data, too, so no majority has everything`;
+      ? 'no other known member has the missing data'
+      : `${others.join(' and ')} also lost data, so no majority has a complete copy`;
   return new FatalError(
-    `data directory ${directory}: ${what}; ${whom}. Put back what is missing if there is a copy, or go on with what is left${others.length === 0 ? '' : ', on every member that refuses'}: quorate data accept-loss ${directory}`,
+    `data directory ${directory}: ${what}; ${whom}. Restore the missing files if you have a copy, or continue with the remaining data${others.length === 0 ? '' : ' by running this on every member that fails to start'}: quorate data accept-loss ${directory}`,
     ExitCode.DATA,
   );
 }
 
-/** The cluster went on without changes that are only here. */
+/** The error for a member whose applied changes the cluster discarded when it accepted data loss. */
 export function leftBehind(directory: string, why: string): FatalError {
   return foreign(
     directory,
-    `holds changes that the cluster has gone on without, since a loss of data was accepted (${why}): move it away and start this member again, and it catches up from the others`,
+    `contains changes that the cluster discarded when data loss was accepted (${why}): move it aside and restart this member, which will then catch up from the others`,
   );
 }
 
 /**
- * Puts a directory that cannot be used aside, whole, so that the member can begin anew. One that is there from an earlier time stays as it is.
- * @returns where it is now
- * @throws DamagedDirectory when there is one already
+ * Moves a corrupt data directory aside so that the member can start empty. Never overwrites one that was moved earlier.
+ * @returns the directory's new path
+ * @throws CorruptDirectory if an earlier one is still there
  */
 export async function setAside(damaged: DamagedDirectory): Promise<string> {
   const aside = asideOf(damaged.directory);
   if (await holdsFiles(aside))
     throw damaged.advise(
-      `${aside} was put aside for damage before, and twice means that the disk is ill: check it or take another one, then remove ${aside} and start this member again`,
+      `${aside} was already moved aside because it was corrupt, and repeated corruption suggests a failing disk: check or replace the disk, then remove ${aside} and restart this member`,
     );
   await rename(damaged.directory, aside);
   await syncDirectory(path.dirname(aside));
   return aside;
 }
 
-/** The other members have the data of a directory that was put aside, but not its audit. Where there is none, or it cannot be moved, the member starts without. */
+/** Moves the audit log back from a corrupt directory, because the other members have no copy of it. Best effort. */
 export async function takeAuditBack(directory: string): Promise<void> {
   await rename(path.join(asideOf(directory), AUDIT_FOLDER), path.join(directory, AUDIT_FOLDER)).catch(() => {});
 }
 
-/** What a new directory lacks, if one was put aside: a start that did that may have ended before the new one was made. */
+/**
+ * Returns the loss to record in a new directory if an old one was moved aside. A crash may have come between those
+ * steps.
+ */
 export async function lossOf(directory: string): Promise<Loss | undefined> {
   const aside = asideOf(directory);
   if (!(await holdsFiles(aside))) return undefined;
-  return { what: `it begins anew, and what it had is damaged and in ${aside}` };
+  return { what: `it was recreated because the previous data was corrupt and was moved to ${aside}` };
 }
 
 /**
- * Makes a member that has lost data take part again with what is left.
- * @returns what was missing; undefined when nothing is, and nothing was changed
- * @throws FatalError when there is nothing to go on with
+ * Lets a member that has lost data vote again with its remaining data.
+ * @returns the loss, or undefined if there was none and nothing was changed
+ * @throws FatalError if the directory has no usable data
  */
 export async function acceptLoss(directory: string): Promise<Loss | undefined> {
   if (!(await holdsFiles(directory)))
-    throw foreign(directory, 'is empty or not there: name the one that the member refuses');
+    throw foreign(
+      directory,
+      'is empty or does not exist: specify the data directory of the member that fails to start',
+    );
   let onFatal: (error: FatalError) => void = () => {};
   const failure = new Promise<never>((_resolve, reject) => {
     onFatal = reject;
@@ -79,7 +85,7 @@ export async function acceptLoss(directory: string): Promise<Loss | undefined> {
   failure.catch(() => undefined);
   const store = new LevelStore(directory, { onFatal });
   const stored = await store.open(async (found) => {
-    if (!found) throw foreign(directory, 'holds no data of a member');
+    if (!found) throw foreign(directory, 'contains no member data');
     return found;
   });
   try {
@@ -91,7 +97,7 @@ export async function acceptLoss(directory: string): Promise<Loss | undefined> {
   }
 }
 
-/** Writes that the member of an open store does not recover, in a term in which it cannot have voted. */
+/** Clears the store's recovering flag and moves it to a term in which the member cannot have voted. */
 export function goOn(store: Store, { hardState }: StoredState): Promise<void> {
   const term = termAfterLoss(hardState.term);
   const after = { ...hardState, term, votedFor: undefined, recovering: false };

@@ -1,4 +1,4 @@
-/** How a member of the settings comes by its store, whatever has become of its data directory. */
+/** Opens a member's store, and handles a corrupt or lost data directory. */
 import type { Log } from '../base/log.js';
 import { DamagedDirectory } from './damage.js';
 import { LevelStore } from './leveldb.js';
@@ -13,15 +13,15 @@ export interface OpenedStore {
 
 interface Opening extends StoreOptions {
   readonly verified: Promise<Verified>;
-  /** The settings name other members, who have its data, too. */
+  /** True if the settings list other members, which have a copy of this member's data. */
   readonly hasOthers: boolean;
   readonly log: Log;
 }
 
 /**
- * Opens the directory. One that cannot be used is put aside, and the member begins anew as one that has lost everything: never as one that founds a cluster, or
- * all members together could found an empty one.
- * @throws FatalError when that does not help
+ * Opens the data directory. A corrupt directory is moved aside, and the member starts empty in recovery mode. It must
+ * not start as a new member, or a cluster in which all members did so could bootstrap again with no data.
+ * @throws FatalError if the store cannot be opened either way
  */
 export async function openStore(
   directory: string,
@@ -38,7 +38,7 @@ export async function openStore(
     const aside = await setAside(error);
     log.warn(
       { directory: aside },
-      `${error.what}: the data directory is now ${aside}, and this member begins anew and catches up from the others; delete ${aside} when it says that it is whole again`,
+      `${error.what}: moved the data directory to ${aside}; this member will start empty and catch up from the others; delete ${aside} once the member has recovered`,
     );
   }
   const anew = new LevelStore(directory, { ...options, lost: await lossOf(directory) });
@@ -48,5 +48,5 @@ export async function openStore(
 }
 
 function rescue(directory: string): string {
-  return `the settings name no other member that has what is in it, so keep it: "quorate data check ${directory}" says what is whole, and "quorate data rescue ${directory} FILE" saves that as a snapshot from which a new cluster can be restored; if others have joined this member, they have it all: replace it there ("quorate cluster replace")`;
+  return `the settings list no other member with a copy of this data, so keep the directory: "quorate data check ${directory}" reports what is intact, and "quorate data rescue ${directory} FILE" saves that as a backup from which a new cluster can be restored; if other members have joined since, they have all the data: run "quorate cluster replace" against them instead`;
 }

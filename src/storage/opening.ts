@@ -1,4 +1,4 @@
-/** What open() does: whose directory is it, is everything there, what is left over from a crash. */
+/** Implements open(): checks the directory's identity and completeness, and cleans up after a crash. */
 import { type Index, index, type Term, term } from '../base/ids.js';
 import { limits } from '../base/limits.js';
 import type { Entry, HardState, SnapshotMeta } from '../core/raft/types.js';
@@ -23,19 +23,19 @@ import { begin, describe, emptyRanges, generationKey, keys, logKey, Prefix, stat
 import type { Identity, IdentityChoice, Loss } from './store.js';
 import type { Writer } from './writer.js';
 
-/** Whose directory it is, and the level that a version must know to open it: others could not read all that is in it. */
+/** The directory's identity, and the feature level that a version of Quorate must support to open it. */
 export interface Owner extends Identity {
   readonly format: number;
 }
 
-/** The state that counts, as open and install leave it. */
+/** The store's state after open() or a snapshot install. */
 export interface Found {
   readonly owner: Owner;
   readonly generation: number;
   readonly boots: number;
   readonly incarnation: number;
   readonly previousIncarnation?: number;
-  /** Undefined: never written. */
+  /** Undefined if no hard state has ever been written. */
   readonly hardState: HardState | undefined;
   readonly start: SnapshotMeta;
   readonly lastIndex: Index;
@@ -43,7 +43,7 @@ export interface Found {
   readonly tail: readonly Entry[];
   readonly laterMemberships: readonly Entry[];
   readonly machine: MachineState | undefined;
-  /** What is missing, while the member recovers. */
+  /** The data loss that the member is recovering from, if any. */
   readonly loss: Loss | undefined;
 }
 
@@ -56,11 +56,11 @@ const FIRST_GENERATION = 1;
 export const NEVER_VOTED: HardState = { term: term(0), votedFor: undefined, commit: index(0), recovering: false };
 
 interface Circumstances {
-  /** Wall clock, from which the incarnation is made. */
+  /** The wall-clock time, from which the incarnation is derived. */
   readonly nowMs: number;
-  /** What the disk lacks: from now on the member recovers, which must be known to later starts, too. */
+  /** Data loss found while opening the disk. It puts the member in recovery mode, which persists across restarts. */
   readonly loss: Loss | undefined;
-  /** What is missing if the directory is new. */
+  /** The loss to record if the directory turns out to be new. */
   readonly lostBefore?: Loss | undefined;
   readonly knownLevel: number;
 }
@@ -90,20 +90,22 @@ export async function openDirectory(
     !machine &&
     (await firstKey(disk, generationKey(Prefix.machine, generation), generationKey(Prefix.machine, generation + 1)))
   )
-    throw verifier.inconsistent(`${describe(stateKey(generation))} is not there`);
+    throw verifier.inconsistent(`${describe(stateKey(generation))} is missing`);
   await clearLeftovers(disk, writer, generation, start.index);
   const settled = Math.max(hardState?.commit ?? 0, machine?.appliedIndex ?? 0, start.index) as Index;
   const log = await readLog(disk, verifier, generation, start, settled, machine?.appliedIndex ?? start.index);
   if ((machine?.appliedIndex ?? 0) < start.index)
-    throw verifier.inconsistent(`the machine stands before the log's start ${start.index}`);
+    throw verifier.inconsistent(`the applied index is below the log's start index ${start.index}`);
   if (machine && machine.appliedIndex > log.lastIndex)
-    throw verifier.inconsistent(`the log ends at ${log.lastIndex}, before the machine's index ${machine.appliedIndex}`);
+    throw verifier.inconsistent(
+      `the log ends at index ${log.lastIndex}, below the applied index ${machine.appliedIndex}`,
+    );
 
   const earlier = required(disk, verifier, keys.boots, wire.Boots.decode);
   const boots = earlier.count + 1;
   const incarnation = Math.max(earlier.incarnation + 1, nowMs);
   const batch = disk.batch();
-  // Only the start after it can see what is missing; those that come later have to know it, too.
+  // Only the first start after a loss can detect it, so persist it for later starts.
   const lost = loss?.what ?? (hardState?.recovering ? earlier.lost : '');
   putSingle(batch, keys.boots, wire.Boots.encode({ count: boots, incarnation, lost }));
   if (loss && hardState) putSingle(batch, keys.hardState, encodeHardState(hardState));
@@ -113,7 +115,7 @@ export async function openDirectory(
   return { owner, generation, ...starts, hardState, start, machine, loss: missing, ...log };
 }
 
-/** One synced batch, so that a directory is either empty or whole. */
+/** Initializes a new directory in one synced batch, so that it is either empty or complete. */
 async function create(
   disk: Disk,
   writer: Writer,
@@ -123,9 +125,12 @@ async function create(
 ): Promise<Found> {
   const incarnation = Math.max(1, nowMs);
   if (disk.get(keys.boots) || disk.get(keys.generation))
-    throw verifier.inconsistent(`${describe(keys.identity)} is not there`);
+    throw verifier.inconsistent(`${describe(keys.identity)} is missing`);
   if (await firstKey(disk, Buffer.of(), Buffer.of(0xff, 0xff)))
-    throw foreign(disk.directory, 'holds a database that is not of Quorate: give this member a directory of its own');
+    throw foreign(
+      disk.directory,
+      'contains a database that was not created by Quorate: give this member its own directory',
+    );
   const batch = disk.batch();
   const owner = { ...identity, format: knownLevel };
   putOwner(batch, owner);
@@ -150,7 +155,7 @@ async function create(
   };
 }
 
-/** It may have voted for others, and acknowledged more, than it knows. */
+/** Sets the recovering flag, because the member may have forgotten votes and acknowledgments. */
 function recovering(known: HardState | undefined): HardState {
   return { ...(known ?? NEVER_VOTED), recovering: true };
 }
@@ -159,7 +164,7 @@ export function putOwner(batch: DiskBatch, owner: Owner): void {
   putSingle(batch, keys.identity, encodeIdentity(owner, owner.format));
 }
 
-/** Makes `generation` the one that counts, with a log that begins at `start`. */
+/** Makes `generation` the active generation, with a log that starts at `start`. */
 export function putGeneration(batch: DiskBatch, generation: number, start: SnapshotMeta): void {
   putSingle(batch, keys.generation, wire.Generation.encode({ number: generation }));
   putLogStart(batch, generation, start);
@@ -192,12 +197,12 @@ function checkIdentity(
   if (found.format > knownLevel)
     throw foreign(
       disk.directory,
-      `was written by a newer version of Quorate (format ${found.format}, this one knows ${knownLevel}): run that version or a later one`,
+      `was written by a newer version of Quorate (format ${found.format}, but this version supports up to ${knownLevel}): run that version or a later one`,
     );
   if (found.clusterId !== identity.clusterId)
     throw foreign(
       disk.directory,
-      `belongs to another cluster (id ${found.clusterId}, this one is ${identity.clusterId}): give this member its own directory`,
+      `belongs to another cluster (id ${found.clusterId}, but this cluster is ${identity.clusterId}): give this member its own directory`,
     );
   if (found.memberId !== identity.memberId)
     throw foreign(
@@ -207,11 +212,11 @@ function checkIdentity(
   return found;
 }
 
-/** A record outside all ranges of the schema is one whose key was damaged. */
+/** A record outside the schema's key ranges indicates a corrupt key. */
 async function checkNothingElse(disk: Disk, verifier: RecordVerifier): Promise<void> {
   for (const [from, to] of emptyRanges) {
     const key = await firstKey(disk, from, to);
-    if (key) throw verifier.inconsistent(`there is ${describe(key)}, which nothing writes`);
+    if (key) throw verifier.inconsistent(`${describe(key)} is not part of the schema`);
   }
 }
 
@@ -229,11 +234,13 @@ function optional<T>(disk: Disk, verifier: RecordVerifier, key: Buffer, decode: 
 
 function required<T>(disk: Disk, verifier: RecordVerifier, key: Buffer, decode: (value: Buffer) => T): T {
   const found = optional(disk, verifier, key, decode);
-  if (found === undefined) throw verifier.inconsistent(`${describe(key)} is not there`);
+  if (found === undefined) throw verifier.inconsistent(`${describe(key)} is missing`);
   return found;
 }
 
-/** Entries before the log's start (a crash during trimming), and all other generations (a crash during an install). */
+/**
+ * Deletes what a crash left behind: entries before the log's start from a compaction, and generations from an install.
+ */
 async function clearLeftovers(disk: Disk, writer: Writer, generation: number, startIndex: number): Promise<void> {
   await clearRange(disk, writer, Buffer.of(Prefix.log), logKey(generation, startIndex + 1));
   await clearOthers(disk, writer, Prefix.log, generation, Buffer.of(Prefix.log + 1), false);
@@ -254,8 +261,9 @@ async function clearOthers(
 }
 
 /**
- * Reads the whole log, which is bounded by trimming: a gap anywhere shows now and not when a follower asks for it. The tail holds every entry after
- * `settled`, however large: they may have to be compared with a leader's.
+ * Reads the whole log, which compaction keeps bounded, so that a gap is found now rather than when a follower needs the
+ * entry. The tail includes every entry after `settled` regardless of size, because those may have to be compared with
+ * the leader's.
  */
 async function readLog(
   disk: Disk,

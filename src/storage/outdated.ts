@@ -1,4 +1,7 @@
-/** A data directory that is an old copy (replica/transport/runs.ts). It is marked: at its next start the member that knew better may be away. */
+/**
+ * Marks a data directory as a stale copy (replica/transport/runs.ts). The marker is needed because the member that
+ * detected it may be down at the next start.
+ */
 import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { FatalError } from '../base/errors.js';
@@ -7,7 +10,7 @@ import type { StoredState } from './store.js';
 
 const MARK = 'outdated';
 
-/** Where the run before this one ended. Undefined: the member knows that it may have forgotten something, and recovers. */
+/** Returns where the member's previous run ended, or undefined if it is new or already recovering from data loss. */
 export function lastRunOf({ fresh, hardState, lastIndex, previousIncarnation }: StoredState) {
   if (fresh || hardState.recovering || previousIncarnation === undefined) return undefined;
   return { incarnation: previousIncarnation, term: hardState.term, index: lastIndex };
@@ -19,7 +22,7 @@ export function markOutdated(directory: string, witness: string): FatalError {
   return outdated(directory);
 }
 
-/** @throws FatalError DATA */
+/** @throws FatalError with exit code DATA if the directory is marked as outdated */
 export function refuseOutdated(directory: string): void {
   if (existsSync(path.join(directory, MARK))) throw outdated(directory);
 }
@@ -27,6 +30,6 @@ export function refuseOutdated(directory: string): void {
 function outdated(directory: string): FatalError {
   return foreign(
     directory,
-    'is an old copy: this member has taken part in the cluster since, and must not vote as if it had not. Put the current directory back, or move this one away and start the member again. To take the whole cluster back in time, use "quorate snapshot restore"',
+    'is an outdated copy: this member has participated in the cluster since it was made, so voting with it would be unsafe. Restore the current directory, or move this one aside and restart the member. To roll the whole cluster back, use "quorate snapshot restore"',
   );
 }

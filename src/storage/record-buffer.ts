@@ -1,14 +1,17 @@
-/** A reusable piece of memory in which one record after the other is laid out: key, value, checksum, side by side. */
+/** A reusable buffer that encodes one record at a time as a contiguous key, value and checksum. */
 import { crc32 } from 'node:zlib';
 import { WireWriter } from '../wire/proto/wire-writer.js';
 
-/** A buffer that grew beyond this for one large record is given back afterwards. */
+/** A buffer that has grown beyond this size for one large record is released afterward. */
 const KEEP_BYTES = 2 * 1024 * 1024;
 const FIRST_BYTES = 64 * 1024;
 
 const VIEWS = 1_024;
 
-/** Views of one piece of memory, kept by where they end: records have few lengths, and to make three views costs as much as to lay one out. */
+/**
+ * Caches subarray views by end offset. Records have few distinct lengths, and creating three views costs as much as
+ * encoding a record.
+ */
 class Views {
   private memory: Buffer | undefined;
   private readonly kept: (Buffer | undefined)[] = new Array(VIEWS);
@@ -26,8 +29,8 @@ class Views {
 }
 
 /**
- * Writes big-endian numbers, bytes and protobuf fields. The database copies what it is given, so one buffer serves all records: `key` and `value`
- * are views that are valid until the next start().
+ * Writes big-endian numbers, bytes and protobuf fields. The database copies its input, so one buffer serves all
+ * records. `key` and `value` are views that stay valid until the next start().
  */
 export class RecordBuffer extends WireWriter {
   private valueStart = 0;
@@ -40,7 +43,7 @@ export class RecordBuffer extends WireWriter {
     super(FIRST_BYTES);
   }
 
-  /** Begins a record. The checksum covers the key from byte `covered` on. */
+  /** Starts a record. The checksum covers the key from byte `covered` on, and the value. */
   start(covered: number): void {
     if (this.capacity > KEEP_BYTES) this.renew(FIRST_BYTES);
     this.length = 0;
@@ -48,19 +51,19 @@ export class RecordBuffer extends WireWriter {
     this.covered = covered;
   }
 
-  /** What follows is the value. */
+  /** Ends the key and starts the value. */
   startValue(): void {
     this.valueStart = this.length;
   }
 
-  /** Ends the record with its checksum and returns it. */
+  /** Appends the record's checksum and returns it. */
   finish(): number {
     const checksum = crc32(this.checked.of(this.memory, this.covered, this.length));
     this.uint32(checksum);
     return checksum;
   }
 
-  /** Ends a record that is only a key (a deletion) and returns its checksum, which is not stored. */
+  /** Ends a deletion, which has only a key. Returns the key's checksum without storing it. */
   finishKey(): number {
     this.startValue();
     return crc32(this.checked.of(this.memory, this.covered, this.length));
@@ -83,7 +86,7 @@ export class RecordBuffer extends WireWriter {
     this.length = length + 4;
   }
 
-  /** A safe integer as eight bytes, so that byte order is number order. */
+  /** Writes a safe integer as eight big-endian bytes, so that byte order matches numeric order. */
   uint64(value: number): void {
     this.uint32(Math.floor(value / 4_294_967_296));
     this.uint32(value >>> 0);

@@ -1,4 +1,4 @@
-/** The store on any ordered byte store (disk.ts): LevelDB in a member, memory in tests. */
+/** Implements Store on top of a Disk (disk.ts): LevelDB in production, or memory in tests. */
 import { assert } from '../base/assert.js';
 import type { FatalError } from '../base/errors.js';
 import { type Index, index, type Revision } from '../base/ids.js';
@@ -38,16 +38,16 @@ export class RecordStore implements Store {
   private readonly writer: Writer;
   private readonly verifier: RecordVerifier;
   private readonly encoder = new BatchEncoder();
-  /** As of the last write given; undefined until open. */
+  /** The state as of the last submitted write. Undefined until open(). */
   private at: Pick<Found, 'owner' | 'generation' | 'boots' | 'incarnation' | 'start' | 'lastIndex'> | undefined;
-  /** As of the last write done. */
+  /** The state machine's metadata as of the last completed write. */
   private machine: MachineState | undefined;
   private synced = index(0);
   private writing = false;
   private nextGeneration = 0;
   private replaced: number | undefined;
   private staged: ImageIn | undefined;
-  /** The machine's records are those that open() found. */
+  /** True if nothing has been written since open(). */
   private untouched = true;
 
   private readonly now: () => number;
@@ -67,7 +67,8 @@ export class RecordStore implements Store {
       told = true;
     };
     this.writer = new Writer(disk, fatal);
-    // Whoever opens hears of it anyway. Later nobody may serve on from a disk that is damaged, whatever became of the read that found it.
+    // During open(), the caller gets the exception. After that, corruption is always fatal, even if the reader catches
+    // it.
     this.verifier = new RecordVerifier(disk.directory, (error) => {
       if (this.at) fatal(error);
     });
@@ -91,7 +92,7 @@ export class RecordStore implements Store {
   }
 
   async open(identity: Identity | IdentityChoice): Promise<StoredState> {
-    assert(this.at === undefined, 'a store is opened once');
+    assert(this.at === undefined, 'a store must be opened only once');
     const loss = await this.disk.open();
     try {
       const found = await openDirectory(this.disk, this.writer, this.verifier, identity, {
@@ -102,7 +103,8 @@ export class RecordStore implements Store {
       });
       const state = this.take(found);
       if (!loss && !state.hardState.recovering) await this.disk.forgetDamage();
-      // Nobody loads a machine that is not there; its range may still have files, of an image that was not installed.
+      // An empty state machine is never loaded, so close the files opened for it. An aborted snapshot may have left
+      // some.
       if (!state.machine) await this.disk.scanFound(...machineRange).close();
       return state;
     } catch (error) {
@@ -113,14 +115,17 @@ export class RecordStore implements Store {
 
   write(batch: StoreBatch, done: () => void): void {
     const at = this.opened();
-    assert(!this.writing, 'one batch is written at a time');
+    assert(!this.writing, 'only one batch may be written at a time');
     this.writing = true;
     this.untouched = false;
     const { entries, hardState } = batch;
     const ops = this.disk.batch();
     const first = entries[0];
     if (first) {
-      assert(first.index > at.start.index && first.index <= at.lastIndex + 1, 'new entries join the log');
+      assert(
+        first.index > at.start.index && first.index <= at.lastIndex + 1,
+        'new entries must be contiguous with the log',
+      );
       const level = this.encoder.entries(ops, entries, at.lastIndex);
       const owner = this.ownerFrom(ops, level);
       this.at = { ...at, owner, lastIndex: index(first.index + entries.length - 1) };
@@ -138,7 +143,7 @@ export class RecordStore implements Store {
 
   readEntries(first: Index, last: Index, maxBytes: number): Promise<Entry[]> {
     const { generation, start } = this.opened();
-    assert(first > start.index, 'only entries after the start are read');
+    assert(first > start.index, "entries to read must be after the log's start");
     return readEntries(this.disk, this.verifier, generation, first, last, maxBytes);
   }
 
@@ -150,7 +155,7 @@ export class RecordStore implements Store {
       key = versionKey(this.replaced, ref.revision, ref.sub);
       stored = this.disk.get(key);
     }
-    assert(stored !== undefined, 'a version that is read was written');
+    assert(stored !== undefined, 'the requested version must exist on disk');
     const value = this.verifier.value(key, stored);
     try {
       return decodeVersion(value, ref);
@@ -170,16 +175,17 @@ export class RecordStore implements Store {
     const from = generationKey(Prefix.machine, generation);
     const to = machineRange[1];
     const load = (scan: Scan<FoundPage>) => loadMachine(scan, this.verifier, generation, appliedIndex, visit);
-    // What was found may be older: another process of this member can have written until it gave the directory free.
+    // The directly read files may be stale, because the member's previous process could write until it released the
+    // lock.
     if (this.untouched && (await load(this.disk.scanFound(from, to)))) return;
     if (!(await load(this.disk.scan(from, to))))
-      throw this.verifier.inconsistent("the machine's first record is not its newest state");
+      throw this.verifier.inconsistent("the state machine's first record is not its latest metadata");
   }
 
   async trimLog(start: SnapshotMeta): Promise<void> {
     const { generation, start: old } = this.opened();
     if (start.index <= old.index) return;
-    assert(start.index <= this.synced, 'the log is trimmed up to what the synced state stands for');
+    assert(start.index <= this.synced, 'the log must not be compacted beyond the synced applied index');
     const batch = this.disk.batch();
     putLogStart(batch, generation, start);
     await this.writer.write(batch, false);
@@ -195,7 +201,7 @@ export class RecordStore implements Store {
 
   async sync(): Promise<void> {
     const batch = this.disk.batch();
-    // The database ignores a batch without any operation; nothing has this key.
+    // LevelDB ignores an empty batch, so delete a key that never exists.
     batch.del(after(keys.identity));
     await this.writer.write(batch, true);
     this.synced = this.chainIndex;
@@ -207,7 +213,7 @@ export class RecordStore implements Store {
     const key = stateKey(generation);
     const stored = snapshot.get(key);
     if (stored === undefined) await snapshot.close();
-    assert(stored !== undefined, 'an image is made of a machine that has applied something');
+    assert(stored !== undefined, 'a snapshot requires at least one applied entry');
     const state = this.verifier.decode(key, stored, decodeMachineState);
     const meta = { index: state.appliedIndex, term: state.appliedTerm, membership: state.membership };
     return new ImageOut(meta, this.disk, generation, snapshot, (record) => this.verifier.value(record[0], record[1]));
@@ -252,10 +258,10 @@ export class RecordStore implements Store {
     start: SnapshotMeta,
     hardState: HardState,
   ): Promise<StoredState> {
-    // The staged records were not synced; the switch must not become durable before them.
+    // The staged records were not synced. They must be durable before the switch to their generation is.
     await this.disk.flush();
     const { generation: replaced, boots, incarnation } = this.opened();
-    assert(!this.writing, 'nothing is written while an image is installed');
+    assert(!this.writing, 'no write may be in flight while a snapshot is installed');
     this.writing = true;
     this.untouched = false;
     const batch = this.disk.batch();
@@ -282,7 +288,7 @@ export class RecordStore implements Store {
     });
   }
 
-  /** The batch brings something of this level: from now on the directory is not for versions that do not know it. */
+  /** Raises the directory's format to `level` in the same batch, so that older versions can no longer open it. */
   private ownerFrom(batch: DiskBatch, level: number): Owner {
     const { owner } = this.opened();
     if (level <= owner.format) return owner;
@@ -291,7 +297,7 @@ export class RecordStore implements Store {
     return raised;
   }
 
-  /** Makes what is on disk the state of this object. */
+  /** Resets the in-memory state to match what is on disk. */
   private take(found: Found): StoredState {
     const { generation, hardState, start, lastIndex, lastTerm, tail, laterMemberships, machine, boots, incarnation } =
       found;
@@ -317,7 +323,7 @@ export class RecordStore implements Store {
   }
 
   private opened(): NonNullable<typeof this.at> {
-    assert(this.at !== undefined, 'the store is open');
+    assert(this.at !== undefined, 'the store must be open');
     return this.at;
   }
 }

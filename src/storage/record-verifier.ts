@@ -1,4 +1,4 @@
-/** Reads records and turns whatever is wrong with one into the sentence that names it. */
+/** Verifies and decodes records. Any failure becomes a corruption error that names the record. */
 import type { FatalError } from '../base/errors.js';
 import { DecodeError } from '../wire/proto/decode-error.js';
 import { damage } from './damage.js';
@@ -6,13 +6,16 @@ import { checkedValue } from './records.js';
 import { describe } from './schema.js';
 
 export class RecordVerifier {
-  /** @param onDamage hears of every damage that is found, whoever else is told */
+  /** @param onCorruption called for every corruption found, in addition to the exception */
   constructor(
     readonly directory: string,
     private readonly onDamage: (error: FatalError) => void = () => {},
   ) {}
 
-  /** The verified value of a stored record. @throws FatalError */
+  /**
+   * Verifies a record's checksum and returns its value.
+   * @throws FatalError
+   */
   value(key: Buffer, stored: Buffer): Buffer {
     try {
       return checkedValue(key, stored);
@@ -21,7 +24,10 @@ export class RecordVerifier {
     }
   }
 
-  /** Verifies and decodes. @throws FatalError */
+  /**
+   * Verifies a record's checksum and decodes its value.
+   * @throws FatalError
+   */
   decode<T>(key: Buffer, stored: Buffer, decode: (value: Buffer) => T): T {
     try {
       return decode(checkedValue(key, stored));
@@ -30,15 +36,15 @@ export class RecordVerifier {
     }
   }
 
-  /** The sentence for a record that could not be decoded; any other error comes back as it is. */
+  /** Converts a DecodeError to a corruption error for the record. Returns any other error unchanged. */
   damaged(key: Buffer, error: unknown): unknown {
     if (!(error instanceof DecodeError)) return error;
-    return this.found(damage(this.directory, `${describe(key)} is damaged (${error.message})`, error));
+    return this.found(damage(this.directory, `${describe(key)} is corrupt (${error.message})`, error));
   }
 
-  /** Records that are each sound do not fit together. */
+  /** Returns the error for records that are individually valid but inconsistent with each other. */
   inconsistent(what: string): FatalError {
-    return this.found(damage(this.directory, `${what}, so something is missing or damaged`));
+    return this.found(damage(this.directory, `${what}, which indicates lost or corrupt data`));
   }
 
   private found(error: FatalError): FatalError {

@@ -1,6 +1,7 @@
 /**
- * Every record's value as bytes and back. Values are protobuf (proto/quorate/internal/record.proto) followed by a CRC-32 over key and value. What is
- * written for every command is laid out by hand: a third of protobufjs' time; a test holds both against each other.
+ * Encodes and decodes record values. A value is protobuf (proto/quorate/internal/record.proto) followed by a CRC-32 of
+ * the key and value. Records that every command writes have hand-written encoders, which take a third of protobufjs's
+ * time and are tested against it.
  */
 import { clusterTime, index, keyOf, type LeaseId, type MemberId, type Principal, revision, term } from '../base/ids.js';
 import { since } from '../base/levels.js';
@@ -18,25 +19,25 @@ import type { Identity, ImageRecord } from './store.js';
 import { decodeVersion } from './version-record.js';
 import { decodeZnode } from './znode-record.js';
 
-/** The machine's state with what storage keeps beside it. */
+/** The state machine's metadata, plus the fields that storage adds. */
 export type MachineState = MachineMeta & {
   readonly membership: Membership;
   readonly chainHash: string;
-  /** Versions kept. */
+  /** The number of stored key versions. */
   readonly versions: number;
 };
 
 /**
- * The value without its checksum, as a view.
- * @throws DecodeError when the checksum is wrong
+ * Returns a view of the value without its checksum.
+ * @throws DecodeError if the checksum does not match
  */
 export function checkedValue(key: Buffer, stored: Buffer): Buffer {
   const value = intactValue(key, stored);
-  if (!value) throw new DecodeError(stored.length < CHECKSUM_BYTES ? 'it is too short' : 'its checksum is wrong');
+  if (!value) throw new DecodeError(stored.length < CHECKSUM_BYTES ? 'it is truncated' : 'checksum mismatch');
   return value;
 }
 
-// ---- singles ----
+// ---- singleton records ----
 
 export function encodeIdentity({ clusterId, memberId, memberName }: Identity, format: number): Buffer {
   return wire.Identity.encode({ format, clusterId, memberId, memberName });
@@ -74,7 +75,7 @@ export function decodeLogStart(value: Buffer): SnapshotMeta {
 }
 
 function decodeMembership(record: wire.Membership | null): Membership {
-  if (!record) throw new DecodeError('it names no members');
+  if (!record) throw new DecodeError('it has no membership');
   return membershipOf(record);
 }
 
@@ -91,7 +92,7 @@ export function encodeMachineState(state: MachineState): Buffer {
     chainHash: state.chainHash,
     membership: membershipRecord(state.membership),
     versions: state.versions,
-    // While the first level counts, the bytes are those of members that know nothing of levels.
+    // Omit the first feature level, so the bytes match those of members that predate feature levels.
     ...(state.level >= since.level && { level: state.level }),
   });
 }
@@ -123,11 +124,11 @@ export function decodeEntry(key: Buffer, value: Buffer): Entry {
   const kind = entryKinds[record.kind];
   if (kind === undefined) throw new DecodeError(`unknown kind ${record.kind}`);
   const position = indexOf(key);
-  if (position === undefined) throw new DecodeError('its key has a wrong length');
+  if (position === undefined) throw new DecodeError('its key has the wrong length');
   return { index: index(position), term: term(record.term), kind, data: record.data };
 }
 
-// ---- machine ----
+// ---- state machine ----
 
 export function writeLease(out: RecordBuffer, lease: LeaseState): void {
   out.numberField(1, lease.ttlMs);
@@ -145,12 +146,15 @@ export function writeOrigin(out: RecordBuffer, origin: OriginState): void {
   out.numberField(2, origin.lastSequence);
 }
 
-/** One record of the machine but its state. @throws DecodeError */
+/**
+ * Decodes any state machine record except the metadata record.
+ * @throws DecodeError
+ */
 export function decodeImageRecord(key: Buffer, value: Buffer): ImageRecord {
   switch (key[GENERATION_BYTES]) {
     case Kind.version: {
       const ref = versionRefOf(key);
-      if (!ref) throw new DecodeError('its key has a wrong length');
+      if (!ref) throw new DecodeError('its key has the wrong length');
       return { kind: 'version', version: decodeVersion(value, ref) };
     }
     case Kind.lease: {
@@ -172,7 +176,7 @@ export function decodeImageRecord(key: Buffer, value: Buffer): ImageRecord {
     case Kind.origin: {
       const record = wire.OriginRecord.decode(value);
       const member = originOf(key);
-      if (member === undefined) throw new DecodeError('its key has a wrong length');
+      if (member === undefined) throw new DecodeError('its key has the wrong length');
       return { kind: 'origin', member, state: { incarnation: record.incarnation, lastSequence: record.lastSequence } };
     }
     case Kind.request:
@@ -186,11 +190,11 @@ export function decodeImageRecord(key: Buffer, value: Buffer): ImageRecord {
     case Kind.bulk:
       return { kind: 'bulk', stream: key.toString('utf8', GENERATION_BYTES + 1), state: decodeBulk(value) };
     default:
-      throw new DecodeError('it is of an unknown kind');
+      throw new DecodeError('its record kind is unknown');
   }
 }
 
-/** Field number of each kind of command in the message Command. */
+/** The field number of each command kind in the Command message. */
 const commandNumbers: Readonly<Record<Command['kind'], number>> = {
   put: 1,
   deleteRange: 2,

@@ -1,4 +1,4 @@
-/** Outcomes of commands to and from their protobuf form: the deduplication of requests keeps them on disk. */
+/** Converts command outcomes to and from protobuf. Request deduplication stores them on disk. */
 import { AssertionFailure, assert, unreachable } from '../base/assert.js';
 import { type Reason, reasons } from '../base/errors.js';
 import { type Key, keyBytes, keyOf, type LeaseId, revision } from '../base/ids.js';
@@ -33,7 +33,7 @@ function resultToRecord(result: Result): wire.OutcomeIn {
     case 'register':
       return { register: { id: result.lease, ttlMs: result.ttlMs } };
     case 'znodeWrite':
-      throw new AssertionFailure('writes of znodes have no request id');
+      throw new AssertionFailure('znode writes must not have a request id');
     case 'deregister':
       return { deregister: true };
     case 'setStatus':
@@ -87,7 +87,7 @@ function versionToRecord(version: KeyVersion): wire.KeyVersionIn {
   };
 }
 
-/** @throws DecodeError when it is not the record of an outcome */
+/** @throws DecodeError if the record is not a valid outcome */
 export function outcomeFromRecord(record: wire.Outcome): Outcome {
   return { result: resultFromRecord(record), revision: revision(record.revision) };
 }
@@ -115,7 +115,7 @@ function resultFromRecord(record: wire.Outcome): Result {
 /** @throws DecodeError */
 export function bulkFromRecord(record: wire.BulkResult): BulkResult {
   const refusals = record.refusals.map(({ position, error }) => {
-    if (!error) throw new DecodeError('a refusal without an error');
+    if (!error) throw new DecodeError('a failed bulk operation has no error');
     return { position, error: errorFromRecord(error) };
   });
   return { kind: 'bulk', revision: revision(record.revision), refusals };
@@ -146,7 +146,7 @@ function operationFromRecord(record: Omit<wire.OperationResult, 'result'>): Oper
       succeeded: record.txn.succeeded,
       responses: record.txn.responses.map(operationFromRecord),
     };
-  throw new DecodeError('an outcome without a result');
+  throw new DecodeError('an outcome has no result');
 }
 
 function rangeFromRecord(range: wire.RangeResult): RangeResult {
@@ -154,7 +154,7 @@ function rangeFromRecord(range: wire.RangeResult): RangeResult {
 }
 
 function versionFromRecord(record: wire.KeyVersion): KeyVersion {
-  assert(record.modRevision > 0, 'a version inside a result names its revision');
+  assert(record.modRevision > 0, 'a version in a result must have a revision');
   return {
     key: keyOf(record.key) as Key,
     value: record.value,

@@ -1,4 +1,4 @@
-/** Reading many records: page by page, each verified, with the event loop turning in between. */
+/** Bulk reads. Records are verified and read page by page, yielding to the event loop between pages. */
 import type { Index, Revision } from '../base/ids.js';
 import type { KeyVersion } from '../core/model/key-version.js';
 import type { Entry } from '../core/raft/types.js';
@@ -25,12 +25,12 @@ export async function readEntries(
       bytes += entry.data.length;
       if (bytes > maxBytes && entries.length > 0) return false;
       if (entry.index !== first + entries.length)
-        throw verifier.inconsistent(`log entry ${first + entries.length} is not there`);
+        throw verifier.inconsistent(`log entry ${first + entries.length} is missing`);
       entries.push(entry);
     }
     return true;
   });
-  if (entries.length === 0) throw verifier.inconsistent(`log entry ${first} is not there`);
+  if (entries.length === 0) throw verifier.inconsistent(`log entry ${first} is missing`);
   return entries;
 }
 
@@ -67,9 +67,10 @@ function versionOf(key: Buffer, value: Buffer): KeyVersion {
 }
 
 /**
- * Visits all records of the machine but its state. The state must come first and stand at `known` at least, as many versions as it counts must follow,
- * and a record of another range must come next: so records that a damaged key hides are missed.
- * @returns false: there is no such state, and nothing was visited
+ * Visits all state machine records except the metadata record. To detect records hidden by a corrupt key, it checks
+ * that the metadata comes first with an applied index of at least `known`, that the version count matches, and that a
+ * record of another range follows.
+ * @returns false if there is no such metadata record, in which case nothing was visited
  */
 export async function loadMachine(
   scan: Scan<FoundPage>,
@@ -104,7 +105,8 @@ export async function loadMachine(
           expected = state.versions;
           continue;
         }
-        // Versions are most of it, and who keeps one copies it; other records may be kept as views, and would keep the page.
+        // Copy all records except versions, because a retained view would pin the page. Versions are copied when
+        // retained.
         const isVersion = key[GENERATION_BYTES] === Kind.version;
         const record = decodeImageRecord(key, isVersion ? value : Buffer.from(value));
         if (isVersion) versions++;
@@ -116,8 +118,8 @@ export async function loadMachine(
     return true;
   });
   if (expected === undefined) return false;
-  if (!ended) throw verifier.inconsistent("the machine's last record is not followed by the log's start");
+  if (!ended) throw verifier.inconsistent("the state machine's last record is not followed by the log start record");
   if (versions !== expected)
-    throw verifier.inconsistent(`there are ${versions} versions where ${expected} were written`);
+    throw verifier.inconsistent(`there are ${versions} versions, but ${expected} were written`);
   return true;
 }

@@ -1,24 +1,24 @@
 /**
- * The table of keys. Numbers are big-endian, so the order of bytes is the order of numbers. What the installation of an image replaces lives under a
- * generation: records of a new generation are invisible until `g` names it.
+ * The LevelDB key schema. Numbers are big-endian, so byte order matches numeric order. Everything that installing a
+ * snapshot replaces is stored under a generation number. A new generation is invisible until `g` points to it.
  *
  *   L <gen u32> <index u64>               a log entry
- *   M <gen u32> a                         where the machine stands
- *   M <gen u32> b <stream, UTF-8>         how far a stream of bulk writes came
+ *   M <gen u32> a                         the state machine's metadata
+ *   M <gen u32> b <stream, UTF-8>         the progress of a bulk write stream
  *   M <gen u32> l <lease id>              a lease
- *   M <gen u32> n <path>                  what is kept of a znode beside its key
- *   M <gen u32> o <member u64>            an origin
- *   M <gen u32> r <request id, UTF-8>     a remembered request
- *   M <gen u32> u <name, UTF-8>           a user, role or token, or what is kept beside them
- *   M <gen u32> v <revision u64><sub u32> a version of a key
- *   S <gen u32>                           where the log begins
- *   b                                     starts of this directory
- *   g                                     the generation that counts
- *   h                                     Raft's hard state
- *   i                                     format and identity
+ *   M <gen u32> n <path>                  a znode's metadata
+ *   M <gen u32> o <member u64>            a member's last applied sequence number
+ *   M <gen u32> r <request id, UTF-8>     a request's cached outcome
+ *   M <gen u32> u <name, UTF-8>           a user, role, token or other auth record
+ *   M <gen u32> v <revision u64><sub u32> a key version
+ *   S <gen u32>                           the start of the log
+ *   b                                     the boot counter
+ *   g                                     the active generation
+ *   h                                     the Raft hard state
+ *   i                                     the format and identity
  *
- * So the machine's records come with their state first and the versions last, in revision order; and the first record after the last
- * generation's machine is a log start, which shows that none is missing at the end.
+ * A scan of the state machine therefore yields the metadata first and the key versions last, in revision order. The
+ * record after the last generation is always a log start, which shows that no records are missing at the end.
  */
 import type { Index, Key, LeaseId, MemberId } from '../base/ids.js';
 import type { VersionRef } from '../core/machine/types.js';
@@ -36,7 +36,7 @@ export const Prefix = {
   identity: code('i'),
 } as const;
 
-/** First byte of a machine record after its generation. */
+/** The first byte after the generation in the key of a state machine record. */
 export const Kind = {
   state: code('a'),
   bulk: code('b'),
@@ -48,7 +48,7 @@ export const Kind = {
   version: code('v'),
 } as const;
 
-/** Bytes before what a key says within its generation. */
+/** The length of a key's prefix byte and generation. */
 export const GENERATION_BYTES = 5;
 
 export const keys = {
@@ -58,13 +58,13 @@ export const keys = {
   identity: Buffer.of(Prefix.identity),
 } as const;
 
-/** All machine records, and the log starts, which come next and show that none is missing at the end. */
+/** The range of all state machine records. It includes the log start records after them, which act as an end marker. */
 export const machineRange: readonly [from: Buffer, to: Buffer] = [
   Buffer.of(Prefix.machine),
   Buffer.of(Prefix.start + 1),
 ];
 
-/** Ranges [from, to) in which no record may lie: one that does has a damaged key, or the database is not Quorate's. */
+/** Ranges [from, to) that must be empty. A record there has a corrupt key, or the database is not Quorate's. */
 export const emptyRanges: readonly (readonly [Buffer, Buffer])[] = [
   [Buffer.of(), Buffer.of(Prefix.log)],
   [Buffer.of(Prefix.machine + 1), Buffer.of(Prefix.start)],
@@ -79,13 +79,16 @@ export function after(key: Buffer): Buffer {
   return Buffer.concat([key, Buffer.of(0)]);
 }
 
-/** How many bytes of a key the record's checksum leaves out: its generation, so that a record is the same in every generation. */
+/**
+ * Returns how many leading key bytes the checksum skips. It skips the generation, so it is the same in every
+ * generation.
+ */
 export function uncoveredBytes(key: Uint8Array): number {
   const prefix = key[0];
   return prefix === Prefix.log || prefix === Prefix.machine || prefix === Prefix.start ? GENERATION_BYTES : 0;
 }
 
-/** `L`, `M` or `S` with a generation: the key of the log start, and the beginning of all keys of log and machine. */
+/** Returns `L`, `M` or `S` plus a generation: the prefix of all log or state machine keys, or the log start key. */
 export function generationKey(prefix: number, generation: number): Buffer {
   const key = Buffer.allocUnsafe(GENERATION_BYTES);
   key[0] = prefix;
@@ -117,7 +120,7 @@ export function versionKey(generation: number, revision: number, sub: number): B
   return key;
 }
 
-/** Starts records in a buffer by writing their keys. */
+/** Functions that start a record in a buffer by writing its key. */
 export const begin = {
   single(out: RecordBuffer, key: Buffer): void {
     out.start(0);
@@ -181,7 +184,7 @@ export const begin = {
     out.uint32(sub);
     out.startValue();
   },
-  /** A machine record whose key within the generation is given. */
+  /** Starts a state machine record, given the part of its key after the generation. */
   machine(out: RecordBuffer, generation: number, suffix: Uint8Array): void {
     startKey(out, Prefix.machine, generation);
     out.bytes(suffix);
@@ -195,7 +198,7 @@ function startKey(out: RecordBuffer, prefix: number, generation: number): void {
   out.uint32(generation);
 }
 
-/** Index of a log entry's key; undefined when the key has another length. */
+/** Returns the index in a log entry's key, or undefined if the key has the wrong length. */
 export function indexOf(key: Buffer): number | undefined {
   return key.length === GENERATION_BYTES + 8 ? readUint64(key, GENERATION_BYTES) : undefined;
 }
@@ -217,20 +220,20 @@ export function isOf(key: Buffer, prefix: number, generation: number): boolean {
   return key.length >= GENERATION_BYTES && key[0] === prefix && key.readUInt32BE(1) === generation;
 }
 
-/** A key for people. */
+/** Describes a key for error messages. */
 export function describe(key: Buffer): string {
   const generation = key.length >= GENERATION_BYTES ? key.readUInt32BE(1) : 0;
   switch (key[0]) {
     case Prefix.log:
       return `log entry ${indexOf(key) ?? key.toString('hex')}`;
     case Prefix.start:
-      return `the log's start (generation ${generation})`;
+      return `the log start record (generation ${generation})`;
     case Prefix.boots:
       return 'the boot counter';
     case Prefix.generation:
       return 'the generation record';
     case Prefix.hardState:
-      return "Raft's hard state";
+      return 'the Raft hard state';
     case Prefix.identity:
       return 'the identity record';
     case Prefix.machine:
@@ -243,7 +246,7 @@ export function describe(key: Buffer): string {
 function describeMachine(key: Buffer): string {
   switch (key[GENERATION_BYTES]) {
     case Kind.state:
-      return "the machine's state";
+      return "the state machine's metadata";
     case Kind.lease:
       return `lease ${key.toString('latin1', GENERATION_BYTES + 1)}`;
     case Kind.znode:
@@ -255,7 +258,7 @@ function describeMachine(key: Buffer): string {
     case Kind.bulk:
       return `the record of the bulk stream ${JSON.stringify(key.toString('utf8', GENERATION_BYTES + 1))}`;
     case Kind.auth:
-      return 'a record of users, roles or tokens';
+      return 'a user, role or token record';
     case Kind.version: {
       const ref = versionRefOf(key);
       return ref ? `the version of revision ${ref.revision} (change ${ref.sub})` : `a version (${key.toString('hex')})`;

@@ -1,30 +1,33 @@
 /**
- * The layout of a snapshot file (docs/internals/storage.md). What `etcdctl snapshot save` makes of our stream is the same without metadata:
+ * The layout of a backup file (docs/internals/storage.md). `etcdctl snapshot save` produces the same layout without
+ * the metadata:
  *
- *     image | metadata, JSON | zeros | "quorate1" | length of the image, 8 bytes, big-endian | SHA-256 of all before, 32 bytes
+ *     snapshot | JSON metadata | zero padding | "quorate1" | snapshot length (u64, big-endian) | SHA-256 (32 bytes)
  *
- * Up to the hash it is a multiple of 512 bytes long, which etcd's tools expect.
+ * The SHA-256 covers everything before it. That part is padded to a multiple of 512 bytes, as etcd's tools expect.
  */
 
 export const MAGIC = Buffer.from('quorate1');
 export const HASH_BYTES = 32;
-/** Magic, length and hash: what is read first. */
+/** The size of the trailer (magic, length and hash), which a reader reads first. */
 export const TAIL_BYTES = MAGIC.length + 8 + HASH_BYTES;
 
 const PAGE_BYTES = 512;
-/** More is no metadata of ours. */
+/** The maximum size of the metadata. Anything larger is invalid. */
 export const LARGEST_METADATA_BYTES = 64 * 1024;
 
-/** What the image does not say itself; none of it is there in a file that etcdctl saved. */
+/** Information that the snapshot itself does not contain. Absent from files saved by etcdctl. */
 export interface SnapshotMetadata {
   readonly clusterId: number;
-  /** ISO 8601, by the clock of the machine that saved. */
+  /** The time of the backup in ISO 8601, by the clock of the host that saved it. */
   readonly savedAt: string;
-  /** The version of Quorate that saved. */
+  /** The version of Quorate that saved the backup. */
   readonly version: string;
 }
 
-/** Everything between an image of this length and the hash. Without metadata it is what etcd's clients save. */
+/**
+ * Returns the bytes between a snapshot of this length and the hash. Without metadata, this is what etcd clients save.
+ */
 export function footerOf(imageBytes: number, metadata?: SnapshotMetadata): Buffer {
   const text = Buffer.from(metadata ? JSON.stringify(metadata) : '', 'utf8');
   const least = text.length + MAGIC.length + 8;
@@ -36,7 +39,10 @@ export function footerOf(imageBytes: number, metadata?: SnapshotMetadata): Buffe
   return footer;
 }
 
-/** The metadata between image and magic; undefined: there is none. @throws SyntaxError */
+/**
+ * Parses the metadata between the snapshot and the magic. Returns undefined if there is none.
+ * @throws SyntaxError
+ */
 export function parseMetadata(bytes: Buffer): SnapshotMetadata | undefined {
   const end = bytes.indexOf(0);
   const text = bytes.toString('utf8', 0, end < 0 ? bytes.length : end);

@@ -1,28 +1,34 @@
-/** The contract of a member's disk. `leveldb.ts` is the real one, `test/support/memory-store.ts` its twin for tests; one suite runs on both. */
+/**
+ * The interface to a member's persistent storage. `leveldb.ts` implements it for production and
+ * `test/support/memory-store.ts` for tests. The same test suite runs against both.
+ */
 import type { FatalError } from '../base/errors.js';
 import type { ClusterId, Index, MemberId, Revision } from '../base/ids.js';
 import type { MachineMeta, VersionReader, VersionRef, Write } from '../core/machine/types.js';
 import type { KeyVersion } from '../core/model/key-version.js';
 import type { Entry, HardState, Membership, SnapshotMeta } from '../core/raft/types.js';
 
-/** Whose data directory this is; a directory of another cluster or member is refused with a FatalError. */
+/** The owner of a data directory. Opening a directory of another cluster or member throws a FatalError. */
 export interface Identity {
   readonly clusterId: ClusterId;
   readonly memberId: MemberId;
   readonly memberName: string;
 }
 
-/** Decides whose directory it is to be, given whose it is: undefined for a new one. For a member that learns its identity from the cluster. */
+/**
+ * Chooses the identity, given the stored one or undefined for a new directory. For members that learn it from the
+ * cluster.
+ */
 export type IdentityChoice = (found: Identity | undefined) => Promise<Identity>;
 
-/** What one turn of the replica loop writes: all of it or nothing. Synced exactly when entries, or a hard state that must be, are in it. */
+/** The atomic write of one turn of the replica loop. It is synced only if it has entries or `syncHardState` is set. */
 export interface StoreBatch {
-  /** Appended; entries on disk at or after entries[0].index are removed in the same batch. */
+  /** The entries to append. Entries on disk at or after entries[0].index are removed in the same batch. */
   readonly entries: readonly Entry[];
   readonly hardState: HardState | undefined;
-  /** Sync although there are no entries (term or vote changed). */
+  /** Sync even if there are no entries, because the term or vote has changed. */
   readonly syncHardState: boolean;
-  /** Writes of the batches applied since the last store batch, in order, and where the machine stands after them. */
+  /** The writes and metadata of each entry applied since the last store batch, in order. */
   readonly applied: readonly AppliedWrites[];
 }
 export interface AppliedWrites {
@@ -31,138 +37,172 @@ export interface AppliedWrites {
   readonly membership: Membership;
 }
 
-/** Something that was synced once is not there any more: cut off, emptied, or a file that is gone. */
+/** Loss of data that had been synced, because a file was truncated, emptied or deleted. */
 export interface Loss {
-  /** Which file, and what is missing of it, as the beginning of a sentence. */
+  /** The affected file and what is missing from it, phrased as the first clause of a message. */
   readonly what: string;
 }
 
-/** What open() finds. */
+/** The persisted state that open() returns. */
 export interface StoredState {
-  /** No hard state, no entries, no machine: this directory never took part in anything. */
+  /**
+   * True if the directory has no hard state, entries or state machine data, so the member has never taken part in Raft.
+   */
   readonly fresh: boolean;
   readonly hardState: HardState;
   readonly start: SnapshotMeta;
   readonly lastIndex: Index;
   readonly lastTerm: Entry['term'];
-  /** The end of the log: all that is not known to be committed or applied, and before it up to limits.logTailBytes of data. */
+  /**
+   * The tail of the log: all entries not known to be committed or applied, plus earlier ones up to limits.logTailBytes.
+   */
   readonly tail: readonly Entry[];
-  /** All entries after the machine's index that hold a membership, in order. */
+  /** All membership entries after the applied index, in order. */
   readonly laterMemberships: readonly Entry[];
-  /** Undefined: the machine is empty. */
+  /** The state machine's metadata, or undefined if nothing has been applied. */
   readonly machine: (MachineMeta & { readonly membership: Membership; readonly chainHash: string }) | undefined;
-  /** Starts of this directory so far, this one included (written with a sync by open). */
+  /** The number of times this directory has been opened, including this one. open() syncs the new count. */
   readonly boots: number;
   /**
-   * This start, or an earlier one since which the member is not whole again, found a loss. What is left is a state that once was whole, and `hardState.recovering` is on
-   * disk until the member has caught up.
+   * Data loss found at this or an earlier start, from which the member has not recovered yet. The remaining data is an
+   * earlier consistent state. `hardState.recovering` stays set on disk until the member has caught up.
    */
   readonly loss?: Loss | undefined;
-  /** Larger at every start of the member, also after its directory was lost: wall clock milliseconds, or one more than before if those are not larger. */
+  /**
+   * Increases at every start, even if the directory was lost. It is the wall-clock time in milliseconds, or the
+   * previous incarnation plus one if that is larger.
+   */
   readonly incarnation: number;
-  /** Of the start before this one, if there was one. */
+  /** The incarnation of the previous start, if there was one. */
   readonly previousIncarnation?: number | undefined;
 }
 
 export interface StoreOptions {
-  /** Called at most once, when a write failed or a read after open() found damage: the member must stop. After a failed write none is accepted any more. */
+  /**
+   * Called at most once, when a write fails or a read after open() finds corruption. The member must then stop. No
+   * writes are accepted after a failed one.
+   */
   readonly onFatal: (error: FatalError) => void;
-  /** Highest level that this version knows; only tests set another (base/levels.ts). */
+  /** The highest feature level that this version supports (base/levels.ts). Only tests override it. */
   readonly knownLevel?: number;
-  /** Wall clock in milliseconds, for the incarnation. */
+  /** Returns the wall-clock time in milliseconds, for the incarnation. */
   readonly now?: () => number;
-  /** What is missing if the directory turns out to be new: it takes the place of one that was lost. */
+  /** The loss to record if the directory turns out to be new, because it replaces one that was lost. */
   readonly lost?: Loss | undefined;
 }
 
-/** Records of the machine's image as loaded at boot. */
+/** A state machine record, as loaded at startup or from a snapshot. */
 export type ImageRecord = Exclude<Write, { kind: 'dropVersion' }>;
 
 export interface Store extends VersionReader {
-  /** Opens or creates; clears leftovers of a crashed install or trim. @throws FatalError */
+  /**
+   * Opens or creates the store, and cleans up after an interrupted snapshot install or log compaction.
+   * @throws FatalError
+   */
   open(identity: Identity | IdentityChoice): Promise<StoredState>;
   /**
-   * Writes one batch. At most one is under way: the next may be given only after done was called. A failed write is fatal:
-   * `onFatal` of the constructor is called and done never is.
+   * Writes one batch. The next write must wait until `done` has been called. A failed write is fatal: `onFatal` is
+   * called instead of `done`.
    */
   write(batch: StoreBatch, done: () => void): void;
-  /** Entries first..last (inclusive) up to maxBytes of data but at least one. @throws FatalError on damage */
+  /**
+   * Reads the entries from `first` to `last` inclusive, up to `maxBytes` of data but at least one entry.
+   * @throws FatalError if an entry is corrupt
+   */
   readEntries(first: Index, last: Index, maxBytes: number): Promise<Entry[]>;
-  /** One version by name; throws an assertion if it is not there, a FatalError if it is damaged. */
+  /** Reads one key version. Fails an assertion if it does not exist, and throws a FatalError if it is corrupt. */
   read(ref: VersionRef): KeyVersion;
-  /** Written versions with after < revision ≤ upTo in order, ending at a revision's end once maxBytes are passed. */
+  /**
+   * Reads the versions with revisions in (after, upTo], in order. Stops at the first revision boundary past `maxBytes`.
+   */
   scanVersions(after: Revision, upTo: Revision, maxBytes: number): Promise<KeyVersion[]>;
   /**
-   * Calls visit for every record of the machine's image, yielding to the event loop between pages. Versions come in revision order, after all others; those of
-   * keys outside the reserved root may come without their values, which can be read.
+   * Calls `visit` for every state machine record, yielding to the event loop between pages. Key versions come last, in
+   * revision order. Versions outside the reserved prefix may omit their values, which read() can fetch.
    */
   loadMachine(visit: (record: ImageRecord) => void): Promise<void>;
-  /** Forgets entries up to and including `start.index`, of which the machine's state is synced. */
+  /** Compacts the log up to and including `start.index`. The state machine must be synced up to that index. */
   trimLog(start: SnapshotMeta): Promise<void>;
-  /** Makes everything written so far durable (an empty synced write). */
+  /** Makes all earlier writes durable, using an empty synced write. */
   sync(): Promise<void>;
   /**
-   * The level that a version must know to open this directory. A new one needs the highest; it rises in the very batch that brings an entry, or a state, of a
-   * higher level.
+   * The feature level that a version of Quorate must support to open this directory. A new directory gets the highest
+   * supported level. It rises atomically with the first entry or snapshot of a higher level.
    */
   readonly format: number;
-  /** Index up to which the machine's state has been synced. */
+  /** The highest applied index that has been synced to disk. */
   readonly syncedApplied: Index;
-  /** Hash chained over everything applied up to `chainIndex`, as of the last completed write: equal on all members at an equal index. */
+  /**
+   * The chain hash of everything applied up to `chainIndex`, as of the last completed write. All members have the same
+   * hash at the same index.
+   */
   readonly chainHash: string;
   readonly chainIndex: Index;
-  /** The same as of one of the last entries (limits.comparableEntries); undefined when it is not known, or not applied yet. */
+  /**
+   * Returns the chain hash at a recent index (limits.comparableEntries), or undefined if it is too old or not applied
+   * yet.
+   */
   chainAt(index: Index): string | undefined;
-  /** A consistent image of the machine as of the last completed write; close() it. */
+  /** Opens a consistent snapshot of the state machine as of the last completed write. The caller must close() it. */
   openImage(): Promise<Image>;
-  /** Begins to receive an image of another member; replaces an unfinished one. */
+  /** Starts receiving a snapshot from another member. Aborts any unfinished one. */
   stageImage(): Promise<StagedImage>;
   /**
-   * Clears what the last committed image replaced. Until it is called read() still finds versions of the replaced state, for the machine that
-   * serves while the new one is loaded. The next stageImage() or open() clears it too.
+   * Deletes the data that the last installed snapshot replaced. Until then, read() still finds the old versions, so the
+   * old state machine can keep serving while the new one loads. The next stageSnapshot() or open() also deletes it.
    */
   clearReplaced(): Promise<void>;
   /**
-   * Looks whether all files are still there, and puts right what it can. Returns what happened to them, as a sentence; undefined: nothing did.
-   * @throws FatalError when something is lost: the member must stop
+   * Checks that all files are still present, and repairs what it can. Returns a warning message if it repaired
+   * anything.
+   * @throws FatalError if data has been lost, in which case the member must stop
    */
   check(): Promise<string | undefined>;
-  /** Bytes on disk, roughly. @throws FatalError when the directory is gone */
+  /**
+   * Returns the approximate size on disk in bytes.
+   * @throws FatalError if the directory no longer exists
+   */
   diskBytes(): Promise<number>;
-  /** Ends the write under way; what still waits or reads (trimming, clearing, images, history) is dropped, its promises stay open. */
+  /**
+   * Waits for the in-flight write and closes the store. Queued writes and ongoing reads are dropped, and their promises
+   * never settle.
+   */
   close(): Promise<void>;
 }
 
-/** A readable image. Equal bytes on every member at an equal index. */
+/** A readable Raft snapshot. At the same index, it is byte-identical on every member. */
 export interface Image {
   readonly start: SnapshotMeta;
-  /** @param use for a file the key that signs sessions is left out; hash() is then that of the rest */
+  /** @param use 'file' omits the session signing key, which hash() then also excludes */
   chunks(use?: 'member' | 'file'): AsyncIterable<Uint8Array>;
   /**
-   * Hash over the records whose keys within the image are from ≤ key < to (empty: to the end), or over the first of them with so many bytes. `to` says where
-   * it ended; undefined: at the end of the image.
+   * Hashes the snapshot records with keys in [from, to), stopping after `maxBytes`. An empty `to` means the end of the
+   * snapshot. The returned `to` is where hashing stopped, or undefined at the end of the snapshot.
    */
   hashSlice(
     from: Uint8Array,
     to: Uint8Array,
     maxBytes: number,
   ): Promise<{ readonly hash: string; readonly to: Uint8Array | undefined }>;
-  /** SHA-256 (hex) over all chunks, and over bytes that follow them; reads everything if chunks() was not consumed. */
+  /**
+   * Returns the hex SHA-256 of all chunks plus `following`. Reads the whole snapshot if chunks() has not been consumed.
+   */
   hash(following?: Uint8Array): Promise<string>;
   close(): Promise<void>;
 }
 
-/** The bytes received are not the image that was promised. */
+/** A received snapshot is invalid or does not match its metadata. */
 export class ImageError extends Error {
-  override readonly name = 'ImageError';
+  override readonly name = 'SnapshotError';
 }
 
-/** An image on its way in. Invisible until commit. */
+/** A snapshot that is being received. It is invisible until commit(). */
 export interface StagedImage {
   write(chunk: Uint8Array): Promise<void>;
   /**
-   * Replaces log and machine by the image in one atomic synced step: afterwards the log begins (and ends) at `start`. No write() may be under way
-   * or be given before it settles. An image that is wrong (hash, order, another index than start's) rejects with an ImageError and nothing changes.
+   * Replaces the log and the state machine with the snapshot in one atomic synced write. The log then starts and ends
+   * at `start`. No write() may be in flight or be started until this settles. If the hash, record order or index is
+   * wrong, it rejects with a SnapshotError and changes nothing.
    */
   commit(start: SnapshotMeta, sha256: string, hardState: HardState): Promise<StoredState>;
   abort(): Promise<void>;

@@ -1,4 +1,4 @@
-/** A version of a key as a record's value: the protobuf message KeyVersion, laid out and read by hand, as there are so many of them. */
+/** A hand-written codec for the KeyVersion protobuf message. Key versions are by far the most numerous records. */
 import { type Key, type LeaseId, NO_LEASE, type Revision, revision } from '../base/ids.js';
 import type { VersionRef } from '../core/machine/types.js';
 import type { KeyVersion } from '../core/model/key-version.js';
@@ -29,7 +29,10 @@ export class VersionFields {
   version = 0;
   deleted = false;
 
-  /** Fields that it does not know are damage, because nothing else writes them. @throws DecodeError */
+  /**
+   * Unknown fields count as corruption, because nothing writes any.
+   * @throws DecodeError
+   */
   read(bytes: Uint8Array): this {
     this.keyFrom = this.keyTo = this.valueFrom = this.valueTo = this.leaseFrom = this.leaseTo = 0;
     this.createRevision = this.version = 0;
@@ -41,7 +44,7 @@ export class VersionFields {
       let scale = 1;
       for (;;) {
         const byte = bytes[at++];
-        if (byte === undefined) throw new DecodeError('a version is cut off');
+        if (byte === undefined) throw new DecodeError('a version is truncated');
         number += (byte & 0x7f) * scale;
         if (byte < 0x80) break;
         scale *= 128;
@@ -72,7 +75,7 @@ export class VersionFields {
           throw new DecodeError(`a version has an unknown field ${tag}`);
       }
     }
-    if (at !== bytes.length) throw new DecodeError('a version is cut off');
+    if (at !== bytes.length) throw new DecodeError('a version is truncated');
     return this;
   }
 }
@@ -80,12 +83,15 @@ export class VersionFields {
 const fields = new VersionFields();
 const NOTHING = Buffer.alloc(0);
 
-/** The value is a view. @throws DecodeError */
+/**
+ * Decodes a version. Its value is a view of `bytes`.
+ * @throws DecodeError
+ */
 export function decodeVersion(bytes: Buffer, { revision, sub }: VersionRef): KeyVersion {
   return versionOf(bytes, fields.read(bytes), revision, sub);
 }
 
-/** The version whose fields lie there; its value is a view. */
+/** Builds a version from parsed field offsets. Its value is a view of `bytes`. */
 export function versionOf(bytes: Buffer, fields: VersionFields, modRevision: Revision, sub: number): KeyVersion {
   const { keyFrom, keyTo, valueFrom, valueTo, leaseFrom, leaseTo, createRevision, version, deleted } = fields;
   return {

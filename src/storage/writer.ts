@@ -1,4 +1,4 @@
-/** All writes go through here: one batch after the other, and after a failed one none. */
+/** Serializes all writes: one batch at a time, and none after a failure. */
 import { FatalError } from '../base/errors.js';
 import { diskFailure } from './damage.js';
 import type { Disk, DiskBatch } from './disk.js';
@@ -11,8 +11,8 @@ interface Job {
 }
 
 /**
- * A batch goes to the database only after the one before it is done: a write that failed half-way (a full disk) must stay the last one in the
- * database's log, or what follows could not be read again.
+ * A batch is submitted only after the previous one completes. A partial write, as on a full disk, must remain the last
+ * record in the write-ahead log, or later records would be unreadable.
  */
 export class Writer {
   private readonly queue: Job[] = [];
@@ -25,17 +25,23 @@ export class Writer {
     private readonly onFatal: (error: FatalError) => void,
   ) {}
 
-  /** Writes and calls done; on failure onFatal is called (once) and done never is. */
+  /** Writes the batch and calls `done`. On failure, `onFatal` is called once instead. */
   submit(batch: DiskBatch, synced: boolean, done: () => void): void {
     this.add({ batch, synced, done, failed: undefined });
   }
 
-  /** For the slow paths. @throws FatalError (after onFatal was called) */
+  /**
+   * The promise form of submit(), for slow paths.
+   * @throws FatalError after `onFatal` has been called
+   */
   write(batch: DiskBatch, synced: boolean): Promise<void> {
     return new Promise((done, failed) => this.add({ batch, synced, done, failed }));
   }
 
-  /** Ends the batch under way and drops the others. Only the done of submit() is still called; promises stay open. */
+  /**
+   * Waits for the in-flight batch and drops the queued ones. Its submit() callback still runs, but promises never
+   * settle.
+   */
   close(): Promise<void> {
     this.queue.length = 0;
     return new Promise((resolve) => {
@@ -75,7 +81,7 @@ export class Writer {
       }
       const next = this.queue.shift();
       if (next) this.start(next);
-      // A slow path would go on to use the disk that is being closed.
+      // Do not resolve write() promises while closing, because their callers would keep using the disk.
       if (!this.whenClosed || !job.failed) job.done();
     });
   }

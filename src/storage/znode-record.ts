@@ -1,10 +1,10 @@
-/** A znode's metadata as a stored record: the message ZnodeRecord. */
+/** Encodes and decodes a znode's metadata as the ZnodeRecord message. */
 
 import type { ZnodeRecord } from '../core/model/znode.js';
 import { OPEN_ACL, unpackedAcl } from '../core/model/znode-acl.js';
 import * as wire from '../wire/proto/gen/internal.js';
 
-/** Omits zeros, which protobufjs would write, to keep the stored format. */
+/** Omits zero values, which protobufjs would otherwise write, so that the stored bytes stay the same. */
 export function encodeZnode(record: Readonly<ZnodeRecord>): Buffer {
   return wire.ZnodeRecord.encode({
     czxid: record.czxid || undefined,

@@ -1,4 +1,4 @@
-/** Reads LevelDB's variable-length numbers and strings from a piece of memory. */
+/** Reads LevelDB's varints and length-prefixed strings from a buffer. */
 import { UnreadableFile } from './unreadable.js';
 
 export class Bytes {
@@ -10,7 +10,7 @@ export class Bytes {
     return this.at >= this.data.length;
   }
 
-  /** How much was read. */
+  /** The number of bytes read so far. */
   get position(): number {
     return this.at;
   }
@@ -23,7 +23,7 @@ export class Bytes {
       result += (byte & 0x7f) * scale;
       if (byte < 0x80) return result;
     }
-    throw new UnreadableFile('a number in it cannot be read');
+    throw new UnreadableFile('it contains an invalid varint');
   }
 
   skip(length: number): void {
@@ -32,7 +32,7 @@ export class Bytes {
 
   take(length: number): Buffer {
     const end = this.at + length;
-    if (end > this.data.length) throw new UnreadableFile('it is too short');
+    if (end > this.data.length) throw new UnreadableFile('it is truncated');
     const taken = this.data.subarray(this.at, end);
     this.at = end;
     return taken;

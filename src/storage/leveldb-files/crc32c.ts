@@ -1,6 +1,6 @@
-/** CRC-32C (Castagnoli), as LevelDB stores it. Node's zlib only has the other polynomial. */
+/** CRC-32C (Castagnoli), which LevelDB uses. Node's zlib only provides the IEEE polynomial. */
 
-/** Eight tables of 256, so that eight bytes are taken at once. */
+/** Lookup tables for the slicing-by-8 algorithm. */
 const tables = new Int32Array(8 * 256);
 for (let i = 0; i < 256; i++) {
   let value = i;
@@ -16,7 +16,7 @@ function at(index: number): number {
   return tables[index] as number;
 }
 
-/** Continues a checksum (or begins one) over bytes from `from` to `to` (exclusive). */
+/** Returns the checksum of the bytes in [from, to). Pass `before` to extend an earlier checksum. */
 export function crc32c(bytes: Uint8Array, from: number, to: number, before = 0): number {
   let crc = ~before;
   let i = from;
@@ -41,7 +41,7 @@ export function crc32c(bytes: Uint8Array, from: number, to: number, before = 0):
   return ~crc >>> 0;
 }
 
-/** The checksum that a stored (rotated and shifted) one stands for. */
+/** Reverses the masking that LevelDB applies to stored checksums. */
 export function unmask(stored: number): number {
   const rotated = (stored - 0xa282ead8) >>> 0;
   return ((rotated >>> 17) | (rotated << 15)) >>> 0;

@@ -1,4 +1,7 @@
-/** The files of a data directory around its database: before that opens them, while it writes, and when something happened to them. */
+/**
+ * Manages the files in a data directory: verifies and repairs them before LevelDB opens, and monitors them while it
+ * runs.
+ */
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { present } from '../../base/assert.js';
@@ -12,26 +15,26 @@ import { hasCode, UnreadableFile } from './unreadable.js';
 
 export class DataFiles {
   private running: RunningFiles | undefined;
-  /** A loss is noted on disk, of which the store does not know yet. */
+  /** True while a data loss marker is on disk and the store has not yet persisted the loss itself. */
   private lost = false;
   private mended = false;
   private checking = false;
 
-  /** @param writeOut makes the database write to tables all that it has in memory */
+  /** @param flushMemtable makes LevelDB write its memtable to a table file */
   constructor(
     private readonly directory: string,
     private readonly writeOut: () => Promise<void>,
   ) {}
 
   /**
-   * Leaves files that the database can open without losing anything but what is told.
-   * @param verified somebody has begun with that
-   * @returns the files of the database for reading; undefined: only itself can read them
-   * @throws UnreadableFile when that is not possible, and nothing was changed
+   * Verifies the directory, and repairs it if necessary, so that LevelDB can open it without silently losing data.
+   * @param verified a verification that has already been started
+   * @returns the database files for direct reading, or undefined if only LevelDB can read them
+   * @throws UnreadableFile if repair is impossible, in which case nothing was changed
    */
   async prepare(verified: Promise<Verified> | undefined): Promise<Files | undefined> {
     await mkdir(path.dirname(this.directory), { recursive: true });
-    // Not recursive: then an existing file would be no error.
+    // Not recursive, because a recursive mkdir would not report an existing file as an error.
     await mkdir(this.directory, { mode: 0o700 }).catch((error: unknown) => {
       if (!hasCode(error, 'EEXIST')) throw error;
     });
@@ -45,12 +48,15 @@ export class DataFiles {
     return (await VerifiedFiles.open(this.directory)).take();
   }
 
-  /** The database may make new files only where there are none: it deletes whatever it does not know. */
+  /**
+   * Returns true if there is no database yet. Only then may LevelDB create one, since it deletes files it does not
+   * know.
+   */
   async isNew(): Promise<boolean> {
     return (await currentManifest(path.join(this.directory, CURRENT))) === undefined;
   }
 
-  /** The database is open. Returns what was lost before, as the beginning of a sentence. */
+  /** Starts monitoring after the database is open. Returns a description of any data loss found at startup. */
   async opened(): Promise<string | undefined> {
     this.running = await RunningFiles.open(this.directory);
     const loss = await readLoss(this.directory);
@@ -58,22 +64,22 @@ export class DataFiles {
     return loss;
   }
 
-  /** After each batch, before anybody hears that it is written. Hot: it seldom has something to wait for. */
+  /** Called after each batch, before the write is acknowledged. It is on the hot path and rarely returns a promise. */
   wrote(synced: boolean): Promise<void> | undefined {
-    const isFollowed = present(this.running, 'the database is open').note.wrote(synced);
+    const isFollowed = present(this.running, 'the database must be open').note.wrote(synced);
     return isFollowed && !(synced && this.lost) ? undefined : this.settle(isFollowed, synced);
   }
 
   /**
-   * Looks whether all files are there, and puts right what it can.
-   * @returns what happened to files that are whole again, as a sentence
-   * @throws UnreadableFile when something is lost
+   * Checks that all files are present, and repairs what it can.
+   * @returns a warning message if files were repaired
+   * @throws UnreadableFile if data has been lost
    */
   async check(): Promise<string | undefined> {
     if (this.checking) return undefined;
     this.checking = true;
     try {
-      return await this.checkNow(present(this.running, 'the database is open'));
+      return await this.checkNow(present(this.running, 'the database must be open'));
     } finally {
       this.checking = false;
     }
@@ -83,14 +89,14 @@ export class DataFiles {
     const { restored, cut } = await running.look();
     if (cut !== undefined) {
       await this.writeOut();
-      if ((await running.look()).cut === cut) throw new UnreadableFile(`the database's file ${cut} was cut`);
+      if ((await running.look()).cut === cut) throw new UnreadableFile(`database file ${cut} was truncated`);
     }
     const names = [...restored, ...(cut === undefined ? [] : [cut])].join(', ');
     if (names === '') return undefined;
-    return `another program deleted or changed files in data directory ${this.directory} (${names}): nothing is lost, but keep it away from there`;
+    return `another program deleted or changed files in data directory ${this.directory} (${names}); no data was lost, but stop that program from touching the directory`;
   }
 
-  /** The store has all that it ever had: what an earlier start put aside may go. */
+  /** Deletes the corrupt files that an earlier start set aside. Call this once the member has fully recovered. */
   async forgetAside(): Promise<void> {
     if (!this.mended) await forgetAside(this.directory);
   }
@@ -100,11 +106,11 @@ export class DataFiles {
   }
 
   private async settle(isFollowed: boolean, synced: boolean): Promise<void> {
-    const { note } = present(this.running, 'the database is open');
+    const { note } = present(this.running, 'the database must be open');
     if (!isFollowed && !(await note.follow(synced))) {
-      // The name of the new log was deleted before it was seen.
+      // The new write-ahead log was unlinked before it could be opened.
       await this.writeOut();
-      if (!(await note.follow(synced))) throw new UnreadableFile("the database's newest log was deleted");
+      if (!(await note.follow(synced))) throw new UnreadableFile("the database's newest write-ahead log was deleted");
     }
     if (!synced || !this.lost) return;
     this.lost = false;

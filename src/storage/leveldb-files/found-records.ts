@@ -1,6 +1,6 @@
 /**
- * Reads a range of the database from its files, as they were before the database opened them. A record that comes through the binding costs several
- * objects and calls into it; here a whole file is read at once, and a record is a view of it.
+ * Reads a key range directly from LevelDB's files as they were before it opened them. Reading through the Node binding
+ * costs several allocations and native calls per record. This reads each file in one go and returns views of it.
  */
 import { type FileHandle, open } from 'node:fs/promises';
 import { limits } from '../../base/limits.js';
@@ -12,27 +12,30 @@ import { TableRun } from './table-run.js';
 import type { LiveFiles } from './verify.js';
 
 const PAGE_RECORDS = 1000;
-/** Large records are views of whole tables: a page of many would keep them all in memory. */
+/** Limits the page size, because each record is a view that keeps its whole table file in memory. */
 const PAGE_BYTES = 256 * 1024;
-/** They are all open while the database opens, as it may delete them. Whatever the process may open, the rest of it needs some, too. */
+/**
+ * All tables are held open while LevelDB starts, since it may delete them. Leave file descriptors for the rest of the
+ * process.
+ */
 const mostTables = () => Math.min(900, openFilesLimit() - limits.ownFiles);
 
 export interface OpenTable {
   readonly smallest: Buffer;
   readonly handle: Pick<FileHandle, 'close'> & { readFile(): Promise<Buffer> };
-  /** Undefined: all of them can be read. */
+  /** The blocks to read, or undefined to read all of them. */
   readonly blocks?: readonly BlockHandle[];
 }
 
-/** Open files that hold a range of the database. */
+/** The open files that hold a key range of the database. */
 export class FoundFiles {
   private constructor(
-    /** The one with the smallest key last. */
+    /** Sorted by smallest key, descending. */
     private readonly tables: OpenTable[],
     private readonly log: Run,
   ) {}
 
-  /** Of files that were verified. Undefined: only the database itself can read them. */
+  /** Opens verified files. Returns undefined if they cannot be read directly and LevelDB must be used. */
   static async open({ logs, tables, plain }: LiveFiles, from: Buffer, to: Buffer): Promise<FoundFiles | undefined> {
     const wanted = tables
       .filter(({ smallest, largest }) => compareKeys(largest, from) >= 0 && compareKeys(smallest, to) < 0)
@@ -49,7 +52,7 @@ export class FoundFiles {
     return new FoundFiles(opened, log);
   }
 
-  /** Reads a part of the range. Once: its end closes the files. */
+  /** Scans part of the range. It can be called only once, because the scan closes the files. */
   scan(from: Buffer, to: Buffer): FoundRecords {
     return new FoundRecords(this.tables, this.log, from, to);
   }
@@ -59,16 +62,16 @@ export class FoundFiles {
   }
 }
 
-/** Merges the files. */
+/** A merging iterator over the tables and write-ahead logs. */
 export class FoundRecords {
-  /** Runs that have begun, each at a record that was not given yet: the smallest key first, and of equal ones the newest record. */
+  /** The active runs, ordered by their current key and, for equal keys, newest first. */
   private readonly runs: Run[] = [];
   private last: Buffer | undefined;
   private pageBytes = 0;
-  /** The table that comes next: it is read while the records before it are used. */
+  /** The next table, prefetched while earlier records are being consumed. */
   private ahead: Promise<Buffer> | undefined;
 
-  /** @param tables the one with the smallest key last */
+  /** @param tables sorted by smallest key, descending */
   constructor(
     private readonly tables: OpenTable[],
     log: Run,
@@ -78,7 +81,10 @@ export class FoundRecords {
     this.begin(log);
   }
 
-  /** The next records, at most 1000; none at the end. @throws UnreadableFile */
+  /**
+   * Returns the next page of at most 1000 records, or an empty page at the end.
+   * @throws UnreadableFile
+   */
   async next(): Promise<[key: Buffer, value: Buffer][]> {
     const page: [Buffer, Buffer][] = [];
     this.pageBytes = 0;
@@ -90,7 +96,7 @@ export class FoundRecords {
       this.tables.pop();
       await table.handle.close();
       this.ahead = this.tables.at(-1)?.handle.readFile();
-      // Whoever asks for the table hears of it.
+      // Avoid an unhandled rejection. The error surfaces when the table is awaited.
       this.ahead?.catch(() => undefined);
     }
     return page;
@@ -113,13 +119,13 @@ export class FoundRecords {
     }
   }
 
-  /** Takes what is below `bound` from the runs that have begun. */
+  /** Moves the records below `bound` from the active runs to the page. */
   private take(page: [Buffer, Buffer][], bound: Buffer): void {
     while (!this.isFull(page)) {
       const run = this.runs[0];
       if (run === undefined || compareKeys(run.key, bound) >= 0) return;
       const { key } = run;
-      // The newest record of a key comes first and hides the others.
+      // The newest record of a key comes first and shadows the older ones.
       if (this.last === undefined || !isSameKey(key, this.last)) {
         this.last = key;
         if (!run.deleted) {
@@ -132,7 +138,9 @@ export class FoundRecords {
     }
   }
 
-  /** Moves the first run to its place. Mostly it stays: files of versions hardly overlap. */
+  /**
+   * Moves the first run to its sorted position. It usually stays first, because tables of key versions rarely overlap.
+   */
   private placeFirst(): void {
     const { runs } = this;
     const run = runs[0] as Run;

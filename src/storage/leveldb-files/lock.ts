@@ -1,4 +1,4 @@
-/** Takes a data directory's lock without opening the database in it, which would change its files. */
+/** Locks a data directory without opening its database, which would modify the files. */
 import { mkdir, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { Level } from 'level';
@@ -6,8 +6,9 @@ import { Level } from 'level';
 const LOCK = 'LOCK';
 
 /**
- * A database of its own, empty and soon gone, whose lock file is that of the directory: only LevelDB can take that.
- * @throws whatever LevelDB says when another process has the lock
+ * Runs `act` while holding the directory's lock. Only LevelDB can take that lock, so this opens a temporary empty
+ * database whose LOCK file is a symlink to the real one.
+ * @throws LevelDB's error if another process holds the lock
  */
 export async function withLock<T>(directory: string, act: () => Promise<T>): Promise<T> {
   const empty = path.join(directory, 'locked');

@@ -1,54 +1,59 @@
 /**
- * LevelDB's log files: the write-ahead logs and the manifest. 32 KiB blocks hold fragments: masked CRC-32C, length, type, data; a record is one
- * fragment or several.
+ * LevelDB's log format, used by the write-ahead logs and the manifest. A file consists of 32 KiB blocks of fragments,
+ * each with a masked CRC-32C, a length, a type and data. A record spans one or more fragments.
  */
 import { type FileHandle, open } from 'node:fs/promises';
 import { crc32c, unmask } from './crc32c.js';
 
 export const BLOCK_BYTES = 32_768;
-/** Before the data of a fragment. */
+/** The size of a fragment's header. */
 export const HEADER_BYTES = 7;
-/** Types of fragments; one in the middle of a record has another. */
+/** Fragment types. Any other type is treated as MIDDLE. */
 export const FULL = 1;
 export const FIRST = 2;
 export const LAST = 4;
-/** What a file system leaves zero of what was not written before a power loss comes in these. */
+/** After a power loss, unwritten data reads as zeros in sectors of this size. */
 const SECTOR_BYTES = 512;
-/** Blocks read at once; the event loop turns in between. */
+/** The number of blocks per read. The event loop runs between reads. */
 const READ_BLOCKS = 16;
 
-/** How a log file was found: whole records up to `end`, and after that nothing that can be used. */
+/** The result of reading a log file. It has complete records up to `end`, and nothing usable after that. */
 export interface LogExtent {
   readonly end: number;
-  /** Where the last whole record begins. */
+  /** The offset of the last complete record. */
   readonly last: number;
   readonly size: number;
-  /** Undefined: the file ends there, or with the begin of a record. */
+  /** The first corruption, or undefined if the file ends cleanly or with an incomplete record. */
   readonly fault: LogFault | undefined;
 }
 
-/** Something that is not what was written. */
+/** A corrupt region of a log file. */
 export interface LogFault {
   readonly at: number;
-  /** It looks like what a loss of power leaves: it ends with the file, or a sector of it was never written. */
+  /**
+   * True if it looks like a torn write from a power loss: it reaches the end of the file or has an unwritten sector.
+   */
   readonly torn: boolean;
-  /** More was written after it. */
+  /** True if more data follows the corrupt region. */
   readonly followed: boolean;
 }
 
-/** Called with the first bytes of every record. False: it is not the one that belongs there, and ends the reading. */
+/** Called with the first bytes of each record. Returns false if the record is out of sequence, which stops the read. */
 export type RecordVisitor = (record: Buffer) => boolean;
 
 export interface ReadOptions {
-  /** How many bytes of each record are wanted. */
+  /** How many leading bytes of each record to pass to the visitor. */
   readonly keep: number;
-  /** Where a record begins, or the last one ended, when the file was read before. */
+  /** The offset to resume from. It must be a record boundary from an earlier read. */
   readonly from?: number;
-  /** Trusts a fragment whose last byte is not zero: what was cut from a file to which somebody still writes is zero up to where that one went on. */
+  /**
+   * Only detect truncation, and skip the checksum of fragments with a nonzero last byte. Truncating a file that is
+   * still being written leaves a hole of zeros.
+   */
   readonly cutsOnly?: boolean;
 }
 
-/** Reads up to the first fault. */
+/** Reads records up to the first corruption. */
 export async function readLogFile(file: string, options: ReadOptions, visit: RecordVisitor): Promise<LogExtent> {
   const handle = await open(file);
   try {
@@ -60,14 +65,14 @@ export async function readLogFile(file: string, options: ReadOptions, visit: Rec
 
 async function readBlocks(handle: FileHandle, reader: BlockReader): Promise<LogExtent> {
   let position = reader.end - (reader.end % BLOCK_BYTES);
-  // One more than there are, so that the end is seen.
+  // Read one extra block, so that the end of the file is detected.
   const blocks = 1 + Math.ceil(((await handle.stat()).size - position) / BLOCK_BYTES);
   const buffer = Buffer.allocUnsafe(BLOCK_BYTES * Math.max(1, Math.min(READ_BLOCKS, blocks)));
   for (; ; position += buffer.length) {
     const { bytesRead } = await handle.read(buffer, 0, buffer.length, position);
     for (let at = 0; at < bytesRead; at += BLOCK_BYTES)
       reader.block(buffer.subarray(at, Math.min(at + BLOCK_BYTES, bytesRead)), position + at);
-    // One that was read before may have become shorter.
+    // The file may have been truncated to before the resume offset, so get its real size.
     if (bytesRead < buffer.length)
       return reader.extent(bytesRead > 0 ? position + bytesRead : (await handle.stat()).size);
   }
@@ -79,7 +84,7 @@ class BlockReader {
   private fault: LogFault | undefined;
   private readonly keep: number;
   private readonly cutsOnly: boolean;
-  /** Fragments of the record that has begun; put together once, for a batch may have hundreds. */
+  /** The fragments of the current record. They are concatenated only once, because a batch may have hundreds. */
   private parts: Buffer[] | undefined;
   private bytes = 0;
 
@@ -121,7 +126,7 @@ class BlockReader {
     }
   }
 
-  /** False: it does not follow what came before. */
+  /** Returns false if the fragment or its record is out of sequence. */
   private fragment(type: number, data: Buffer): boolean {
     const begins = type === FULL || type === FIRST;
     if (begins === (this.parts !== undefined)) return false;
@@ -142,13 +147,14 @@ class BlockReader {
 }
 
 /**
- * What a crash tore ends with the file, or has a sector, or the rest of one, that is still zero. Anything else that does not fit its checksum was changed
- * after it was written; so was the length of what ends with the file but would fit if it were shorter.
+ * Distinguishes a torn write from corruption. A torn write reaches the end of the file, or contains a sector (or the
+ * rest of one) that is still zero. Any other checksum mismatch is corruption. So is a fragment that overruns the file
+ * but whose checksum matches at a shorter length, because then its length field is corrupt.
  */
 function tear(block: Buffer, at: number, end: number, checksum: number): Omit<LogFault, 'at'> {
   if (block.length < BLOCK_BYTES && end > block.length && !fitsShorter(block, at + 6, checksum))
     return { torn: true, followed: false };
-  // Blocks begin with a sector.
+  // Blocks are sector-aligned.
   for (let from = at; from < block.length; ) {
     const to = Math.min(block.length, from - (from % SECTOR_BYTES) + SECTOR_BYTES);
     if (isZero(block, from, to)) return { torn: true, followed: !isZero(block, to, block.length) };
@@ -157,7 +163,7 @@ function tear(block: Buffer, at: number, end: number, checksum: number): Omit<Lo
   return { torn: false, followed: true };
 }
 
-/** Whether a fragment that begins at `from` and ends anywhere in the block has the checksum. */
+/** Returns true if the checksum matches a fragment that starts at `from` and ends anywhere in the block. */
 function fitsShorter(block: Buffer, from: number, checksum: number): boolean {
   let found = 0;
   for (let at = from; at < block.length; at++) {

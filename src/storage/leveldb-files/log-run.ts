@@ -1,4 +1,6 @@
-/** The records of write-ahead logs, sorted; of each up to its first fault. LevelDB lets them grow to a few MiB only. */
+/**
+ * The records of the write-ahead logs, each up to its first corruption, sorted in memory. The logs are only a few MiB.
+ */
 import { Bytes } from './bytes.js';
 import { readLogFile } from './log-file.js';
 import { compareKeys, type Run } from './run.js';
@@ -16,12 +18,12 @@ export class LogRun implements Run {
 
   private readonly records: readonly LogRecord[];
 
-  /** @param records are sorted in place */
+  /** @param records sorted in place */
   constructor(records: LogRecord[]) {
     this.records = records.sort((a, b) => compareKeys(a.key, b.key) || b.sequence - a.sequence);
   }
 
-  /** Those with from ≤ key < to. */
+  /** Reads the records with keys in [from, to). */
   static async read(files: readonly string[], from: Buffer, to: Buffer): Promise<LogRun> {
     const records: LogRecord[] = [];
     for (const file of files) {
@@ -51,14 +53,18 @@ export class LogRun implements Run {
   }
 }
 
-/** What a batch holds. @throws UnreadableFile */
+/**
+ * Decodes the operations of a LevelDB write batch.
+ * @throws UnreadableFile
+ */
 export function* recordsOf(batch: Buffer): Generator<LogRecord> {
   if (batch.length < BATCH_HEADER_BYTES) return;
   let sequence = Number(batch.readBigUInt64LE(0));
   const operations = new Bytes(batch.subarray(BATCH_HEADER_BYTES));
   while (!operations.ended) {
     const type = operations.varint();
-    if (type !== PUT && type !== DELETED) throw new UnreadableFile(`a write-ahead log has an unknown entry ${type}`);
+    if (type !== PUT && type !== DELETED)
+      throw new UnreadableFile(`a write-ahead log has an unknown record type ${type}`);
     const key = operations.text();
     yield { key, value: type === PUT ? operations.text() : NOTHING, sequence: sequence++, deleted: type === DELETED };
   }

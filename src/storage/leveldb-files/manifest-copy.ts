@@ -1,14 +1,17 @@
 /**
- * A copy of the manifest: the database keeps only one, and without it nobody knows which tables count. It is behind by what the database has done since the
- * last look, which its tables and logs then show.
+ * Maintains a backup copy of the manifest. LevelDB keeps only one, and without it the set of live tables is unknown.
+ * The copy lags by whatever LevelDB has done since the last check, which the tables and logs then reveal.
  */
 import { appendFile, type FileHandle, open, readFile, rm } from 'node:fs/promises';
 
-/** So much of what was copied is compared at each look: what is cut from a file to which somebody writes on is zero up to where that one went on. */
+/**
+ * Each check compares this many trailing bytes, because truncating a file that is still being written leaves a hole of
+ * zeros.
+ */
 const TAIL_BYTES = 64;
 
 export class ManifestCopy {
-  /** So much of the manifest is copied. */
+  /** The number of manifest bytes copied so far. */
   length = 0;
   private tail = Buffer.alloc(0);
 
@@ -17,7 +20,7 @@ export class ManifestCopy {
     private readonly copy: string,
   ) {}
 
-  /** Copies what is new, or writes back what was cut. Returns whether it had to do that. */
+  /** Copies new manifest data, or restores the manifest if it was truncated. Returns true if it had to be restored. */
   async follow(): Promise<boolean> {
     const handle = await open(this.manifest, 'r+');
     try {
@@ -43,7 +46,7 @@ export class ManifestCopy {
       this.length += added.length;
       this.tail = Buffer.from(Buffer.concat([this.tail, added]).subarray(-TAIL_BYTES));
     } catch {
-      // It is a help only: begun anew when there is room.
+      // The copy is best effort. Start over on the next call.
       this.length = 0;
       this.tail = Buffer.alloc(0);
     }

@@ -1,4 +1,4 @@
-/** The manifest: a log of changes to the set of tables, and of which write-ahead logs are in tables by now. */
+/** Parses LevelDB's manifest, a log of version edits that determines the live tables and write-ahead logs. */
 import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { Bytes } from './bytes.js';
@@ -6,10 +6,10 @@ import { type LogExtent, readLogFile } from './log-file.js';
 import { CURRENT, numberOf } from './names.js';
 import { isMissing, UnreadableFile } from './unreadable.js';
 
-/** What the database adds to a key: a sequence number and a type. */
+/** The size of the trailer that LevelDB appends to a user key: a sequence number and a type. */
 export const KEY_TRAILER_BYTES = 8;
 
-/** Fields of a change by tag. */
+/** The field tags of a version edit. */
 const Tag = {
   comparator: 1,
   log: 2,
@@ -22,32 +22,38 @@ const Tag = {
 } as const;
 
 export interface Manifest {
-  /** The tables that the database consists of, by number. */
+  /** The live tables by file number. */
   readonly tables: ReadonlyMap<number, TableEntry>;
-  /** The oldest write-ahead log that is not in tables yet: it must be there. 0: there is none yet. */
+  /**
+   * The oldest write-ahead log that has not been flushed to a table and must therefore exist, or 0 if there is none
+   * yet.
+   */
   readonly firstLog: number;
-  /** No record of a log that is not in tables yet can have a number above the next one. */
+  /** The last sequence number in the manifest. The first live log must start at or below this number plus one. */
   readonly lastSequence: number;
-  /** Whether the write-ahead log of that number is not in tables yet. */
+  /** Returns true if the write-ahead log with this number has not been flushed to a table yet. */
   isLive(log: number): boolean;
 }
 
 export interface TableEntry {
   readonly bytes: number;
-  /** First and last key as they were given. */
+  /** The smallest and largest user keys. */
   readonly smallest: Buffer;
   readonly largest: Buffer;
-  /** The first key as the table has it: no other table begins with it. */
+  /** The smallest internal key, including its trailer. It uniquely identifies the table. */
   readonly first: Buffer;
 }
 
-/** Undefined when there is no database yet, or nothing says which manifest counts. @throws UnreadableFile */
+/**
+ * Returns undefined if there is no database yet, or CURRENT is missing or invalid.
+ * @throws UnreadableFile
+ */
 export async function readManifest(directory: string): Promise<Manifest | undefined> {
   const name = await currentManifest(path.join(directory, CURRENT));
   return name === undefined ? undefined : await readManifestFile(path.join(directory, name));
 }
 
-/** The name that the file holds. */
+/** Returns the manifest name stored in a CURRENT file, or undefined if the file is missing or invalid. */
 export async function currentManifest(file: string): Promise<string | undefined> {
   const [name = '', rest] = (await readFile(file, 'latin1').catch(() => '')).split('\n');
   return rest === '' && numberOf('manifest', name) !== undefined ? name : undefined;
@@ -58,11 +64,11 @@ export function readManifestFile(file: string): Promise<Manifest> {
   return new ManifestReader(file).read();
 }
 
-/** Reads a manifest to which a running database may append. */
+/** Incrementally reads a manifest that a running database may be appending to. */
 export class ManifestReader {
   private readonly name: string;
   private readonly state: State;
-  /** Where the last change ends that was read. */
+  /** The end offset of the last version edit read. */
   end = 0;
   private size = -1;
 
@@ -71,15 +77,18 @@ export class ManifestReader {
     this.state = new State(this.name);
   }
 
-  /** As it is now; only what was appended is read again. @throws UnreadableFile */
+  /**
+   * Returns the current state, reading only what was appended since the last call.
+   * @throws UnreadableFile
+   */
   async read(): Promise<Manifest> {
     if (this.size === (await sizeOf(this.file))) return this.state;
     const { end, size, fault } = await this.readOn();
-    if (size < this.end) throw new UnreadableFile(`the database's file ${this.name} was cut after ${size} bytes`);
+    if (size < this.end) throw new UnreadableFile(`database file ${this.name} was truncated to ${size} bytes`);
     this.end = end;
     if (fault && (!fault.torn || fault.followed))
-      throw new UnreadableFile(`the database's file ${this.name} is damaged at byte ${fault.at}`);
-    if (!this.state.isComplete) throw new UnreadableFile(`the database's file ${this.name} ends after ${size} bytes`);
+      throw new UnreadableFile(`database file ${this.name} is corrupt at byte ${fault.at}`);
+    if (!this.state.isComplete) throw new UnreadableFile(`database file ${this.name} ends after ${size} bytes`);
     this.size = size;
     return this.state;
   }
@@ -93,7 +102,7 @@ export class ManifestReader {
       return await readLogFile(this.file, { keep: Number.MAX_SAFE_INTEGER, from: this.end }, visit);
     } catch (error) {
       if (!isMissing(error)) throw error;
-      throw new UnreadableFile(`the database's file ${this.name} is missing`);
+      throw new UnreadableFile(`database file ${this.name} is missing`);
     }
   }
 }
@@ -102,13 +111,13 @@ async function sizeOf(file: string): Promise<number | undefined> {
   return (await stat(file).catch(() => undefined))?.size;
 }
 
-/** What the changes so far add up to. */
+/** The result of applying all version edits read so far. */
 class State implements Manifest {
   readonly tables = new Map<number, TableEntry>();
   firstLog = 0;
   lastSequence = 0;
   private previousLog = 0;
-  /** The first change may only list the tables. */
+  /** Required fields not seen yet. The first version edit may list only the tables. */
   private readonly missing = new Set<number>([Tag.log, Tag.nextFile, Tag.sequence]);
 
   constructor(private readonly name: string) {}
@@ -159,15 +168,15 @@ class State implements Manifest {
           break;
         }
         default:
-          throw new UnreadableFile(`the database's file ${this.name} has an unknown entry ${tag}`);
+          throw new UnreadableFile(`database file ${this.name} has an unknown tag ${tag}`);
       }
     }
-    // A table that moves to another level is deleted and added by one change.
+    // Apply additions last, because one edit both deletes and adds a table that moves to another level.
     for (const [number, range] of added) this.tables.set(number, range);
   }
 }
 
-/** A key as it was given. */
+/** Strips the trailer from an internal key. */
 function userKey(key: Buffer): Buffer {
   return key.subarray(0, Math.max(0, key.length - KEY_TRAILER_BYTES));
 }

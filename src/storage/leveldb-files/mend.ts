@@ -1,6 +1,6 @@
 /**
- * Puts right what can be put right before LevelDB opens its files. First it finds out all of it, and only when that leads to a database that is whole, or
- * was whole once, it changes something.
+ * Repairs the data directory before LevelDB opens it. It plans the whole repair first, and changes files only if the
+ * result is the current state or an earlier consistent one.
  */
 import { copyFile, link, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -15,23 +15,26 @@ import { hasCode, isMissing, UnreadableFile } from './unreadable.js';
 import { filesOf, liveTables, verifyTables } from './verify.js';
 import { type LogPrefix, readPrefix } from './write-ahead.js';
 
-/** What was replaced or left out, until a later start has found all well. */
+/** The quarantine directory for replaced and discarded files. It is deleted once a later start finds no problems. */
 const ASIDE = 'aside';
-/** Tells starts that come before the first synced write of the loss that this one found. */
+/** The data loss marker. It preserves the loss across restarts until the store has recorded it in a synced write. */
 const LOST = 'lost';
 
-/** What a start would do with a directory. */
+/** The repair plan for a data directory. */
 export interface Examination {
-  /** The manifest that counts. */
+  /** The manifest to use. */
   readonly manifest: FoundManifest;
-  /** Logs whose names are missing, or are now those of lesser files, and have a second one. */
+  /** Write-ahead logs to restore from their hard links, because the original is missing or shorter. */
   readonly restorable: readonly string[];
-  /** The logs that are not in tables yet, by number. */
+  /** The numbers of the live write-ahead logs. */
   readonly logs: readonly number[];
   readonly prefix: LogPrefix;
 }
 
-/** Changes nothing. @throws UnreadableFile when there is no way to a database that is, or was, whole */
+/**
+ * Plans a repair without changing anything.
+ * @throws UnreadableFile if no consistent state can be recovered
+ */
 export async function examine(directory: string): Promise<Examination> {
   const synced = await readNote(directory);
   const links = new SecondNames(directory);
@@ -54,7 +57,10 @@ export async function examine(directory: string): Promise<Examination> {
   return { manifest: found, restorable, logs: [...logs.keys()], prefix };
 }
 
-/** Whoever calls it has the directory's lock. @throws UnreadableFile as examine does, and has changed nothing then */
+/**
+ * Repairs the directory. The caller must hold its lock.
+ * @throws UnreadableFile if no consistent state can be recovered, in which case nothing was changed
+ */
 export async function mend(directory: string): Promise<void> {
   const { manifest, restorable, logs, prefix } = await examine(directory);
   const links = new SecondNames(directory);
@@ -65,22 +71,22 @@ export async function mend(directory: string): Promise<void> {
   }
   for (const name of restorable) await links.restore(name);
   const file = path.join(directory, manifest.name);
-  if (manifest.from === 'second name') await links.restore(manifest.name);
+  if (manifest.from === 'hard link') await links.restore(manifest.name);
   if (manifest.from === 'copy') await replaceFile(file, await readFile(links.copyOf(manifest.name)));
   const current = path.join(directory, CURRENT);
   if ((await currentManifest(current)) !== manifest.name) await replaceFile(current, `${manifest.name}\n`);
   if (prefix.cut) {
     const { log, at } = prefix.cut;
-    // The last one first: what is left has no gap at any moment.
+    // Remove the newest log first, so that a crash never leaves a gap.
     for (const later of logs.filter((number) => number > log).reverse()) await putAside(directory, later, undefined);
     await putAside(directory, log, at);
   }
-  // It tells of what is lost. The loss itself is noted.
+  // The sync marker refers to the lost data. The loss marker now replaces it.
   if (prefix.loss !== undefined) await rm(path.join(directory, NOTE), { force: true });
   await syncDirectory(directory);
 }
 
-/** What an earlier start or this one has found to be lost, until the store has written that it knows. */
+/** Returns the description in the data loss marker, or undefined if there is none. */
 export async function readLoss(directory: string): Promise<string | undefined> {
   return readFile(path.join(directory, LOST), 'utf8').catch((error: unknown) => {
     if (isMissing(error)) return undefined;
@@ -92,7 +98,7 @@ export function forgetLoss(directory: string): Promise<void> {
   return rm(path.join(directory, LOST), { force: true });
 }
 
-/** All is well: nobody needs any more what was put aside. */
+/** Deletes the quarantined files. */
 export function forgetAside(directory: string): Promise<void> {
   return rm(path.join(directory, ASIDE), { recursive: true, force: true });
 }
@@ -100,10 +106,10 @@ export function forgetAside(directory: string): Promise<void> {
 interface FoundManifest {
   readonly name: string;
   readonly manifest: Manifest;
-  readonly from: 'name' | 'second name' | 'copy';
+  readonly from: 'name' | 'hard link' | 'copy';
 }
 
-/** The newest that is named; an older one would bring an earlier state back. */
+/** Finds the newest manifest that CURRENT or its copy names. An older one would silently restore an earlier state. */
 async function findManifest(
   directory: string,
   names: readonly string[],
@@ -112,10 +118,10 @@ async function findManifest(
   const links = new SecondNames(directory);
   const said = [await currentManifest(path.join(directory, CURRENT)), await currentManifest(links.of(CURRENT))];
   const name = newest(said.filter((one) => one !== undefined)) ?? (await newestWhole(directory, names));
-  if (name === undefined) throw new UnreadableFile(`the database's files ${CURRENT} and MANIFEST are missing`);
+  if (name === undefined) throw new UnreadableFile(`database files ${CURRENT} and MANIFEST are missing`);
   const places = [
     ['name', path.join(directory, name)],
-    ['second name', links.of(name)],
+    ['hard link', links.of(name)],
     ['copy', links.copyOf(name)],
   ] as const;
   let withoutLog: FoundManifest | undefined;
@@ -125,7 +131,7 @@ async function findManifest(
       const manifest = await readManifestFile(file);
       liveTables(manifest, tables);
       const found = { name, manifest, from };
-      // One that was cut names a log that is in a table since.
+      // A truncated manifest names a log that has since been flushed and deleted, so prefer one whose log exists.
       if (manifest.firstLog === 0 || logs.has(manifest.firstLog)) return found;
       withoutLog ??= found;
     } catch (error) {
@@ -141,7 +147,7 @@ function newest(manifests: readonly string[]): string | undefined {
   return [...numbered('manifest', manifests).values()].at(-1);
 }
 
-/** LevelDB deletes all but one. When it was ended before that, both fit, unless the newer one is not complete. */
+/** Returns the newest complete manifest. There can be two if LevelDB was killed before it deleted the old one. */
 async function newestWhole(directory: string, names: readonly string[]): Promise<string | undefined> {
   for (const name of [...numbered('manifest', names).values()].reverse()) {
     const manifest = await readManifestFile(path.join(directory, name)).catch((error: unknown) => {
@@ -152,7 +158,7 @@ async function newestWhole(directory: string, names: readonly string[]): Promise
   return undefined;
 }
 
-/** How much of a log can be read; -1: it is not there. */
+/** Returns the length of a log's readable prefix, or -1 if the file does not exist. */
 async function wholeBytes(file: string): Promise<number> {
   try {
     return (await readLogFile(file, { keep: 0 }, () => true)).end;
@@ -162,7 +168,7 @@ async function wholeBytes(file: string): Promise<number> {
   }
 }
 
-/** Leaves the first `keep` bytes of a log; undefined: not even its name. */
+/** Quarantines a log and truncates the original to `keep` bytes, or deletes it if `keep` is undefined. */
 async function putAside(directory: string, log: number, keep: number | undefined): Promise<void> {
   const name = nameOf('log', log);
   const file = path.join(directory, name);
@@ -175,7 +181,9 @@ async function putAside(directory: string, log: number, keep: number | undefined
   await new SecondNames(directory).forget(name);
 }
 
-/** The database deletes tables that its manifest does not list. After a loss they may be of use. */
+/**
+ * Quarantines the tables that the manifest does not list. LevelDB would delete them, but they may help after data loss.
+ */
 async function keepUnlisted(directory: string, { tables }: Manifest): Promise<void> {
   for (const [number, name] of numbered('table', await readdir(directory)))
     if (!tables.has(number)) await copyAside(directory, name, name);
@@ -184,7 +192,7 @@ async function keepUnlisted(directory: string, { tables }: Manifest): Promise<vo
 async function copyAside(directory: string, name: string, as: string): Promise<void> {
   const [file, aside] = [path.join(directory, name), path.join(directory, ASIDE, as)];
   await mkdir(path.dirname(aside), { recursive: true, mode: 0o700 });
-  // An earlier start may have been ended here: the first copy has the most.
+  // Keep an existing copy from an interrupted repair, because it is the most complete one.
   await link(file, aside).catch((error: unknown) => {
     if (!hasCode(error, 'ENOENT', 'EEXIST')) return copyFile(file, aside);
   });

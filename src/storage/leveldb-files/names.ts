@@ -1,4 +1,7 @@
-/** Names of the database's files: `000012.log`, `000015.ldb`, `MANIFEST-000011`. Numbers only rise, whatever they name. */
+/**
+ * LevelDB's file names, such as `000012.log`, `000015.ldb` and `MANIFEST-000011`. All kinds share one increasing
+ * counter.
+ */
 export type FileKind = 'log' | 'table' | 'manifest';
 
 const patterns: Readonly<Record<FileKind, RegExp>> = {
@@ -15,13 +18,13 @@ export function nameOf(kind: FileKind, number: number): string {
   return `${digits}.${kind === 'log' ? 'log' : 'ldb'}`;
 }
 
-/** Undefined: it is no file of this kind. */
+/** Returns undefined if the name is not of this kind. */
 export function numberOf(kind: FileKind, name: string): number | undefined {
   const digits = patterns[kind].exec(name)?.[1];
   return digits === undefined ? undefined : Number(digits);
 }
 
-/** The names of a kind by number, the smallest first. */
+/** Returns the names of one kind, keyed by file number in ascending order. */
 export function numbered(kind: FileKind, names: readonly string[]): ReadonlyMap<number, string> {
   const found: [number, string][] = [];
   for (const name of names) {

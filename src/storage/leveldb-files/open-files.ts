@@ -1,4 +1,6 @@
-/** Opens a database's files before the database does: verifies them, and can read the machine's records from them. */
+/**
+ * Verifies the database files before LevelDB opens them, and keeps them open for loading the state machine directly.
+ */
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import type { FoundPage, Scan } from '../disk.js';
@@ -8,20 +10,23 @@ import { hasThreads, ThreadReader } from './thread-reader.js';
 import { UnreadableFile } from './unreadable.js';
 import { verifyFiles } from './verify.js';
 
-/** Fewer files are verified sooner than threads have started. */
+/** With fewer files than this, verifying on the main thread is faster than starting worker threads. */
 const FILES_FOR_THREADS = 32;
-/** So often a directory may change while it is read, by the process of a member that is started while it still runs. */
+/** Read attempts if the directory keeps changing, which happens when the member's previous process is still running. */
 const TRIES = 5;
 
-/** They are read once. */
+/** Open database files. They can be scanned only once. */
 export interface Files {
   scan(from: Buffer, to: Buffer): Scan<FoundPage>;
   close(): Promise<void>;
 }
 
-/** The files of a database that were verified before it is opened. */
+/** Database files that were verified before LevelDB opened them. */
 export interface Verified {
-  /** Hands them over, as they are now. Once. Undefined: only the database itself can read the records. */
+  /**
+   * Hands the files over, verifying them again if they have changed. Call it once. Undefined if only LevelDB can read
+   * them.
+   */
   take(): Promise<Files | undefined>;
 }
 
@@ -32,7 +37,7 @@ export class VerifiedFiles implements Verified {
     private files: Files | undefined,
   ) {}
 
-  /** @throws UnreadableFile when something was changed after it was written */
+  /** @throws UnreadableFile if a file is missing or corrupt */
   static async open(directory: string): Promise<VerifiedFiles> {
     const { state, found } = await readUnchanged(
       () => stateOf(directory),
@@ -43,7 +48,7 @@ export class VerifiedFiles implements Verified {
 
   async take(): Promise<Files | undefined> {
     const { files } = this;
-    // They hold much, and whoever has this object may keep it.
+    // Drop the reference: the files use a lot of memory, and the caller may retain this object.
     this.files = undefined;
     if ((await stateOf(this.directory)) === this.state) return files;
     await files?.close();
@@ -51,7 +56,9 @@ export class VerifiedFiles implements Verified {
   }
 }
 
-/** Reads again when that failed while the state changed: files that are deleted or half written meanwhile are no damage. */
+/**
+ * Retries a failed read if the directory changed meanwhile. Concurrently deleted or half-written files are not corrupt.
+ */
 export async function readUnchanged<T>(
   stateNow: () => Promise<string>,
   read: () => Promise<T>,
@@ -71,7 +78,7 @@ async function openFiles(directory: string): Promise<Files | undefined> {
     try {
       return await ThreadReader.open(directory, machineRange);
     } catch (error) {
-      // What kept the threads from it may not keep this one, and if it does it says so.
+      // For any other error, fall back to the main thread, which reports the error if it recurs.
       if (error instanceof UnreadableFile) throw error;
     }
   }
@@ -82,7 +89,9 @@ function namesIn(directory: string): Promise<string[]> {
   return readdir(directory).catch(() => []);
 }
 
-/** Whatever a database writes changes the names of its files, or the sizes of its logs and of the manifest. */
+/**
+ * Returns a fingerprint of the directory. Every LevelDB write changes a file name or the size of a log or the manifest.
+ */
 async function stateOf(directory: string): Promise<string> {
   const names = (await namesIn(directory)).filter((name) => /\.(?:ldb|log)$|^MANIFEST/.test(name)).sort();
   const sizes = names.map(async (name) => {

@@ -1,4 +1,4 @@
-/** Pages of records as few large pieces of memory, which threads hand over without copying them. */
+/** Packs pages of records into a few large buffers that can be transferred between threads without copying. */
 import { asBuffer } from '../../base/bytes.js';
 import { keyBytes, revision } from '../../base/ids.js';
 import { RESERVED_ROOT } from '../../base/ranges.js';
@@ -11,8 +11,9 @@ import { VersionFields, versionOf } from '../version-record.js';
 import type { PackedPage, PackedRecords, PackedVersions } from './reading.js';
 
 /**
- * Versions are decoded, unless something about one is strange: the records then go as they are, to whoever can say what. Only those under the reserved
- * root have their values: into others the machine does not look, and they are most of the bytes.
+ * Packs a page as decoded versions if possible. If any record is not a valid version, packs the raw records so that the
+ * main thread can handle them. Values are included only under the reserved prefix, because the state machine ignores
+ * the others while loading and they are most of the data.
  */
 export function pack(page: readonly DiskRecord[]): PackedPage {
   return packVersions(page) ?? packRecords(page);
@@ -22,7 +23,7 @@ export function unpack(page: PackedPage): FoundPage {
   return 'numbers' in page ? unpackVersions(page) : unpackRecords(page);
 }
 
-/** The memory that it consists of. */
+/** Returns the buffers of a page. */
 export function partsOf(page: PackedPage): readonly (Uint8Array | Uint32Array | Float64Array)[] {
   return [page.bytes, 'numbers' in page ? page.numbers : page.ends];
 }
@@ -60,7 +61,7 @@ function unpackRecords({ bytes, ends }: PackedRecords): DiskRecord[] {
 }
 
 const fields = new VersionFields();
-/** The numbers of a version. Key, value and lease lie from one place to another. */
+/** The layout of one version in `numbers`. The key, value and lease are given as byte ranges. */
 const Field = {
   revision: 0,
   sub: 1,
@@ -76,7 +77,7 @@ const Field = {
 } as const;
 const FIELDS = 11;
 
-/** Page after page is laid out here, and then copied as it is long. */
+/** A reusable buffer for packing. Each page is copied out at its exact length. */
 let scratch = new Uint8Array(0);
 
 function packVersions(page: readonly DiskRecord[]): PackedVersions | undefined {
@@ -117,7 +118,7 @@ function isLookedInto(value: Uint8Array, keyFrom: number): boolean {
   return true;
 }
 
-/** Leaves the places in `fields`. */
+/** Returns true if the version can be decoded, and leaves its offsets in `fields`. */
 function isReadable(value: Uint8Array): boolean {
   try {
     fields.read(value);

@@ -1,4 +1,4 @@
-/** The program of a thread that verifies LevelDB's files, and reads, checks and decodes records while the member builds its index of those before. */
+/** A worker thread that verifies LevelDB's files and decodes records while the main thread builds the index. */
 import { once } from 'node:events';
 import { parentPort, workerData } from 'node:worker_threads';
 import { present } from '../../base/assert.js';
@@ -8,7 +8,7 @@ import { AHEAD_BYTES, type Failure, type Taken, type Task, type Verdict } from '
 import { UnreadableFile } from './unreadable.js';
 import { verifyFiles } from './verify.js';
 
-const port = present(parentPort, 'this is the program of a thread');
+const port = present(parentPort, 'this module must run in a worker thread');
 let ahead = 0;
 
 try {

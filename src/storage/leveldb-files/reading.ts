@@ -1,40 +1,43 @@
-/** What a member and its threads that read LevelDB's files (reading-thread.ts) say to each other. */
+/** The messages between the main thread and the worker threads that read LevelDB's files (reading-thread.ts). */
 import type { Share } from './verify.js';
 
-/** Given to a thread when it starts: it verifies its share of the files, and opens those that have some of the range. */
+/** A worker's input. The worker verifies its share of the files and opens the ones that overlap the range. */
 export interface Task {
   readonly directory: string;
   readonly share: Share;
-  /** Undefined: it has nothing to read. */
+  /** The key range to read, or undefined if the worker only verifies. */
   readonly range: readonly [from: Uint8Array, to: Uint8Array] | undefined;
 }
 
-/** Its first message, unless it fails. `readable`: as far as it knows the range can be read from the files; else only the database itself can. */
+/** A worker's first message, unless it fails. If `readable` is false, the range must be read through LevelDB. */
 export interface Verdict {
   readonly readable: boolean;
 }
 
-/** Then the pages of the range, in order; an empty one is the last. It is no further ahead than AHEAD_BYTES, and is told how many were taken. */
+/**
+ * Flow control: the number of bytes that the main thread has consumed. The worker sends pages in order, ending with an
+ * empty one, and stays at most AHEAD_BYTES ahead.
+ */
 export type Taken = number;
 export const AHEAD_BYTES = 32 * 1024 * 1024;
 
-/** Its last message. */
+/** A worker's final message if it fails. */
 export interface Failure {
   readonly failed: string;
-  /** The files do not hold what was written. */
+  /** True if a file is missing or corrupt. */
   readonly unreadable: boolean;
-  /** Of the system. */
+  /** The system error code, if any. */
   readonly code: string | undefined;
 }
 
-/** Keys and values as they are stored, one after the other. */
+/** Raw keys and values, concatenated. */
 export interface PackedRecords {
   readonly bytes: Uint8Array;
-  /** Where each ends. */
+  /** The end offset of each key and value. */
   readonly ends: Uint32Array;
 }
 
-/** Versions of keys: what they say in bytes, one after the other, and of each some numbers (packing.ts). */
+/** Decoded key versions: their byte fields concatenated, plus a fixed set of numbers per version (packing.ts). */
 export interface PackedVersions {
   readonly generation: number;
   readonly bytes: Uint8Array;

@@ -1,13 +1,13 @@
-/** Records of the database in the order of their keys, as one of its files has them. */
+/** An iterator over a sorted run of records from one table or from the write-ahead logs. */
 export interface Run {
-  /** Of the record that it stands at. */
+  /** The key and value of the current record. */
   readonly key: Buffer;
   readonly value: Buffer;
-  /** Of two records with one key the one with the higher number counts. */
+  /** LevelDB's sequence number. Of two records with the same key, the one with the higher number wins. */
   readonly sequence: number;
-  /** The record says that there is none with this key. */
+  /** True if the record is a tombstone. */
   readonly deleted: boolean;
-  /** Goes to the next record, at first to the first one; false at the end. */
+  /** Advances to the next record, or to the first one on the first call. Returns false at the end. */
   next(): boolean;
 }
 
@@ -20,7 +20,7 @@ export function compareKeys(a: Uint8Array, b: Uint8Array): number {
   return a.length - b.length;
 }
 
-/** Neighbours differ in their last bytes. */
+/** Compares from the end, because adjacent keys usually differ in their last bytes. */
 export function isSameKey(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false;
   for (let i = a.length - 1; i >= 0; i--) if (a[i] !== b[i]) return false;

@@ -1,4 +1,4 @@
-/** The files of a database that runs: whether all that it needs are still there, and what can be put right. */
+/** Monitors the files of a running database, and restores deleted or truncated ones where possible. */
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { replaceFile } from '../../base/replace-file.js';
@@ -10,16 +10,16 @@ import { SecondNames } from './second-names.js';
 import { SyncNote } from './sync-note.js';
 import { isMissing, UnreadableFile } from './unreadable.js';
 
-/** What a look has found. */
+/** The result of one check. */
 export interface FilesFound {
-  /** Names that were missing, or named another file, and are back. */
+  /** The files that were missing or replaced and have been restored. */
   readonly restored: readonly string[];
-  /** The log that lacks something which only the database still has: it must write it out. */
+  /** The write-ahead log that was truncated, if any. Its data is only in the memtable, which must be flushed. */
   readonly cut: string | undefined;
 }
 
 export class RunningFiles {
-  /** Where the last record of the log begins, as far as it was looked at. */
+  /** The log checked last, and the offset of its last verified record. */
   private seen = { log: 0, last: 0 };
 
   private constructor(
@@ -31,11 +31,11 @@ export class RunningFiles {
     private readonly manifestCopy: ManifestCopy,
   ) {}
 
-  /** Of a database that has just been opened: it has made a new log and a new manifest. */
+  /** Call this right after LevelDB has opened, when it has just created a new log and a new manifest. */
   static async open(directory: string): Promise<RunningFiles> {
     const links = new SecondNames(directory);
     const name = await currentManifest(path.join(directory, CURRENT));
-    if (name === undefined) throw new UnreadableFile(`the database's file ${CURRENT} is missing`);
+    if (name === undefined) throw new UnreadableFile(`database file ${CURRENT} is missing`);
     await links.give(name);
     await links.copyCurrent(name);
     const note = await SyncNote.open(directory, links);
@@ -44,12 +44,12 @@ export class RunningFiles {
     const copy = new ManifestCopy(file, links.copyOf(name));
     await copy.follow();
     const running = new RunningFiles(directory, links, note, name, manifest, copy);
-    // They would bring an earlier state back.
+    // Remove stale hard links, which could otherwise restore an earlier state.
     await running.forgetOld(await manifest.read());
     return running;
   }
 
-  /** @throws UnreadableFile when something is lost */
+  /** @throws UnreadableFile if data has been lost */
   async look(): Promise<FilesFound> {
     const names = await readdir(this.directory);
     const restored: string[] = [];
@@ -65,34 +65,40 @@ export class RunningFiles {
     if (state === 'restored') restored.push(log);
     await this.note.keepNote();
     const manifest = await this.manifest.read();
-    // A log may go when the copy of the manifest says so, too.
+    // Remove a log's hard link only once the manifest copy also shows that the log is obsolete.
     if (this.manifestCopy.length >= this.manifest.end) await this.forgetOld(manifest);
     return { restored, cut: state === 'cut' ? log : undefined };
   }
 
   async close(): Promise<void> {
-    // Nobody writes any more: it is complete.
+    // The database is closed, so this copy of the manifest is final.
     await this.manifestCopy.follow().catch(() => undefined);
     await this.note.close();
   }
 
-  /** Whether the name had to be put back. @throws UnreadableFile when that is not possible */
+  /**
+   * Restores a file from its hard link if necessary, and returns true if it did.
+   * @throws UnreadableFile if the file cannot be restored
+   */
   private async restore(name: string): Promise<boolean> {
     if (await this.links.isIntact(name)) return false;
     if (await this.links.restore(name)) return true;
-    throw new UnreadableFile(`the database's file ${name} was deleted`);
+    throw new UnreadableFile(`database file ${name} was deleted`);
   }
 
-  /** @param names as they were before the manifest is read: what is deleted is out of the manifest by then */
+  /**
+   * @param names the directory listing from before the manifest is read, so obsolete tables are no longer in the
+   * manifest
+   */
   private async lookAtTables(names: readonly string[]): Promise<void> {
     const there = numbered('table', names);
     for (const table of [...(await this.manifest.read()).tables.keys()]) {
       if (there.has(table)) continue;
       const name = nameOf('table', table);
-      // It may be newer than the names, or have been deleted since.
+      // The table may be newer than the listing, or may have become obsolete since the manifest was read.
       const found = await stat(path.join(this.directory, name)).catch(asMissing);
       if (!found && (await this.manifest.read()).tables.has(table))
-        throw new UnreadableFile(`the database's file ${name} was deleted`);
+        throw new UnreadableFile(`database file ${name} was deleted`);
     }
   }
 
@@ -102,7 +108,7 @@ export class RunningFiles {
     if (!(await isLive())) return 'intact';
     const isThere = await this.links.isIntact(name);
     if (isThere && !(await this.isCut(number, length))) return 'intact';
-    // It may have been deleted because it is in a table now.
+    // LevelDB itself may have deleted the log after flushing it to a table.
     if (!(await isLive())) return 'intact';
     return !isThere && (await this.links.restore(name)) ? 'restored' : 'cut';
   }

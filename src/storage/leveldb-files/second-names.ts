@@ -1,7 +1,7 @@
 /**
- * Second names (hard links) of the write-ahead logs and the manifest, and a copy of CURRENT, in a folder that no cleaner of `*.log` looks for. A file whose
- * name is deleted is still there under the other one. They are a help only: where there is no room for them, or the file system has no hard links, there are
- * none.
+ * Protects against accidental deletion, such as by a cleanup job for `*.log` files. Keeps hard links to the write-ahead
+ * logs and the manifest, and a copy of CURRENT, in a subdirectory under names that such jobs do not match. This is best
+ * effort: it is skipped if the disk is full or the file system has no hard links.
  */
 import type { Stats } from 'node:fs';
 import { link, mkdir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
@@ -17,22 +17,22 @@ export class SecondNames {
     this.folder = path.join(directory, SecondNames.folder);
   }
 
-  /** The names of files that have a second one. */
+  /** Returns the original names of the files that have a hard link. */
   async list(): Promise<string[]> {
     return (await readdir(this.folder).catch(() => [])).map((name) => (/^\d+$/.test(name) ? `${name}.log` : name));
   }
 
-  /** Where a file is under its second name. */
+  /** Returns the path of a file's hard link. */
   of(name: string): string {
     return path.join(this.folder, numberOf('log', name) === undefined ? name : path.basename(name, '.log'));
   }
 
-  /** Where the copy of a manifest is. */
+  /** Returns the path of a manifest's backup copy. */
   copyOf(manifest: string): string {
     return path.join(this.folder, `${manifest}.copy`);
   }
 
-  /** Gives a file its second name, and takes that from any other file. */
+  /** Creates a file's hard link, replacing a link that points to another file. */
   async give(name: string): Promise<void> {
     const [file, second] = [path.join(this.directory, name), this.of(name)];
     const [first, other] = await Promise.all([statOf(file), statOf(second)]);
@@ -44,7 +44,10 @@ export class SecondNames {
     } catch {}
   }
 
-  /** @param manifest the name that CURRENT holds; that file is replaced and not written to, so a second name would keep the old one */
+  /**
+   * Writes a copy of CURRENT. A hard link would go stale, because LevelDB replaces that file instead of writing to it.
+   * @param manifest the manifest name that CURRENT contains
+   */
   async copyCurrent(manifest: string): Promise<void> {
     const copy = this.of(CURRENT);
     if ((await currentManifest(copy)) === manifest) return;
@@ -54,13 +57,13 @@ export class SecondNames {
     } catch {}
   }
 
-  /** Whether the name is there, and is that of the same file as the second one, if there is one. */
+  /** Returns true if the file exists and has the same inode as its hard link, if it has one. */
   async isIntact(name: string): Promise<boolean> {
     const [file, second] = await Promise.all([statOf(path.join(this.directory, name)), statOf(this.of(name))]);
     return file !== undefined && (second === undefined || isSame(file, second));
   }
 
-  /** Puts the name back. False: there is no second one. */
+  /** Restores a file from its hard link. Returns false if there is no link. */
   async restore(name: string): Promise<boolean> {
     const file = path.join(this.directory, name);
     const draft = path.join(this.folder, 'new');

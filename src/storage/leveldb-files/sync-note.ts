@@ -1,6 +1,7 @@
 /**
- * Keeps the note of what was synced (synced-lengths.ts) while the database runs. Hot: it looks after every batch. It writes a moment later, once for all
- * batches until then, since writing a file costs a single put 5 % of its processor time.
+ * Maintains the sync marker (synced-lengths.ts) while the database runs. It is on the hot path of every batch. The
+ * marker is written after a short delay and covers all batches since, because writing it each time would add 5% to the
+ * CPU time of a single put.
  */
 import { fstatSync, writeSync } from 'node:fs';
 import { type FileHandle, open, readdir, stat } from 'node:fs/promises';
@@ -11,19 +12,19 @@ import { NOTE, NOTE_BYTES, type SyncedLog, writeNote } from './synced-lengths.js
 import { isMissing } from './unreadable.js';
 
 const NONE: SyncedLog = { number: 0, length: 0 };
-/** What was synced so shortly before a kill is not missed if the log is cut just there. */
+/** The write delay. If the process is killed, truncation of data synced within this last interval goes undetected. */
 const lateByMs = 50;
 
 export class SyncNote {
   private readonly bytes = Buffer.alloc(NOTE_BYTES);
   private previous = NONE;
-  /** Of the log, after the last batch. */
+  /** The size of the current log after the last batch. */
   private size = 0;
-  /** Of the log, after the last synced batch. */
+  /** The size of the current log after the last synced batch. */
   private synced = 0;
   private due: NodeJS.Timeout | undefined;
   private failure: unknown;
-  /** The log has bytes that are not synced. */
+  /** True if the current log has unsynced data. */
   private behind = false;
 
   private constructor(
@@ -34,7 +35,7 @@ export class SyncNote {
     private number: number,
   ) {}
 
-  /** Of a database that has just been opened. The old note stays until the first synced batch. */
+  /** Call this right after LevelDB has opened. The existing marker stays until the first synced batch. */
   static async open(directory: string, links: SecondNames): Promise<SyncNote> {
     const [[number, name] = [0, '']] = [...(await logsIn(directory))].slice(-1);
     const log = await open(path.join(directory, name));
@@ -42,12 +43,14 @@ export class SyncNote {
     return new SyncNote(directory, links, await openNote(directory), log, number);
   }
 
-  /** The log that the database writes, as of the last batch. */
+  /** The active write-ahead log as of the last batch. */
   get current(): SyncedLog {
     return { number: this.number, length: this.size };
   }
 
-  /** A batch was written. False: the database has put the log that is known aside, so follow() must find the new one. */
+  /**
+   * Called after each batch. Returns false if LevelDB has rotated the log, in which case the caller must call follow().
+   */
   wrote(synced: boolean): boolean {
     const { size } = fstatSync(this.log.fd);
     if (size === this.size) return false;
@@ -57,20 +60,20 @@ export class SyncNote {
     return true;
   }
 
-  /** Goes on with the log that the last batch went to. False: there is none. */
+  /** Switches to the log that received the last batch. Returns false if there is no newer log. */
   async follow(synced: boolean): Promise<boolean> {
     const newer = [...(await logsIn(this.directory))].filter(([number]) => number > this.number);
     for (const [number, name] of newer) {
       const log = await open(path.join(this.directory, name)).catch((error: unknown) => {
-        // This log was made a table and deleted.
+        // This log has already been flushed to a table and deleted.
         if (isMissing(error)) return undefined;
         throw error;
       });
       if (!log) continue;
       await this.links.give(name);
-      // The database closes a full log without syncing it: after a loss of power what came before a synced batch could be missing.
+      // LevelDB rotates a log without syncing it. A power loss could then drop writes that precede a synced batch.
       if (this.behind) await this.log.datasync();
-      // The database begins a third log only when the first one is in a table.
+      // LevelDB starts a third log only after the first has been flushed to a table.
       await this.links.forget(nameOf('log', this.previous.number));
       const { size } = await log.stat();
       await this.moveOn(log, { number, length: size }, synced).close();
@@ -80,13 +83,13 @@ export class SyncNote {
     return true;
   }
 
-  /** Makes the note anew when its name was deleted. */
+  /** Recreates the marker file if it was deleted. */
   async keepNote(): Promise<void> {
     const there = await stat(path.join(this.directory, NOTE)).catch(() => undefined);
     const { file } = this;
     if (there?.ino === (await file.stat()).ino) return;
     this.file = await openNote(this.directory);
-    // What was noted last still holds.
+    // The last marker contents are still valid.
     writeSync(this.file.fd, this.bytes, 0, NOTE_BYTES, 0);
     await file.close();
   }
@@ -97,7 +100,9 @@ export class SyncNote {
     await this.file.close();
   }
 
-  /** In one step: the timer and those who look at the files must not find the length of one log under the number of another. Returns the old one. */
+  /**
+   * Switches logs synchronously, so that no reader sees one log's length with another's number. Returns the old handle.
+   */
   private moveOn(log: FileHandle, { number, length }: SyncedLog, synced: boolean): FileHandle {
     const old = this.log;
     this.previous = this.current;
@@ -133,7 +138,7 @@ async function logsIn(directory: string): Promise<ReadonlyMap<number, string>> {
   return numbered('log', await readdir(directory));
 }
 
-/** A new one is synced, so that later a write in place is enough. */
+/** Opens the marker file. A new file is synced once, so that later in-place writes are sufficient. */
 async function openNote(directory: string): Promise<FileHandle> {
   const file = path.join(directory, NOTE);
   try {

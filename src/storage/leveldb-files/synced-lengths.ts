@@ -1,6 +1,7 @@
 /**
- * A note of what was synced: of the write-ahead logs, how long each was after the last synced write. It is written in place and not synced itself. So it
- * outlives a kill, and whoever deletes or cuts logs; after a loss of power it may tell less than there was, never more.
+ * The sync marker records the length of each write-ahead log after its last synced write, so that a deleted or
+ * truncated log can be detected. It is written in place and not synced itself. It therefore survives a process crash,
+ * and after a power loss it can understate the synced length but never overstate it.
  */
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -11,11 +12,11 @@ export const NOTE_BYTES = 40;
 /** "Qsy1" */
 const MAGIC = 0x51737931;
 const CHECKSUM_AT = NOTE_BYTES - 4;
-/** The database writes one log while the one before is made a table. */
+/** At most two logs are live: the active one, and the previous one while it is flushed to a table. */
 const LOGS = 2;
 const LOG_BYTES = 16;
 
-/** Synced bytes by the number of the log. */
+/** The synced length in bytes, by log file number. */
 export type SyncedLengths = ReadonlyMap<number, number>;
 
 export interface SyncedLog {
@@ -23,7 +24,7 @@ export interface SyncedLog {
   readonly length: number;
 }
 
-/** @param into of NOTE_BYTES */
+/** @param into a buffer of MARKER_BYTES bytes */
 export function writeNote(into: Buffer, current: SyncedLog, previous: SyncedLog): void {
   into.writeUInt32BE(MAGIC, 0);
   writeLog(into, 4, previous);
@@ -31,7 +32,7 @@ export function writeNote(into: Buffer, current: SyncedLog, previous: SyncedLog)
   into.writeUInt32BE(crc32c(into, 0, CHECKSUM_AT), CHECKSUM_AT);
 }
 
-/** Undefined: nothing is known, as in a directory of a version that did not write this. */
+/** Returns undefined if the marker is missing or invalid, as in a directory written by an older version. */
 export async function readNote(directory: string): Promise<SyncedLengths | undefined> {
   const mark = await readFile(path.join(directory, NOTE)).catch(() => undefined);
   if (mark?.length !== NOTE_BYTES || mark.readUInt32BE(0) !== MAGIC) return undefined;

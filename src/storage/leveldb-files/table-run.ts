@@ -1,4 +1,4 @@
-/** Reads the records of a table that is not compressed. It does not verify the blocks. */
+/** Iterates over the records of an uncompressed table. It does not verify block checksums. */
 import { KEY_TRAILER_BYTES } from './manifest.js';
 import type { Run } from './run.js';
 import { type BlockHandle, recordBlocks, recordsEnd, UNCOMPRESSED } from './table.js';
@@ -14,12 +14,12 @@ export class TableRun implements Run {
   private nextBlock = 0;
   private at = 0;
   private end = 0;
-  /** The key with its trailer: the next one tells only how it differs. */
+  /** The current internal key. Keys are prefix-compressed, so the next key is decoded from this one. */
   private whole: Buffer = Buffer.alloc(64);
 
   /**
-   * @param table the whole file; keys are copied, values are views of it
-   * @param blocks those that are read: all, unless some are damaged
+   * @param table the whole file. Keys are copied, and values are views of it.
+   * @param blocks the data blocks to read. Defaults to all of them; pass a subset to skip corrupt blocks.
    */
   constructor(
     private readonly table: Buffer,
@@ -39,8 +39,7 @@ export class TableRun implements Run {
     const valueBytes = this.varint();
     const valueAt = this.at + own;
     const keyBytes = shared + own - KEY_TRAILER_BYTES;
-    if (keyBytes < 0 || valueAt + valueBytes > this.end)
-      throw new UnreadableFile('a table has a record without an end');
+    if (keyBytes < 0 || valueAt + valueBytes > this.end) throw new UnreadableFile('a table has a truncated record');
     this.readKey(shared, own, keyBytes);
     this.value = this.table.subarray(valueAt, valueAt + valueBytes);
     this.at = valueAt + valueBytes;

@@ -1,4 +1,7 @@
-/** A table file: blocks of records, each followed by a type byte and a masked CRC-32C; an index block that names them; a footer that names that. */
+/**
+ * LevelDB's table (SSTable) format: data blocks, each followed by a type byte and a masked CRC-32C, then an index block
+ * that locates them, and a footer that locates the index.
+ */
 import { type FileHandle, open } from 'node:fs/promises';
 import path from 'node:path';
 import { Bytes } from './bytes.js';
@@ -8,10 +11,10 @@ import { UnreadableFile } from './unreadable.js';
 
 const FOOTER_BYTES = 48;
 const MAGIC = Buffer.from('57fb808b247547db', 'hex');
-/** Type byte and checksum after a block. */
+/** The size of the type byte and checksum that follow each block. */
 export const BLOCK_TRAILER_BYTES = 5;
 export const UNCOMPRESSED = 0;
-/** Read at once; the event loop turns in between. */
+/** The number of bytes per read. The event loop runs between reads. */
 const READ_BYTES = 1024 * 1024;
 
 export interface BlockHandle {
@@ -19,17 +22,21 @@ export interface BlockHandle {
   readonly size: number;
 }
 
-/** What the manifest says of a table, and tells it from another. */
+/** The manifest fields that identify a table. */
 type Listed = Pick<TableEntry, 'bytes' | 'first'>;
 
-/** Verifies that it is the table, and the checksum of every block. Returns whether none is compressed. @throws UnreadableFile */
+/**
+ * Verifies that the file matches its manifest entry and that all block checksums match. Returns true if no block is
+ * compressed.
+ * @throws UnreadableFile
+ */
 export async function verifyTable(file: string, table: Listed): Promise<boolean> {
   const handle = await open(file);
   try {
     return await verifyBlocks(handle, table);
   } catch (error) {
     if (!(error instanceof UnreadableFile)) throw error;
-    throw new UnreadableFile(`the database's file ${path.basename(file)} is damaged (${error.message})`);
+    throw new UnreadableFile(`database file ${path.basename(file)} is corrupt (${error.message})`);
   } finally {
     await handle.close();
   }
@@ -40,7 +47,7 @@ async function verifyBlocks(handle: FileHandle, table: Listed): Promise<boolean>
   const footer = await read(handle, size - FOOTER_BYTES, FOOTER_BYTES);
   if (size !== table.bytes) throw new UnreadableFile(`it has ${size} bytes, not ${table.bytes}`);
   if (!footer.subarray(FOOTER_BYTES - MAGIC.length).equals(MAGIC))
-    throw new UnreadableFile('its end is not that of a table');
+    throw new UnreadableFile('it has no valid table footer');
   const handles = new Bytes(footer);
   const filters = await readBlock(handle, readHandle(handles), size);
   const index = await readBlock(handle, readHandle(handles), size);
@@ -53,20 +60,20 @@ async function verifyBlocks(handle: FileHandle, table: Listed): Promise<boolean>
     let last = first;
     for (let block = blocks[last]; block && (last === first || to - from < READ_BYTES); block = blocks[++last])
       to = Math.max(to, end(block));
-    if (to > size) throw new UnreadableFile('a block lies beyond its end');
+    if (to > size) throw new UnreadableFile('a block extends past the end of the file');
     const bytes = await read(handle, from, to - from);
     for (const block of blocks.slice(first, last)) {
       verify(bytes, block.offset - from, block);
       plain &&= bytes[end(block) - from - BLOCK_TRAILER_BYTES] === UNCOMPRESSED;
       if (block.offset === 0 && plain && !firstKey(bytes).equals(table.first))
-        throw new UnreadableFile('it is another table');
+        throw new UnreadableFile('it is not the table that the manifest lists');
     }
     first = last;
   }
   return plain;
 }
 
-/** Of a block that is not compressed: after the lengths of what it shares with the key before it (nothing), of the rest, and of the value. */
+/** Returns the first key of an uncompressed block. It follows three varints: the shared, unshared and value lengths. */
 function firstKey(block: Buffer): Buffer {
   const record = new Bytes(block);
   record.varint();
@@ -75,7 +82,7 @@ function firstKey(block: Buffer): Buffer {
   return record.take(length);
 }
 
-/** The blocks of records, in order, of a table that was verified. */
+/** Returns the data blocks of a verified table, in order. */
 export function recordBlocks(table: Buffer): BlockHandle[] {
   const footer = new Bytes(table.subarray(-FOOTER_BYTES));
   readHandle(footer);
@@ -83,7 +90,7 @@ export function recordBlocks(table: Buffer): BlockHandle[] {
   return blockHandles(table.subarray(offset, offset + size));
 }
 
-/** Where the records of a block end: restart points and their number follow. */
+/** Returns the offset at which a block's records end and its restart array starts. */
 export function recordsEnd(table: Buffer, { offset, size }: BlockHandle): number {
   const end = offset + size - 4;
   return end - 4 * table.readUInt32LE(end);
@@ -98,31 +105,35 @@ function end(block: BlockHandle): number {
 }
 
 async function read(handle: FileHandle, position: number, length: number): Promise<Buffer> {
-  if (position < 0) throw new UnreadableFile('it is too short');
+  if (position < 0) throw new UnreadableFile('it is truncated');
   const buffer = Buffer.allocUnsafe(length);
   const { bytesRead } = await handle.read(buffer, 0, length, position);
-  if (bytesRead < length) throw new UnreadableFile('it is too short');
+  if (bytesRead < length) throw new UnreadableFile('it is truncated');
   return buffer;
 }
 
-/** The verified contents of a block. */
+/** Reads a block and verifies its checksum. */
 async function readBlock(handle: FileHandle, block: BlockHandle, fileSize: number): Promise<Buffer> {
-  if (end(block) > fileSize) throw new UnreadableFile('a block lies beyond its end');
+  if (end(block) > fileSize) throw new UnreadableFile('a block extends past the end of the file');
   const bytes = await read(handle, block.offset, block.size + BLOCK_TRAILER_BYTES);
   verify(bytes, 0, block);
-  if (bytes[block.size] !== UNCOMPRESSED) throw new UnreadableFile('a block is compressed, which nothing does here');
+  if (bytes[block.size] !== UNCOMPRESSED)
+    throw new UnreadableFile('a block is compressed, but Quorate never writes compressed blocks');
   return bytes.subarray(0, block.size);
 }
 
 function verify(bytes: Buffer, at: number, block: BlockHandle): void {
   const type = at + block.size;
   if (crc32c(bytes, at, type + 1) !== unmask(bytes.readUInt32LE(type + 1)))
-    throw new UnreadableFile(`the block at byte ${block.offset} does not fit its checksum`);
+    throw new UnreadableFile(`checksum mismatch in the block at byte ${block.offset}`);
 }
 
-/** Values of an index block: entries of shared, unshared and value length, rest of the key, value; then restart points and their number. */
+/**
+ * Returns the block handles in an index block. Each entry has the shared, unshared and value lengths, the key suffix
+ * and the value. The restart array follows the entries.
+ */
 function blockHandles(block: Buffer): BlockHandle[] {
-  if (block.length < 4) throw new UnreadableFile('an index is too short');
+  if (block.length < 4) throw new UnreadableFile('an index block is truncated');
   const restarts = block.readUInt32LE(block.length - 4);
   const entries = new Bytes(block.subarray(0, Math.max(0, block.length - 4 - 4 * restarts)));
   const handles: BlockHandle[] = [];

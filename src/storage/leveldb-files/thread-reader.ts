@@ -1,4 +1,4 @@
-/** Verifies and reads LevelDB's files by threads of their own. */
+/** Verifies and reads LevelDB's files in worker threads. */
 import { existsSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -12,15 +12,15 @@ import { UnreadableFile } from './unreadable.js';
 const program = new URL('./reading-thread.js', import.meta.url);
 const THREADS = 2;
 
-/** Whether there is a program for the threads: sources that run without being built have none. */
+/** True if the worker script exists. It does not when the sources run without being built. */
 export const hasThreads = existsSync(fileURLToPath(program));
 
 export class ThreadReader {
   private constructor(private readonly thread: Thread) {}
 
   /**
-   * Verifies all files. Undefined: only the database itself can read the range.
-   * @throws UnreadableFile, or whatever keeps threads from starting or reading
+   * Verifies all files. Returns undefined if the range must be read through LevelDB instead.
+   * @throws UnreadableFile, or any error that keeps the workers from starting or reading
    */
   static async open(directory: string, range: readonly [from: Buffer, to: Buffer]): Promise<ThreadReader | undefined> {
     const threads: Thread[] = [];
@@ -36,7 +36,7 @@ export class ThreadReader {
     }
   }
 
-  /** Reads the range, which must end with the given one, from a key on that begins a generation. Once. */
+  /** Scans from `from`, which must be the start of a generation, to the end of the opened range. Call it only once. */
   scan(from: Buffer): Scan<FoundPage> {
     return { next: () => this.next(from), close: () => this.close() };
   }
@@ -45,7 +45,7 @@ export class ThreadReader {
     for (;;) {
       const packed = (await this.thread.answer()) as PackedPage;
       this.thread.took(sizeOf(packed));
-      // Many may have come already.
+      // Yield to the event loop, since many pages may already be queued.
       await setImmediate();
       const page = unpack(packed);
       if (page.length === 0) return page;
@@ -59,7 +59,7 @@ export class ThreadReader {
   }
 }
 
-/** What is not of an older generation: a crash may have left some of that. */
+/** Drops records of older generations, which a crash may have left behind. */
 function since(from: Buffer, page: FoundPage): FoundPage {
   if ('versions' in page) return page.generation < from.readUInt32BE(1) ? [] : page;
   return page.filter(([key]) => compareKeys(key, from) >= 0);
@@ -80,14 +80,16 @@ class Thread {
     });
     this.worker.on('error', (error) => this.fail(error));
     this.worker.on('messageerror', (error) => this.fail(error));
-    this.worker.on('exit', () => this.fail(new Error('the thread that reads the files has ended')));
+    this.worker.on('exit', () =>
+      this.fail(new Error('the worker thread that reads the database files exited unexpectedly')),
+    );
   }
 
   took(bytes: Taken): void {
     this.worker.postMessage(bytes);
   }
 
-  /** The next message. One caller at a time. */
+  /** Returns the next message. Calls must not overlap. */
   async answer(): Promise<Verdict | PackedPage> {
     for (;;) {
       const answer = this.answers.shift();
@@ -103,7 +105,7 @@ class Thread {
     await this.worker.terminate();
   }
 
-  /** The first is the reason. */
+  /** Keeps only the first error, which is the root cause. */
   private fail(error: Error): void {
     this.failure ??= error;
     this.wake();

@@ -1,9 +1,9 @@
-/** A file of the database does not hold what was written; `message` says where. */
+/** A database file is missing or corrupt. `message` says which file and where. */
 export class UnreadableFile extends Error {
   override readonly name = 'UnreadableFile';
 }
 
-/** Whether the system says that there is no such file. */
+/** Returns true if the error is ENOENT. */
 export function isMissing(error: unknown): boolean {
   return hasCode(error, 'ENOENT');
 }

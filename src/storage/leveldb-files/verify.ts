@@ -1,7 +1,8 @@
 /**
- * Verifies LevelDB's files before LevelDB reads them. What it cannot read in a write-ahead log it drops and goes on with what follows, and of tables
- * it trusts every byte, up to stopping the process on one that makes no sense (its paranoid mode, which refuses, is not offered by the
- * binding). Reads everything once, about a second per GiB; what is read is then in the memory of the operating system for loading the machine.
+ * Verifies LevelDB's files before LevelDB reads them. LevelDB silently skips corrupt records in a write-ahead log, and
+ * trusts table contents to the point of crashing on a corrupt one. The Node binding does not expose `paranoid_checks`.
+ * Verification reads everything once, at about one second per GiB, which also warms the page cache for loading the
+ * state machine.
  */
 import { readdir } from 'node:fs/promises';
 import path from 'node:path';
@@ -15,10 +16,10 @@ import { readPrefix } from './write-ahead.js';
 
 /** The files that make up the database. */
 export interface LiveFiles {
-  /** What is not in tables yet, oldest first. */
+  /** The live write-ahead logs, oldest first. */
   readonly logs: readonly string[];
   readonly tables: readonly LiveTable[];
-  /** None that was verified is compressed. */
+  /** True if none of the verified tables is compressed. */
   readonly plain: boolean;
 }
 
@@ -26,32 +27,32 @@ interface LiveTable extends TableEntry {
   readonly file: string;
 }
 
-/** Which of the tables are to be verified, when others take care of the rest: every `of`-th one, from `first` on. */
+/** One worker's share of the tables to verify: every `of`th table, starting at `first`. */
 export interface Share {
   readonly first: number;
   readonly of: number;
 }
 
-/** While one is reckoned over, others are being read. */
+/** Verify several tables concurrently, so that reads overlap with checksum computation. */
 const TABLES_AT_ONCE = 4;
 
 /**
- * @throws UnreadableFile when something is missing or was changed after it was written, and when the database would not leave out all that follows the torn
- * end of a log. That end itself is no damage: it was never synced.
+ * @throws UnreadableFile if a file is missing or corrupt, or if LevelDB would replay records that follow a torn write.
+ * A torn write at the very end of the logs is not corruption, because it was never synced.
  */
 export async function verifyFiles(directory: string, share: Share = { first: 0, of: 1 }): Promise<LiveFiles> {
-  // Before the logs: those only grow.
+  // Read the marker before the logs, since the logs can only grow in between.
   const synced = await readNote(directory);
   const manifest = await readManifest(directory);
   const names = await readdir(directory).catch(() => []);
   if (!manifest) {
-    if (holdsDatabase(names)) throw new UnreadableFile(`the database's file ${CURRENT} is missing or damaged`);
+    if (holdsDatabase(names)) throw new UnreadableFile(`database file ${CURRENT} is missing or corrupt`);
     return { logs: [], tables: [], plain: true };
   }
   const logs = filesOf(directory, 'log', names);
   if (share.first === 0) {
     const { cut, loss } = await readPrefix(logs, manifest, synced);
-    if (cut || loss) throw new UnreadableFile(loss ?? `the database's file ${nameOf('log', cut?.log ?? 0)} is torn`);
+    if (cut || loss) throw new UnreadableFile(loss ?? `database file ${nameOf('log', cut?.log ?? 0)} has a torn write`);
   }
   const tables = liveTables(manifest, filesOf(directory, 'table', names));
   const plain = await verifyTables(tables, share);
@@ -59,8 +60,8 @@ export async function verifyFiles(directory: string, share: Share = { first: 0, 
 }
 
 /**
- * Whether there is, or was, a database: LevelDB would make a new one without a file CURRENT, and delete all others. What it has just begun to make holds
- * nothing yet.
+ * Returns true if the directory has or once had a database. Without a CURRENT file, LevelDB would create a new database
+ * and delete the other files. A lone first manifest from an interrupted creation does not count.
  */
 export function holdsDatabase(names: readonly string[]): boolean {
   const ofKind = (kind: FileKind): number[] => [...numbered(kind, names).keys()];
@@ -69,21 +70,27 @@ export function holdsDatabase(names: readonly string[]): boolean {
   return some || names.includes(CURRENT) || names.includes(SecondNames.folder);
 }
 
-/** The files of a kind by number, the smallest first. */
+/** Returns the paths of one kind of file, keyed by file number in ascending order. */
 export function filesOf(directory: string, kind: FileKind, names: readonly string[]): ReadonlyMap<number, string> {
   return new Map([...numbered(kind, names)].map(([number, name]) => [number, path.join(directory, name)]));
 }
 
-/** Others are left over from a crash: not complete, and not read by anyone. @throws UnreadableFile */
+/**
+ * Returns the tables that the manifest lists. Other table files are incomplete leftovers from a crash and are ignored.
+ * @throws UnreadableFile if a listed table is missing
+ */
 export function liveTables({ tables }: Manifest, files: ReadonlyMap<number, string>): readonly LiveTable[] {
   return [...tables].map(([number, entry]) => {
     const file = files.get(number);
-    if (file === undefined) throw new UnreadableFile(`the database's file ${nameOf('table', number)} is missing`);
+    if (file === undefined) throw new UnreadableFile(`database file ${nameOf('table', number)} is missing`);
     return { ...entry, file };
   });
 }
 
-/** Returns whether none is compressed. @throws UnreadableFile */
+/**
+ * Returns true if none of the tables is compressed.
+ * @throws UnreadableFile
+ */
 export async function verifyTables(tables: readonly LiveTable[], share: Share = { first: 0, of: 1 }): Promise<boolean> {
   let plain = true;
   const due = tables.filter((_, at) => at % share.of === share.first).values();

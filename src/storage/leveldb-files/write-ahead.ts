@@ -1,27 +1,27 @@
-/** What the write-ahead logs hold without a gap: each batch begins where the one before it ended, also from one file to the next. */
+/** Finds the gap-free prefix of the write-ahead logs. Sequence numbers must be contiguous across batches and files. */
 import { stat } from 'node:fs/promises';
 import { readLogFile } from './log-file.js';
 import type { Manifest } from './manifest.js';
 import { nameOf } from './names.js';
 import type { SyncedLengths } from './synced-lengths.js';
 
-/** Sequence number of the first operation (8 bytes) and how many there are (4). */
+/** A write batch's header: the first sequence number (8 bytes) and the operation count (4 bytes). */
 export const BATCH_HEADER_BYTES = 12;
 
-/** The logs that are not in tables yet, from the first batch to the last one that can be used. */
+/** The usable prefix of the live write-ahead logs. */
 export interface LogPrefix {
-  /** Where they end, if something follows with which the database must not go on, as it would leave a gap. */
+  /** Where to truncate the logs, if the prefix is followed by data that LevelDB would replay across a gap. */
   readonly cut: { readonly log: number; readonly at: number } | undefined;
-  /** What is missing or damaged though it may have been synced, as the beginning of a sentence. */
+  /** A description of missing or corrupt data that may have been synced, for use in a message. */
   readonly loss: string | undefined;
 }
 
-/** Where the reading of the logs ended early. */
+/** The position at which reading the logs stopped early. */
 interface Stop {
   readonly log: number;
   readonly at: number;
   readonly followed: boolean;
-  /** A loss of power can have left it so. */
+  /** True if a power loss could explain it. */
   readonly torn: boolean;
   readonly what: string;
 }
@@ -29,8 +29,8 @@ interface Stop {
 type Counted = Pick<Manifest, 'firstLog' | 'lastSequence' | 'isLive'>;
 
 /**
- * @param logs by number, in order; they may hold some that are in tables already
- * @param synced as noted before they were read
+ * @param logs the log files in order of file number, possibly including obsolete ones
+ * @param synced the sync marker, read before the logs
  */
 export async function readPrefix(
   logs: ReadonlyMap<number, string>,
@@ -52,7 +52,7 @@ export async function readPrefix(
   return { cut, loss: undefined };
 }
 
-/** @param ends is given how much of each log can be used */
+/** @param ends receives the usable length of each log */
 async function readUpToStop(
   live: readonly (readonly [number: number, file: string])[],
   { firstLog, lastSequence }: Counted,
@@ -74,14 +74,15 @@ async function readUpToStop(
     });
     if (gap && end === 0 && before !== undefined) {
       const at = ends.get(before) ?? 0;
-      return { log: before, at, followed: true, torn: true, what: `${endsAfter(before, at)}, though others follow` };
+      return { log: before, at, followed: true, torn: true, what: `${endsAfter(before, at)}, but later logs exist` };
     }
     ends.set(log, end);
     last = log;
-    if (gap) return { log, at: end, followed: true, torn: false, what: `${fileOf(log)} lacks records at byte ${end}` };
+    if (gap)
+      return { log, at: end, followed: true, torn: false, what: `${fileOf(log)} is missing records at byte ${end}` };
     if (fault) {
       const followed = fault.followed || (await areWritten(live.filter(([number]) => number > log)));
-      const what = fault.torn ? endsAfter(log, end) : `${fileOf(log)} is damaged at byte ${fault.at}`;
+      const what = fault.torn ? endsAfter(log, end) : `${fileOf(log)} is corrupt at byte ${fault.at}`;
       return { log, at: end, followed, torn: fault.torn, what };
     }
   }
@@ -93,6 +94,6 @@ async function areWritten(logs: readonly (readonly [number: number, file: string
   return false;
 }
 
-const fileOf = (log: number): string => `the database's file ${nameOf('log', log)}`;
+const fileOf = (log: number): string => `database file ${nameOf('log', log)}`;
 const isMissing = (log: number): string => `${fileOf(log)} is missing`;
 const endsAfter = (log: number, end: number): string => `${fileOf(log)} ends after ${end} bytes`;
