@@ -441,7 +441,7 @@ describe('cluster and status', () => {
     expect((await quorate('cluster members')).output).toMatch(/\nn9 +learner +no +127.0.0.1:1 +127.0.0.1:2/);
     const promoted = await quorate('cluster promote n9');
     expect(promoted.code).toBe(4);
-    expect(promoted.errors).toMatch(/n9 has not caught up: it has 0 of \d+ entries of the log, and it does not answer/);
+    expect(promoted.errors).toMatch(/n9 has not caught up: it has 0 of \d+ log entries, and it is not responding/);
     const again = await quorate('cluster add n8 --client 127.0.0.1:1 --peer 127.0.0.1:3');
     expect(again).toMatchObject({
       code: 4,

@@ -58,7 +58,7 @@ describe('a flipped byte', () => {
   /** It begins anew by itself, also under load, and what was damaged is kept. */
   async function expectRecovery(load?: Workload): Promise<void> {
     const aside = `${cluster.dataDirectory(follower)}.damaged`;
-    const saysSo = () => cluster.output(follower).includes(`the data directory is now ${aside}`);
+    const saysSo = () => cluster.output(follower).includes(`moved the data directory to ${aside}`);
     await until('it puts its directory aside', saysSo);
     await until('it is whole again', () => cluster.output(follower).includes('this member has recovered'));
     await load?.stop();
@@ -115,7 +115,7 @@ describe('a flipped byte', () => {
     for (const document of documents) expect(document.text()).toContain(marker);
     const sentence = await lastWordsOf(cluster, follower, ExitCode.DATA, printed);
     expect(sentence).toContain(cluster.dataDirectory(follower));
-    expect(sentence).toMatch(/damaged/);
+    expect(sentence).toMatch(/corrupt/);
     cluster.boot(follower);
     await expectRecovery();
   });
@@ -130,7 +130,7 @@ describe('a data directory that is deleted under a running member', () => {
       await others.config.put('test/x', '1');
       await cluster.removeData(lost);
       expect(await cluster.exitCode(lost)).toBe(ExitCode.DISK);
-      expect(cluster.output(lost)).toMatch(/is gone while this member runs/);
+      expect(cluster.output(lost)).toMatch(/disappeared while this member was running/);
       await others.config.put('test/x', '2');
       cluster.boot(lost);
       await expectEqualStates(cluster);

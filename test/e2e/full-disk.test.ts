@@ -70,7 +70,7 @@ describe.skipIf(!mountable)('a full disk', () => {
       await end;
       const sentence = await lastWordsOf(cluster, victim, ExitCode.DISK, 0);
       expect(sentence).toContain(cluster.dataDirectory(victim));
-      expect(sentence).toMatch(/the disk is full; make room and start this member again/);
+      expect(sentence).toMatch(/the disk is full; free some space and restart this member/);
       for (let n = 0; n < 20; n++) await write(`full/after-${n}`);
 
       await run('mount', ['-o', 'remount,size=400m', cluster.dataDirectory(victim)]);

@@ -109,7 +109,9 @@ describe('a data directory', () => {
     const run = await runToEnd(await otherSettings((text) => text), 'n1');
     const sentence = lastWords(run, ExitCode.DATA);
     expect(sentence).toContain(cluster.dataDirectory('n1'));
-    expect(sentence).toMatch(/is in use by another process: stop the member that runs there, or give this one its own/);
+    expect(sentence).toMatch(
+      /is in use by another process: stop the member that is using it, or give this member its own/,
+    );
     await expectUndisturbed(cluster, callersOf(cluster), term);
   });
 
@@ -119,7 +121,7 @@ describe('a data directory', () => {
       const run = await runToEnd(await otherSettings((text) => text.replace('data: data', `data: ${place}`)), 'n1');
       const sentence = lastWords(run, ExitCode.DISK);
       expect(sentence).toContain(path.join(cluster.directory, place, 'n1'));
-      expect(sentence).toMatch(/is a file; remove the file or name another directory/);
+      expect(sentence).toMatch(/is a file; remove the file or choose another directory/);
     }
   });
 

@@ -133,6 +133,6 @@ describe('snapshots', { timeout: 120_000 }, () => {
     // A member that is restored once more does not get into the cluster that has gone on.
     await fresh.removeData(first);
     await quorate(fresh, ...restore, '--name', first);
-    expect(lastWords(await runToEnd(fresh.settingsPath, first), ExitCode.DATA)).toContain('is an old copy');
+    expect(lastWords(await runToEnd(fresh.settingsPath, first), ExitCode.DATA)).toContain('is an outdated copy');
   });
 });

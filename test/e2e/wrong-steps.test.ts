@@ -123,7 +123,7 @@ describe('a wrong step', { timeout: 120_000 }, () => {
     await rename(`${directory}.backup`, directory);
     for (let attempt = 0; attempt < 2; attempt++)
       expect(await refusal(ExitCode.DATA, '--name', follower)).toMatch(
-        /is an old copy: .* Put the current directory back, or move this one away/,
+        /is an outdated copy: .* Restore the current directory, or move this one aside/,
       );
     await cluster.removeData(follower);
     await rename(`${directory}.current`, directory);

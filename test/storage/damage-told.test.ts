@@ -47,6 +47,6 @@ test.each(reads)('damage found by a read of %s stops the member, once', async (_
   expect(fatals).toEqual([]);
   disk.flips = true;
   await expect(read(store)).rejects.toThrow(FatalError);
-  await expect(read(store)).rejects.toThrow(/data directory here: .* is damaged/);
+  await expect(read(store)).rejects.toThrow(/data directory here: .* is corrupt/);
   expect(fatals).toHaveLength(1);
 });

@@ -14,7 +14,7 @@ import { applied, entries, identity, member, write } from './samples.js';
 const directories = new Directories();
 afterEach(() => directories.remove());
 
-const recovery = /stop this member, move its data directory away and start it again: it rejoins empty/;
+const recovery = /stop this member, move its data directory aside and restart it: it will rejoin empty/;
 
 async function failure(action: Promise<unknown>): Promise<FatalError> {
   const error = await action.then(
@@ -51,7 +51,7 @@ describe('records', () => {
         await db.put(key, value);
       });
       const error = await failure(contents(directory));
-      expect(error.message).toContain(`${describeKey(key)} is damaged`);
+      expect(error.message).toContain(`${describeKey(key)} is corrupt`);
       expect(error.message).toContain(directory);
       expect(error.message).toMatch(recovery);
       expect(error.exitCode).toBe(ExitCode.DATA);
@@ -70,7 +70,7 @@ describe('records', () => {
     const store = levelStore(directory);
     await store.open(identity);
     expect(() => store.read({ revision: revision(3), sub: 0 })).toThrow(
-      /the version of revision 3 \(change 0\) is damaged/,
+      /the version of revision 3 \(change 0\) is corrupt/,
     );
     await store.close();
   });
@@ -96,7 +96,7 @@ describe('records', () => {
     const directory = await directories.make();
     await fill(directory);
     await withRaw(directory, (db) => db.put(Buffer.from('N'), Buffer.alloc(9)));
-    expect((await failure(contents(directory))).message).toMatch(/which nothing writes/);
+    expect((await failure(contents(directory))).message).toMatch(/is not part of the schema/);
   });
 });
 
@@ -132,7 +132,7 @@ describe('files of the database', () => {
       const store = levelStore(directory);
       const { loss, lastIndex, hardState } = await store.open(identity);
       await store.close();
-      expect(loss?.what, `byte ${at}`).toMatch(/the database's file \d+\.log is damaged at byte/);
+      expect(loss?.what, `byte ${at}`).toMatch(/database file \d+\.log is corrupt at byte/);
       expect(hardState.recovering).toBe(true);
       expect(lastIndex).toBeLessThan(12);
     }
@@ -173,7 +173,7 @@ describe('files of the database', () => {
     await handle.write(Buffer.alloc(64), 0, 64, inside.size >> 1);
     await handle.close();
     const damaged = levelStore(original);
-    expect((await damaged.open(identity)).loss?.what).toMatch(/the database's file \d+\.log/);
+    expect((await damaged.open(identity)).loss?.what).toMatch(/database file \d+\.log/);
     await damaged.close();
   });
 });
@@ -184,7 +184,7 @@ describe("directories that are not this member's", () => {
     await fill(directory);
     const refused = (as: Partial<typeof identity>) => failure(levelStore(directory).open({ ...identity, ...as }));
     expect((await refused({ clusterId: 78 as ClusterId })).message).toBe(
-      `data directory ${directory} belongs to another cluster (id 77, this one is 78): give this member its own directory`,
+      `data directory ${directory} belongs to another cluster (id 77, but this cluster is 78): give this member its own directory`,
     );
     expect((await refused({ memberId: member(2), memberName: 'n2' })).message).toBe(
       `data directory ${directory} belongs to member n1, not to n2: give this member its own directory`,
@@ -198,7 +198,7 @@ describe("directories that are not this member's", () => {
     });
     const error = await refused({});
     expect(error.message).toContain(
-      `was written by a newer version of Quorate (format ${KNOWN_LEVEL + 1}, this one knows ${KNOWN_LEVEL})`,
+      `was written by a newer version of Quorate (format ${KNOWN_LEVEL + 1}, but this version supports up to ${KNOWN_LEVEL})`,
     );
     expect(error.exitCode).toBe(ExitCode.DATA);
   });
@@ -207,7 +207,7 @@ describe("directories that are not this member's", () => {
     const directory = await directories.make();
     await withRaw(directory, (db) => db.put(Buffer.from('user:1'), Buffer.from('{}')));
     expect((await failure(levelStore(directory).open(identity))).message).toMatch(
-      /holds a database that is not of Quorate/,
+      /contains a database that was not created by Quorate/,
     );
   });
 

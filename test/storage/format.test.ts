@@ -46,7 +46,7 @@ test('an entry of a level raises the format in the same write', async () => {
   expect(store.format).toBe(3);
   const after = disk.crash();
   await expect(open(after, 2)).rejects.toThrow(
-    'was written by a newer version of Quorate (format 3, this one knows 2): run that version or a later one',
+    'was written by a newer version of Quorate (format 3, but this version supports up to 2): run that version or a later one',
   );
   const again = await open(after, 3);
   expect(again.format).toBe(3);
@@ -81,5 +81,7 @@ test('an image raises the format, and is refused by a version that does not know
   const older = await open(new MemoryDisk(), 2);
   const refused = await (await older.stageImage()).write(bytes).catch((error: unknown) => error);
   expect(refused).toBeInstanceOf(ImageError);
-  expect(String(refused)).toContain('the cluster has level 3, this version of Quorate knows 2: update this member');
+  expect(String(refused)).toContain(
+    'the cluster is at feature level 3, but this version of Quorate supports only up to 2: upgrade this member',
+  );
 });

@@ -72,7 +72,7 @@ test('a full disk', async ({ skip }) => {
   await writeFile(ballast, Buffer.alloc(2_500_000));
   const { acknowledged, fatal, fatals } = await writeUntilFull(directory);
   expect(fatal.message).toBe(
-    `cannot write to data directory ${directory}: the disk is full; make room and start this member again`,
+    `cannot write to data directory ${directory}: the disk is full; free some space and restart this member`,
   );
   expect(fatal.exitCode).toBe(ExitCode.DISK);
   expect(fatals).toBe(1);

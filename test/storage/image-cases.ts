@@ -300,7 +300,7 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       // The replaced state stays readable for the machine that is still in use.
       expect(other.read({ revision: revision(7), sub: 0 })).toEqual(version(7));
       await other.clearReplaced();
-      expect(() => other.read({ revision: revision(7), sub: 0 })).toThrow(/was written/);
+      expect(() => other.read({ revision: revision(7), sub: 0 })).toThrow(/must exist on disk/);
       await write(other, { entries: entries(6, 6), applied: [onePut(6)] });
       expect((await read(other)).at).toBe(6);
     });

@@ -107,7 +107,7 @@ describe('a large image of a running database', () => {
       const at = bytes.indexOf('<7.3>');
       if (at >= 0) await writeFile(table, bytes.fill(0, at, at + 1), { flag: 'r+' });
     }
-    await expect(hashOf(await level.openImage())).rejects.toThrow('the version of revision 8 (change 3) is damaged');
+    await expect(hashOf(await level.openImage())).rejects.toThrow('the version of revision 8 (change 3) is corrupt');
     expect(onFatal).toHaveBeenCalledOnce();
   });
 });

@@ -28,7 +28,7 @@ async function refusal(directory: string): Promise<DamagedDirectory> {
   return error as DamagedDirectory;
 }
 
-/** Names and contents of the database's files. */
+/** Names and contents of database files. */
 async function listing(directory: string): Promise<Map<string, string>> {
   const found = new Map<string, string>();
   for (const name of (await readdir(directory)).sort()) {
@@ -62,7 +62,7 @@ describe('the newest write-ahead log', () => {
     await deleteSecondNames(filled);
     await rm(file);
     const { loss, lastIndex, hardState } = await start(filled);
-    expect(loss?.what).toBe(`the database's file ${path.basename(file)} is missing; ${size} bytes of it were synced`);
+    expect(loss?.what).toBe(`database file ${path.basename(file)} is missing; ${size} bytes of it were synced`);
     expect(lastIndex).toBe(0);
     expect(hardState.recovering).toBe(true);
   });
@@ -205,7 +205,7 @@ describe('tables', () => {
 
   test('a missing one is refused', async () => {
     await rm(table);
-    expect((await refusal(filled)).what).toBe(`the database's file ${path.basename(table)} is missing`);
+    expect((await refusal(filled)).what).toBe(`database file ${path.basename(table)} is missing`);
   });
 
   test('another one in its place is refused', async () => {

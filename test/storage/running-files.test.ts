@@ -102,7 +102,7 @@ test('so does a deleted directory', async () => {
   await rename(directory, `${directory}.gone`);
   await expect(store.check()).rejects.toMatchObject({
     exitCode: ExitCode.DISK,
-    message: expect.stringMatching(/is gone/),
+    message: expect.stringMatching(/disappeared/),
   });
   await rename(`${directory}.gone`, directory);
 });

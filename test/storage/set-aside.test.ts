@@ -17,6 +17,6 @@ it('A damaged directory is put aside once; a second one stays where it is, and s
   const damaged = damage(directory, 'a table is damaged');
   const aside = await setAside(damaged);
   await fill('second');
-  await expect(setAside(damaged)).rejects.toThrow('twice means that the disk is ill');
+  await expect(setAside(damaged)).rejects.toThrow('repeated corruption suggests a failing disk');
   expect([await readdir(aside), await readdir(directory)]).toEqual([['first'], ['second']]);
 });

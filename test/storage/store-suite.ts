@@ -140,13 +140,13 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
         await write(store, { entries: entries(1, 2) });
         expect(() =>
           store.write({ entries: entries(4, 4), hardState: undefined, syncHardState: false, applied: [] }, () => {}),
-        ).toThrow(/join the log/);
+        ).toThrow(/contiguous with the log/);
       });
 
       test('trimming forgets entries up to the start and survives a restart', async () => {
         await write(store, { entries: entries(1, 9), applied: [onePut(1), onePut(7)] });
         await store.trimLog(start(6));
-        expect(() => store.readEntries(index(6), index(7), 1e6)).toThrow(/after the start/);
+        expect(() => store.readEntries(index(6), index(7), 1e6)).toThrow(/after the log's start/);
         expect(await store.readEntries(index(7), index(9), 1e6)).toEqual(entries(7, 9));
         expect(await reopen()).toMatchObject({ start: start(6), lastIndex: 9, tail: entries(7, 9) });
         await store.trimLog(start(2));
@@ -241,7 +241,7 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
         expect(store.read({ revision: revision(2), sub: 0 })).toEqual(version(2));
         expect(store.read({ revision: revision(2), sub: 1 })).toEqual(version(2, 1, fields));
         expect(store.read({ revision: revision(2), sub: 2 })).toMatchObject({ deleted: true, key: version(2, 2).key });
-        expect(() => store.read({ revision: revision(3), sub: 0 })).toThrow(/was written/);
+        expect(() => store.read({ revision: revision(3), sub: 0 })).toThrow(/must exist on disk/);
       });
 
       test('keys and values may hold any byte', async () => {
@@ -276,7 +276,7 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
       test('dropped ones are gone', async () => {
         await write(store, { entries: entries(1, 2), applied: [applied(1, [put(2), put(3)])] });
         await write(store, { applied: [applied(2, [drop(2)])] });
-        expect(() => store.read({ revision: revision(2), sub: 0 })).toThrow(/was written/);
+        expect(() => store.read({ revision: revision(2), sub: 0 })).toThrow(/must exist on disk/);
         await reopen();
         expect(await load()).toEqual([put(3)]);
       });

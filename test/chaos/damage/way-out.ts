@@ -29,14 +29,14 @@ const ways: readonly Way[] = [
   },
   { says: /"quorate data rescue (\S+) FILE"/, follow: rescue },
   {
-    says: /remove (\S+) and start this member again/,
+    says: /remove (\S+) and restart this member/,
     async follow(_cluster, _victim, directory) {
       await rm(directory, { recursive: true });
       return 'none';
     },
   },
   {
-    says: /data directory (\S+?):? .*move (?:it|its data directory) away and start (?:it|this member) again/,
+    says: /data directory (\S+?):? .*move (?:it|its data directory) aside and restart (?:it|this member)/,
     async follow(_cluster, _victim, directory) {
       await rename(directory, `${directory}.away-${Date.now()}`);
       return 'none';

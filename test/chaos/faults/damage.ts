@@ -15,7 +15,7 @@ import { empty } from './directory.js';
 import type { Fault } from './fault.js';
 import { expectRefusal, replaceWiped } from './membership.js';
 
-const sentence = /damaged.*move its data directory away and start it again/;
+const sentence = /corrupt.*move its data directory aside and restart it/;
 
 export const damage: Fault = {
   kind: 'damage',
@@ -32,7 +32,7 @@ export const damage: Fault = {
     if (!world.cluster.joins(victim)) {
       await world.boot(victim);
       const aside = `${directory}.damaged`;
-      const saysSo = () => world.cluster.output(victim).slice(printed).includes(`the data directory is now ${aside}`);
+      const saysSo = () => world.cluster.output(victim).slice(printed).includes(`moved the data directory to ${aside}`);
       await until('the damage is found', saysSo).catch(() =>
         world.problem(`${victim} with ${place} flipped goes on as if nothing had happened`),
       );

@@ -39,7 +39,7 @@ export function fullDisk(member: string): Fault {
       await fill(filler);
       const code = await Promise.race([world.cluster.exitCode(member), delay(endWithinMs, 'none' as const)]);
       const output = world.cluster.output(member).slice(printed);
-      if (code !== ExitCode.DISK || !/the disk is full; make room and start this member again/.test(lastLine(output)))
+      if (code !== ExitCode.DISK || !/the disk is full; free some space and restart this member/.test(lastLine(output)))
         world.problem(
           `${member} with a full disk ${code === 'none' ? 'goes on' : `ended with ${code}`}: ${lastLine(output)}`,
         );

@@ -23,16 +23,16 @@ describe('a grant as text', () => {
   });
 
   it.each([
-    ['', 'must begin with one of config, service, key, session'],
-    ['constructor read a', 'must begin with one of'],
-    ['service write prod', 'one of read, register, manage'],
-    ['config read', 'must end with one name'],
-    ['config read a b', 'must end with one name'],
+    ['', 'must start with one of config, service, key, session'],
+    ['constructor read a', 'must start with one of'],
+    ['service write prod', 'one of these verbs: read, register, manage'],
+    ['config read', 'must end with a single name'],
+    ['config read a b', 'must end with a single name'],
     ['config read */web', 'only at its end'],
     ['config read /prod', 'namespace ""'],
     ['key read 5%', '%25 for %'],
-    ['key read b a', 'ends before it begins'],
-    ['admin prod', '"admin" alone'],
+    ['key read b a', 'has an empty key range'],
+    ['admin prod', 'must be just "admin"'],
   ])('"%s" is refused', (written, sentence) => expect(() => parseGrant(written)).toThrow(sentence));
 });
 

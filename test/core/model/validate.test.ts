@@ -59,13 +59,15 @@ describe('config keys', () => {
 
 test('who writes another script hears which letters there are, and where the others can go', () => {
   expect(refusal(() => checkConfigKey('größe')).message).toBe(
-    'key "größe" must begin with an ASCII letter or digit (a to z, A to Z, 0 to 9), go on with those or . _ - / and have 1 to 512 characters; the value, the comment and raw keys may have letters of every script',
+    'key "größe" must be 1 to 512 characters long, start with an ASCII letter or digit, and contain only ASCII letters, digits and . _ - /; Unicode is allowed in the value, the comment and raw keys',
   );
 });
 
 test('an error names the field, the value and the rule, and carries the field', () => {
   const error = refusal(() => checkNamespace('no spaces', 'instance.namespace'));
-  expect(error.message).toMatch(/^instance\.namespace "no spaces" must begin with an ASCII letter or digit/);
+  expect(error.message).toMatch(
+    /^instance\.namespace "no spaces" must be 1 to \d+ characters long, start with an ASCII letter or digit/,
+  );
   expect(error.metadata).toEqual({ field: 'instance.namespace' });
 });
 

@@ -36,7 +36,7 @@ describe('log', () => {
   it('refuses gaps and terms that go back', () => {
     const log = make(logOf(1, 2));
     expect(() => log.push(entry(4, 2))).toThrow('gap');
-    expect(() => log.push(entry(3, 1))).toThrow('older term');
+    expect(() => log.push(entry(3, 1))).toThrow('lower term');
   });
 
   it('is as up to date as the later last term, then the longer log (Raft §5.4.1)', () => {

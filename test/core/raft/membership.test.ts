@@ -171,7 +171,7 @@ describe('a change of voters', () => {
     expect(lone.raft.changeMembership({ kind: 'remove', id: id(2) })).toMatchObject({
       refused: 'losesQuorum',
       why: expect.stringMatching(
-        /of the 2 voters that this would leave, 2 must answer.*only member 1 does: bring member 3 back/,
+        /2 of the 2 remaining voters must be responsive.*only member 1 is; bring member 3 back/,
       ),
     });
     expect(refused(lone.raft.changeMembership({ kind: 'remove', id: id(3) }))).toBeUndefined();
@@ -229,7 +229,7 @@ describe('a learner', () => {
     acknowledge(lone, 2, 3);
     expect(lone.raft.changeMembership({ kind: 'promote', id: id(4) })).toMatchObject({
       refused: 'notCaughtUp',
-      why: expect.stringMatching(/^n4 has not caught up: it has 0 of 2 entries of the log, and it does not answer$/),
+      why: expect.stringMatching(/^n4 has not caught up: it has 0 of 2 log entries, and it is not responding$/),
     });
     answerAll(lone);
     answerAll(lone);

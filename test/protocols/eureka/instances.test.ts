@@ -102,7 +102,7 @@ describe('a registration', () => {
       [wrong({ countryId: 2 ** 31 }), '400 instance.countryId must be an integer'],
       [wrong({ instanceId: 'x'.repeat(257) }), '400 instance.instanceId must have at most 256'],
       [wrong({ metadata: { a: {} } }), '400 instance.metadata.a has the wrong type'],
-      [wrong({ metadata: { a: 'x'.repeat(20_000) } }), '400 instance.metadata of 20001 bytes'],
+      [wrong({ metadata: { a: 'x'.repeat(20_000) } }), '400 instance.metadata is 20001 bytes'],
       [large, '413 the body must have at most'],
     ] as const) {
       const { status, text } = await rest.ask('POST apps/WEB', body);

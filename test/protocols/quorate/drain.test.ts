@@ -128,5 +128,5 @@ test('a watch whose subscriber has a bad name is refused', async () => {
   const stream = api.client.serverStream(watch, { namespace: 'prod', subscriber: 'no blanks' });
   streams.push(stream);
   const error = await new Promise<Error>((resolve) => stream.on('error', resolve));
-  expect(error.message).toContain('subscriber "no blanks" must have');
+  expect(error.message).toContain('subscriber "no blanks" must be 1 to');
 });

@@ -106,12 +106,12 @@ describe('a watch with facts', () => {
   const many = (count: number) => Array.from({ length: count }, (_, n) => `k${n}`);
   it.each<[string, WatchConfigRequestIn]>([
     ['consumer must have a name, or a service and an instance', { consumer: { zone: 'east' } }],
-    ['consumer.service "web" must be namespace/service', { consumer: { service: 'web', instance: 'w1' } }],
-    ['of 33 entries must have at most 32', { consumer: { labels: Object.fromEntries(many(33).entries()) } }],
-    ['of 4098 bytes must have at most 4096', { consumer: { name: 'n', labels: { a: 'ü'.repeat(2048) } } }],
-    ['keys of 129 entries must have at most 128', { keys: many(129) }],
+    ['consumer.service "web" must have the form namespace/service', { consumer: { service: 'web', instance: 'w1' } }],
+    ['has 33 entries, but the limit is 32', { consumer: { labels: Object.fromEntries(many(33).entries()) } }],
+    ['has 4098 bytes, but the limit is 4096', { consumer: { name: 'n', labels: { a: 'ü'.repeat(2048) } } }],
+    ['keys has 129 entries, but the limit is 128', { keys: many(129) }],
     ['keys must not be given with key or prefix', { keys: ['a'], prefix: 'a' }],
-    ['subscriber "" must have 1 to 128', { reports: true }],
+    ['subscriber "" must be 1 to 128', { reports: true }],
   ])('is refused: %s', async (sentence, request) => {
     await expect(watch('east', request)).rejects.toThrow(sentence);
   });

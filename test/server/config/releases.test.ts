@@ -150,9 +150,9 @@ it('says what is wrong with its steps', async () => {
     [{ steps: [{ count: 0 }] }, 'steps[0].count 0 must be 1 or more'],
     [{ steps: [{ forMs: 20_000 }] }, 'steps[0] of 20 s is over before a check of prod/web can fail: 47 s at least'],
     [{ steps: [{ forMs: 60_000 }], byHand: true }, 'a release by hand has none'],
-    [{ steps: [{ services: ['web'] }] }, 'must be namespace/service'],
+    [{ steps: [{ services: ['web'] }] }, 'must have the form namespace/service'],
     [{ steps: [{ expressions: ['a b'] }] }, 'steps[0].who.expressions "a b" must be'],
-    [{ steps: Array(11).fill({}) }, 'steps of 11 entries must have at most 10'],
+    [{ steps: Array(11).fill({}) }, 'steps has 11 entries, but the limit is 10'],
     [JSON.parse('{"steps": [{"percentage": 5}]}'), 'only the fields count, percent'],
   ];
   for (const [options, sentence] of wrong) await expect(config.release(name, '2', options)).rejects.toThrow(sentence);

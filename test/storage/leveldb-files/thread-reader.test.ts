@@ -78,7 +78,7 @@ test('damage is told in the same words', async () => {
       () => 'nothing',
       (error: Error) => error.message,
     );
-  const words = /the database's file \d+\.ldb is damaged \(the block at byte \d+ does not fit its checksum\)/;
+  const words = /database file \d+\.ldb is corrupt \(checksum mismatch in the block at byte \d+\)/;
   const [told] = words.exec(await sentence(byThreads(damaged))) ?? [];
   expect(told).toBeDefined();
   expect(await sentence(contents(damaged))).toContain(told);
@@ -91,8 +91,8 @@ test('damage is told in the same words', async () => {
     await db.put(key, value);
   });
   const copy = await directories.copy(directory);
-  expect(await sentence(byThreads(directory))).toMatch(/the version of revision 30 \(change 7\) is damaged/);
-  expect(await sentence(contents(copy))).toMatch(/the version of revision 30 \(change 7\) is damaged/);
+  expect(await sentence(byThreads(directory))).toMatch(/the version of revision 30 \(change 7\) is corrupt/);
+  expect(await sentence(contents(copy))).toMatch(/the version of revision 30 \(change 7\) is corrupt/);
 });
 
 test('a file that cannot be read is told with the reason', async () => {

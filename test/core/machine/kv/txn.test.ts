@@ -171,6 +171,6 @@ test('a txn that changes nothing can be read between entries, and answers as if 
 
 test('a txn that may change something, on whatever branch, is not read', () => {
   const { machine } = new Driver();
-  expect(() => machine.readTxn(txn([], [], [del('a')]))).toThrow('changes nothing');
-  expect(() => machine.readTxn(txn([], [txn([], [], [put('a', '1')])]))).toThrow('changes nothing');
+  expect(() => machine.readTxn(txn([], [], [del('a')]))).toThrow('requires a read-only txn');
+  expect(() => machine.readTxn(txn([], [txn([], [], [put('a', '1')])]))).toThrow('requires a read-only txn');
 });
