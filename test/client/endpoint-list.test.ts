@@ -16,7 +16,7 @@ test.each<[string | string[], string[]]>([
 });
 
 test.each([
-  ['grpc://n1:7101', "endpoint 'grpc://n1:7101' is not host:port: leave the grpc:// away"],
+  ['grpc://n1:7101', "endpoint 'grpc://n1:7101' is not host:port: remove the grpc://"],
   ['http://n1:7101/v3', "endpoint 'http://n1:7101/v3' is not host:port: remove the path"],
   ['http://n1', "endpoint 'http://n1' is not host:port: add a port, as in n1:7101"],
   ['n1', "endpoint 'n1' is not host:port: add a port, as in n1:7101"],

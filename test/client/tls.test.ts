@@ -59,7 +59,7 @@ test('finds the CA of https:// endpoints in the environment', async () => {
   expect(await ask({ endpoints: `https://${address}` })).toBeGreaterThan(0);
   vi.stubEnv('QUORATE_CACERT', `${file}.gone`);
   expect(() => connect({ endpoints: `https://${address}` })).toThrow(
-    /^QUORATE_CACERT names .*ca\.crt\.gone, which cannot/,
+    /^cannot read .*ca\.crt\.gone \(from QUORATE_CACERT\)/,
   );
 });
 

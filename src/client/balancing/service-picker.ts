@@ -145,7 +145,7 @@ class ServiceTargets {
   async ready(timeoutMs: number): Promise<void> {
     let timer: Timer | undefined;
     const late = new Promise<never>((_, reject) => {
-      const text = `timed out after ${timeoutMs} ms waiting for the instances of ${this.options.namespace}/${this.name}`;
+      const text = `no instance list for ${this.options.namespace}/${this.name} received within ${timeoutMs} ms`;
       timer = setLongTimeout(() => reject(new QuorateError('DEADLINE_EXCEEDED', text)), timeoutMs);
     });
     try {

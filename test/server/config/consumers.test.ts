@@ -149,7 +149,7 @@ describe('a binding', () => {
     const binding = await bound(chosen);
     const { config } = client();
     binding.count({ calls: 100, errors: 100 });
-    expect(() => binding.count({ calls: 1, errors: 2 })).toThrow('errors must be 0 to 1');
+    expect(() => binding.count({ calls: 1, errors: 2 })).toThrow('errors must be between 0 and 1');
     const id = release({ a: '2' });
     const followers = async () => (await censusOf(api().replica).followers('prod', id)).followers;
     await config.consumers('prod/a', { waitMs });
