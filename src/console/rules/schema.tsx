@@ -41,7 +41,7 @@ export function SchemaView({ namespace, pattern }: SchemaName) {
       <ReadFailure what="this schema" of={live} />
       {live.data === undefined && !live.error && <Loading what="the schema" />}
       {live.data !== undefined && mayWrite && <SchemaEditor name={name} stored={stored} />}
-      {live.data && !mayWrite && <ContentBox label="Schema content" content={stored} />}
+      {live.data && !mayWrite && <ContentBox label="Content of the schema" content={stored} />}
     </>
   );
 }
@@ -87,7 +87,7 @@ function SchemaEditor({ name, stored }: { name: SchemaName; stored: Content }) {
         </Notice>
       )}
       <ContentBox
-        label="Schema content"
+        label="Content of the schema"
         content={content}
         edits={change.edits}
         wrongLine={verdict?.line}
