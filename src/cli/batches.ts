@@ -5,7 +5,7 @@ interface Sized {
   readonly value?: Uint8Array | undefined;
 }
 
-/** As few as the limits of a publication allow: each is one revision. */
+/** Splits changes into as few batches as the publish limits allow. Each batch becomes one revision. */
 export function inBatches<Change extends Sized>(changes: readonly Change[]): Change[][] {
   const batches: Change[][] = [];
   let room = 0;

@@ -1,4 +1,4 @@
-/** What every command that talks to a cluster shares: its options, the endpoints, the form of the answer. */
+/** Options, endpoint resolution and output formatting shared by all commands that connect to a cluster. */
 
 import { existsSync } from 'node:fs';
 import path from 'node:path';
@@ -18,7 +18,7 @@ import type { Terminal } from './terminal.js';
 const defaultEndpoints = ['127.0.0.1:7101', '127.0.0.1:7102', '127.0.0.1:7103'];
 const defaultTimeoutMs = 10_000;
 export const defaultSettingsFile = 'cluster.yml';
-export const sharedGroup = 'Options of every call:';
+export const sharedGroup = 'Global options:';
 const sharedOptions: ReadonlySet<string> = new Set([
   'endpoints',
   'cacert',
@@ -33,43 +33,43 @@ const sharedOptions: ReadonlySet<string> = new Set([
   'settings',
 ]);
 
-/** How answers are printed for programs. Undefined: as text for people. */
+/** The machine-readable output format, or undefined for human-readable text. */
 export type Format = 'json' | 'yaml' | undefined;
 
-/** Where a cluster is, and how to talk to it. */
+/** The endpoints, TLS options and credentials for connecting to a cluster. */
 export interface Servers extends Credentials {
   /** See ConnectOptions. */
   readonly anonymous?: boolean;
   /** "host:port" */
   readonly endpoints: readonly string[];
-  /** Undefined: nothing is encrypted. */
+  /** Undefined if TLS is not used. */
   readonly tls: TlsOptions | undefined;
 }
 
 export interface CallSettings extends Servers {
-  /** Variables by which other programs find the same certificates. */
+  /** Environment variables that point child processes to the same certificate files. */
   readonly tlsEnvironment: Readonly<Record<string, string>>;
   readonly timeoutMs: number;
   readonly format: Format;
-  /** Undefined: the cluster was named by its endpoints. ./cluster.yml need not exist. */
+  /** Undefined if the endpoints were given directly. The default, ./cluster.yml, may not exist. */
   readonly settingsFile: string | undefined;
 }
 
-/** A leaf or group of the command tree that talks to a cluster. */
+/** Creates a command or command group that connects to a cluster. */
 export function callCommand(name: string, description: string): Command {
   return addCallOptions(new Command(name).description(description));
 }
 
 const offline = new WeakSet<Command>();
 
-/** One that needs no cluster, but has always taken the options of a call, like the others of its group. */
+/** Creates a command that needs no cluster but accepts the connection options, for backward compatibility. */
 export function offlineCommand(name: string, description: string): Command {
   const command = callCommand(name, description);
   offline.add(command);
   return command;
 }
 
-/** A leaf or group that needs no cluster. */
+/** Creates a command or command group that needs no cluster. */
 export function localCommand(name: string, description: string): Command {
   return addCommonOptions(new Command(name).description(description));
 }
@@ -77,32 +77,32 @@ export function localCommand(name: string, description: string): Command {
 function addCommonOptions(command: Command): Command {
   return command
     .addOption(
-      shared('--settings <file>', `settings file of the cluster (default: ${defaultSettingsFile})`).argParser(filePath),
+      shared('--settings <file>', `cluster settings file (default: ${defaultSettingsFile})`).argParser(filePath),
     )
-    .addOption(
-      shared('-o, --output <format>', 'how to print the answer').choices(['table', 'json', 'yaml']).conflicts('json'),
-    )
-    .addOption(shared('--json', 'short for -o json'));
+    .addOption(shared('-o, --output <format>', 'output format').choices(['table', 'json', 'yaml']).conflicts('json'))
+    .addOption(shared('--json', 'shorthand for -o json'));
 }
 
-/** They work before and after the names of subcommands. */
+/** Adds the global options. They are accepted both before and after subcommand names. */
 export function addCallOptions(command: Command): Command {
   return addCommonOptions(command)
-    .addOption(shared('--endpoints <list>', 'client addresses of members: host:port,host:port').argParser(endpoints))
-    .addOption(shared('--cacert <file>', 'certificate of the CA: encrypts').argParser(filePath))
-    .addOption(shared('--cert <file>', 'own certificate, where members ask for one').argParser(filePath))
-    .addOption(shared('--key <file>', 'its key').argParser(filePath))
-    .addOption(shared('--user <name>', 'log in as this user; the password is asked for'))
-    .addOption(shared('--password-file <file>', 'file with its password').argParser(filePath))
-    .addOption(shared('--token-file <file>', 'file with a token, instead of a user').argParser(filePath))
     .addOption(
-      shared('--timeout <duration>', `how long a call may take (default: ${defaultTimeoutMs / 1000}s)`).argParser(
-        duration,
-      ),
+      shared('--endpoints <list>', 'client addresses of the members: host:port,host:port').argParser(endpoints),
+    )
+    .addOption(shared('--cacert <file>', 'CA certificate for verifying the members; enables TLS').argParser(filePath))
+    .addOption(shared('--cert <file>', 'client certificate for mutual TLS').argParser(filePath))
+    .addOption(shared('--key <file>', 'private key of the client certificate').argParser(filePath))
+    .addOption(shared('--user <name>', 'authenticate as this user; prompts for the password'))
+    .addOption(shared('--password-file <file>', "read the user's password from a file").argParser(filePath))
+    .addOption(
+      shared('--token-file <file>', 'authenticate with the token in this file instead of a user').argParser(filePath),
+    )
+    .addOption(
+      shared('--timeout <duration>', `request timeout (default: ${defaultTimeoutMs / 1000}s)`).argParser(duration),
     );
 }
 
-/** Whether a command was given an option of its own, not only those of every call. */
+/** Returns true if any option other than the global options was given. */
 export function hasOwnOptions(options: object): boolean {
   return Object.keys(options).some((name) => !sharedOptions.has(name));
 }
@@ -113,7 +113,7 @@ function shared(flags: string, description: string): Option {
 
 const prepared = new WeakMap<Command, { readonly cluster: Named; readonly credentials: Credentials }>();
 
-/** Before a command runs, so that settings are read and a password is asked for once, however many connections it makes. */
+/** Runs before each command, so that it reads the settings and prompts for a password only once. */
 export async function prepareCall(command: Command, terminal: Terminal, mode?: 'never ask'): Promise<void> {
   const settings = given(command, 'settings');
   if (settings !== undefined) command.setOptionValue('settings', settings);
@@ -130,7 +130,7 @@ export function settingsFileOf(command: Command): string {
   return given(command, 'settings')?.toString() ?? defaultSettingsFile;
 }
 
-/** What the command line says, without the environment. */
+/** Returns the credentials given as flags, ignoring environment variables. */
 export function givenCredentials(command: Command): Credentials {
   const [user, passwordFile, tokenFile] = ['user', 'passwordFile', 'tokenFile'].map((option) =>
     given(command, option)?.toString(),
@@ -138,10 +138,13 @@ export function givenCredentials(command: Command): Credentials {
   return { user, passwordFile, tokenFile };
 }
 
-/** Resolves the shared options of the command that runs: the innermost that were given (--endpoints before --settings), then the environment, then ./cluster.yml, then the usual three. */
+/**
+ * Resolves the global options of the running command. Flags come first (the innermost command wins, and --endpoints
+ * beats --settings), then the environment, then ./cluster.yml, then the default endpoints.
+ */
 export function callSettings(command: Command, terminal: Terminal): CallSettings {
   const timeoutMs = given(command, 'timeout');
-  const { cluster, credentials } = present(prepared.get(command), 'the call is prepared');
+  const { cluster, credentials } = present(prepared.get(command), 'prepareCall has run');
   const tlsEnvironment = tlsFiles(command, terminal, cluster);
   const isEncrypted = wantTls(cluster.endpoints) || Object.keys(tlsEnvironment).length > 0;
   return {
@@ -155,7 +158,7 @@ export function callSettings(command: Command, terminal: Terminal): CallSettings
   };
 }
 
-/** As the innermost command says that was given one of the two options. */
+/** Returns the format chosen by the innermost command that was given --json or --output. */
 export function formatOf(command: Command): Format {
   const { json, output } = command.opts<{ json?: boolean; output?: Format | 'table' }>();
   if (json) return 'json';
@@ -175,7 +178,7 @@ interface Named extends Outline {
   readonly settingsFile?: string;
 }
 
-/** By variable: the files that were given, or else those of the environment, or the settings. */
+/** Returns the TLS file paths, keyed by environment variable. Flags beat the environment, which beats the settings. */
 function tlsFiles(command: Command, terminal: Terminal, { ca }: Named): Record<string, string> {
   const options = { ca: 'cacert', cert: 'cert', key: 'key' } as const;
   const files: Record<string, string> = {};
@@ -197,7 +200,7 @@ async function namedCluster(command: Command, terminal: Terminal): Promise<Named
     try {
       return { endpoints: endpoints(fromEnvironment) };
     } catch (error) {
-      throw new CommandError(`QUORATE_ENDPOINTS is wrong: ${(error as Error).message}`, CommandExit.USAGE);
+      throw new CommandError(`QUORATE_ENDPOINTS is invalid: ${(error as Error).message}`, CommandExit.USAGE);
     }
   }
   if (existsSync(defaultSettingsFile)) return clusterIn(defaultSettingsFile);
@@ -208,19 +211,19 @@ async function clusterIn(settingsFile: string): Promise<Named> {
   return { ...(await outlineOf(settingsFile)), settingsFile };
 }
 
-/** One document for programs, or text for people. */
+/** Prints a command's result as JSON, YAML or human-readable text. */
 export function answer(terminal: Terminal, format: Format, document: object, text: () => string): void {
   if (format === 'json')
     terminal.write(`${JSON.stringify(document, undefined, terminal.interactive ? 2 : undefined)}\n`);
   else terminal.write(`${format ? yamlOf(document) : text()}\n`);
 }
 
-/** One of a stream: a line of JSON, or a document of YAML. */
+/** Formats one event of a stream as a JSON line or a YAML document. */
 export function eventText(format: NonNullable<Format>, event: object): string {
   return format === 'json' ? JSON.stringify(event) : `---\n${yamlOf(event)}`;
 }
 
-/** The same data as JSON has, also for readers of YAML 1.1, to which a bare `no` is false. */
+/** Formats the JSON data as YAML that is also safe for YAML 1.1 parsers, which read a bare `no` as false. */
 function yamlOf(document: object): string {
   const { Document, visit } = load('yaml') as typeof import('yaml');
   const yaml = new Document(JSON.parse(JSON.stringify(document)), { compat: 'yaml-1.1' });

@@ -1,4 +1,4 @@
-/** Health checks on command lines. */
+/** Command-line options for health checks. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { formatDuration } from '../base/duration.js';
 import type { HealthCheck, ResolvedHealthCheck } from '../client/health-check.js';
@@ -19,31 +19,39 @@ export interface CheckOptions {
   readonly checkServerName?: string;
 }
 
-const form = 'tcp, http, http/path or grpc, https or grpcs with TLS, with another port as in http:9090/path';
+const form = 'tcp, http, http/path or grpc; https or grpcs for TLS; http:9090/path for another port';
 
 export function addCheckOptions(command: Command, what: string): Command {
   const option = (flags: string, description: string) => new Option(flags, description).helpGroup('Health checks:');
   return command
-    .addOption(option('--check <check>', `${what}: ${form} (may be repeated)`).argParser(checks))
-    .addOption(option('--check-interval <duration>', 'between two checks (default: 10s)').argParser(duration))
-    .addOption(option('--check-timeout <duration>', 'how long an answer may take (default: 2s)').argParser(duration))
+    .addOption(option('--check <check>', `${what}: ${form} (repeatable)`).argParser(checks))
+    .addOption(option('--check-interval <duration>', 'time between health checks (default: 10s)').argParser(duration))
+    .addOption(option('--check-timeout <duration>', 'timeout of each health check (default: 2s)').argParser(duration))
     .addOption(
-      option('--check-rise <n>', 'checks in a row that make it healthy again (default: 2)').argParser(positive),
+      option('--check-rise <n>', 'consecutive successes that mark an instance healthy again (default: 2)').argParser(
+        positive,
+      ),
     )
-    .addOption(option('--check-fall <n>', 'checks in a row that make it unhealthy (default: 3)').argParser(positive))
-    .addOption(option('--check-method <method>', 'the method of HTTP checks (default: GET)'))
     .addOption(
-      option('--check-header <header>', 'a header of HTTP checks, as "Name: value" (may be repeated)').argParser(
+      option('--check-fall <n>', 'consecutive failures that mark an instance unhealthy (default: 3)').argParser(
+        positive,
+      ),
+    )
+    .addOption(option('--check-method <method>', 'request method for HTTP checks (default: GET)'))
+    .addOption(
+      option('--check-header <header>', 'request header for HTTP checks, as "Name: value" (repeatable)').argParser(
         headers,
       ),
     )
-    .addOption(option('--check-body <text>', 'the request body of HTTP checks'))
+    .addOption(option('--check-body <text>', 'request body for HTTP checks'))
     .addOption(option('--check-follow-redirects', 'follow redirects in HTTP checks'))
     .addOption(option('--check-verify-tls', 'verify the certificate in https and grpcs checks'))
-    .addOption(option('--check-server-name <name>', 'the TLS server name of those checks (default: the address)'));
+    .addOption(
+      option('--check-server-name <name>', 'TLS server name (SNI) for https and grpcs checks (default: the address)'),
+    );
 }
 
-/** What the options say of how checks are made, whatever is checked. */
+/** Returns the timing and threshold options, which apply to every kind of health check. */
 function paceOf(options: CheckOptions): Pick<HealthCheck, 'intervalMs' | 'timeoutMs' | 'rise' | 'fall'> {
   return {
     ...(options.checkInterval === undefined ? {} : { intervalMs: options.checkInterval }),
@@ -53,19 +61,16 @@ function paceOf(options: CheckOptions): Pick<HealthCheck, 'intervalMs' | 'timeou
   };
 }
 
-/** The checks that the options ask for. @throws CommandError when they only say how, and not what is checked */
+/** Builds the health checks from the options. @throws CommandError if --check-* options are given without --check */
 export function checksOf(options: CheckOptions): HealthCheck[] {
   const pace = paceOf(options);
   const { check: checks = [] } = options;
   if (checks.length === 0 && Object.keys(pace).length > 0)
-    throw new CommandError(
-      'say what is checked, with --check, or leave the other options of checks away',
-      CommandExit.USAGE,
-    );
+    throw new CommandError('the --check-* options need a health check: add --check, or remove them', CommandExit.USAGE);
   return withOptions(checks, options);
 }
 
-/** Applies each option to the checks that it fits. @throws CommandError for an option that fits none */
+/** Applies each option to the health checks that support it. @throws CommandError if no check supports an option */
 export function withOptions(checks: readonly HealthCheck[], options: CheckOptions): HealthCheck[] {
   const request = {
     ...(options.checkMethod !== undefined && { method: options.checkMethod }),
@@ -97,7 +102,9 @@ export function withOptions(checks: readonly HealthCheck[], options: CheckOption
   }));
 }
 
-/** `http:9090/ready`: the kind, perhaps a port, perhaps what is asked for: a path of HTTP, or a service of gRPC as in `grpc/my.Service`. */
+/**
+ * Parses a health check such as `http:9090/ready` or `grpc/my.Service`: kind, optional port, optional path or service.
+ */
 export function check(text: string): HealthCheck {
   const [, kind, secure, portText, rest] = /^(tcp|http|grpc)((?<!tcp)s)?(?::(\d+))?(\/.*)?$/.exec(text) ?? [];
   const tls = secure === undefined ? {} : { tls: true };
@@ -105,10 +112,10 @@ export function check(text: string): HealthCheck {
   if (kind === 'http') return { kind, ...tls, ...port, ...(rest === undefined ? {} : { path: rest }) };
   if (kind === 'grpc') return { kind, ...tls, ...port, ...(rest === undefined ? {} : { service: rest.slice(1) }) };
   if (kind === 'tcp' && rest === undefined) return { kind, ...port };
-  throw new InvalidArgumentError(`A check is ${form}, or grpc/service.`);
+  throw new InvalidArgumentError(`Expected ${form}; or grpc/service.`);
 }
 
-/** A check on one line: `http:9090/ready every 10s`. */
+/** Formats a health check on one line: `http:9090/ready every 10s`. */
 export function checkText(check: ResolvedHealthCheck): string {
   const kind = check.kind !== 'tcp' && check.tls ? `${check.kind}s` : check.kind;
   const at = check.port === 0 ? kind : `${kind}:${check.port}`;
@@ -123,7 +130,7 @@ function checks(text: string, previous: readonly HealthCheck[] = []): HealthChec
 
 function headers(text: string, previous: CheckOptions['checkHeader'] = {}): CheckOptions['checkHeader'] {
   const colon = text.indexOf(':');
-  if (colon < 1) throw new InvalidArgumentError('A header is "Name: value".');
+  if (colon < 1) throw new InvalidArgumentError('Expected a header in the form "Name: value".');
   const name = text.slice(0, colon);
   if (Object.hasOwn(previous, name))
     throw new InvalidArgumentError(`The header ${name} is given twice. Put all of its values in one option.`);

@@ -8,12 +8,12 @@ export function paint(text: string, colour: Colour | undefined, colours: boolean
   return colours && colour ? styled(text, [codes[colour]]) : text;
 }
 
-/** @param parameters of the SGR escape sequence */
+/** @param parameters SGR escape sequence parameters */
 export function styled(text: string, parameters: readonly number[]): string {
   return ownSequences(`\u001b[${parameters.join(';')}m`) + text + ownSequences('\u001b[0m');
 }
 
-/** Colours the rows of a table, after its columns are laid out. */
+/** Colors the rows of a table that is already laid out. */
 export function paintRows(table: string, ofRows: readonly (Colour | undefined)[], colours: boolean): string[] {
   return table.split('\n').map((line, i) => paint(line, i === 0 ? 'bold' : ofRows[i - 1], colours));
 }

@@ -1,4 +1,4 @@
-/** For commands that read documents on behalf of a program. */
+/** The --consumer option, for commands that read documents on behalf of an application. */
 import { type Command, Option } from 'commander';
 import { consumerVariable, parseConsumer } from '../client/consumer.js';
 import { messageOf } from '../client/errors.js';
@@ -11,11 +11,11 @@ const flag = '--consumer';
 export function consumerOption(): Option {
   return new Option(
     `${flag} <who>`,
-    `read what releases give to this name, or facts as JSON (env: ${consumerVariable})`,
+    `read as this consumer, to see its canary releases: a name, or attributes as JSON (env: ${consumerVariable})`,
   );
 }
 
-/** Undefined: it reads what is for all. */
+/** Returns undefined if no consumer is specified, in which case the command reads the stable version. */
 export function consumerOfCommand(command: Command, { environment }: Terminal): ConsumerOptions | undefined {
   if (!command.options.some(({ long }) => long === flag)) return undefined;
   const { consumer } = command.opts<{ consumer?: string }>();

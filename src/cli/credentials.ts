@@ -1,16 +1,19 @@
-/** Who a command calls as. No secret is ever an argument: other users of the machine can see those. */
+/** Resolves the CLI's credentials. Secrets are never arguments, because other users on the host can see arguments. */
 import { type Credentials, chooseCredentials, Secret } from '../client/credentials.js';
 import { messageOf } from '../client/errors.js';
 import { CommandError, CommandExit } from './exit-codes.js';
 import type { Terminal } from './terminal.js';
 
-/** Checked, and good for any number of connections: a pipe is read here, once. A user may still lack its password. */
+/**
+ * Validates the credentials and makes them reusable across connections by reading a pipe once, here. The password may
+ * still be missing.
+ */
 export function credentialsOf(given: Credentials, terminal: Terminal): Credentials {
   if (given.tokenFile && (given.user || given.passwordFile))
-    throw new CommandError('give --token-file, or --user and its password, not both', CommandExit.USAGE);
+    throw new CommandError('specify either --token-file or --user with a password, not both', CommandExit.USAGE);
   if (given.user?.includes(':'))
     throw new CommandError(
-      '--user takes a name alone: the password is asked for, or comes from --password-file or QUORATE_PASSWORD',
+      '--user takes only a name: enter the password at the prompt, or use --password-file or QUORATE_PASSWORD',
       CommandExit.USAGE,
     );
   return asUsage(() => {
@@ -23,15 +26,15 @@ export function credentialsOf(given: Credentials, terminal: Terminal): Credentia
 }
 
 export async function askPassword(user: string, terminal: Terminal): Promise<string> {
-  const password = await terminal.ask(`Password of ${user}: `, 'hidden');
+  const password = await terminal.ask(`Password for ${user}: `, 'hidden');
   if (password) return password;
   throw new CommandError(
-    'the user needs a password: type it at a terminal, or give --password-file or QUORATE_PASSWORD',
+    'a password is required: enter it in a terminal, or use --password-file or QUORATE_PASSWORD',
     CommandExit.USAGE,
   );
 }
 
-/** What goes wrong in it is a mistake of the command line. */
+/** Runs `step` and reports any error as a usage error. */
 export function asUsage<T>(step: () => T): T {
   try {
     return step();

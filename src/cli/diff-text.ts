@@ -1,4 +1,4 @@
-/** How two values differ, for people. */
+/** Formats the diff between two values. */
 import { isUtf8 } from 'node:buffer';
 import { asBuffer } from '../base/bytes.js';
 import { type DiffLine, lineDiff, lines, unified } from '../base/line-diff.js';
@@ -31,10 +31,10 @@ export function diffText(found: Difference, terminal: Terminal): string {
   const hunks = unified(found.lines).map((line) =>
     paint(shown(line, terminal), colourOf[line.charAt(0)], terminal.colours),
   );
-  return hunks.join('\n') || '(only the newline at the end differs)';
+  return hunks.join('\n') || '(only the trailing newline differs)';
 }
 
-/** A pipe gets the line as it is, for `patch`; a terminal must not be steered by it. */
+/** Escapes control characters for a terminal. A pipe gets the line unchanged, so that `patch` can apply it. */
 export function shown(line: string, { interactive }: Terminal): string {
   return interactive ? line.split('\t').map(escapeControls).join('\t') : line;
 }

@@ -1,12 +1,12 @@
-/** How documents look in tables, on one line, and as JSON. */
+/** Formats documents for tables, single lines and JSON. */
 import { isUtf8 } from 'node:buffer';
 import type { ConfigDocument } from '../client/document.js';
 import { type Cell, escapeControls, time } from './table.js';
 
-/** Values on one line are cut after so many characters. */
+/** Value previews are truncated to this length. */
 const shownCharacters = 60;
 
-/** JSON of a document without its value. */
+/** Converts a document to JSON, without its value. */
 export function documentJson(document: ConfigDocument): object {
   return {
     namespace: document.namespace,
@@ -27,25 +27,25 @@ export function documentJson(document: ConfigDocument): object {
   };
 }
 
-/** JSON of a document with its value: as text if it is UTF-8, otherwise as base64, and `encoding` says which. */
+/** Converts a document to JSON with its value: as text if it is UTF-8, otherwise as base64. `encoding` says which. */
 export function revealedJson(document: ConfigDocument): object {
   const bytes = Buffer.from(document.value);
   const encoding = isUtf8(bytes) ? 'utf8' : 'base64';
   return { ...documentJson(document), value: bytes.toString(encoding), encoding };
 }
 
-/** The same for lists and streams, which end up in logs: a secret comes without its value. */
+/** Like revealedJson, but omits the values of secrets, because lists and streams often end up in logs. */
 export function documentWithValueJson(document: ConfigDocument): object {
   return standIn(document) ? documentJson(document) : revealedJson(document);
 }
 
-/** What is shown in place of its value; undefined: the value is. */
+/** Returns the placeholder for a secret or redacted value, or undefined if the value may be shown. */
 export function standIn(document: ConfigDocument | undefined): string | undefined {
-  if (document?.forgotten) return '(forgotten)';
+  if (document?.forgotten) return '(redacted)';
   return document?.secret ? '(secret)' : undefined;
 }
 
-/** For one line of text: the beginning of the value, controls escaped; or what it is when it is no text. */
+/** Returns a one-line preview of the value with control characters escaped, or a placeholder if it is not text. */
 export function valuePreview(document: ConfigDocument): string {
   if (document.deleted) return '(deleted)';
   const hidden = standIn(document);
@@ -56,7 +56,7 @@ export function valuePreview(document: ConfigDocument): string {
   return text.length > shownCharacters ? `${text.slice(0, shownCharacters)}…` : text;
 }
 
-/** Who published it, when and why: the last cells of a row. */
+/** Returns the table cells for the publish time, author and comment. */
 export function publication(document: ConfigDocument): Cell[] {
   return [time(document.publishedAtMs), document.author, document.comment];
 }

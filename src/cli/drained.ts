@@ -1,19 +1,25 @@
-/** What became of a drain, in words. */
+/** Formats the result of a drain. */
 import type { Drained } from '../client/index.js';
 
-/** `3 of 4 consumers have let go`. */
+/** Returns, for example, `3 of 4 consumers acknowledged the drain`. */
 export function drainedText({ subscribers, acknowledged }: Drained): string {
-  if (subscribers === 0) return 'no consumer follows the service';
-  if (acknowledged < subscribers) return `${acknowledged} of ${subscribers} consumers have let go of it`;
-  return subscribers === 1 ? 'the one consumer has let go of it' : `all ${subscribers} consumers have let go of it`;
+  if (subscribers === 0) return 'no consumers are watching the service';
+  if (acknowledged < subscribers) return `${acknowledged} of ${subscribers} consumers acknowledged the drain`;
+  return subscribers === 1
+    ? 'the only consumer acknowledged the drain'
+    : `all ${subscribers} consumers acknowledged the drain`;
 }
 
-/** Who may still send to it; empty: nobody. */
+/** Describes the consumers that may still send requests to the instance. Returns an empty string if there are none. */
 export function leftText({ subscribers, acknowledged, missing, silentMembers }: Drained): string {
   const left = subscribers - acknowledged;
   const more = left > missing.length && missing.length > 0 ? ` and ${left - missing.length} more` : '';
   return [
-    ...(left > 0 ? [`waited in vain for ${missing.length > 0 ? missing.join(', ') + more : `${left} consumers`}`] : []),
-    ...(silentMembers.length > 0 ? [`did not hear of the consumers at ${silentMembers.join(', ')}`] : []),
+    ...(left > 0
+      ? [`no acknowledgment from ${missing.length > 0 ? missing.join(', ') + more : `${left} consumers`}`]
+      : []),
+    ...(silentMembers.length > 0
+      ? [`no information about the consumers connected to ${silentMembers.join(', ')}`]
+      : []),
   ].join('; ');
 }

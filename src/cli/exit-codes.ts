@@ -1,4 +1,4 @@
-/** What the command's exit code says; scripts branch on it. `quorate help exit-codes` prints this table. */
+/** The CLI's exit codes, which scripts depend on. `quorate help exit-codes` prints them. */
 import { Code, ExitCode, FatalError, isDenial, QuorateError } from '../base/errors.js';
 
 export const CommandExit = {
@@ -12,26 +12,29 @@ export const CommandExit = {
 } as const;
 
 const meanings: readonly (readonly [number, string])[] = [
-  [CommandExit.OK, 'done'],
-  [CommandExit.FAILED, 'the cluster refused the call, or the call failed'],
-  [CommandExit.USAGE, 'the command line is wrong; nothing was sent'],
+  [CommandExit.OK, 'success'],
+  [CommandExit.FAILED, 'the request failed or was rejected'],
+  [CommandExit.USAGE, 'invalid command line; no request was sent'],
   [CommandExit.NOT_FOUND, 'the document, version, instance, member, user, role or token does not exist'],
-  [CommandExit.PRECONDITION, 'a condition did not hold, such as --if-version; nothing was changed'],
-  [CommandExit.UNAVAILABLE, 'no answer within --timeout, no member reachable, or no leader'],
-  [CommandExit.DENIED, 'not logged in, a wrong password or token, or a grant is lacking'],
-  [ExitCode.DATA, 'the data directory is damaged, in the way, or of another member; or the snapshot is damaged'],
-  [ExitCode.PORT, 'up, member: an address cannot be listened on'],
+  [CommandExit.PRECONDITION, 'a precondition failed, such as --if-version; nothing was changed'],
+  [CommandExit.UNAVAILABLE, 'no response within --timeout, no member reachable, or no leader'],
+  [CommandExit.DENIED, 'not authenticated, wrong password or token, or permission denied'],
+  [
+    ExitCode.DATA,
+    'the data directory is corrupt, not empty, or belongs to another member; or the snapshot file is corrupt',
+  ],
+  [ExitCode.PORT, 'up, member: cannot listen on an address'],
   [ExitCode.BUG, 'up, member: a bug in Quorate'],
   [ExitCode.DISK, 'the disk is full or a write failed'],
-  [ExitCode.SETTINGS, 'the settings file is missing or wrong'],
+  [ExitCode.SETTINGS, 'the settings file is missing or invalid'],
 ];
 
-/** The table as text, for the help. */
+/** Formats the exit code table for the help. */
 export function exitCodeHelp(): string {
   return ['Exit codes:', ...meanings.map(([code, meaning]) => `  ${String(code).padStart(2)}  ${meaning}`)].join('\n');
 }
 
-/** A failure that the command itself found: one sentence and an exit code. */
+/** An error that the CLI itself detects, with a message and an exit code. */
 export class CommandError extends Error {
   override readonly name = 'CommandError';
   constructor(
@@ -42,15 +45,15 @@ export class CommandError extends Error {
   }
 }
 
-/** A program that was run has ended: its exit code is the command's, and there is nothing to complain of. */
+/** Thrown when a child program exits. The CLI exits with the same code and prints no error. */
 export class ProgramExit extends Error {
   override readonly name = 'ProgramExit';
   constructor(readonly exitCode: number) {
-    super(`the program ended with ${exitCode}`);
+    super(`the program exited with code ${exitCode}`);
   }
 }
 
-/** The exit code for whatever a command threw. */
+/** Maps any error that a command throws to an exit code. */
 export function exitCodeOf(error: unknown): number {
   if (error instanceof CommandError || error instanceof FatalError) return error.exitCode;
   if (!(error instanceof QuorateError)) return CommandExit.FAILED;
@@ -69,33 +72,39 @@ export function exitCodeOf(error: unknown): number {
 }
 
 const hints = new Map([
-  ['LOGIN_REQUIRED', '; give --user or --token-file, or set QUORATE_USER or QUORATE_TOKEN'],
+  ['LOGIN_REQUIRED', '; use --user or --token-file, or set QUORATE_USER or QUORATE_TOKEN'],
   [
     'LOGIN_FAILED',
-    '; an administrator sets a new one with "quorate user passwd", or if locked out with "quorate auth reset"',
+    '; an administrator can set a new password with "quorate user passwd", or with "quorate auth reset" if locked out',
   ],
-  ['TOKEN_EXISTS', '; to replace a token, make one of another name, then revoke the old one'],
-  ['INVALID_TOKEN', '; "quorate token create" makes a new token'],
-  ['PERMISSION_DENIED', '; "quorate whoami" shows your grants, and an administrator adds one with "quorate grant"'],
+  ['TOKEN_EXISTS', '; to replace a token, create one with another name, then revoke the old one'],
+  ['INVALID_TOKEN', '; create a new token with "quorate token create"'],
+  [
+    'PERMISSION_DENIED',
+    '; "quorate whoami" shows your permissions, and an administrator can add one with "quorate grant"',
+  ],
 ]);
 
 const nextSteps = new Map([
-  ['PART_NEEDED', '"quorate config edit DOCUMENT" changes the own part, "quorate config get DOCUMENT --own" prints it'],
-  ['UNREACHABLE', '"quorate up" runs a cluster in this folder; "quorate doctor" looks for what is wrong'],
-  ['NO_QUORUM', '"quorate status" shows which members are missing'],
-  ['CONFIG_NOT_FOUND', '"quorate config namespaces" and "quorate config ls NAMESPACE" show what there is'],
+  [
+    'PART_NEEDED',
+    '"quorate config edit DOCUMENT" edits the overrides, and "quorate config get DOCUMENT --overrides" prints them',
+  ],
+  ['UNREACHABLE', '"quorate up" starts a cluster in this directory; "quorate doctor" diagnoses problems'],
+  ['NO_QUORUM', '"quorate status" shows which members are unreachable'],
+  ['CONFIG_NOT_FOUND', '"quorate config namespaces" and "quorate config ls NAMESPACE" list the existing documents'],
   ['VERSION_NOT_FOUND', '"quorate config history DOCUMENT" shows the versions'],
   ['VERSION_MISMATCH', '"quorate config diff DOCUMENT" shows the last change'],
-  ['PROPOSAL_NOT_FOUND', '"quorate config proposals --all" shows the ids'],
-  ['INSTANCE_NOT_FOUND', '"quorate service instances NAMESPACE/SERVICE" shows the ids'],
+  ['PROPOSAL_NOT_FOUND', '"quorate config proposals --all" lists the proposal IDs'],
+  ['INSTANCE_NOT_FOUND', '"quorate service instances NAMESPACE/SERVICE" lists the instance IDs'],
 ]);
 
-/** A command that helps on from a failure. */
+/** Suggests a command to run after an error. */
 export function nextStep(error: unknown): string | undefined {
   return error instanceof QuorateError ? nextSteps.get(error.reason) : undefined;
 }
 
-/** One line for people: what failed, and the reason that programs know it by. */
+/** Formats an error on one line, followed by its machine-readable reason. */
 export function errorLine(error: unknown): string {
   if (error instanceof QuorateError)
     return `error: ${oneLine(error.message)}${hints.get(error.metadata.denial ?? error.reason) ?? ''}  (${error.reason})`;

@@ -1,4 +1,4 @@
-/** The settings that a new cluster begins with: the package's own cluster.yml, whose comments explain every field. */
+/** Generates the initial settings from the package's cluster.yml, whose comments explain every field. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parseDocument } from 'yaml';
 import { packageFile } from '../base/package.js';
@@ -7,7 +7,7 @@ import { CommandError, CommandExit } from './exit-codes.js';
 export interface FirstSettings {
   readonly cluster: string;
   readonly members: number;
-  /** For clients of the first member. */
+  /** The client port of the first member. */
   readonly port: number;
 }
 
@@ -29,7 +29,7 @@ export function settingsText({ cluster, members, port }: FirstSettings): string 
   return document.toString();
 }
 
-/** Never over another file: its members may have data. */
+/** Never overwrites an existing settings file, because its members may have data. */
 export function writeSettings(file: string, text: string): void {
   try {
     writeFileSync(file, text, { flag: 'wx' });
@@ -37,7 +37,7 @@ export function writeSettings(file: string, text: string): void {
     const { code } = error as NodeJS.ErrnoException;
     const isThere = code === 'EEXIST';
     throw new CommandError(
-      `${file} ${isThere ? 'is there already' : `cannot be written (${code})`}; "quorate init --settings FILE" writes another`,
+      `${file} ${isThere ? 'already exists' : `cannot be written (${code})`}; use "quorate init --settings FILE" to write another file`,
       isThere ? CommandExit.PRECONDITION : CommandExit.FAILED,
     );
   }

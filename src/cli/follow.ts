@@ -1,13 +1,13 @@
-/** A watch retries for ever, so the CLI reports when it is waiting for the cluster. */
+/** A watch retries forever, so the CLI reports when it is waiting for the cluster. */
 import type { ConfigEvent, ProgressEvent, RegistryEvent } from '../client/events.js';
 import type { Terminal } from './terminal.js';
 
-/** A quiet cluster sends a progress event every 2 s. */
+/** An idle cluster sends a progress event every 2 s, so a longer silence indicates an outage. */
 const silenceMs = 5_000;
 
 /**
  * Yields snapshots and changes, and reports the start and end of an outage on stderr.
- * @param events of a watch with `progress: true`, without which a quiet cluster looks like an outage
+ * @param events must come from a watch with `progress: true`, or an idle cluster looks like an outage
  */
 export async function* follow<Event extends ConfigEvent | RegistryEvent>(
   events: AsyncIterable<Event | ProgressEvent>,
@@ -16,10 +16,10 @@ export async function* follow<Event extends ConfigEvent | RegistryEvent>(
 ): AsyncGenerator<Event, void, undefined> {
   let outage = false;
   const report = (cause: string): void => {
-    if (!outage) terminal.complain(`${cause}; the watch waits and goes on by itself, Ctrl-C ends it`);
+    if (!outage) terminal.complain(`${cause}; the watch will resume automatically (Ctrl-C to stop)`);
     outage = true;
   };
-  const timer = setTimeout(report, patienceMs, 'nothing comes from the cluster');
+  const timer = setTimeout(report, patienceMs, 'no response from the cluster');
   try {
     for await (const event of events) {
       timer.refresh();
@@ -27,7 +27,7 @@ export async function* follow<Event extends ConfigEvent | RegistryEvent>(
         report('the member has lost contact with the leader');
         continue;
       }
-      if (outage) terminal.complain('the cluster answers again');
+      if (outage) terminal.complain('the cluster is responding again');
       outage = false;
       if (event.kind !== 'progress') yield event;
     }

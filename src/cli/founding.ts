@@ -1,4 +1,7 @@
-/** The first member's join file names nobody to ask. Used again on an empty disk it would found a second cluster with the identity of the first. */
+/**
+ * The first member's join file lists no members to contact. Reusing it on an empty disk would bootstrap a second
+ * cluster with the same identity as the first.
+ */
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -11,24 +14,24 @@ import { portError } from '../base/port-error.js';
 import type { JoinFile } from '../member/settings/join-file.js';
 import { refuseRunning } from './join.js';
 
-/** @throws FatalError when the cluster exists, or the peer address cannot be bound */
+/** @throws FatalError if the cluster already exists, or the peer address cannot be bound */
 export async function refuseSecondFounding(invitation: JoinFile, file: string, listen?: string): Promise<void> {
   const { name, client, peer, cert, key, ca } = invitation;
   await refuseRunning({ tls: { cert, key, ca }, anonymous: true }, { name, clientAddress: client });
   if (!(await isCalled(invitation, listen))) return;
   throw new FatalError(
-    `${file} has founded its cluster already: other members call ${name}, whose data directory is empty. Put the directory back; if it is lost, run "quorate cluster replace ${name} ${name} --client ${client} --peer ${peer}" and start ${name} with a new file from "quorate invite"`,
+    `${file} has already bootstrapped its cluster: other members are connecting to ${name}, but its data directory is empty. Restore the directory. If it is lost, run "quorate cluster replace ${name} ${name} --client ${client} --peer ${peer}" and start ${name} with a new file from "quorate invite"`,
     ExitCode.DATA,
   );
 }
 
-/** Listens for members that miss this one: they call its peer address again and again. */
+/** Listens on the peer address. Members of an existing cluster keep reconnecting to it, which reveals the cluster. */
 async function isCalled({ peer, cert, key, ca }: JoinFile, listen: string | undefined): Promise<boolean> {
   const server = createServer({ cert, key, ca, requestCert: true, rejectUnauthorized: true });
   const sockets: Socket[] = [];
   server.on('connection', (socket: Socket) => sockets.push(socket));
   server.on('secureConnection', (socket) => socket.on('error', () => {}));
-  const { host, port } = present(parseAddress(peer), 'the settings are checked');
+  const { host, port } = present(parseAddress(peer), 'the settings were validated');
   server.listen(port, listen ?? host);
   await once(server, 'listening').catch((error: NodeJS.ErrnoException) => {
     throw portError('peer', peer, error);

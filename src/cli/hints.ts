@@ -1,8 +1,8 @@
-/** What to say when a command line is wrong. Commander finds slips of the finger among the commands of one group; this finds the rest. */
+/** Suggestions for invalid command lines. Commander catches typos within one command group; this handles the rest. */
 import type { Command } from 'commander';
 import { pathOf, tree } from './subcommands.js';
 
-/** What other tools call it. */
+/** The names that other tools use for each command. */
 const otherWords: Readonly<Record<string, readonly string[]>> = {
   up: ['start', 'serve', 'server', 'agent', 'dev'],
   ui: ['console', 'dashboard', 'web', 'open'],
@@ -32,13 +32,13 @@ const otherWords: Readonly<Record<string, readonly string[]>> = {
   members: ['list', 'ls'],
 };
 
-/** Options that people look for at the wrong command. */
+/** Options that users often try on the wrong command. */
 const optionsElsewhere: Readonly<Record<string, { readonly options: RegExp; readonly meant: string }>> = {
   'quorate config put': { options: /^--(?:to|where|manual|by-hand)$/, meant: 'quorate config release' },
   'quorate config release': { options: /^--(?:at|propose|override)$/, meant: 'quorate config propose --to …' },
 };
 
-/** Commander's complaint, without secrets and with what to try next. */
+/** Removes secrets from Commander's error message and adds suggestions. */
 export function withHints(complaint: string, command: Command): string {
   const safe = withFileHint(withoutValue(complaint)).trimEnd();
   const [stray] =
@@ -57,9 +57,9 @@ export function withHints(complaint: string, command: Command): string {
   const runsProgram = command.registeredArguments.some((each) => each.name() === 'program');
   const dashes =
     runsProgram && complaint.includes('unknown option')
-      ? '\n(If it is an option of your program, put -- before the program.)'
+      ? '\n(If this option is for your program, put -- before the program.)'
       : '';
-  return `${said}${dashes}\nUsage: ${pathOf(command)} ${command.usage()}\n"${help}" has the options and examples.`;
+  return `${said}${dashes}\nUsage: ${pathOf(command)} ${command.usage()}\n"${help}" shows the options and examples.`;
 }
 
 function commandsWithOption(complaint: string, command: Command): string[] {
@@ -68,7 +68,7 @@ function commandsWithOption(complaint: string, command: Command): string[] {
   return elsewhere?.options.test(option) ? [`"${elsewhere.meant}"`] : [];
 }
 
-/** Within the command if there are any, else further up. */
+/** Finds commands that match the word, searching under `within` first and then under its parents. */
 function commandsCalled(word: string, within: Command): Command[] {
   const isNamed = (command: Command) => [command.name(), ...command.aliases()].includes(word);
   const isMeant = (command: Command) => isNamed(command) || otherWords[command.name()]?.includes(word);
@@ -76,12 +76,12 @@ function commandsCalled(word: string, within: Command): Command[] {
     .map((all) => all.filter(isMeant))
     .find(({ length }) => length > 0);
   if (found || !within.parent) return found ?? [];
-  // `quorate member add` is what etcdctl has taught people.
+  // etcdctl users expect `quorate member add`.
   const cluster = within.name() === 'member' && within.parent.commands.find((each) => each.name() === 'cluster');
   return commandsCalled(word, cluster || within.parent);
 }
 
-/** Who guesses `--password=…` must not find it in the log of a job. */
+/** Strips the value from an unknown `--password=…` option, so that it does not end up in a CI log. */
 function withoutValue(complaint: string): string {
   return complaint.replace(/(unknown option '--[\w-]*(?:password|token))=.*'/s, "$1'");
 }
@@ -89,6 +89,6 @@ function withoutValue(complaint: string): string {
 function withFileHint(complaint: string): string {
   return complaint.replace(
     /unknown option '--(?:password|token)'/,
-    '$&: other users can see arguments, so secrets come from files; see --help',
+    '$&: other users can see command-line arguments, so secrets are read from files; see --help',
   );
 }

@@ -1,4 +1,4 @@
-/** What command lines say of an instance. */
+/** Command-line options that describe a service instance. */
 import { type Command, InvalidArgumentError } from 'commander';
 import type { Address } from '../base/address.js';
 import type { InstanceData } from '../client/instance.js';
@@ -7,7 +7,7 @@ import { pair, port as portNumber, positive } from './parse.js';
 
 export interface InstanceOptions extends CheckOptions {
   readonly id?: string;
-  /** Without a number: the instance's own port. */
+  /** Named ports. A name without a number refers to the instance's main port. */
   readonly portName?: readonly (readonly [name: string, port?: number])[];
   readonly weight?: number;
   readonly zone?: string;
@@ -19,23 +19,23 @@ export function addInstanceOptions(command: Command): Command {
   return command
     .option(
       '--port-name <name[=port]>',
-      'a name for its port, or a further port such as metrics=9090 (may be repeated)',
+      'name the main port, or add another port such as metrics=9090 (repeatable)',
       namedPort,
     )
-    .option('--weight <n>', 'share of the load, 1 to 10000 (default: 100)', positive)
-    .option('--zone <zone>', 'where it runs')
-    .option('--version <text>', 'what it runs')
-    .option('--meta <name=value>', 'metadata (may be repeated)', pair);
+    .option('--weight <n>', 'load-balancing weight, 1 to 10000 (default: 100)', positive)
+    .option('--zone <zone>', 'zone that the instance runs in')
+    .option('--version <text>', 'application version of the instance')
+    .option('--meta <name=value>', 'instance metadata (repeatable)', pair);
 }
 
 function namedPort(text: string, previous: InstanceOptions['portName'] = []): InstanceOptions['portName'] {
   const [, name, port] = /^([a-z0-9-]+)(?:=(.*))?$/.exec(text) ?? [];
-  if (!name) throw new InvalidArgumentError('Give a name of a-z, 0-9 and -, such as http or metrics=9090.');
-  if (previous.some(([other]) => other === name)) throw new InvalidArgumentError('Two ports cannot have one name.');
+  if (!name) throw new InvalidArgumentError('Expected a name of a-z, 0-9 and -, such as http or metrics=9090.');
+  if (previous.some(([other]) => other === name)) throw new InvalidArgumentError('Port names must be unique.');
   return [...previous, port === undefined ? [name] : [name, portNumber(port)]];
 }
 
-/** @throws CommandError for options of checks that fit no check */
+/** @throws CommandError if a --check-* option applies to none of the health checks */
 export function instanceData(
   name: Pick<InstanceData, 'namespace' | 'service'>,
   { host, port }: Address,

@@ -1,4 +1,4 @@
-/** How instances look in tables and on one line; the JSON shape is the client's Instance. */
+/** Formats instances for tables and single lines. JSON output uses the client's Instance type as is. */
 import { formatAddress } from '../base/address.js';
 import type { Instance } from '../client/instance.js';
 import type { Cell } from './table.js';
@@ -36,7 +36,7 @@ function metadata(instance: Instance): string {
     .join(',');
 }
 
-/** Why an instance is not UP and PASSING, as far as somebody has said so; else empty. */
+/** Returns the recorded reasons why an instance is not UP and PASSING, or an empty string if there are none. */
 export function whyNotWell({ status, statusReason, mark, health, healthReason }: Instance): string {
   const marked = mark?.status === status ? `${mark.reason} (set by ${mark.operator})`.trimStart() : statusReason;
   const reasons = [status === 'UP' ? '' : marked, health === 'PASSING' ? '' : healthReason];

@@ -1,4 +1,4 @@
-/** How a member starts that has a join file: the first one founds the cluster, the others ask to be let in. */
+/** Starts a member from a join file. The first member bootstraps the cluster, and the others join it. */
 
 import { type Address, formatAddress } from '../base/address.js';
 import { ExitCode, FatalError } from '../base/errors.js';
@@ -8,7 +8,7 @@ import { clusterIdOf, memberIdOf } from '../member/settings/identity.js';
 import { invitationIn, type JoinFile } from '../member/settings/join-file.js';
 
 export interface InvitedOptions {
-  /** Directory that its own data directory is made in. */
+  /** The parent of the member's data directory. */
   readonly data: string | undefined;
   readonly settings: string | undefined;
   readonly dns: Address | undefined;
@@ -18,7 +18,7 @@ export interface InvitedOptions {
   readonly stayLearner?: boolean | undefined;
 }
 
-/** @throws FatalError SETTINGS for what is no join file */
+/** @throws FatalError SETTINGS if the file is not a valid join file */
 export function invited(
   file: string,
   { data, settings, dns, probes, zookeeper, listen, stayLearner }: InvitedOptions,
@@ -61,7 +61,7 @@ async function found(
   const { cluster, name, client, peer, foundsUntil } = invitation;
   if (known === undefined && Date.now() > Date.parse(foundsUntil ?? ''))
     throw new FatalError(
-      `${file} was made to found a cluster until ${foundsUntil}, and ${name} has no data: if the cluster exists, replace ${name} there ("quorate cluster replace"); if not, make a new file with "quorate invite --found"`,
+      `${file} could bootstrap a cluster only until ${foundsUntil}, and ${name} has no data: if the cluster exists, replace ${name} in it ("quorate cluster replace"); otherwise create a new file with "quorate invite --bootstrap"`,
       ExitCode.SETTINGS,
     );
   if (known === undefined) {

@@ -1,4 +1,4 @@
-/** What a newcomer asks the cluster before it starts: to be added, unless it is a member already; who it is; who the others are. */
+/** Joins a cluster before the member starts: adds the member if necessary, and fetches its ID and the member list. */
 
 import { present } from '../base/assert.js';
 import { ExitCode, FatalError, isDenial, QuorateError } from '../base/errors.js';
@@ -13,18 +13,18 @@ export interface Newcomer {
   readonly stayLearner?: boolean | undefined;
 }
 
-/** A member that lives answers at once. */
+/** A running member responds well within this time. */
 const probeMs = 2_000;
 
 const authorityHint =
-  '; the certificates of this member are from another CA than those of that cluster: run "quorate invite" or "quorate certs member" where its CA is';
+  '; this member\'s certificate is from a different CA than the cluster\'s: run "quorate invite" or "quorate certs member" with the cluster\'s CA';
 const tokenHint =
-  '; to join, a member needs a token from "quorate token create join --grant members --ttl 1h --out FILE", in --token-file, QUORATE_TOKEN_FILE or QUORATE_TOKEN';
+  '; to join, create a token with "quorate token create join --grant members --ttl 1h --out FILE" and pass it in --token-file, QUORATE_TOKEN_FILE or QUORATE_TOKEN';
 
 /**
- * @param known the id in its data directory; undefined: that is empty
- * @returns undefined when it was removed from the cluster
- * @throws FatalError when the cluster cannot be asked or does not want it
+ * @param storedId the member ID in the data directory, or undefined if the directory is empty
+ * @returns undefined if the member was removed from the cluster
+ * @throws FatalError if the cluster is unreachable or rejects the member
  */
 export async function askToJoin(
   cluster: ConnectOptions & { readonly endpoints: readonly string[] },
@@ -62,22 +62,26 @@ async function ask(
   if (!self && named.length > 0) throw isVoter(newcomer);
   if (self && (self.clientAddress !== newcomer.clientAddress || self.peerAddress !== newcomer.peerAddress))
     throw isElsewhere(newcomer, self);
-  // Also one that is on the list is added: the list may show what is not committed yet, and might never be.
+  // Add the member even if it is already listed, because the list may show a change that never commits.
   const added =
     known === undefined
       ? await client.cluster.addMember(newcomer, { stayLearner: newcomer.stayLearner ?? false })
       : undefined;
   const [after, { clusterId }] = await Promise.all([client.cluster.members(), client.cluster.status()]);
-  // Another may still have its name and addresses: the voter that it replaces.
+  // Match only learners, because the voter being replaced may still have the same name and addresses.
   const { name, clientAddress } = newcomer;
   const listed = after.members.find(
     (each) => each.learner && each.name === name && each.clientAddress === clientAddress,
   );
-  const memberId = known ?? present(listed ?? added, 'a newcomer was added').id;
+  const memberId = known ?? present(listed ?? added, 'the new member was added').id;
   return { clusterId, memberId, members: after.members };
 }
 
-/** Who starts with an empty directory while a member of its name runs has not lost its data: it is a second one. @throws FatalError */
+/**
+ * Rejects a start with an empty data directory while a member of the same name is running. That is a duplicate, not a
+ * member that lost its data.
+ * @throws FatalError
+ */
 export async function refuseRunning(
   options: Omit<ConnectOptions, 'endpoints'>,
   { name, clientAddress: endpoint }: Pick<Newcomer, 'name' | 'clientAddress'>,
@@ -90,7 +94,7 @@ export async function refuseRunning(
   await client.close();
   if (!runs) return;
   throw new FatalError(
-    `${name} is running at ${endpoint} already, and a name or join file is for one member: give this one its own ("quorate invite NAME ADDRESS", or --name)`,
+    `${name} is already running at ${endpoint}, and each member needs its own name and join file: use "quorate invite NAME ADDRESS", or another --name`,
     ExitCode.SETTINGS,
   );
 }
@@ -103,14 +107,14 @@ function hintFor(error: unknown): string {
 
 function isVoter({ name, clientAddress, peerAddress }: Newcomer): FatalError {
   return new FatalError(
-    `${name} is a voter of the cluster, but its data directory is empty: it may have voted and forgotten it. Replace it: quorate cluster replace ${name} ${name} --client ${clientAddress} --peer ${peerAddress}; then start it again`,
+    `${name} is a voter, but its data directory is empty, so it may have lost a vote that it cast. Replace it: quorate cluster replace ${name} ${name} --client ${clientAddress} --peer ${peerAddress}; then start it again`,
     ExitCode.DATA,
   );
 }
 
 function isElsewhere({ name }: Newcomer, { clientAddress, peerAddress }: ClusterMember): FatalError {
   return new FatalError(
-    `the cluster knows ${name} at ${clientAddress} (client) and ${peerAddress} (peer): start it there, or remove it and join anew`,
+    `${name} is registered in the cluster at ${clientAddress} (client) and ${peerAddress} (peer): start it with those addresses, or remove it and join again`,
     ExitCode.SETTINGS,
   );
 }

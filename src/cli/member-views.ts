@@ -1,29 +1,32 @@
-/** What all members of a cluster say of themselves. */
+/** Collects the status of every member of a cluster. */
 
 import { isDenial, type QuorateError } from '../base/errors.js';
 import type { ClusterMember, MemberStatus, QuorateClient } from '../client/index.js';
 import type { Servers } from './call.js';
 import { connect } from './connect/connect.js';
 
-/** A member that lives answers at once; only the state hash of a large state takes longer. */
+/** A running member responds well within this time. Only hashing a large state takes longer. */
 export const probeMs = 2_000;
 
-/** A member, and what it said if it answered. */
+/** A member and, if it responded, its status. */
 export interface MemberView {
-  /** Empty: it was never started, and is known by its peer address alone. */
+  /** Empty if the member never started, in which case only its peer address is known. */
   readonly address: string;
   readonly name: string | undefined;
   readonly status: MemberStatus | undefined;
   readonly learner?: boolean;
-  /** Why it did not answer, if it was asked. */
+  /** Why the status request failed, if it did. */
   readonly failure?: string;
-  /** How far its clock is at least ahead of this machine's; negative: behind. */
+  /** A lower bound on the member's clock skew relative to this host. Negative if its clock is behind. */
   readonly clockOffsetMs?: number | undefined;
-  /** It lives, but does not tell this caller. */
+  /** Set if the member is running but denied the status request. */
   readonly denial?: QuorateError | undefined;
 }
 
-/** Asks every endpoint, and if one answers, every further member of its cluster. @throws QuorateError when all that answer deny it */
+/**
+ * Queries every endpoint and, if any responds, all other members of its cluster.
+ * @throws QuorateError if every member that responds denies access
+ */
 export async function memberViews(servers: Servers, timeoutMs: number, hash: boolean): Promise<MemberView[]> {
   const { endpoints } = servers;
   const asked = await askMembers(servers, timeoutMs, hash);
@@ -43,7 +46,7 @@ export async function memberViews(servers: Servers, timeoutMs: number, hash: boo
     name,
     learner,
   }));
-  // An endpoint may be another name of a member's address, or of no member at all.
+  // An endpoint may be an alias of a member's address, or may not belong to any member.
   const seen = new Set(named.flatMap(({ status }) => status?.memberId ?? []));
   const rest = asked.filter(({ address, status }) =>
     status ? !seen.has(status.memberId) : !named.some((member) => member.address === address),
@@ -54,7 +57,7 @@ export async function memberViews(servers: Servers, timeoutMs: number, hash: boo
   return [...named, ...rest, ...unstarted];
 }
 
-/** The endpoints alone, each by itself. */
+/** Queries each of the given endpoints, without discovering other members. */
 export async function askMembers(servers: Servers, timeoutMs: number, hash: boolean): Promise<MemberView[]> {
   const { endpoints: addresses } = servers;
   if (addresses.length === 0) return [];
@@ -78,12 +81,12 @@ export async function askMembers(servers: Servers, timeoutMs: number, hash: bool
   );
 }
 
-/** It read its clock between the question and now, so only what lies outside of that time is certain. */
+/** The member read its clock between the request and now, so only skew beyond that interval is certain. */
 function clockOffset({ wallClockMs }: MemberStatus, askedAt: number): number | undefined {
   return wallClockMs === 0 ? undefined : wallClockMs - Math.min(Math.max(wallClockMs, askedAt), Date.now());
 }
 
-/** n2 before n10, and those without a name last. */
+/** Sorts members in natural order (n2 before n10), with unnamed members last. */
 export function inOrder(members: readonly MemberView[]): MemberView[] {
   const { compare } = new Intl.Collator('en', { numeric: true });
   return members.toSorted(
@@ -107,7 +110,7 @@ export async function withConnection<T>(servers: Servers, work: (client: Quorate
   }
 }
 
-/** The leader that more than half of the voters name, in one and the same term. */
+/** Returns the leader that a majority of the voters agree on in the same term. */
 export function leaderOf(members: readonly MemberView[]): string | undefined {
   const voters = members.filter(({ address, learner }) => address !== '' && !learner);
   const votes = new Map<string, number>();

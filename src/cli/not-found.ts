@@ -1,9 +1,12 @@
 import { QuorateError } from '../base/errors.js';
 import type { DocumentName } from './parse.js';
 
-/** For reads that the client answers with nothing: the same reasons that the members use. */
+/** Creates the error for a read that returned nothing, with the same reason that a member would use. */
 export function notFound({ namespace, key }: DocumentName, version?: number): QuorateError {
   return version === undefined
-    ? new QuorateError('CONFIG_NOT_FOUND', `there is no document ${namespace}/${key}`)
-    : new QuorateError('VERSION_NOT_FOUND', `${namespace}/${key} has no version ${version}, or it is no longer kept`);
+    ? new QuorateError('CONFIG_NOT_FOUND', `document ${namespace}/${key} does not exist`)
+    : new QuorateError(
+        'VERSION_NOT_FOUND',
+        `version ${version} of ${namespace}/${key} does not exist, or is no longer retained`,
+      );
 }

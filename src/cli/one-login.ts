@@ -1,4 +1,7 @@
-/** One login for a command that asks each member by itself: or a mistyped password would count as many wrong ones. */
+/**
+ * Logs in once for commands that query each member separately. Otherwise one mistyped password would count as several
+ * failed logins.
+ */
 
 import { isDenial } from '../base/errors.js';
 import { Connection } from '../client/connection.js';
@@ -7,11 +10,11 @@ import { reasonOf } from '../client/errors.js';
 import type { Servers } from './call.js';
 import { lightTransport } from './connect/light-transport.js';
 
-/** Time for a hash, and for a member without a quorum to give up catching up. */
+/** Long enough for password hashing, and for a member without a quorum to stop waiting to catch up. */
 const loginMs = 3_000;
 
 /**
- * Puts a session in the place of a password. If no member gives one, the calls that follow tell why.
+ * Exchanges the password for a session token. If no member issues one, later requests report the cause.
  * @throws QuorateError LOGIN_FAILED, LOGIN_DELAYED
  */
 export async function loggedIn(servers: Servers, timeoutMs: number): Promise<Servers> {

@@ -1,6 +1,6 @@
 /**
- * Keeps user text from controlling the terminal. Every string that a command prints passes through `printable`, so
- * names, comments and messages of other servers need no care at the place where they are printed.
+ * Prevents terminal escape injection. Every string that a command prints passes through `printable`, so call sites need
+ * not escape names, comments or messages from other servers.
  */
 import { escapeTerminalControls } from '../base/control-characters.js';
 import type { Terminal } from './terminal.js';
@@ -9,7 +9,7 @@ import type { Terminal } from './terminal.js';
 const ownMark = `\0${Math.random()}`;
 const esc = '\u001b';
 
-/** Marks the escape sequences in a text as the CLI's own. The text must hold no unescaped user text. */
+/** Marks the escape sequences in `text` as the CLI's own. The text must not contain unescaped user input. */
 export function ownSequences(text: string): string {
   return text.replaceAll(esc, ownMark + esc);
 }
@@ -22,7 +22,7 @@ export function printable(text: string): string {
     .join(esc);
 }
 
-/** The same terminal, with every string made printable. Bytes are written unchanged. */
+/** Wraps a terminal so that every string is escaped. Byte arrays are written unchanged. */
 export function withPrintableText(terminal: Terminal): Terminal {
   const overrides: Pick<Terminal, 'write' | 'complain' | 'ask'> = {
     write: (text) => terminal.write(typeof text === 'string' ? printable(text) : text),
@@ -32,7 +32,7 @@ export function withPrintableText(terminal: Terminal): Terminal {
   return Object.setPrototypeOf(overrides, terminal);
 }
 
-/** Writes content for programs: byte for byte to a pipe or file, and as printable text to a terminal. */
+/** Writes content byte for byte to a pipe or file, and with control characters escaped to a terminal. */
 export function writeContent(terminal: Terminal, content: string | Uint8Array): void {
   const bytes = Buffer.from(content);
   terminal.write(terminal.interactive ? bytes.toString() : bytes);

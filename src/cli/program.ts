@@ -1,4 +1,4 @@
-/** The whole command: its parts. */
+/** The CLI's top-level commands. */
 
 import type { Command } from 'commander';
 import { withPrintableText } from './printable.js';
@@ -37,13 +37,13 @@ const commands: Subcommands = {
   'exit-codes': async () => (await import('./commands/exit-codes.js')).exitCodesCommand,
 };
 
-/** Runs one command line, given without node and the script. Returns the exit code. */
+/** Runs a command line (the arguments after the script name) and returns the exit code. */
 export async function run(line: readonly string[], rawTerminal: Terminal): Promise<number> {
   const terminal = withPrintableText(rawTerminal);
   return runWith(await program(terminal, line), line, terminal);
 }
 
-/** The tree of commands: as much as the line needs, or all of it. */
+/** Builds the command tree, loading only the commands that `line` needs. An empty line loads all commands. */
 export function program(terminal: Terminal, line: readonly string[] = []): Promise<Command> {
   return rootCommand(terminal, commands, line);
 }

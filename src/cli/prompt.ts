@@ -1,4 +1,4 @@
-/** Questions to the person at the terminal. They go to standard error, so that the output may be piped. */
+/** Interactive prompts. They are written to stderr, so that stdout can be piped. */
 import { openSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
@@ -13,7 +13,7 @@ export async function prompt(question: string, echo: 'shown' | 'hidden'): Promis
   if (!input) return undefined;
   const isHidden = echo === 'hidden';
   const output = isHidden ? new Writable({ write: (_chunk, _encoding, done) => done() }) : process.stderr;
-  // The terminal's own echo is off from here on, before anybody sees the question.
+  // This turns off terminal echo before the prompt appears.
   const lines = createInterface({ input, output, terminal: true, historySize: 0 });
   if (isHidden) process.stderr.write(question);
   let answer: string | undefined;
@@ -32,7 +32,7 @@ export async function prompt(question: string, echo: 'shown' | 'hidden'): Promis
   }
 }
 
-/** Standard input may carry a document. */
+/** Opens the controlling terminal directly, because stdin may be carrying a document. */
 function keyboard(): ReadStream | undefined {
   if (!process.stderr.isTTY) return undefined;
   try {

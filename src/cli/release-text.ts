@@ -1,8 +1,8 @@
-/** Releases in words. */
+/** Formats canary releases for output. */
 import type { Release, ReleaseStep } from '../client/index.js';
 import { escapeControls } from './table.js';
 
-/** "41 s", "5 min". */
+/** Formats a duration, such as "41 s" or "5 min". */
 export function span(ms: number): string {
   const seconds = Math.max(0, Math.round(ms / 1_000));
   if (seconds < 120) return `${seconds} s`;
@@ -10,21 +10,23 @@ export function span(ms: number): string {
 }
 
 export function share({ count, percent }: ReleaseStep): string {
-  return percent ? `${percent} %` : `${count ?? 'all that are selected'}`;
+  return percent ? `${percent} %` : `${count ?? 'all matching consumers'}`;
 }
 
-/** Where it stands, and why. */
+/** Describes the state of a release and the reason for it. */
 export function releaseText(release: Release): string {
   const { state, step, steps, judgement, movedBy } = release;
   const by = movedBy && ` by ${movedBy}`;
   const why = release.why && `: ${release.why}`;
   const current = steps[step - 1] ?? {};
   const at = `step ${step} of ${steps.length}, to ${share(current)}`;
-  if (state === 'FOR_ALL') return 'for all';
-  if (state === 'TAKEN_BACK') return `taken back${by} after ${span(release.movedAtMs - release.beganAtMs)}${why}`;
-  if (state === 'WAITING') return `held${by} at ${at}${why}`;
-  if (!judgement) return release.byHand ? `${at}, by hand` : at;
-  if (judgement.verdict === 'GOOD') return `${at}, good for ${span(judgement.goodMs)} of ${span(current.forMs ?? 0)}`;
+  if (state === 'FOR_ALL') return 'promoted';
+  if (state === 'TAKEN_BACK')
+    return `${movedBy ? 'aborted' : 'rolled back'}${by} after ${span(release.movedAtMs - release.beganAtMs)}${why}`;
+  if (state === 'WAITING') return `paused${by} at ${at}${why}`;
+  if (!judgement) return release.byHand ? `${at}, manual` : at;
+  if (judgement.verdict === 'GOOD')
+    return `${at}, healthy for ${span(judgement.goodMs)} of ${span(current.forMs ?? 0)}`;
   return `${at}, ${judgement.verdict.toLowerCase()}: ${judgement.why}`;
 }
 

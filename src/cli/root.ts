@@ -1,4 +1,4 @@
-/** What all command lines have in common: options, help, and how a failure becomes one line and an exit code. */
+/** The root command: global options, help, and the mapping of errors to a message and an exit code. */
 import { Command, CommanderError, Help, type HelpConfiguration } from 'commander';
 import { packageVersion } from '../base/package.js';
 import { addCallOptions, prepareCall, sharedGroup } from './call.js';
@@ -18,7 +18,7 @@ import { asTyped, hint, type Terminal } from './terminal.js';
 
 const help: HelpConfiguration = {
   subcommandTerm: (command) => [command.name(), ...command.aliases()].join(', '),
-  // Those of every call were added first, and matter least.
+  // Global options are added first, but belong last in the help.
   groupItems: (all, visible, groupOf) =>
     new Map(
       [...new Help().groupItems(all, visible, groupOf)].sort(
@@ -39,8 +39,8 @@ class WrongLine extends Error {
 /**
  * Runs one command line.
  *
- * @param line without node and the script
- * @returns the exit code; what went wrong has been said on standard error
+ * @param line the arguments after the script name
+ * @returns the exit code; any error has already been printed to stderr
  */
 export async function runWith(root: Command, line: readonly string[], terminal: Terminal): Promise<number> {
   try {
@@ -61,7 +61,10 @@ export async function runWith(root: Command, line: readonly string[], terminal: 
   }
 }
 
-/** Commander's `help` knows one level: `help config put` becomes `config put --help`. An unknown name ends the line, and gets its hint. */
+/**
+ * Rewrites `help config put` as `config put --help`, because Commander's `help` handles only one level. The line is cut
+ * off at an unknown name, which then gets a suggestion.
+ */
 function withHelpFlag(root: Command, line: readonly string[]): readonly string[] {
   const [first, ...rest] = afterOptions(root, line);
   if (first !== 'help') return line;
@@ -76,31 +79,31 @@ function withHelpFlag(root: Command, line: readonly string[]): readonly string[]
   return [...names, '--help'];
 }
 
-/** The command `quorate` with those of its commands that the line needs. */
+/** Builds the `quorate` command with the subcommands that `line` needs. */
 export async function rootCommand(
   terminal: Terminal,
   commands: Subcommands,
   line: readonly string[],
 ): Promise<Command> {
   const root = addCallOptions(new Command('quorate'))
-    .description('A strongly consistent store for service registration and dynamic configuration')
+    .description('A strongly consistent store for service discovery and dynamic configuration')
     .version(packageVersion())
     .hook('preAction', (_root, command) => prepareCall(command, terminal))
     .addHelpText(
       'after',
       () => `
-The cluster is that of --endpoints, --settings, QUORATE_ENDPOINTS or ./cluster.yml, in this order, or else
-127.0.0.1:7101 to 7103. Where users are on, QUORATE_USER with QUORATE_PASSWORD or QUORATE_PASSWORD_FILE, or
-QUORATE_TOKEN or QUORATE_TOKEN_FILE, stand in for the options.
+The cluster is selected by --endpoints, --settings, QUORATE_ENDPOINTS or ./cluster.yml, in that order. The default
+is 127.0.0.1:7101 to 7103. With authentication enabled, credentials can also come from the environment: QUORATE_USER
+with QUORATE_PASSWORD or QUORATE_PASSWORD_FILE, or else QUORATE_TOKEN or QUORATE_TOKEN_FILE.
 
 ${exitCodeHelp()}
 
-First steps:
-  quorate up                                     run a cluster in this folder; go on in another terminal
+Getting started:
+  quorate up                                     run a local cluster; continue in another terminal
   quorate config put prod/db/url postgres://db   publish a document
   quorate config get prod/db/url                 print it
-  quorate config watch prod                      follow changes
-  quorate help config watch                      read about a command`,
+  quorate config watch prod                      watch for changes
+  quorate help config watch                      show the help for a command`,
     );
   await loadSubcommands(withSubcommands(root, commands), line, terminal);
   for (const command of tree(root)) {

@@ -1,25 +1,28 @@
-/** What editors add to a text unasked: a byte order mark or UTF-16, CRLF, and a newline after a single line. None of it is a change that anybody meant. */
+/**
+ * Undoes editor artifacts, which are not intended changes: a byte order mark, UTF-16, CRLF, and a newline after a
+ * single line.
+ */
 import { isUtf8 } from 'node:buffer';
 import { asBuffer } from '../base/bytes.js';
 import { markedEncoding, readPeopleText } from '../base/people-text.js';
 import { declaringUtf8 } from './to-utf8.js';
 
-/** Controls that nobody types, and what could not be decoded. */
+/** Matches control characters that do not occur in text, and the replacement character for undecodable bytes. */
 const noText = /[^\P{Cc}\t\n\f\r]|\uFFFD/u;
 
-/** Undefined: the bytes are no text, or of an unknown encoding. */
+/** Returns undefined if the bytes are not text, or their encoding is unknown. */
 function textIn(bytes: Uint8Array): string | undefined {
   const { text, problem } = readPeopleText(bytes);
   if (problem !== undefined || noText.test(text)) return undefined;
   return markedEncoding(bytes) ? declaringUtf8(text) : text;
 }
 
-/** A single line without its end; several as they are. */
+/** Strips the trailing newline from a single line. Multi-line text is returned unchanged. */
 export function bareLine(text: string): string {
   return /^([^\r\n]*)\r?\n$/.exec(text)?.[1] ?? text;
 }
 
-/** All values that an editor may have saved as these bytes. */
+/** Returns every value that an editor could have saved as these bytes. */
 export function possibleOriginals(saved: Uint8Array): Uint8Array[] {
   const text = textIn(saved);
   if (text === undefined) return [saved];
@@ -29,7 +32,7 @@ export function possibleOriginals(saved: Uint8Array): Uint8Array[] {
   ];
 }
 
-/** Without those additions, as far as the value before did not have them. */
+/** Removes the editor artifacts that the previous value did not already have. */
 export function asMeant(saved: Uint8Array, before: Uint8Array | undefined): Uint8Array {
   const text = textIn(saved);
   if (text === undefined || (before && (markedEncoding(before) || !isUtf8(before)))) return saved;

@@ -13,15 +13,18 @@ import type { Terminal } from './terminal.js';
 export interface Session extends Pick<Terminal, 'complain'> {
   readonly client: QuorateClient;
   readonly format: Format;
-  /** For authors and operators: who is logged in, or else the user of the system. */
+  /** The name to record as author or operator: the authenticated user, or else the operating system user. */
   ownName(): Promise<string>;
-  /** Once. The first change does it by itself; call it before a question, and before writes in bulk. */
+  /**
+   * Prints the target cluster, at most once. The first write does this automatically. Call it explicitly before a
+   * prompt or a bulk write.
+   */
   tellCluster(): Promise<void>;
-  /** Prints the result: data for programs, text for people. */
+  /** Prints the result as JSON or YAML if requested, and otherwise as text. */
   answer(document: object, text: () => string): void;
 }
 
-/** Connects, does the work, closes. */
+/** Connects, runs `work` and closes the connection. */
 export async function withClient<T>(
   command: Command,
   terminal: Terminal,
@@ -31,7 +34,7 @@ export async function withClient<T>(
   const { endpoints, format } = settings;
   let told: Promise<void> | undefined;
   const tellOnce = (): Promise<void> => (told ??= tellCluster(client, settings, terminal));
-  // Not afterwards: the change may end the login.
+  // Identify the cluster before the first write, because the write may invalidate the login.
   const client = connect({ ...settings, consumer: consumerOfCommand(command, terminal) }, () => void tellOnce());
   try {
     return await work({
@@ -52,7 +55,10 @@ export async function withClient<T>(
   }
 }
 
-/** A person should notice a change to the wrong cluster. Scripts get nothing that they did not get before. Never fails. */
+/**
+ * Prints the target cluster, so that the user notices a change to the wrong one. Prints nothing in scripts, and never
+ * fails.
+ */
 export async function tellCluster(
   client: QuorateClient,
   { endpoints, format }: CallSettings,
@@ -66,7 +72,7 @@ export async function tellCluster(
     );
 }
 
-/** Both are empty if the caller may not know: some may write without a name. */
+/** Returns empty strings if the cluster requires a login for this, because anonymous clients may still write. */
 export async function whichCluster(client: QuorateClient): Promise<{ readonly id: string; readonly name: string }> {
   try {
     const { id, name } = await client.cluster.identity();
@@ -77,7 +83,7 @@ export async function whichCluster(client: QuorateClient): Promise<{ readonly id
   }
 }
 
-/** Only the cluster knows whose a token or certificate is. */
+/** Asks the cluster for the user name if the client authenticates with a token or certificate. */
 async function loginName(client: QuorateClient, { user, token, tokenFile, tls }: Servers): Promise<string | undefined> {
   if (user || !(token || tokenFile || tls?.cert)) return user;
   try {
@@ -88,15 +94,15 @@ async function loginName(client: QuorateClient, { user, token, tokenFile, tls }:
   }
 }
 
-/** What the system said, where gRPC tells of it among other things. */
+/** Extracts the underlying system error from a gRPC error message. */
 export function causeIn(message: string): string {
   return /Last error: (?:Error: )?(.+?)(?:\. Resolution note|$)/s.exec(message)?.[1] ?? message;
 }
 
-/** The client's sentence has the last member that was tried and what gRPC said of it; a person wants to know where to look and what to do. */
+/** Rewrites the client's error, which names only the last member tried, to list all endpoints and say what to do. */
 export function unreachable(message: string, endpoints: readonly string[]): QuorateError {
   return new QuorateError(
     'UNREACHABLE',
-    `no member answers at ${endpoints.join(', ')} (${causeIn(message)}): start the cluster, or name its members with --endpoints`,
+    `no member responds at ${endpoints.join(', ')} (${causeIn(message)}): start the cluster, or specify its members with --endpoints`,
   );
 }

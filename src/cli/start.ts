@@ -1,8 +1,8 @@
-/** The command's first lines. The build puts them and all that they load into `dist/bin` (tools/bundle.mjs). */
+/** The CLI's entry point. The build bundles it and its imports into `dist/bin` (tools/bundle.mjs). */
 import { firstEndSignal, listenForEnd } from '../member/end-signals.js';
 
 const line = process.argv.slice(2);
-// Before everything else is loaded: process 1 of a container hears of no signal that nobody listens to.
+// Install signal handlers before loading anything else, because PID 1 in a container ignores unhandled signals.
 if (line[0] === 'member' || line[0] === 'up')
   firstEndSignal(
     () => process.exit(0),
@@ -16,6 +16,6 @@ async function start(): Promise<void> {
   process.exitCode = await run(line, processTerminal());
 }
 
-// As after a top-level await, which a script cannot have: a command that is left waiting for nothing has not succeeded.
+// Mimics Node's exit code for an unsettled top-level await, so a command that never completes does not exit with 0.
 process.exitCode = 13;
 void start();

@@ -1,8 +1,8 @@
-/** The tree of commands grows as far as a command line needs it: to load all of them takes longer than most take to run. */
+/** Commands are loaded lazily, because loading all of them takes longer than most commands take to run. */
 import type { Command } from 'commander';
 import type { Terminal } from './terminal.js';
 
-/** By name, in the order of the help: what loads each command. */
+/** A loader for each command, keyed by name, in the order that the help lists them. */
 export type Subcommands = Readonly<Record<string, () => Promise<(terminal: Terminal) => Command>>>;
 
 /** Short aliases, which apply in every group that has a command of that name. */
@@ -36,7 +36,7 @@ export function withSubcommands(group: Command, subcommands: Subcommands): Comma
   return group;
 }
 
-/** Adds the command that the words name. Where they name none, all are added: help and hints tell of them. */
+/** Loads the command that the words name. If they name none, loads all commands for the help and for suggestions. */
 export async function loadSubcommands(group: Command, words: readonly string[], terminal: Terminal): Promise<void> {
   const all = Object.entries(declared.get(group) ?? {});
   const [first = '', ...rest] = afterOptions(group, words);
@@ -48,7 +48,7 @@ export async function loadSubcommands(group: Command, words: readonly string[], 
   }
 }
 
-/** From the first word on that is neither an option of the command nor the value of one. */
+/** Skips the command's leading options and their values, and returns the remaining words. */
 export function afterOptions(command: Command, words: readonly string[]): readonly string[] {
   const [flag, value] = words[0]?.split('=') ?? [];
   const option = flag && command.options.find(({ long, short }) => flag === long || flag === short);
@@ -63,7 +63,7 @@ export function tree(command: Command): Command[] {
   return [command, ...command.commands.flatMap(tree)];
 }
 
-/** "quorate config put" */
+/** Returns the full name of a command, such as "quorate config put". */
 export function pathOf(command: Command): string {
   return command.parent ? `${pathOf(command.parent)} ${command.name()}` : command.name();
 }

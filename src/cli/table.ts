@@ -1,11 +1,11 @@
 import { controlCharacters, escapeOf } from '../base/control-characters.js';
 
 /**
- * Columns padded to their widest cell, two spaces apart; numbers are aligned to the right.
+ * Formats a table. Columns are padded to their widest cell and two spaces apart. Numbers are right-aligned.
  *
  * @param header column titles
- * @param rows one cell per column; undefined shows as "-"
- * @returns lines joined by newlines, without one at the end
+ * @param rows one cell per column; undefined is shown as "-"
+ * @returns the lines, without a trailing newline
  */
 export function table(header: readonly string[], rows: readonly (readonly Cell[])[]): string {
   const lines = rows.map((row) => header.map((_, column) => text(row[column])));
@@ -27,7 +27,7 @@ export function table(header: readonly string[], rows: readonly (readonly Cell[]
 
 export type Cell = string | number | undefined;
 
-/** A cell never breaks its line: control characters show as escapes. */
+/** Escapes control characters, so that a cell cannot break its row. */
 function text(cell: Cell): string {
   if (cell === undefined || cell === '') return '-';
   return escapeControls(String(cell));
@@ -52,12 +52,12 @@ export function size(bytes: number): string {
   return `${unit === 0 || value >= 100 ? Math.round(value) : value.toFixed(1)} ${units[unit]}`;
 }
 
-/** Milliseconds since 1970 as "2026-03-01 09:30:00" in UTC; empty for 0. */
+/** Formats a Unix time in milliseconds as "2026-03-01 09:30:00" in UTC. Returns an empty string for 0. */
 export function time(ms: number): string {
   return ms > 0 ? new Date(ms).toISOString().slice(0, 19).replace('T', ' ') : '';
 }
 
-/** "1 file", "2 files". */
+/** Formats a count with a pluralized noun: "1 file", "2 files". */
 export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }

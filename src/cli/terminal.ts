@@ -1,4 +1,4 @@
-/** What a command sees of the process around it; tests give their own. */
+/** A command's interface to its process: I/O, environment and signals. Tests supply a fake. */
 import { readFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { firstEndSignal } from '../member/end-signals.js';
@@ -8,51 +8,53 @@ export interface Terminal {
   write(text: string | Uint8Array): void;
   /** Writes one line to standard error. */
   complain(line: string): void;
-  /** Standard output is a terminal, so a person reads it. */
+  /** True if standard output is a terminal. */
   readonly interactive: boolean;
   readonly colours: boolean;
-  /** It can be drawn on: the cursor goes where it is told. */
+  /** True if the terminal supports cursor movement. */
   readonly drawable: boolean;
   size(): { readonly columns: number; readonly rows: number };
-  /** Calls the listener when the size is another one. Returns what ends that. */
+  /** Calls the listener when the terminal is resized. Returns a function that unsubscribes. */
   onResize(listener: () => void): () => void;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Name of the user, for `--author`. */
+  /** The operating system user name, which is the default for `--author`. */
   user(): string;
-  /** A line that a person types. Undefined: there is no terminal to ask at. Ctrl-C ends the command. */
+  /** Prompts for one line. Returns undefined if there is no terminal. Ctrl-C exits the command. */
   ask(question: string, echo: 'shown' | 'hidden'): Promise<string | undefined>;
   readInput(): Promise<Uint8Array>;
-  /** Standard input, as it comes. */
+  /** Streams standard input. */
   openInput(): AsyncIterable<Uint8Array>;
   readFile(file: string): Uint8Array;
   /**
-   * Aborted by the first SIGINT or SIGTERM after it was asked for, and when the terminal goes.
-   * @param onSentHangup by default it is also aborted by a SIGHUP that means something else
+   * Returns a signal that aborts on the next SIGINT or SIGTERM, or when the terminal closes.
+   * @param onSentHangup handles a SIGHUP that was sent explicitly; by default, that also aborts the signal
    */
   interrupted(onSentHangup?: () => void): AbortSignal;
 }
 
-/** What to do next, for a person alone. */
+/** Prints a suggested next step, but only in a terminal. */
 export function hint(terminal: Terminal, text: string): void {
   if (terminal.interactive) terminal.complain(`hint: ${asTyped(terminal, text)}`);
 }
 
-/** Whoever came through npm may have no `quorate` on the path: commands that are quoted, indented or after a colon get `npx`. */
+/**
+ * Under npm, `quorate` may not be on the PATH. Prefixes `npx` to commands that are quoted, indented or follow a colon.
+ */
 export function asTyped({ interactive, environment }: Terminal, text: string): string {
   return interactive && environment.npm_command ? text.replace(/(?<="|: |^ {2})quorate /gm, 'npx $&') : text;
 }
 
-/** The real one. */
+/** Returns the terminal of the current process. */
 export function processTerminal(): Terminal {
   let interrupt: AbortController | undefined;
   const interactive = process.stdout.isTTY === true;
-  // A reader that has seen enough (`quorate config watch prod | head -1`) is no failure.
+  // A closed pipe (`quorate config watch prod | head -1`) is not a failure.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    // The terminal has gone. What has to be done before the end can still be done.
+    // EIO means that the terminal has closed. Interrupt the command so that it can still clean up.
     if (error.code === 'EIO' && interrupt) interrupt.abort();
     else process.exit(error.code === 'EPIPE' ? 0 : 1);
   });
-  // Nobody is left to be told.
+  // There is nowhere left to report an error on stderr.
   process.stderr.on('error', () => {});
   return {
     write: (text) => void process.stdout.write(text),
@@ -81,7 +83,7 @@ export function processTerminal(): Terminal {
   };
 }
 
-/** Empty when the system does not know the user (a container with a bare user id). */
+/** Returns an empty string if the user has no name, as in a container with a bare UID. */
 function userName(): string {
   try {
     return userInfo().username;

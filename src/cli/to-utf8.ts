@@ -1,4 +1,7 @@
-/** Converts files to UTF-8 for `--encoding` and `--to-utf8`. The encoding comes from the user or from the file, never from a guess. */
+/**
+ * Converts files to UTF-8 for `--encoding` and `--to-utf8`. The encoding comes from the user or from the file, and is
+ * never guessed.
+ */
 import { isAscii, isUtf8 } from 'node:buffer';
 import { InvalidArgumentError, Option } from 'commander';
 import { asBuffer } from '../base/bytes.js';
@@ -19,13 +22,15 @@ export function encodingOption(subject: string): Option {
   return new Option('--encoding <name>', description).argParser((label) => {
     const encoding = encodingNamed(label);
     if (encoding) return encoding;
-    throw new InvalidArgumentError('Name an encoding such as gbk, big5, shift_jis, euc-kr, windows-1252 or utf-16le.');
+    throw new InvalidArgumentError(
+      'Expected an encoding such as gbk, big5, shift_jis, euc-kr, windows-1252 or utf-16le.',
+    );
   });
 }
 
 const xmlEncoding = /^(<\?xml\s[^>]*?\bencoding\s*=\s*["'])([\w.:-]+)/;
 
-/** An XML parser trusts the declaration, and would misread the converted text. */
+/** Rewrites an XML declaration to say UTF-8. Otherwise an XML parser would misread the converted text. */
 export function declaringUtf8(text: string): string {
   return text.replace(xmlEncoding, (all, before: string, label: string) =>
     /^utf-8$/i.test(label) ? all : `${before}UTF-8`,
@@ -34,7 +39,7 @@ export function declaringUtf8(text: string): string {
 
 /**
  * Converts one value. A byte order mark overrides `given`.
- * @param name of the value, for messages
+ * @param name identifies the value in messages
  * @throws CommandError if the encoding is uncertain, or the bytes are not valid in it
  */
 export function toUtf8(name: string, bytes: Uint8Array, given?: string): Uint8Array {
@@ -44,7 +49,7 @@ export function toUtf8(name: string, bytes: Uint8Array, given?: string): Uint8Ar
   return Buffer.from(declaringUtf8(text));
 }
 
-/** The label "utf-16" names no byte order, and ASCII text decodes without an error in both. */
+/** The label "utf-16" does not specify a byte order, and ASCII text decodes without error in either order. */
 function byteOrderOf(bytes: Uint8Array, given: string | undefined): string | undefined {
   return given?.startsWith('utf-16') ? (unmarkedUtf16(bytes) ?? given) : given;
 }
@@ -68,12 +73,12 @@ function evidentEncoding(name: string, bytes: Uint8Array): string {
 function failure(problem: string, candidates: readonly string[]): CommandError {
   const advice =
     candidates.length === 0
-      ? 'if it is text, name its encoding with --encoding'
-      : `it could be ${listOfEncodings(candidates)}; name the right one with --encoding`;
+      ? 'if it is text, specify its encoding with --encoding'
+      : `it could be ${listOfEncodings(candidates)}; specify the correct one with --encoding`;
   return new CommandError(escapeControls(`${problem}: ${advice}`), CommandExit.USAGE);
 }
 
-/** Converts one of many files. Folders and archives mix encodings, so UTF-8 and binary files are left as they are. */
+/** Converts one of many files. Directories and archives mix encodings, so UTF-8 and binary files are left unchanged. */
 export function fileToUtf8(name: string, bytes: Uint8Array, given: string | undefined): Uint8Array {
   if (given === undefined) return bytes;
   const utf16 = unmarkedUtf16(bytes);

@@ -78,12 +78,16 @@ describe('renamed flags', () => {
     expect(new Set(renamed)).toEqual(new Set(flags.map(([, oldFlag]) => oldFlag)));
   });
 
-  it.each(flags)('help and completion offer %s but not %s', async (flag, oldFlag, line) => {
-    for (const text of [await outputOf(line.replace(/FLAG.*/, '--help')), await outputOf('completion bash')]) {
-      const words = text.split(/[^\w-]+/);
-      expect(words).toContain(flag);
-      expect(words).not.toContain(oldFlag);
-    }
+  it.each(flags)('help shows %s but not %s', async (flag, oldFlag, line) => {
+    const words = (await outputOf(line.replace(/FLAG.*/, '--help'))).split(/[^\w-]+/);
+    expect(words).toContain(flag);
+    expect(words).not.toContain(oldFlag);
+  });
+
+  it('are completed under both names', async () => {
+    const words = (await outputOf('completion bash')).split(/[^\w-]+/);
+    expect(words).toEqual(expect.arrayContaining(flags.flatMap(([flag, oldFlag]) => [flag, oldFlag])));
+    expect(await outputOf('completion bash -- service set a/b --guard o')).toBe('on\noff\n');
   });
 
   it.each([

@@ -1,4 +1,4 @@
-/** What stops working when users are turned on: each member knows only its own callers. */
+/** Reports the anonymous clients that enabling authentication would break. Each member tracks only its own clients. */
 import { isDenial, type QuorateError } from '../../base/errors.js';
 import type { AnonymousCaller, QuorateClient } from '../../client/index.js';
 import type { CallSettings } from '../call.js';
@@ -13,16 +13,16 @@ export interface AnonymousReport extends OpenGrants {
   readonly members: readonly MemberCount[];
 }
 
-/** Since when it has counted, or why it did not say. */
+/** When a member started counting anonymous requests, or why it did not respond. */
 interface MemberCount {
   readonly name: string;
   readonly since: Date | null;
   readonly failure: string | null;
 }
 
-/** A day, less what clocks may differ by. */
+/** One day, minus an allowance for clock skew. */
 const wholeDayMs = 86_100_000;
-/** What this command and those that prepare for it call; and every client asks for the members besides. */
+/** RPCs to ignore: those of the auth commands themselves, and the member list that every client requests. */
 const ownCalls = /^\/quorate\.v1\.(?:AuthService\/|ClusterService\/ListMembers$)/;
 
 export async function anonymousReport(client: QuorateClient, settings: CallSettings): Promise<AnonymousReport> {
@@ -70,13 +70,13 @@ export function reportText(report: AnonymousReport): string {
   ]);
   const callers =
     rows.length === 0
-      ? 'No member tells of a call without a name during the last day.'
-      : `These have called without a name during the last day. With users on they are refused, unless a role below allows it:\n${table(['ADDRESS', 'PROTOCOL', 'CALL', 'COUNT', 'LAST (UTC)'], rows)}`;
+      ? 'No member reports an anonymous request in the last 24 hours.'
+      : `These clients sent anonymous requests in the last 24 hours. With authentication enabled they are denied, unless a role below allows them:\n${table(['ADDRESS', 'PROTOCOL', 'CALL', 'COUNT', 'LAST (UTC)'], rows)}`;
   return `${callers}\n${lines(...report.members.flatMap(gapOf), '', ...openGrantLines(report))()}`;
 }
 
 function gapOf({ name, since, failure }: MemberCount): string[] {
-  if (!since) return [`${name} did not answer, so its callers are missing: ${failure}`];
+  if (!since) return [`${name} did not respond, so its clients are not listed: ${failure}`];
   if (Date.now() - since.getTime() >= wholeDayMs) return [];
-  return [`${name} counts only since its start at ${time(since.getTime())} UTC`];
+  return [`${name} has counted requests only since it started at ${time(since.getTime())} UTC`];
 }

@@ -1,4 +1,4 @@
-/** The command's end of the socket for `quorate auth reset`. */
+/** Client side of the Unix socket that `quorate auth reset` uses. */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { QuorateError } from '../../base/errors.js';
@@ -6,10 +6,10 @@ import { isReason } from '../../client/errors.js';
 import { readMessage, withSocketPath } from '../../member/reset-socket.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 
-/** The member gives up sooner by itself. */
+/** Longer than the member's own timeout. */
 const answerMs = 30_000;
 
-/** The first of the data directories whose member listens. */
+/** Returns the first data directory in which a member is listening on the socket. */
 export async function findListening(directories: readonly string[], where: string): Promise<string> {
   let refusal: CommandError | undefined;
   for (const directory of directories) {
@@ -20,7 +20,7 @@ export async function findListening(directories: readonly string[], where: strin
       const { code = '', message } = error as NodeJS.ErrnoException;
       if (code === 'EACCES')
         refusal = new CommandError(
-          `${directory} is another user's: run this as the member's user, or as root`,
+          `${directory} belongs to another user: run this command as the member's user, or as root`,
           CommandExit.DENIED,
         );
       else if (!['ENOENT', 'ENOTDIR', 'ECONNREFUSED'].includes(code)) refusal ??= new CommandError(message);
@@ -29,7 +29,7 @@ export async function findListening(directories: readonly string[], where: strin
   throw (
     refusal ??
     new CommandError(
-      `no member of ${where} listens: it must run on this machine, with users on; name its directory with --data, and see its log`,
+      `no member of ${where} is listening: it must be running on this host with authentication enabled; specify its data directory with --data, and check its log`,
       CommandExit.UNAVAILABLE,
     )
   );
@@ -43,7 +43,7 @@ export async function askForReset(directory: string, user: string, password: str
   if (member !== undefined) return member;
   throw new QuorateError(
     isReason(reason) ? reason : 'OUTCOME_UNKNOWN',
-    message ?? 'the member did not answer; the password may have been set',
+    message ?? 'the member did not respond; the password may or may not have been set',
   );
 }
 

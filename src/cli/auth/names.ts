@@ -1,35 +1,35 @@
-/** Names and grants on the command line, and in what is printed. */
+/** Parses and formats user names, role names and grants. */
 import { InvalidArgumentError } from 'commander';
 import type { RoleInfo } from '../../client/index.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import { escapeControls, table } from '../table.js';
 
-/** To the cluster an empty one means the caller, or all: not what a script with an unset variable wants. */
+/** Rejects an empty name, such as an unset shell variable. The cluster would read it as "the caller" or "all". */
 export function authName(text: string): string {
-  if (text === '') throw new InvalidArgumentError('A name is not empty.');
+  if (text === '') throw new InvalidArgumentError('The name must not be empty.');
   return text;
 }
 
-/** etcdctl takes name:password, which here would make the password a part of the name. */
+/** Rejects etcdctl's name:password form, which would make the password part of the user name. */
 export function checkLoginName(user: string): void {
   if (user.includes(':'))
     throw new CommandError(
-      'a user with a password has no ":" in its name: the password is asked for, or comes from --new-password-file',
+      'the name of a user with a password must not contain ":"; enter the password at the prompt, or use --new-password-file',
       CommandExit.USAGE,
     );
 }
 
-/** Collects a repeated option whose values may hold commas. */
+/** Collects the values of a repeated option without splitting them at commas. */
 export function repeated(text: string, previous: readonly string[] = []): string[] {
   return [...previous, text];
 }
 
-/** Kind, verb and names. A key with a space in it must not become the two ends of a range. */
+/** Joins kind, verb and names into a grant. Escapes whitespace so that a key with a space is not parsed as a range. */
 export function grantOf(words: readonly string[]): string {
   return words.map((word, at) => (at < 2 ? word : word.replace(/\s/g, (space) => encodeURIComponent(space)))).join(' ');
 }
 
-/** For Session.answer: lines with names in them that others have chosen. */
+/** Builds the text output of a command. Escapes control characters, because the lines contain untrusted names. */
 export function lines(...texts: readonly string[]): () => string {
   return () => texts.map(escapeControls).join('\n');
 }
@@ -41,4 +41,4 @@ export function roleTable(roles: readonly RoleInfo[]): string {
   );
 }
 
-export const usersOff = 'users are off: everybody may do everything';
+export const usersOff = 'authentication is disabled: anyone who can connect has full access';

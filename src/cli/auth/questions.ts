@@ -1,4 +1,4 @@
-/** What commands ask before they change users. */
+/** Password and confirmation prompts. */
 import { Option } from 'commander';
 import { mostSecretBytes, readSecretFile, secretIn } from '../../client/secret-file.js';
 import { asUsage } from '../credentials.js';
@@ -14,7 +14,7 @@ export interface NewPasswordOptions {
 export function newPasswordOption(): Option {
   return new Option(
     '--new-password-file <file>',
-    'file with the new password, - for standard input (default: ask)',
+    'read the new password from a file, or - for standard input (default: prompt)',
   ).argParser(filePath);
 }
 
@@ -25,15 +25,15 @@ export async function newPassword(
 ): Promise<string> {
   if (file === '-') return pipedPassword(terminal);
   if (file !== undefined) return asUsage(() => readSecretFile(file).secret);
-  const password = await terminal.ask(`New password of ${escapeControls(user)}: `, 'hidden');
+  const password = await terminal.ask(`New password for ${escapeControls(user)}: `, 'hidden');
   if (password === undefined)
     throw new CommandError(
-      'there is no terminal to ask for the new password: give --new-password-file',
+      'cannot prompt for the new password without a terminal: use --new-password-file',
       CommandExit.USAGE,
     );
   if (password === '') throw new CommandError('the password is empty; nothing was changed', CommandExit.USAGE);
-  if (password !== (await terminal.ask('Once more: ', 'hidden')))
-    throw new CommandError('the passwords differ; nothing was changed', CommandExit.USAGE);
+  if (password !== (await terminal.ask('Repeat the password: ', 'hidden')))
+    throw new CommandError('the passwords do not match; nothing was changed', CommandExit.USAGE);
   return password;
 }
 
@@ -46,7 +46,7 @@ async function pipedPassword(terminal: Terminal): Promise<string> {
   return asUsage(() => secretIn(bytes, 'standard input'));
 }
 
-/** False: nobody is there to be asked. @throws CommandError when the answer is no */
+/** Asks for confirmation. Returns false if there is no terminal. @throws CommandError if the user declines */
 export async function confirmed(question: string, terminal: Terminal): Promise<boolean> {
   const answer = await terminal.ask(`${question} [y/N] `, 'shown');
   if (answer === undefined) return false;

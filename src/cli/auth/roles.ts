@@ -1,7 +1,7 @@
 import { QuorateError } from '../../base/errors.js';
 import type { QuorateClient, RoleInfo } from '../../client/index.js';
 
-/** They count whether they were made or not. */
+/** Built-in roles, which exist even if they were never created. */
 const builtIn: readonly RoleInfo[] = [
   { name: 'anonymous', grants: [] },
   { name: 'dns', grants: [] },
@@ -16,11 +16,11 @@ export async function allRoles(client: QuorateClient): Promise<RoleInfo[]> {
 /** @throws QuorateError ROLE_NOT_FOUND */
 export async function roleNamed(client: QuorateClient, name: string): Promise<RoleInfo> {
   const [role = builtIn.find((each) => each.name === name)] = await client.auth.roles({ name });
-  if (!role) throw new QuorateError('ROLE_NOT_FOUND', `there is no role ${JSON.stringify(name)}`);
+  if (!role) throw new QuorateError('ROLE_NOT_FOUND', `role ${JSON.stringify(name)} does not exist`);
   return role;
 }
 
-/** The grants of callers without a name. */
+/** The grants that apply to unauthenticated clients. */
 export interface OpenGrants {
   readonly anonymous: readonly string[];
   readonly dns: readonly string[];
@@ -33,7 +33,7 @@ export async function openGrants(client: QuorateClient): Promise<OpenGrants> {
 
 export function openGrantLines({ anonymous, dns }: OpenGrants): string[] {
   return [
-    `allowed without a name (role anonymous): ${anonymous.join(', ') || 'nothing'}`,
-    `told by DNS (role dns): ${dns.join(', ') || `nothing; for all services: quorate grant dns service read '*'`}`,
+    `allowed without authentication (role anonymous): ${anonymous.join(', ') || 'nothing'}`,
+    `visible through DNS (role dns): ${dns.join(', ') || `nothing; to expose all services: quorate grant dns service read '*'`}`,
   ];
 }

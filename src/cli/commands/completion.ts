@@ -7,14 +7,17 @@ type Program = (terminal: Terminal, line: readonly string[]) => Promise<Command>
 
 export function completionCommand(program: Program, terminal: Terminal): Command {
   return new Command('completion')
-    .description('print a script that completes commands, options and the names of documents and services')
+    .description('print a shell completion script for commands, options, documents and services')
     .addArgument(new Argument('<shell>', 'name of the shell').choices(Object.keys(scripts)))
-    .argument('[words...]', 'for the script: print what the last of these may become')
+    .argument('[words...]', 'used by the script: print the completions for the last word')
     .addHelpText(
       'after',
       `
-Put the line for your shell into ~/.bashrc, ~/.zshrc or ~/.config/fish/config.fish. Names come from the cluster that the
-command would call; a password is never asked for.
+Add the line for your shell to
+/.bashrc,
+/.zshrc or
+/.config/fish/config.fish. Document and service names come from the cluster that the command would connect to.
+Completion never prompts for a password.
 
 Examples:
   source <(quorate completion bash)
@@ -29,7 +32,7 @@ Examples:
     });
 }
 
-/** Bash cuts `--endpoints=host:7101` into five words, and leaves quotes on. */
+/** Rejoins words. Bash splits `--endpoints=host:7101` into five words and does not strip quotes. */
 function rejoined(words: string[]): string[] {
   if (words.length === 0) return words;
   return words

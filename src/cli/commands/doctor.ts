@@ -18,12 +18,15 @@ import type { Terminal } from '../terminal.js';
 const colourOf = { ok: undefined, warning: 'yellow', failure: 'red' } as const;
 
 export function doctorCommand(terminal: Terminal): Command {
-  return callCommand('doctor', 'check disks, clocks, ports, files, memory, versions, certificates and stored records')
+  return callCommand(
+    'doctor',
+    'diagnose problems with disks, clocks, ports, files, memory, versions, certificates and stored records',
+  )
     .addHelpText(
       'after',
       `
-Members that run tell of themselves, wherever they are. For those of the settings that belong on this machine and do not
-run, the machine is tried out. Each warning or failure says what to do; with a failure the exit code is 4.
+Running members report on themselves, wherever they are. For stopped members that the settings place on this
+host, the host itself is tested. Each warning or failure includes advice. The exit code is 4 if any check fails.
 
 Examples:
   quorate doctor
@@ -56,11 +59,11 @@ async function examine(call: CallSettings): Promise<Finding[]> {
   const machine = await examineMachine(settings, stopped);
   const isUnstarted = members.every(({ failure }) => failure?.includes('ECONNREFUSED'));
   if (!isUnstarted) return [...machine, ...cluster];
-  const advice = 'start them with "quorate up" or "quorate member"; then their clocks can be compared, too';
-  return [...machine, finding('members', 'cluster', 'warning', 'none runs', advice)];
+  const advice = 'start the members with "quorate up" or "quorate member"; their clocks can then be compared too';
+  return [...machine, finding('members', 'cluster', 'warning', 'none is running', advice)];
 }
 
-/** Without a file, those that `quorate up` would write. */
+/** Loads the settings file, or the defaults that `quorate up` would write if it does not exist. */
 function settingsIn(file: string): Settings {
   return existsSync(file) ? loadSettings(file) : parseSettings(settingsText(usualSettings), file);
 }
@@ -72,7 +75,7 @@ function ownCertificate({ tls }: CallSettings): Finding[] {
 
 function report(findings: readonly Finding[], { colours }: Terminal): string {
   const rows = table(
-    ['STATE', 'CHECK', 'OF', 'FOUND'],
+    ['STATE', 'CHECK', 'SUBJECT', 'RESULT'],
     findings.map(({ state, check, of, found }) => [state, check, of, found]),
   );
   const advice = new Set(

@@ -4,7 +4,7 @@ import type { Terminal } from '../terminal.js';
 
 export function exitCodesCommand(terminal: Terminal): Command {
   return new Command('exit-codes')
-    .description('print what the exit codes mean')
+    .description('list the exit codes and their meanings')
     .addHelpText('after', `\n${exitCodeHelp()}\n\nExample:\n  quorate exit-codes`)
     .action(() => terminal.write(`${exitCodeHelp()}\n`));
 }

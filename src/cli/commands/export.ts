@@ -21,18 +21,20 @@ interface ExportOptions {
 const reservedRoot = '/quorate/';
 
 export function exportCommand(terminal: Terminal): Command {
-  return callCommand('export', 'print raw keys and documents as lines that "quorate import" takes')
-    .option('--prefix <prefix>', 'only raw keys that begin with this')
-    .option('--documents <prefix>', 'only documents whose namespace/key begins with this')
+  return callCommand('export', 'export raw keys and documents as JSON Lines for "quorate import"')
+    .option('--prefix <prefix>', 'export only raw keys with this prefix')
+    .option('--documents <prefix>', 'export only documents whose namespace/key starts with this prefix')
     .addHelpText(
       'after',
       `
-Prints one JSON object a line: {"key":"a","value":"1"} or {"document":"prod/db/url","value":"...","contentType":"text/plain"}; what is
-no UTF-8 stands in base64 under key64 and value64. All lines show one revision. With one of the options only raw keys, or only
-documents, are printed.
+Prints one JSON object per line:
+  {"key":"a","value":"1"}
+  {"document":"prod/db/url","value":"...","contentType":"text/plain"}
+Data that is not UTF-8 is base64-encoded in key64 and value64. All lines come from a single revision. With only
+--prefix, only raw keys are exported; with only --documents, only documents.
 
-Standard error lists what the export leaves out, such as histories, schemas, the values of secrets, keys attached to leases,
-services and users. "quorate snapshot save" keeps all of it.
+An export is not a backup. Standard error lists what it omits, such as histories, schemas, the values of
+secrets, keys attached to leases, services and users. "quorate snapshot save" backs up everything.
 
 Examples:
   quorate export > everything.jsonl
@@ -45,13 +47,13 @@ async function runExport(options: ExportOptions, command: Command, terminal: Ter
   const { prefix, documents } = options;
   if (prefix?.startsWith(reservedRoot))
     throw new CommandError(
-      `keys under ${reservedRoot} are the cluster's own: documents are exported with --documents`,
+      `keys under ${reservedRoot} are reserved for the cluster: use --documents to export documents`,
       CommandExit.USAGE,
     );
   const { timeoutMs, format, ...servers } = callSettings(command, terminal);
   if (format === 'yaml')
     throw new CommandError(
-      'an export is lines of JSON; "quorate config list --values -o yaml" prints documents as YAML',
+      'exports are always JSON Lines; use "quorate config list --values -o yaml" to print documents as YAML',
       CommandExit.USAGE,
     );
   const cluster = new EtcdServer('the cluster', servers, timeoutMs, undefined, { [exportHeader]: 'true' });
@@ -67,7 +69,7 @@ async function runExport(options: ExportOptions, command: Command, terminal: Ter
     hasZnodes: false,
   };
   try {
-    // Both are asked for before a line is printed: half an export must not pass for a backup.
+    // Check both permissions before printing anything, so that a partial export is not mistaken for a complete one.
     let revision = '0';
     if (withKeys) revision = await readable(cluster, prefix ?? '', `key read ${prefix ?? ''}*`);
     if (withDocuments)
@@ -79,7 +81,7 @@ async function runExport(options: ExportOptions, command: Command, terminal: Ter
       for await (const line of exportDocuments(cluster, client.config, documents ?? '', revision, exported))
         writeContent(terminal, `${line}\n`);
     const { leased, secrets } = exported;
-    const left = leased.count > 0 ? `; left out: ${leased.count} keys that hang on leases` : '';
+    const left = leased.count > 0 ? `; omitted: ${leased.count} keys attached to leases` : '';
     const sealed = secrets.count > 0 ? `; secrets without their values: ${secrets.count}` : '';
     terminal.complain(
       `exported: ${exported.keys} keys, ${exported.documents} documents, at revision ${revision}${left}${sealed}`,
@@ -94,14 +96,14 @@ async function runExport(options: ExportOptions, command: Command, terminal: Ter
   }
 }
 
-/** @returns the current revision */
+/** Checks that the prefix may be read. Returns the current revision. */
 async function readable(cluster: EtcdServer, prefix: string, grant: string): Promise<string> {
   try {
     return (await countKeys(cluster, rangeOf(prefix))).revision;
   } catch (error) {
     if (!(error instanceof CommandError) || error.exitCode !== CommandExit.DENIED) throw error;
     throw new CommandError(
-      `${error.message}; this export needs "${grant}", and --prefix or --documents ask for less`,
+      `${error.message}; this export requires the permission "${grant}", or narrow it with --prefix or --documents`,
       CommandExit.DENIED,
     );
   }

@@ -22,54 +22,70 @@ const reservedRoot = '/quorate/';
 export function importCommand(terminal: Terminal): Command {
   const command = callCommand(
     'import',
-    'copy what a running etcd, Consul or ZooKeeper has; or write an export of Quorate, Consul, Apollo or Nacos',
+    'migrate data from a running etcd, Consul or ZooKeeper, or import a Quorate, Consul, Apollo or Nacos export',
   )
-    .argument('[file]', 'lines that "quorate export" printed; - reads standard input', filePath)
-    .option('--from-etcd <endpoints>', 'client addresses of the etcd: host:port,host:port', endpoints)
-    .option('--etcd-cacert <file>', 'certificate of the CA of the etcd', filePath)
-    .option('--etcd-cert <file>', 'own certificate for the etcd, where it asks for one', filePath)
-    .option('--etcd-key <file>', 'its key', filePath)
-    .option('--etcd-user <name>', 'log in to the etcd as this user; the password is asked for, or is ETCDCTL_PASSWORD')
-    .option('--etcd-password-file <file>', 'file with its password', filePath)
-    .option('--no-users', 'leave out the users and roles of the etcd, as --prefix does')
-    .option('--from-zookeeper <endpoints>', 'client addresses of a ZooKeeper: host:port,host:port', endpoints)
-    .option('--zookeeper-auth-file <file>', 'file with name:password, for nodes that ACLs protect there', filePath)
-    .option('--prefix <prefix>', 'copy only keys that begin with this')
-    .option('--follow', 'then copy every change until Ctrl-C, and keep leases alive that live at the etcd')
+    .argument('[file]', 'output of "quorate export", or - for standard input', filePath)
+    .option('--from-etcd <endpoints>', 'import from the etcd at these client addresses: host:port,host:port', endpoints)
+    .option('--etcd-cacert <file>', 'CA certificate for verifying etcd', filePath)
+    .option('--etcd-cert <file>', 'client certificate for etcd', filePath)
+    .option('--etcd-key <file>', 'private key of the etcd client certificate', filePath)
     .option(
-      '--state <file>',
-      'where it notes how far it came (default: quorate-import-ID.json, by the id of the etcd)',
+      '--etcd-user <name>',
+      'authenticate to etcd as this user; uses ETCDCTL_PASSWORD or prompts for the password',
+    )
+    .option('--etcd-password-file <file>', "read the etcd user's password from a file", filePath)
+    .option('--no-users', 'do not import etcd users and roles (implied by --prefix)')
+    .option(
+      '--from-zookeeper <endpoints>',
+      'import from the ZooKeeper at these client addresses: host:port,host:port',
+      endpoints,
+    )
+    .option(
+      '--zookeeper-auth-file <file>',
+      'file containing name:password, for reading znodes protected by ACLs',
       filePath,
     )
-    .option('--keep-extra', 'from etcd, Consul or ZooKeeper: accept entries that only the cluster has, and keep them')
-    .option('--author <name>', 'of a file: who publishes its documents (default: the user)')
-    .option('--comment <text>', 'of a file: why')
-    .addOption(encodingOption('a file, or the entries of a zip that are not UTF-8,'));
+    .option('--prefix <prefix>', 'import only keys with this prefix')
+    .option('--follow', 'keep replicating changes until Ctrl-C, and keep leases alive while they exist in etcd')
+    .option(
+      '--state <file>',
+      'progress file for resuming the import (default: quorate-import-ID.json, with the etcd cluster ID)',
+      filePath,
+    )
+    .option(
+      '--keep-extra',
+      'from etcd, Consul or ZooKeeper: keep and accept entries that exist only in the destination cluster',
+    )
+    .option('--author <name>', 'from a file: author to record in the document history (default: the current user)')
+    .option('--comment <text>', 'from a file: comment to record in the document history')
+    .addOption(encodingOption('the file, or of zip entries that are not UTF-8,'));
   return withArchiveOptions(withConsulOptions(command))
     .addHelpText(
       'after',
       `
-From a file: writes its lines in order, each exactly once (also {"key":"a","delete":true}). What the cluster refuses is told, and
-the rest goes on. --author and --comment are for the history of documents.
+From a file: applies the lines in order, each exactly once. {"key":"a","delete":true} deletes a key. Rejected
+lines are reported, and the import continues. --author and --comment are recorded in the document history.
 
-From an etcd: copies to the cluster of --endpoints. Keys keep their values and leases; revisions and versions are the cluster's own. A lease
-keeps its id, unless the cluster has one of that id. Without --follow it gets its remaining time, with --follow its full TTL. The import
-keeps it alive while the etcd has it.
+From etcd: copies into the cluster at --endpoints. Keys keep their values and leases, but get new revisions and
+versions. A lease keeps its ID unless that ID is already in use. It gets its remaining time without --follow,
+and its full TTL with --follow. The import keeps a lease alive while it exists in etcd.
+An interrupted run resumes where it stopped. A later run copies what changed and deletes its own copies of
+deleted keys. Each run ends by comparing both sides, and exits with 0 only if they match. Keys under
+${reservedRoot} are reserved and are skipped.
+Missing users and roles are created without passwords; existing ones are not changed. The import never enables
+authentication.
 
-A run that was interrupted goes on where it was; a later run copies what changed and deletes its own copies of deleted keys. It ends by
-comparing both sides, and exits with 0 only if they are equal. Keys under ${reservedRoot} are the cluster's own and are left out.
+From Consul: copies keys with their flags, nodes, services and health check status, and lists what it cannot
+import. A copied service is replaced when its application registers with Quorate. A later run deletes imported
+entries that were deleted in Consul. The exit code is 0 only if both sides match and Consul's ACLs hide nothing.
+The token is read from CONSUL_HTTP_TOKEN or CONSUL_HTTP_TOKEN_FILE.
 
-Users and roles that the cluster lacks are added, without passwords; those that it has are left alone. Users are never turned on.
+From ZooKeeper: copies znodes with their ACLs, versions, timestamps and sequence counters, except ephemeral
+nodes. --prefix selects a subtree. Stop ZooKeeper's clients first, because later changes are not replicated.
 
-From Consul: copies keys with their flags, and nodes, services and the status of their checks, and lists what it cannot import. A copy of a
-service is replaced when its program registers here. A later run deletes what Consul has deleted, if the import wrote it. The exit code is 0
-only if both sides are equal and Consul's ACLs hide nothing. The token is read from CONSUL_HTTP_TOKEN or CONSUL_HTTP_TOKEN_FILE.
-
-From a ZooKeeper: copies nodes with their ACLs, versions, times and sequence counters; ephemeral nodes stay where they are. --prefix names a
-node to begin with. Stop its clients first: it is not followed.
-
-From Apollo or Nacos: shows what would change, then publishes up to 128 documents a revision. Documents are named ENV/APP/[CLUSTER/]NAMESPACE
-or NAMESPACE/[GROUP/]DATA-ID; --rename, --skip and --secret may be repeated, and patterns mean the names after --rename.
+From Apollo or Nacos: shows what would change, then publishes up to 128 documents per revision. Documents are
+named ENV/APP/[CLUSTER/]NAMESPACE or NAMESPACE/[GROUP/]DATA-ID. --rename, --skip and --secret are repeatable,
+and patterns match the names after --rename.
 
 Examples:
   quorate import everything.jsonl
@@ -119,7 +135,7 @@ function ofConsul(options: ImportOptions, terminal: Terminal): ConsulOptions {
 
 function consulPrefix({ prefix = '' }: ImportOptions): string {
   if (!prefix.startsWith('/')) return prefix;
-  throw new CommandError(`Consul's keys do not begin with "/": leave it out of --prefix`, CommandExit.USAGE);
+  throw new CommandError('Consul keys do not start with "/": remove it from --prefix', CommandExit.USAGE);
 }
 
 function importFile(file: string, options: ImportOptions, self: Command, terminal: Terminal): Promise<void> {

@@ -9,14 +9,14 @@ import type { Terminal } from '../terminal.js';
 import { nodeName } from './certs/folder.js';
 
 export function initCommand(terminal: Terminal): Command {
-  return localCommand('init', 'write a cluster.yml for members on this machine, with every setting explained')
+  return localCommand('init', 'generate a commented cluster.yml for a cluster on this host')
     .option('--cluster <name>', 'name of the cluster', nodeName, usualSettings.cluster)
-    .option('--members <n>', 'how many, 1 to 7', positive, usualSettings.members)
-    .option('--port <port>', `the first client port; peer ports are ${peerPortOffset} higher`, port, usualSettings.port)
+    .option('--members <n>', 'number of members, 1 to 7', positive, usualSettings.members)
+    .option('--port <port>', `first client port; peer ports are ${peerPortOffset} higher`, port, usualSettings.port)
     .addHelpText(
       'after',
       `
-A file that is there is never overwritten. For members on several machines see "quorate help invite".
+An existing file is never overwritten. For a cluster on several hosts, see "quorate help invite".
 
 Examples:
   quorate init
@@ -24,9 +24,9 @@ Examples:
     )
     .action((options: FirstSettings, self: Command) => {
       const { cluster, members } = options;
-      if (members > 7) throw new CommandError('a cluster has at most 7 members', CommandExit.USAGE);
+      if (members > 7) throw new CommandError('a cluster can have at most 7 members', CommandExit.USAGE);
       if (options.port + peerPortOffset + members > 65_536)
-        throw new CommandError('--port leaves no room for the peer ports above it', CommandExit.USAGE);
+        throw new CommandError('--port is too high: the peer ports would exceed 65535', CommandExit.USAGE);
       const file = settingsFileOf(self);
       writeSettings(file, settingsText(options));
       const named = file === defaultSettingsFile ? '' : ` --settings ${shellWord(file)}`;

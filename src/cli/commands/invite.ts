@@ -18,16 +18,22 @@ interface Options extends LastingOptions {
   readonly out: string | undefined;
 }
 
-/** For the first member to be started. */
+/** How long the first member's join file can be used to bootstrap the cluster. */
 const foundsWithinMs = 86_400_000;
 
 export function inviteCommand(terminal: Terminal): Command {
-  return withDays(localCommand('invite', 'write all that the machine of a new member needs into one file'))
+  return withDays(
+    localCommand('invite', 'create a join file with the certificate and addresses that a new member needs'),
+  )
     .argument('<name>', 'name of the member', nodeName)
-    .argument('<address>', 'its host name or IP address, without a port', host)
-    .option('--client-port <port>', 'where programs connect', port, 7101)
-    .option('--peer-port <port>', 'where the other members connect', port, 7201)
-    .option('--members <endpoints>', 'members that let it in (default: those that were invited before)', endpoints)
+    .argument('<address>', 'host name or IP address of the member, without a port', host)
+    .option('--client-port <port>', 'port for client connections', port, 7101)
+    .option('--peer-port <port>', 'port for connections from other members', port, 7201)
+    .option(
+      '--members <endpoints>',
+      'client addresses of the members to join through (default: the members invited earlier)',
+      endpoints,
+    )
     .addOption(
       new RenamedOption(
         '--bootstrap',
@@ -35,14 +41,19 @@ export function inviteCommand(terminal: Terminal): Command {
         'bootstrap the cluster with this member; only if no member invited earlier has started',
       ),
     )
-    .option('--stay-learner', 'it follows and serves reads, but never votes: for another site')
-    .option('--out <file>', 'the file (default: NAME.join)', filePath)
+    .option(
+      '--stay-learner',
+      'keep the member a non-voting learner that replicates and serves reads, for example at a remote site',
+    )
+    .option('--out <file>', 'file to write (default: NAME.join)', filePath)
     .addHelpText(
       'after',
       `
-Copy the file to the machine, start "quorate member --join-file NAME.join" there, and delete it here: it has the member's private key. The
-first member that is invited founds the cluster, so start it first. To give a member a new certificate, invite it again
-and put the new file in the place of the old one: it is taken within seconds.
+Copy the file to the member's host and run "quorate member --join-file NAME.join" there. Then delete the local
+copy, because it contains the member's private key. The first member that you invite bootstraps the cluster, so
+start it first.
+To renew a member's certificate, invite the member again and replace its join file. The member reloads the file
+within seconds.
 
 Examples:
   quorate certs ca
@@ -57,7 +68,9 @@ Examples:
       const others = folder.invited.filter((member) => member.name !== name).map((member) => member.client);
       const members = options.found ? [] : (options.members ?? others);
       if (options.stayLearner && members.length === 0)
-        command.error('error: a learner cannot found the cluster: invite a voter first, or name one with --members');
+        command.error(
+          'error: a learner cannot bootstrap the cluster: invite a voter first, or specify one with --members',
+        );
       const file = options.out ?? `${name}.join`;
       const isRenewed = existsSync(file);
       const { cert, key } = await certifyMember(authority, authority.cluster, name, [address], options.days);
@@ -76,8 +89,8 @@ Examples:
       const founds = members.length === 0;
       answer(terminal, formatOf(command), { file, member: name, founds }, () =>
         [
-          `${file}  ${founds ? `founds cluster ${authority.cluster}` : `joins by ${content.members.join(', ')}`}${isRenewed ? '; replaces the file that was there' : ''}`,
-          `next: copy it to ${address}, and start there: quorate member --join-file ${name}.join`,
+          `${file}  ${founds ? `bootstraps cluster ${authority.cluster}` : `joins through ${content.members.join(', ')}`}${isRenewed ? '; replaces the existing file' : ''}`,
+          `next: copy it to ${address} and run there: quorate member --join-file ${name}.join`,
         ].join('\n'),
       );
     });

@@ -25,38 +25,54 @@ interface Options {
   readonly quota: number | undefined;
 }
 
-/** `quorate member`: one member in this process. */
+/** `quorate member`: runs one member in this process. */
 export function memberCommand(): Command {
   return new Command('member')
-    .description('run one member of the cluster in this process')
-    .option('--name <name>', 'name of the member, in the settings file or, with --join, of its own choice')
-    .option('--settings <file>', 'settings file (default: cluster.yml; with --join: none)', filePath)
-    .option('--join <endpoints>', 'join a running cluster: client addresses of its members', endpoints)
-    .option('--join-file <file>', 'do what a file of "quorate invite" says: found a cluster, or join one', filePath)
-    .option('--token-file <file>', 'to join where users are on: a token with the grant "members"', filePath)
-    .option('--client <address>', 'with --join: host:port where programs connect', address)
-    .option('--peer <address>', 'with --join: host:port where the other members connect', address)
-    .option('--dns <address>', 'with --join: host:port where it answers DNS queries (default: nowhere)', address)
-    .option('--probes <address>', 'likewise: host:port for probes, without TLS (default: nowhere)', address)
-    .option('--zookeeper <address>', "likewise: host:port for ZooKeeper's clients alone (default: nowhere)", address)
-    .option('--listen <ip>', 'bind the ports, except that for DNS, here and not at their addresses: 0.0.0.0 or ::', ip)
-    .option('--data <directory>', 'with --join or --join-file: where its data directory is made (default: data)')
-    .option('--insecure', 'with --join: the network is trusted, addresses may be ones that other machines can reach')
-    .option('--stay-learner', 'when it joins: follow and serve reads, but never vote')
+    .description('run one cluster member (a Quorate server) in the foreground')
+    .option('--name <name>', 'name of the member in the settings file, or a new name with --join')
+    .option('--settings <file>', 'settings file (default: cluster.yml; none with --join)', filePath)
+    .option('--join <endpoints>', 'join a running cluster through these client addresses', endpoints)
+    .option('--join-file <file>', 'bootstrap or join a cluster with a file from "quorate invite"', filePath)
+    .option(
+      '--token-file <file>',
+      'token with the "members" permission, for joining a cluster with authentication enabled',
+      filePath,
+    )
+    .option('--client <address>', 'with --join: host:port for client connections', address)
+    .option('--peer <address>', 'with --join: host:port for connections from other members', address)
+    .option('--dns <address>', 'with --join: host:port for DNS queries (default: disabled)', address)
+    .option('--probes <address>', 'with --join: host:port for health probes, without TLS (default: disabled)', address)
+    .option(
+      '--zookeeper <address>',
+      'with --join: dedicated host:port for ZooKeeper clients (default: disabled)',
+      address,
+    )
+    .option(
+      '--listen <ip>',
+      'bind all ports except DNS to this IP address instead of the advertised one, such as 0.0.0.0 or ::',
+      ip,
+    )
+    .option('--data <directory>', "with --join or --join-file: parent of the member's data directory (default: data)")
+    .option('--insecure', 'with --join: trust the network, and allow addresses that other hosts can reach without TLS')
+    .option('--stay-learner', 'when joining: remain a non-voting learner that replicates and serves reads')
     .addOption(
-      new Option('--quota <size>', 'memory that the data may take, such as 512MiB (default: as the settings say)')
+      new Option('--quota <size>', 'memory quota for the data, such as 512MiB (default: from the settings file)')
         .env('QUORATE_QUOTA')
         .argParser(size),
     )
     .addHelpText(
       'after',
       `
-SIGTERM and SIGINT stop it, and so does the end of its terminal, unless it was started with nohup; a leader hands over first.
+SIGTERM and SIGINT stop the member. So does closing its terminal, unless it was started with nohup. A leader
+transfers leadership before it stops.
 
-A member that joins is added to the cluster as a learner, unless "quorate cluster add" or an etcd client (by its peer address) has
-done that, and becomes a voter once it has caught up. Start it with the same options ever after. Of a settings file it takes the
-timers, the retention, dns and the log. The token is read only until it has joined; QUORATE_TOKEN_FILE or QUORATE_TOKEN do as well.
-With --settings, --client and --peer, a member that the settings do not list joins those that they do: one command line fits all.
+A joining member is added as a learner, unless "quorate cluster add" or an etcd client (by peer address) has
+already added it. It becomes a voter once it has caught up. Always restart it with the same options. From a
+settings file, it uses the timers and the retention, dns and log settings. The token is needed only until the
+member has joined, and can also come from QUORATE_TOKEN_FILE or QUORATE_TOKEN.
+
+With --settings, --client and --peer, a member that is not in the settings file joins the members that are, so
+one command line works for every member.
 
 Examples:
   quorate member --name n1 --settings cluster.yml
@@ -68,7 +84,7 @@ Examples:
       if (joinFile === undefined && name === undefined)
         command.error("error: required option '--name <name>' not specified");
       stopWithParent();
-      // Loaded here so that no other command pays for it.
+      // Loaded lazily to keep other commands fast.
       const { runMember } = await import('../../member/start-member.js');
       const { quota: quotaBytes } = options;
       const exitCode = await runMember({
@@ -76,7 +92,7 @@ Examples:
         quotaBytes,
         listenHost: options.listen,
       });
-      // A member that failed may have left ports and timers behind, which would keep the process.
+      // A failed member may leave open ports and timers, which would keep the process alive.
       process.exit(exitCode);
     });
 }
@@ -97,7 +113,10 @@ async function startOf(
   return { name, settingsPath: options.settings ?? 'cluster.yml' };
 }
 
-/** Client addresses of the members of the settings, for one that is not among them and has addresses of its own. */
+/**
+ * Returns the client addresses of the members in the settings file, if this member is not listed there and was given
+ * its own addresses.
+ */
 function foundersToJoin({ settings, client, peer }: Options, name: string): readonly string[] | undefined {
   if (settings === undefined || !client || !peer) return undefined;
   const { members } = loadSettings(settings);
@@ -105,7 +124,7 @@ function foundersToJoin({ settings, client, peer }: Options, name: string): read
 }
 
 function ip(text: string): string {
-  if (isIP(text) === 0) throw new InvalidArgumentError('Give an IP address without a port, such as 0.0.0.0 or ::.');
+  if (isIP(text) === 0) throw new InvalidArgumentError('Expected an IP address without a port, such as 0.0.0.0 or ::.');
   return text;
 }
 
@@ -115,8 +134,7 @@ function joining(
   join: readonly string[],
   credentials: Credentials,
 ) {
-  if (!client || !peer)
-    throw new FatalError('a member that joins needs the addresses --client and --peer', ExitCode.SETTINGS);
+  if (!client || !peer) throw new FatalError('a joining member needs both --client and --peer', ExitCode.SETTINGS);
   const clientAddress = formatAddress(client);
   const peerAddress = formatAddress(peer);
   return {
@@ -142,12 +160,14 @@ function joining(
   };
 }
 
-/** A member calls the others as it calls them later. Undefined: as the endpoints say. */
+/**
+ * Uses the member's own certificate for the join request. Returns undefined if the endpoints decide whether to use TLS.
+ */
 function tlsOf(settings: string | undefined, name: string): TlsOptions | undefined {
   return settings === undefined ? undefined : loadSettings(settings).tls?.credentialsOf(name).read();
 }
 
-/** Under `quorate up` there is a channel to it: when that breaks, `up` is gone and nobody else would stop this member. */
+/** Stops the member when the IPC channel to `quorate up` closes, so that it does not outlive its parent. */
 function stopWithParent(): void {
   if (!process.connected) return;
   process.once('disconnect', () => process.kill(process.pid, 'SIGTERM'));

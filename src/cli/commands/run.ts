@@ -28,15 +28,20 @@ interface Options extends InstanceOptions {
 }
 
 export function runCommand(terminal: Terminal): Command {
-  const basics = callCommand('run', 'run a program in any language as an instance of a service')
+  const basics = callCommand(
+    'run',
+    'run any program as a service instance, with registration, health checks and graceful shutdown',
+  )
     .addArgument(new Argument('<program...>', 'the program and its arguments'))
-    .requiredOption('--service <name>', 'service that it is an instance of: name, or namespace/name', shortServiceName)
+    .requiredOption('--service <name>', 'service to register with: name, or namespace/name', shortServiceName)
     .addOption(new Option('--namespace <name>', 'namespace of the service').env('QUORATE_NAMESPACE').default('default'))
-    .requiredOption('--port <port>', 'port that it listens on; auto finds a free one', portOrAuto)
-    .option('--address <host>', 'host that consumers call (default: the address that leads to the cluster)')
-    .option('--id <id>', 'id of the instance (default: made of address and port)');
+    .requiredOption('--port <port>', 'port that the program listens on, or auto to pick a free port', portOrAuto)
+    .option('--address <host>', 'host to advertise to consumers (default: the local address used to reach the cluster)')
+    .option('--id <id>', 'instance ID (default: derived from the address and port)');
   const command = addInstanceOptions(basics)
-    .addOption(duringOption('--ttl <duration>', 'how long it stays registered without a sign of life', 10_000, '10s'))
+    .addOption(
+      duringOption('--ttl <duration>', 'how long the instance stays registered without a heartbeat', 10_000, '10s'),
+    )
     .addOption(
       new RenamedOption(
         '--startup-timeout <duration>',
@@ -44,28 +49,37 @@ export function runCommand(terminal: Terminal): Command {
         'stop the program if it is not ready within this time (default: no limit)',
       ).argParser(duration),
     )
-    .addOption(duringOption('--drain-wait <duration>', 'how long consumers may take to let go of it', 15_000, '15s'));
-  return addCheckOptions(
-    command,
-    'how to see whether it works, before it is registered and from then on by the cluster',
-  )
+    .addOption(
+      duringOption(
+        '--drain-wait <duration>',
+        'how long to wait on shutdown for consumers to stop sending requests',
+        15_000,
+        '15s',
+      ),
+    );
+  return addCheckOptions(command, 'health check to pass before registration, which the cluster then keeps running')
     .passThroughOptions()
     .addHelpText(
       'after',
       `
-The program finds its port in PORT, the members in QUORATE_ENDPOINTS and its name in QUORATE_INSTANCE. It is registered
-when its checks pass; without --check, when its port can be connected to. On SIGTERM or Ctrl-C the instance is drained
-(consumers stop calling it, and say so) and deregistered, and only then the program gets the signal; a second signal
-does not wait for that. From then on all signals are the program's, as others are from the beginning. What it has
-started and leaves behind when it was told to end gets the signal, too. The exit code is the program's, or 128 and the number of the signal that
-ended it. What quorate itself has to say goes to standard error.
+The program receives its port in PORT, the cluster endpoints in QUORATE_ENDPOINTS and its instance name in
+QUORATE_INSTANCE. It is registered once its health checks pass or, without --check, once its port accepts
+connections.
 
-Releases of configuration choose the program by its name, zone, version and metadata, which it gets in QUORATE_CONSUMER.
+On SIGTERM or Ctrl-C, the instance is first drained (consumers confirm that they have stopped calling it) and
+deregistered. Only then does the program receive the signal. A second signal skips the wait. All later signals,
+and all other kinds of signal, are forwarded immediately. Child processes that the program leaves behind on
+shutdown also receive the signal. The exit code is the program's, or 128 plus the number of the signal that
+ended it. Quorate's own messages go to standard error.
 
-Where users are on it needs the grant "service register". The program inherits the token, or the user and password, in
-QUORATE_TOKEN_FILE and the like, unless the secret was typed or piped.
+Canary releases select the program by its name, zone, version and metadata, which it receives in
+QUORATE_CONSUMER.
 
-In a container it needs an init, and time for consumers to let go: docker run --init --stop-timeout 30
+With authentication enabled, this command requires the "service register" permission. The program inherits the
+token, or the user and password, through QUORATE_TOKEN_FILE and related variables, unless the secret was typed
+or piped.
+
+In a container, use an init process and allow time for draining: docker run --init --stop-timeout 30
 
 Examples:
   quorate run --service compute --port 5000 -- node server.js
@@ -88,11 +102,11 @@ async function run(file: string, arguments_: string[], options: Options, self: C
   if (process.pid === 1)
     say(
       'trouble',
-      'this is process 1 of a container and cannot clear away processes that the program leaves behind: start the container with an init (docker run --init)',
+      'quorate is running as PID 1 and cannot reap orphaned processes: start the container with an init process (docker run --init)',
     );
   const client = connect(settings);
   void tellCluster(client, settings, terminal);
-  // Before the program is there: a signal in between would leave it behind.
+  // Install the signal handlers before starting the program, or a signal in between would orphan it.
   let program: Program | undefined;
   const signals = new Signals((signal) => program?.signal(signal));
   try {
@@ -128,8 +142,6 @@ async function describe(options: Options, endpoints: readonly string[]): Promise
   const port = options.port === 'auto' ? await freePort(host) : options.port;
   return instanceData({ namespace, service }, { host, port }, options);
 }
-
-/** `compute`, or `prod/compute`. */
 
 function portOrAuto(text: string): number | 'auto' {
   return text === 'auto' ? text : port(text);

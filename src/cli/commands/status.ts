@@ -14,13 +14,13 @@ import type { Terminal } from '../terminal.js';
 const watchEveryMs = 1_000;
 
 export function statusCommand(terminal: Terminal): Command {
-  return callCommand('status', 'show the state of every member')
-    .option('--hash', 'also compute the hash of the state of each member (reads all of it)')
-    .addOption(new Option('-w, --watch', 'ask every second until Ctrl-C').conflicts('hash'))
+  return callCommand('status', 'show the status of every member, and any alarms')
+    .option('--hash', "also compute a hash of each member's state (reads all data)")
+    .addOption(new Option('-w, --watch', 'refresh every second until Ctrl-C').conflicts('hash'))
     .addHelpText(
       'after',
       `
-The exit code is 0 when a majority of the members names the same leader, otherwise 5.
+The exit code is 0 if a majority of the members agree on a leader, and 5 otherwise.
 
 Examples:
   quorate status
@@ -42,19 +42,19 @@ Examples:
           : members.find(({ failure }) => failure)?.failure;
         const sentence =
           cause === undefined
-            ? 'no leader is known by a majority of the members'
-            : `no member answers: ${causeIn(cause)}`;
+            ? 'no majority of the members agrees on a leader'
+            : `no member responds: ${causeIn(cause)}`;
         throw new CommandError(sentence, CommandExit.UNAVAILABLE);
       }
     });
 }
 
-/** On a terminal one table that keeps itself up to date, elsewhere one after the other. */
+/** Shows a live table in a terminal. Otherwise prints one table after another. */
 async function watch(servers: Servers, timeoutMs: number, format: Format, terminal: Terminal): Promise<void> {
   const signal = terminal.interrupted();
   let members = await memberViews(servers, timeoutMs, false);
   const lines = (columns?: number) => [
-    `${time(Date.now())} UTC, ${leaderOf(members) ?? 'nobody'} leads`,
+    `${time(Date.now())} UTC, leader: ${leaderOf(members) ?? 'none'}`,
     ...statusLines(members, false, terminal, columns),
   ];
   const screen = terminal.drawable && !format ? new Screen(terminal, ({ columns }) => lines(columns)) : undefined;
@@ -71,7 +71,7 @@ async function watch(servers: Servers, timeoutMs: number, format: Format, termin
   }
 }
 
-/** Also those who answered last time: the member that was named may be the one that dies. */
+/** Also queries the members that responded last time, because the given endpoint may be the member that fails. */
 async function askAgain(servers: Servers, before: readonly MemberView[], timeoutMs: number): Promise<MemberView[]> {
   const alive = before.filter(({ status }) => status);
   const known = (alive.length > 0 ? alive : before).flatMap(({ address }) => address || []);
@@ -110,7 +110,6 @@ interface AlarmView {
   readonly message: string;
 }
 
-/** The table for people. */
 export function statusTable(members: readonly MemberView[], hash: boolean): string {
   const header = [
     'NAME',
@@ -131,7 +130,7 @@ export function statusTable(members: readonly MemberView[], hash: boolean): stri
     if (!status) {
       const row: Cell[] = [
         name,
-        address === '' ? 'not started' : denial ? 'denies access' : 'unreachable',
+        address === '' ? 'not started' : denial ? 'access denied' : 'unreachable',
         ...Array<Cell>(9).fill(undefined),
         address,
       ];
@@ -156,10 +155,10 @@ export function statusTable(members: readonly MemberView[], hash: boolean): stri
   return table(header, rows);
 }
 
-/** Only the affected member knows of these. */
+/** Alarms that only the affected member reports. */
 const localAlarms = new Set(['snapshot', 'fault', 'record']);
 
-/** The leader's alarms, since it hears of everything first, or every member's if there is no leader. */
+/** Returns the leader's alarms, which are the most current, plus local alarms. Without a leader, returns all alarms. */
 export function alarmsOf(members: readonly MemberView[]): AlarmView[] {
   const statuses = members.flatMap(({ status }) => status ?? []);
   const leader = statuses.find(({ role }) => role === 'LEADER');
@@ -171,15 +170,15 @@ export function alarmsOf(members: readonly MemberView[]): AlarmView[] {
   return [...alarms.values()];
 }
 
-/** A line for each matter. */
+/** Returns one line per distinct alarm message. */
 export function alarmLines(alarms: readonly AlarmView[]): string[] {
   return [...new Set(alarms.map(({ message }) => `alarm: ${escapeControls(message)}`))];
 }
 
-/** Where the data come near to what the members can hold. */
+/** Returns a warning if the data size is close to the memory quota. */
 export function spaceNote(members: readonly MemberView[]): readonly string[] {
   const answered = members.flatMap(({ status }) => status ?? []);
-  // Who was started last may not have heard of all members yet.
+  // Use the smallest reported quota, because a recently started member may not know every member's quota yet.
   const [tightest] = answered.filter(({ quotaBytes }) => quotaBytes > 0).sort((a, b) => a.quotaBytes - b.quotaBytes);
   if (!tightest) return [];
   const { dataBytes, quotaBytes, quotaMember } = tightest;
@@ -188,29 +187,29 @@ export function spaceNote(members: readonly MemberView[]): readonly string[] {
   const share = Math.floor((100 * dataBytes) / quotaBytes);
   if (share >= 100)
     return [
-      `Large records bring the data to ${share} % of the quota of ${quotaMember} (${size(quotaBytes)}). More of them may be rejected; other writes are accepted.`,
+      `Large records bring the data size to ${share}% of the memory quota of ${quotaMember} (${size(quotaBytes)}). More large records may be rejected; other writes are accepted.`,
     ];
   return [
-    `The data take ${share} % of the memory that ${quotaMember} has for them (${size(quotaBytes)}). At 100 % nothing new is taken.`,
+    `Data size is at ${share}% of the memory quota of ${quotaMember} (${size(quotaBytes)}). At 100%, new data is rejected.`,
   ];
 }
 
-/** What is left to do after an update, if there is something. */
+/** Returns the remaining steps of an unfinished upgrade, if any. */
 export function levelNote(members: readonly MemberView[]): readonly string[] {
   const answered = members.flatMap(({ status }) => status ?? []);
   const level = Math.max(0, ...answered.map((status) => status.level));
   const highest = Math.max(0, ...answered.map((status) => status.knownLevel));
   if (highest <= level) return [];
   const knowing = answered.filter(({ knownLevel }) => knownLevel === highest).map(({ name }) => name);
-  const known = `The cluster has level ${level}; ${knowing.join(', ')} ${knowing.length === 1 ? 'knows' : 'know'} level ${highest}.`;
+  const known = `The cluster is at feature level ${level}; ${knowing.join(', ')} ${knowing.length === 1 ? 'supports' : 'support'} level ${highest}.`;
   if (knowing.length < members.length)
-    return [`${known} Update the other members, then run "quorate cluster upgrade".`];
+    return [`${known} Upgrade the other members, then run "quorate cluster upgrade".`];
   return [
-    `${known} "quorate cluster upgrade" raises it; else it rises by itself a day after the last update. Until then you can go back.`,
+    `${known} Run "quorate cluster upgrade" to raise it, or it is raised automatically one day after the last member was upgraded. Until then you can downgrade.`,
   ];
 }
 
-/** The shape for programs. */
+/** Converts a member's status for JSON or YAML output. */
 export function memberJson({ address, name, status }: MemberView): object {
   if (!status) return { name: name ?? null, clientAddress: address, reachable: false };
   return {

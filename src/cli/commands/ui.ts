@@ -7,17 +7,17 @@ import { loggedIn } from '../one-login.js';
 import { unreachable } from '../session.js';
 import type { Terminal } from '../terminal.js';
 
-/** An opener that fails does so at once; a browser goes on running. */
+/** A failing opener exits immediately. If it is still running after this time, assume that the browser has started. */
 const openingMs = 1_000;
 const openers: Partial<Record<NodeJS.Platform, string>> = { darwin: 'open', win32: 'explorer' };
 
 export function uiCommand(terminal: Terminal): Command {
-  return callCommand('ui', 'open the console in a browser')
-    .option('--no-open', 'only print its address')
+  return callCommand('ui', 'open the web console in a browser')
+    .option('--no-open', 'print the URL without opening a browser')
     .addHelpText(
       'after',
       `
-It takes the first member that answers. BROWSER names another program than the system's choice.
+Uses the first member that responds. Set BROWSER to override the default browser.
 
 Examples:
   quorate ui
@@ -26,14 +26,14 @@ Examples:
     .action(async ({ open }: { open: boolean }, self: Command) => {
       const { format, timeoutMs, ...servers } = callSettings(self, terminal);
       const asked = await askMembers(await loggedIn(servers, timeoutMs), Math.min(timeoutMs, probeMs), false);
-      // The console has a login of its own.
+      // A member that denies this request is still usable, because the console has its own login.
       const member =
         asked.find(({ status }) => status?.leaderId) ?? asked.find(({ status, denial }) => status || denial);
       if (!member) throw unreachable(asked[0]?.failure ?? '', servers.endpoints);
       const url = consoleAddress(member.address, servers.tls !== undefined);
       answer(terminal, format, { url }, () => url);
       if (open && !(await opened(url, terminal.environment)))
-        terminal.complain('no browser could be started: open this address in one, or set BROWSER');
+        terminal.complain('could not start a browser: open this URL manually, or set BROWSER');
     });
 }
 
@@ -45,7 +45,7 @@ function opened(url: string, env: Terminal['environment']): Promise<boolean> {
   return new Promise<boolean>((resolve) => {
     timer = setTimeout(resolve, openingMs, true);
     child.once('error', () => resolve(false));
-    // Explorer ends with 1 whatever happens.
+    // Windows Explorer always exits with code 1.
     child.once('exit', (code) => resolve(code === 0 || opener === openers.win32));
   }).finally(() => clearTimeout(timer));
 }

@@ -13,21 +13,20 @@ import { Fleet } from '../up/fleet.js';
 import { type Ready, ready } from '../up/readiness.js';
 import { refuseTakenAddresses } from '../up/taken-address.js';
 
-/** A member that has not stopped by then is killed: before Docker, which gives ten seconds, kills all of them. */
+/** Members still running after this time are killed. It is just under Docker's 10-second stop timeout. */
 const graceMs = 9_500;
 
 export function upCommand(terminal: Terminal): Command {
   return new Command('up')
-    .description('run all members of a settings file on this machine until Ctrl-C')
-    .option('--settings <file>', 'settings file (default: cluster.yml, which is written if there is none)', filePath)
+    .description('run a local cluster: start all members in a settings file on this host until Ctrl-C')
+    .option('--settings <file>', 'settings file (default: cluster.yml, created if missing)', filePath)
     .addHelpText(
       'after',
       `
-When the cluster answers, one line says so, and the next where its web page is:
+When the cluster is ready, prints its endpoints and the URL of the web console:
   ready: leader n2, endpoints 127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103
   console: http://127.0.0.1:7101/
-
-A member that dies is reported and not started again; start it by hand with \`quorate member --name …\`.
+A member that exits is reported but not restarted. Restart it with "quorate member --name …".
 
 Examples:
   quorate up
@@ -41,7 +40,7 @@ async function up(named: string | undefined, terminal: Terminal): Promise<void> 
   const file = named ?? defaultSettingsFile;
   if (named === undefined && !existsSync(file)) {
     writeSettings(file, settingsText(usualSettings));
-    terminal.complain(`wrote ${file}: three members on this machine, with their data in ./data`);
+    terminal.complain(`wrote ${file}: three members on this host, with their data in ./data`);
   }
   const settings = loadSettings(file);
   await refuseTakenAddresses(settings.members);
@@ -83,7 +82,7 @@ function announce(
   const quorate = `quorate${named === undefined ? '' : ` --settings ${shellWord(named)}`}`;
   hint(
     terminal,
-    `Ctrl-C stops the cluster. In another terminal, in this folder, try
+    `Press Ctrl-C to stop the cluster. In another terminal, in this directory, try:
   ${quorate} config put prod/greeting hello
   ${quorate} ui`,
   );

@@ -1,4 +1,4 @@
-/** What the last word of a command line may become. An argument's parser tells what kind of name it is. */
+/** Computes completions for the last word of a command line. An argument's parser identifies the kind of name. */
 import type { Command } from 'commander';
 import type { QuorateClient } from '../../client/index.js';
 import { callSettings, prepareCall } from '../call.js';
@@ -19,7 +19,7 @@ import type { Terminal } from '../terminal.js';
 
 type Finder = (client: QuorateClient, begun: string) => Promise<string[]>;
 
-/** Somebody waits at the keyboard. */
+/** Short, because the user is waiting at the prompt. */
 const timeoutMs = 1_500;
 const mostDocuments = 10_000;
 
@@ -38,7 +38,7 @@ const finders = new Map<unknown, Finder>([
 export async function offersFor(root: Command, words: readonly string[], terminal: Terminal): Promise<string[]> {
   const begun = words.at(-1) ?? '';
   const all = await candidates(root, words.slice(0, -1), begun, terminal);
-  // Whatever a server says, the shell gets nothing that it would expand.
+  // Never pass the shell a name that it would expand, whatever the server returns.
   return [...new Set(all)].filter((offer) => offer.startsWith(begun) && /^[\w./-]+$/.test(offer));
 }
 
@@ -61,14 +61,14 @@ async function candidates(
   return withConnection(settings, (client) => find(client, begun));
 }
 
-/** Sets the options of each command on the way, as running the line would. */
+/** Parses the words and sets the options of each command on the path, without running any action. */
 function parsed(command: Command, words: string[]): { command: Command; operands: string[] } {
   const { operands, unknown } = command.parseOptions(words);
   const next = subcommand(command, operands[0]);
   return next ? parsed(next, [...operands.slice(1), ...unknown]) : { command, operands };
 }
 
-/** Up to the next slash, as with files. */
+/** Completes document names up to the next slash, like file names. */
 async function documents({ config }: QuorateClient, begun: string): Promise<string[]> {
   if (!begun.includes('/')) return (await config.namespaces()).map(({ name }) => `${name}/`);
   const { namespace, key } = documentPrefix(begun);
@@ -80,7 +80,7 @@ async function documents({ config }: QuorateClient, begun: string): Promise<stri
   return names;
 }
 
-/** For names that have so many parts of namespace/service/id. */
+/** Completes names that have between `min` and `max` of the parts namespace/service/id. */
 function registered(least: number, most = least): Finder {
   return async (client, begun) => {
     const known = begun.split('/').slice(0, -1);

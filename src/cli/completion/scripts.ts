@@ -1,13 +1,16 @@
-/** Scripts for shells. They know the commands and options themselves, and ask `quorate completion SHELL -- WORDS` for all else; if that has nothing, files are offered. */
+/**
+ * Shell completion scripts. Commands and options are built into the script. For other words it calls `quorate
+ * completion SHELL -- WORDS`, and falls back to file names.
+ */
 import type { Command } from 'commander';
 import { tree } from '../subcommands.js';
 
 interface Place {
-  /** " config list"; empty at the root. */
+  /** For example " config list". Empty for the root command. */
   readonly path: string;
-  /** With its aliases. */
+  /** The path with the command's name, and with each alias. */
   readonly spellings: readonly string[];
-  /** What may follow. */
+  /** The subcommands and flags that may follow, including old names. */
   readonly words: string;
 }
 
@@ -20,13 +23,13 @@ function placesOf(root: Command): Place[] {
     spellings: namesOf(command).map((name) => `'${pathOf(command.parent)} ${name}'`),
     words: [
       ...command.createHelp().visibleCommands(command).flatMap(namesOf),
-      ...command.options.flatMap(({ long, hidden }) => (long && !hidden ? long : [])),
+      ...command.options.flatMap(({ long }) => long ?? []),
       '--help',
     ].join(' '),
   }));
 }
 
-/** For bash and zsh: a function that gets the words after `quorate`, and prints what the last may become. */
+/** Generates a bash or zsh function that takes the words after `quorate` and prints completions for the last word. */
 function offersFunction(root: Command, shell: string): string {
   const places = placesOf(root);
   return `_quorate_offers() {

@@ -1,4 +1,7 @@
-/** The command's calls go over the members' own HTTP/2; client/transport.ts says why. Like the library's, they heed no proxy variables. */
+/**
+ * The CLI uses the members' HTTP/2 implementation instead of grpc-js (see client/transport.ts for why). Like the client
+ * library, it ignores proxy environment variables.
+ */
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls, type SecureContext } from 'node:tls';
 import { limits } from '../../base/limits.js';
@@ -52,14 +55,14 @@ export const lightTransport: OpenTransport = (address, tls, tuning) => {
   };
 };
 
-/** Node gives each address of a name 250 ms, which is too little between continents. */
+/** Node's default of 250 ms per resolved address is too short for intercontinental links. */
 const addressMs = 1_000;
 
 function dial(address: string, context: SecureContext | undefined): Socket {
   const host = hostOf(address);
   const target = { host, port: Number(address.split(':').at(-1)), autoSelectFamilyAttemptTimeout: addressMs };
   if (!context) return connect(target);
-  // An address may not be sent as the name of the server (RFC 6066 §3). The certificate is checked against it all the same.
+  // SNI must not be an IP address (RFC 6066 §3). The certificate is still verified against the address.
   const servername = isIP(host) === 0 ? host : undefined;
   return connectTls({ ...target, secureContext: context, servername, ALPNProtocols: ['h2'] });
 }

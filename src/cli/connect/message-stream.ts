@@ -1,4 +1,4 @@
-/** A call whose messages are encoded and decoded. */
+/** An RPC stream that encodes requests and decodes responses. */
 import { EventEmitter, on } from 'node:events';
 import { messageOf } from '../../client/errors.js';
 import { type CallEnd, ownEnd } from '../../net/grpc/call-headers.js';
@@ -7,13 +7,13 @@ import type { CallRequest, OutgoingCall } from '../../net/grpc/outgoing-call.js'
 import { INTERNAL, OK } from '../../net/grpc/status.js';
 import type { Method } from '../../wire/proto/schema.js';
 
-/** After its data it emits either `end` or `error`; the latter also when it is cancelled. */
+/** Emits `data` events, followed by either `end` or `error`. Cancellation emits `error`. */
 export class MessageStream<Req extends object, Res extends object> extends EventEmitter<{
   data: [Res];
   error: [CallEnd];
   end: [];
 }> {
-  /** Out of sight of who logs a client: it holds a session. */
+  /** A #private field, so that logging a client does not print the session credentials in the call. */
   readonly #call: OutgoingCall;
 
   constructor(
@@ -31,7 +31,7 @@ export class MessageStream<Req extends object, Res extends object> extends Event
     );
   }
 
-  /** @param request a Buffer is encoded already */
+  /** @param request a message, or a Buffer that is already encoded */
   write(request: Req | Buffer): void {
     const bytes = Buffer.isBuffer(request) ? request : this.coded(() => this.method.request.encode(request));
     if (bytes) this.#call.write(bytes);
@@ -41,20 +41,20 @@ export class MessageStream<Req extends object, Res extends object> extends Event
     this.#call.end();
   }
 
-  /** The only request. */
+  /** Sends a single request and closes the request stream. */
   send(request: Req | Buffer): this {
     this.write(request);
     this.end();
     return this;
   }
 
-  /** The only response. */
+  /** Waits for a single response. */
   answer(done: (failure: CallEnd | null, response?: Res) => void): this {
     let answer: Res | undefined;
     this.once('data', (response) => {
       answer = response;
     });
-    this.on('end', () => done(answer ? null : ownEnd(INTERNAL, 'the call ended without an answer'), answer));
+    this.on('end', () => done(answer ? null : ownEnd(INTERNAL, 'the call ended without a response'), answer));
     return this.on('error', done);
   }
 
@@ -70,13 +70,13 @@ export class MessageStream<Req extends object, Res extends object> extends Event
     this.#call.cancel();
   }
 
-  /** The server waits while they are not taken. @throws CallEnd */
+  /** Yields responses, applying backpressure while the consumer is slow. @throws CallEnd */
   async *[Symbol.asyncIterator](): AsyncGenerator<Res> {
     for await (const [message] of on(this, 'data', { close: ['end'], highWaterMark: 4 })) yield message;
   }
 
   private onMessage(bytes: Buffer): void {
-    // Values are views of their message, and a small one would keep all alive that came with it.
+    // Decoded values are views into the buffer. Copy a small message so that it does not retain a large buffer.
     const own = bytes.length * 2 < bytes.buffer.byteLength ? Buffer.from(bytes) : bytes;
     const response = this.coded(() => this.method.response.decode(own));
     if (response) this.emit('data', response);

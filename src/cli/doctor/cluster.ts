@@ -1,4 +1,4 @@
-/** Judges running members by what they say of themselves. Version 0.1.0 says less, and what it leaves out is 0. */
+/** Diagnoses running members from their status. Version 0.1.0 omits some fields, which then read as 0. */
 import { packageVersion } from '../../base/package.js';
 import type { MemberStatus } from '../../client/index.js';
 import { alarmsOf, levelNote } from '../commands/status.js';
@@ -15,20 +15,20 @@ import {
   stateOf,
 } from './findings.js';
 
-/** Many heartbeats, even with slow timers. */
+/** Long enough to span many heartbeats, even with slow timers. */
 const silenceMs = 10_000;
 
 export function examineCluster(members: readonly MemberView[]): Finding[] {
   const leader = leaderOf(members);
   const answering = members.flatMap(({ status }) => status ?? []);
-  const found = `${answering.length} of ${members.length} answer, ${leader ?? 'none'} leads`;
+  const found = `${answering.length} of ${members.length} responding, leader: ${leader ?? 'none'}`;
   return [
     finding(
       'members',
       'cluster',
       stateOf(false, !leader),
       found,
-      'more than half of them must run and reach each other',
+      'a majority of the members must be running and able to reach each other',
     ),
     ...alarmsOf(members).map(({ member, kind, message }) =>
       finding('members', member, 'failure', `alarm ${kind}`, message),
@@ -44,21 +44,21 @@ function judgeVersions(members: readonly MemberView[], answering: readonly Membe
   const others = answering.filter(({ serverVersion }) => serverVersion !== own);
   const found =
     others.length === 0
-      ? `members and command have ${own}`
-      : `${others.map(({ name, serverVersion }) => `${name} has ${serverVersion}`).join(', ')}, this command ${own}`;
+      ? `the members and the CLI run ${own}`
+      : `${others.map(({ name, serverVersion }) => `${name} runs ${serverVersion}`).join(', ')}, the CLI runs ${own}`;
   return [
     finding(
       'versions',
       'cluster',
       stateOf(others.length > 0),
       found,
-      'update what is older, one member at a time (docs/operations/upgrade.md)',
+      'upgrade whatever is older, one member at a time (docs/operations/upgrade.md)',
     ),
-    ...levelNote(members).map((note) => finding('versions', 'cluster', 'warning', 'an upgrade is not finished', note)),
+    ...levelNote(members).map((note) => finding('versions', 'cluster', 'warning', 'an upgrade is unfinished', note)),
   ];
 }
 
-/** The member is running, but has rejected this connection. */
+/** Returns true if the member is running but rejected the connection because of a connection limit. */
 export function isOutOfConnections({ failure = '' }: MemberView): boolean {
   return /too many connections|connectionsPerAddress/.test(failure);
 }
@@ -70,8 +70,8 @@ function judgeSilent(view: MemberView): Finding {
       'members',
       'cluster',
       'warning',
-      'a member was added and never started',
-      'start it, or "quorate cluster remove" it',
+      'a member was added but never started',
+      'start it, or remove it with "quorate cluster remove"',
     );
   const cause = causeIn(failure ?? '');
   if (isOutOfConnections(view))
@@ -88,13 +88,13 @@ function judgeSilent(view: MemberView): Finding {
       name ?? address,
       'failure',
       cause,
-      'check --cacert, --cert and --key; "quorate certs show" tells what is wrong with a file',
+      'check --cacert, --cert and --key; "quorate certs show" diagnoses certificate files',
     );
   return finding(
     'ports',
     name ?? address,
     'failure',
-    `${address} does not answer (${cause})`,
+    `${address} does not respond (${cause})`,
     'start the member, or open this port in the firewall',
   );
 }
@@ -102,7 +102,7 @@ function judgeSilent(view: MemberView): Finding {
 function examineMember({ address, clockOffsetMs }: MemberView, status: MemberStatus): Finding[] {
   const { name, syncMeanMs, openFilesLimit, memoryLimitBytes, quotaBytes, certificateEndMs, caEndMs } = status;
   const isCutOff = status.leaderId === 0 || status.leaderContactAgeMs > silenceMs;
-  const ports = `answers at ${address} ${isCutOff ? 'but hears of no leader' : 'and knows the leader'}`;
+  const ports = `responds at ${address} ${isCutOff ? 'but has no contact with a leader' : 'and is in contact with the leader'}`;
   const isPlain = clockOffsetMs !== undefined && certificateEndMs === 0;
   return [
     finding(
@@ -110,7 +110,7 @@ function examineMember({ address, clockOffsetMs }: MemberView, status: MemberSta
       name,
       stateOf(false, isCutOff),
       ports,
-      'the members must reach each other\'s peer ports, which "quorate cluster members" lists',
+      'the members must be able to reach each other\'s peer ports, which "quorate cluster members" lists',
     ),
     syncMeanMs > 0 && judgeSync(name, syncMeanMs),
     clockOffsetMs !== undefined && judgeClock(name, clockOffsetMs),
@@ -118,19 +118,19 @@ function examineMember({ address, clockOffsetMs }: MemberView, status: MemberSta
     memoryLimitBytes > 0 &&
       judgeMemory(
         name,
-        'the process takes',
+        'the process uses',
         status.memoryBytes,
         memoryLimitBytes,
-        'give its machine or container more memory',
+        'give its host or container more memory',
       ),
     quotaBytes > 0 &&
       status.quotaMember === name &&
       judgeMemory(
         name,
-        'the data take',
+        'the data uses',
         status.dataBytes,
         quotaBytes,
-        'delete some and run "quorate cluster compact", or raise "quota"',
+        'delete data and run "quorate cluster compact", or raise "quota"',
       ),
     certificateEndMs > 0 && judgeCertificate(name, 'member', certificateEndMs),
     caEndMs > 0 && judgeCertificate(name, 'ca', caEndMs),
@@ -142,8 +142,9 @@ function judgeClock(of: string, offsetMs: number): Finding {
   const ms = Math.abs(offsetMs);
   const found =
     ms < 100
-      ? 'agrees with this machine'
-      : `${(ms / 1000).toFixed(1)} s ${offsetMs > 0 ? 'ahead of' : 'behind'} this machine`;
-  const advice = 'tokens, certificates and the audit go by it: run NTP on both (timedatectl set-ntp true)';
+      ? 'in sync with this host'
+      : `${(ms / 1000).toFixed(1)} s ${offsetMs > 0 ? 'ahead of' : 'behind'} this host`;
+  const advice =
+    'tokens, certificates and the audit log depend on the clock: run NTP on both hosts (timedatectl set-ntp true)';
   return finding('clock', of, stateOf(ms > 1_000, ms > 60_000), found, advice);
 }

@@ -1,4 +1,4 @@
-/** What is good enough, and what to do if it is not: the same for a member that runs and a machine that is to run one. */
+/** Thresholds and advice, shared by the checks of running members and the checks of the local host. */
 import { isLoopback, parseAddress } from '../../base/address.js';
 import { moreFiles } from '../../base/open-files.js';
 import { dayOf, warnBeforeMs } from '../../net/tls/credentials.js';
@@ -6,11 +6,11 @@ import { size } from '../table.js';
 
 export interface Finding {
   readonly check: 'members' | 'disk' | 'clock' | 'ports' | 'files' | 'memory' | 'versions' | 'certificates' | 'records';
-  /** A member, the cluster or this machine. */
+  /** The subject of the finding: a member, the cluster or the local host. */
   readonly of: string;
   readonly state: 'ok' | 'warning' | 'failure';
   readonly found: string;
-  /** Unless it is ok. */
+  /** Absent if the state is ok. */
   readonly advice?: string;
 }
 
@@ -32,13 +32,19 @@ export function stateOf(isWarning: boolean, isFailure = false): Finding['state']
 }
 
 export function judgeSync(of: string, meanMs: number): Finding {
-  const advice = 'every write waits for it: put "data" on a local SSD that nothing else keeps busy';
-  return finding('disk', of, stateOf(meanMs > 10, meanMs > 200), `a sync takes ${meanMs.toFixed(1)} ms`, advice);
+  const advice = 'every write waits for fsync: put "data" on a dedicated local SSD';
+  return finding('disk', of, stateOf(meanMs > 10, meanMs > 200), `fsync takes ${meanMs.toFixed(1)} ms`, advice);
 }
 
 export function judgeFiles(of: string, limit: number): Finding {
-  const found = `${Number.isFinite(limit) ? limit : 'any number'} may be open`;
-  return finding('files', of, stateOf(limit < 8_192, limit < 256), found, `each connection takes one: ${moreFiles}`);
+  const found = `open file limit: ${Number.isFinite(limit) ? limit : 'unlimited'}`;
+  return finding(
+    'files',
+    of,
+    stateOf(limit < 8_192, limit < 256),
+    found,
+    `each connection uses a file descriptor: ${moreFiles}`,
+  );
 }
 
 export function judgeMemory(of: string, what: string, bytes: number, limit: number, advice: string): Finding {
@@ -61,18 +67,18 @@ export function judgeCertificate(of: string, whose: 'member' | 'ca' | 'client', 
     ca: ['its CA', 'replace it with "quorate certs rotate-ca"'],
     client: ['your certificate', 'renew it with "quorate certs client NAME"'],
   }[whose];
-  const found = `${what} ${leftMs > 0 ? 'is valid until' : 'has expired on'} ${dayOf(endMs)}`;
+  const found = `${what} ${leftMs > 0 ? 'is valid until' : 'expired on'} ${dayOf(endMs)}`;
   return finding('certificates', of, stateOf(leftMs < warnBeforeMs, leftMs <= 0), found, advice);
 }
 
 export function judgePlain(of: string, address: string): Finding {
   const isLocal = isLoopback(parseAddress(address)?.host ?? '');
-  const found = `none, and ${isLocal ? 'only this machine' : 'other machines'} can reach it`;
+  const found = `no TLS; reachable from ${isLocal ? 'this host only' : 'other hosts'}`;
   return finding(
     'certificates',
     of,
     stateOf(!isLocal),
     found,
-    'nothing is encrypted: begin with "quorate certs ca" (docs/operations/security.md)',
+    'traffic is not encrypted: set up TLS, starting with "quorate certs ca" (docs/operations/security.md)',
   );
 }

@@ -1,4 +1,4 @@
-/** Whether this machine can run the members that the settings put on it. */
+/** Checks whether this host can run the members that the settings assign to it. */
 
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -25,6 +25,7 @@ import {
   stateOf,
 } from './findings.js';
 
+/** Appears in the `of` field of the JSON output, which scripts may match on. */
 export const thisMachine = 'this machine';
 const memberBytes = 256 * MiB;
 const mostSyncs = 50;
@@ -35,7 +36,7 @@ export async function membersHere({ members }: Settings): Promise<MemberSettings
   return members.filter((_, i) => [undefined, 'EADDRINUSE', 'EACCES'].includes(failures[i]));
 }
 
-/** @param stopped those of its members that do not answer: the others tell of themselves */
+/** @param stopped the local members that do not respond; running members report their own state */
 export async function examineMachine(settings: Settings, stopped: readonly MemberSettings[]): Promise<Finding[]> {
   let directory = settings.directory;
   while (!existsSync(directory)) directory = path.dirname(directory);
@@ -50,17 +51,17 @@ export async function examineMachine(settings: Settings, stopped: readonly Membe
           'disk',
           thisMachine,
           'failure',
-          `${directory} cannot be written (${code})`,
-          'run this as the members\' user, give that user the folder, or change "data"',
+          `cannot write to ${directory} (${code})`,
+          'run this command as the members\' user, make that user the owner of the directory, or change "data"',
         ),
     ),
     judgeFiles(thisMachine, openFilesLimit()),
     judgeMemory(
       thisMachine,
-      `${counted(stopped.length, 'member')} should have`,
+      `${counted(stopped.length, 'member')} would need`,
       stopped.length * memberBytes,
       memoryThere(),
-      'give it more memory, or fewer members',
+      'add memory, or run fewer members on this host',
     ),
     judgeNode(),
     ...(await Promise.all(stopped.map(judgePorts))),
@@ -71,7 +72,7 @@ export async function examineMachine(settings: Settings, stopped: readonly Membe
 async function judgeSpace(directory: string): Promise<Finding> {
   const { bavail, bsize } = await statfs(directory);
   const free = bavail * bsize;
-  const advice = 'a member stops when its disk is full: make room, or change "data"';
+  const advice = 'a member stops when its disk is full: free up space, or change "data"';
   return finding(
     'disk',
     thisMachine,
@@ -81,7 +82,7 @@ async function judgeSpace(directory: string): Promise<Finding> {
   );
 }
 
-/** Appends and syncs, as the log does. */
+/** Measures fsync latency by appending and syncing, as the Raft log does. */
 async function meanSyncMs(directory: string): Promise<number> {
   const name = path.join(directory, `.doctor-${randomUUID()}`);
   const file = await open(name, 'wx', 0o600);
@@ -129,22 +130,22 @@ async function judgePorts({
         'ports',
         name,
         'failure',
-        `${address} is taken, and ${name} does not answer`,
-        'stop the process that has it ("ss -ltnp" names it), or change the port in the settings',
+        `${address} is in use, but ${name} does not respond`,
+        'stop the process that uses the port ("ss -ltnp" shows it), or change the port in the settings',
       );
     if (code)
       return finding(
         'ports',
         name,
         'failure',
-        `${address} cannot be listened on (${code})`,
-        'give it an address of this machine, and a port above 1023',
+        `cannot listen on ${address} (${code})`,
+        'use an address of this host and a port above 1023',
       );
   }
   return finding('ports', name, 'ok', `${addresses.join(', ')} are free`);
 }
 
-/** Opens them as the member will. */
+/** Loads the certificates the same way as the member does at startup. */
 function judgeCertificates({ tls }: Settings, { name, clientAddress }: MemberSettings): Finding[] {
   if (!tls) return [judgePlain(name, clientAddress)];
   try {
@@ -153,6 +154,8 @@ function judgeCertificates({ tls }: Settings, { name, clientAddress }: MemberSet
     const { ends } = credentials;
     return [judgeCertificate(name, 'member', ends.member), judgeCertificate(name, 'ca', ends.ca)];
   } catch (error) {
-    return [finding('certificates', name, 'failure', 'it cannot start with these', messageOf(error))];
+    return [
+      finding('certificates', name, 'failure', 'the member cannot start with these certificates', messageOf(error)),
+    ];
   }
 }

@@ -7,13 +7,13 @@ const unusableAdvice =
   'register unusable records again, or delete them with "quorate cluster invalid-records --delete"';
 const servedAdvice = 'records that are still served need no action; the next write repairs them';
 
-/** Lists the invalid records. Callers who are not administrators see only the members' alarm. */
+/** Lists the invalid records. Users who are not administrators see only the members' alarm. */
 export async function examineRecords(
   servers: Servers,
   members: readonly MemberView[],
   timeoutMs: number,
 ): Promise<Finding[]> {
-  // Only members of this version can list them, and only with a quorum.
+  // Listing requires a quorum, and a member newer than 0.2.
   const endpoints = members
     .filter(({ status }) => status && canList(status.serverVersion))
     .map(({ address }) => address);

@@ -1,4 +1,4 @@
-/** What folder and cluster last agreed on. It tells which side has changed a document since, as the base of a merge does. */
+/** The state at the last pull or push. Like a merge base, it shows which side has changed a document since then. */
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
@@ -7,12 +7,12 @@ import { replaceFile } from '../../base/replace-file.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 
 export interface Base {
-  /** Either may be empty: not known. */
+  /** The ID or the name is empty if unknown. */
   readonly cluster: { readonly id: string; readonly name: string };
   readonly prefix: string;
-  /** The cluster had reached it. */
+  /** A revision that the cluster had reached at the last sync. */
   revision: number;
-  /** SHA-256 of the values, by name. */
+  /** SHA-256 of each value, keyed by document name. */
   readonly documents: Map<string, string>;
 }
 
@@ -32,20 +32,20 @@ export function readBase(directory: string): Base | undefined {
     return schema.parse(JSON.parse(text));
   } catch {
     throw new CommandError(
-      `${file} is damaged: delete it and pull again, which keeps the files that differ`,
+      `${file} is corrupt: delete it and pull again; files that differ are kept`,
       CommandExit.USAGE,
     );
   }
 }
 
-/** In order and a line each, for those who keep the folder in Git. */
+/** Writes sorted entries, one per line, to keep diffs small if the directory is in Git. */
 export async function writeBase(directory: string, base: Base): Promise<void> {
   const documents = Object.fromEntries([...base.documents].sort(([a], [b]) => (a < b ? -1 : 1)));
   mkdirSync(directory, { recursive: true });
   await replaceFile(path.join(directory, fileName), `${JSON.stringify({ ...base, documents }, undefined, 2)}\n`);
 }
 
-/** Notes that both sides have this value, or none. */
+/** Records that both sides have this value, or that neither has the document. */
 export function agree({ documents }: Base, name: string, sha256: string | undefined): void {
   if (sha256 === undefined) documents.delete(name);
   else documents.set(name, sha256);

@@ -1,4 +1,4 @@
-/** What pull and push do to one side, as it is shown. */
+/** Formats the changes that pull and push make. */
 import type { Command } from 'commander';
 import { paint } from '../colours.js';
 import { documentFolder, filePath } from '../parse.js';
@@ -22,13 +22,13 @@ export interface Change {
 
 export function withFolderArguments(command: Command): Command {
   return command
-    .argument('<directory>', 'the folder', filePath)
+    .argument('<directory>', 'local directory', filePath)
     .argument(
       '[prefix]',
-      'namespace or namespace/prefix that it stands for (default: as last time, or else it has a folder for each namespace)',
+      'namespace or namespace/prefix that the directory maps to (default: the previous one, or one subdirectory per namespace)',
       documentFolder,
     )
-    .option('--dry-run', 'only show what would change');
+    .option('--dry-run', 'show what would change, without changing anything');
 }
 
 export function takesEffect({ action }: Change): boolean {

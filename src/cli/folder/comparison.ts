@@ -1,4 +1,4 @@
-/** A folder beside the cluster: what differs, and which side has changed. */
+/** Compares a directory with the cluster to find what differs and which side has changed. */
 
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
@@ -22,18 +22,18 @@ export interface Differing {
 
 export interface Comparison {
   readonly folder: Folder;
-  /** Up to date for all that does not differ. */
+  /** Already updated for every document that is the same on both sides. */
   readonly base: Base;
-  /** The folder stands for another cluster or prefix, and goes on doing so. */
+  /** True if the directory was pulled from another cluster or prefix. Its recorded base is then left unchanged. */
   readonly isForeign: boolean;
   readonly differing: readonly Differing[];
   readonly warnings: readonly string[];
 }
 
 export interface CompareOptions {
-  /** The folder may have come from another cluster or prefix. */
+  /** Allows a directory that was pulled from another cluster or prefix. */
   readonly force?: boolean;
-  /** What an editor has added counts as a change. */
+  /** Treats editor artifacts, such as a byte order mark or CRLF, as changes. */
   readonly verbatim?: boolean;
   /** Files that are not UTF-8 are converted from this encoding. */
   readonly encoding?: string;
@@ -46,14 +46,14 @@ export async function compare(
   options: CompareOptions = {},
 ): Promise<Comparison> {
   if (statSync(directory, { throwIfNoEntry: false })?.isDirectory() === false)
-    throw new CommandError(`${directory} is no folder`, CommandExit.USAGE);
+    throw new CommandError(`${directory} is not a directory`, CommandExit.USAGE);
   const { base, isForeign } = baseOf(directory, await whichCluster(client), given, options);
   const folder = new Folder(directory, base.prefix);
   const { documents, revision } = await documentsBelow(client.config, base.prefix);
   if ((revision ?? base.revision) < base.revision || (await hasForgotten(client.config, base, documents))) {
     if (!options.force)
       throw new CommandError(
-        `this cluster never had what ${directory} was pulled from: it is new, restored, or another of that name; pull into another folder, or push with --force`,
+        `this cluster does not have the history that ${directory} was pulled from: it is new, restored, or another cluster with the same name; pull into another directory, or push with --force`,
         CommandExit.PRECONDITION,
       );
     base.documents.clear();
@@ -64,12 +64,12 @@ export async function compare(
   const warnings = [...folder.skipped];
   for (const name of [...names].sort()) {
     if (documents.get(name)?.secret) {
-      warnings.push(`${name} is left out: it is a secret`);
+      warnings.push(`skipped ${name}: it is a secret`);
       agree(base, name, undefined);
       continue;
     }
     if (!folder.canHold(name)) {
-      warnings.push(`${name} is left out: it can have no file in ${directory}`);
+      warnings.push(`skipped ${name}: it cannot be stored as a file in ${directory}`);
       continue;
     }
     const [saved, document, agreed] = [folder.read(name), documents.get(name), base.documents.get(name)];
@@ -77,7 +77,7 @@ export async function compare(
     const hashes: (string | undefined)[] = file
       ? (options.verbatim ? [file] : possibleOriginals(file)).map(sha256)
       : [undefined];
-    // A file that is as it was pulled has had no editor: it follows its document to the byte.
+    // A file that is unchanged since the pull has no editor artifacts, so compare it byte for byte.
     if (hashes[0] === agreed) hashes.length = 1;
     if (hashes.includes(document?.sha256)) agree(base, name, document?.sha256);
     else {
@@ -110,7 +110,7 @@ function baseOf(
   if (!isForeign) return { base: { ...known, cluster: known.cluster.id ? known.cluster : cluster }, isForeign };
   const told = (base: Base) => `${base.prefix || 'all namespaces'} of cluster ${base.cluster.name || base.cluster.id}`;
   throw new CommandError(
-    `${directory} holds ${told(known)}, not ${told(fresh)}: use another folder, or push with --force`,
+    `${directory} contains ${told(known)}, not ${told(fresh)}: use another directory, or push with --force`,
     CommandExit.PRECONDITION,
   );
 }
@@ -133,7 +133,10 @@ async function documentsBelow(config: ConfigClient, prefix: string) {
   return { documents, revision };
 }
 
-/** A document that was deleted has a history. Without one the folder may hold the only copy. */
+/**
+ * Returns true if a previously synced document has no history in the cluster. A deleted document would still have one,
+ * so the directory may hold the only copy.
+ */
 async function hasForgotten(
   config: ConfigClient,
   base: Base,

@@ -1,12 +1,13 @@
 /**
- * Which file holds which document. A key may be what no path can: `a/../b`, `a//b`, `a/.git/config`, `a` beside `a/b`, `A` beside `a`. No key has a `%`, so
- * that is added to a part until it is harmless and free, and a path without its `%` is the name again.
+ * Maps document names to file paths. Some keys are not safe as paths: `a/../b`, `a//b`, `a/.git/config`, `a` next to
+ * `a/b`, or `A` next to `a`. Keys never contain `%`, so `%` is added to a path segment until it is safe and unique.
+ * Removing the `%` restores the name.
  */
 
-/** File systems take 255 bytes, and a file is written under a longer name first. */
+/** File systems allow 255 bytes, and each file is first written under a longer temporary name. */
 const longestPart = 230;
 
-/** Hidden files, and what editors, merges and file managers leave behind. */
+/** Matches hidden files and the temporary files of editors, merge tools and file managers. */
 export function isClutter(part: string): boolean {
   return /^[.#~]|~$|\.(?:bak|orig|rej|swp|tmp)$|^(?:Thumbs\.db|desktop\.ini|__MACOSX)$/i.test(part);
 }
@@ -20,12 +21,12 @@ export function fitsInPath(name: string): boolean {
 }
 
 function harmless(part: string): string {
-  // Windows has devices of such names in every folder, and drops a dot at the end.
+  // Windows reserves device names such as `con` in every directory, and drops a trailing dot.
   const begun = /^(?:(?:con|prn|aux|nul|com\d|lpt\d)?(?:\.|$))/i.test(part) ? `%${part}` : part;
   return isClutter(begun) || begun.endsWith('.') ? `${begun}%` : begun;
 }
 
-/** The paths that are in use; those of folders end with a slash. */
+/** Tracks the paths in use. Directory paths end with a slash. */
 export class FileNames {
   private readonly taken = new Map<string, string>();
 
@@ -33,7 +34,7 @@ export class FileNames {
     this.taken.set(path.replace(/\/$/, '').toLowerCase(), path);
   }
 
-  /** Takes a path for a document that has no file yet. */
+  /** Allocates a path for a document that has no file yet. */
   choose(name: string): string {
     const parts = name.split('/');
     let path = '';

@@ -1,4 +1,4 @@
-/** The files of a folder as documents. Links in it are never followed, neither to read nor to write. */
+/** Presents the files in a directory as documents. Symlinks are never followed, for reading or writing. */
 import { type Dirent, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { limits } from '../../base/limits.js';
@@ -9,17 +9,17 @@ import { documentPrefix } from '../parse.js';
 import { FileNames, fitsInPath, isClutter, nameOfFile } from './file-names.js';
 
 export class Folder {
-  /** Paths within the folder, by the names of their documents. */
+  /** Relative file paths, keyed by document name. */
   readonly files = new Map<string, string>();
-  /** A sentence for each thing that is not meant as a document. */
+  /** A message for each file that is skipped because it is not meant to be a document. */
   readonly skipped: string[] = [];
-  /** And for each that seems to be, but cannot be one. */
+  /** A message for each file that looks like a document but is invalid. */
   readonly faults: string[] = [];
-  /** Names at which, and below which, the folder says nothing: such documents are not missing. */
+  /** Names that the directory cannot represent. Documents at or under these names do not count as locally deleted. */
   private readonly blocked = new Set<string>();
   private readonly names = new FileNames();
 
-  /** @param prefix of the names of all its documents: empty, or with a slash at its end */
+  /** @param prefix the prefix of all document names in the directory; empty, or ending with a slash */
   constructor(
     private readonly directory: string,
     private readonly prefix: string,
@@ -70,9 +70,11 @@ export class Folder {
     const name = this.prefix + nameOfFile(file);
     if (!entry.isFile()) {
       this.blocked.add(name);
-      this.skipped.push(`${this.at(file)} is left out: it is ${entry.isSymbolicLink() ? 'a link' : 'no regular file'}`);
+      this.skipped.push(
+        `skipped ${this.at(file)}: it is ${entry.isSymbolicLink() ? 'a symlink' : 'not a regular file'}`,
+      );
     } else if (!name.includes('/')) {
-      this.skipped.push(`${this.at(file)} is left out: it is in no namespace's folder`);
+      this.skipped.push(`skipped ${this.at(file)}: it is not in a namespace directory`);
     } else {
       try {
         this.check(name, file);
@@ -89,8 +91,8 @@ export class Folder {
     checkNamespace(namespace);
     checkConfigKey(key);
     const twin = this.files.get(name);
-    if (twin !== undefined) throw new Error(`${this.at(twin)} is ${name} already`);
+    if (twin !== undefined) throw new Error(`${this.at(twin)} already maps to ${name}`);
     if (statSync(this.at(file)).size > limits.configValueBytes)
-      throw new Error(`it has more than ${limits.configValueBytes} bytes`);
+      throw new Error(`it is larger than ${limits.configValueBytes} bytes`);
   }
 }

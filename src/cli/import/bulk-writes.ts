@@ -1,4 +1,4 @@
-/** Writes a copy to the cluster: many keys with one message, in order. */
+/** Writes imported keys to the cluster in order, batching many keys into each message. */
 import type { BulkRefusal, BulkWriter, QuorateClient } from '../../client/index.js';
 import { CommandError } from '../exit-codes.js';
 import { shown } from './key-range.js';
@@ -32,10 +32,10 @@ export class BulkWrites {
     const { refused } = this;
     if (refused === undefined) return revision;
     if (refused.error.reason === 'LEASE_NOT_FOUND')
-      throw new CommandError('a lease ended in the cluster while its keys were copied: run the import again');
+      throw new CommandError('a lease expired in the cluster while its keys were being copied: run the import again');
     if (refused.error.reason === 'NO_SPACE' && refused.key) throw quotaError(shown(refused.key), refused.error.message);
     const name = refused.key === undefined ? '' : ` ${shown(refused.key)}`;
-    throw new CommandError(`the cluster refuses the key${name}: ${refused.error.message}`);
+    throw new CommandError(`the cluster rejected the key${name}: ${refused.error.message}`);
   }
 
   close(): void {

@@ -1,4 +1,4 @@
-/** Compares the etcd's current state with the cluster's, in both directions. */
+/** Compares etcd's current state with the cluster's, in both directions. */
 import { createHash } from 'node:crypto';
 import type { KeyValue } from '../../wire/proto/gen/etcd.js';
 import { type CopyParties, sourceNow } from './copy.js';
@@ -10,7 +10,7 @@ import { countKeys, pairs, scan } from './pages.js';
 export interface Side {
   readonly revision: string;
   readonly keys: number;
-  /** SHA-256 over keys, values and leases, in the order of keys. */
+  /** SHA-256 of the keys, values and leases, in key order. */
   readonly sha256: string;
 }
 
@@ -18,23 +18,23 @@ export interface Check {
   readonly same: boolean;
   readonly etcd: Side;
   readonly cluster: Side;
-  /** Keys of the etcd that the cluster lacks. */
+  /** Keys that exist in etcd but not in the cluster. */
   readonly missing: Listing;
-  /** Keys that have another value or lease in the cluster. */
+  /** Keys that have a different value or lease in the cluster. */
   readonly different: Listing;
-  /** Keys that the etcd has deleted and the cluster still has. */
+  /** Keys that were deleted in etcd but still exist in the cluster. */
   readonly stale: Listing;
   /** Keys that only the cluster has, and that an earlier import may have written. */
   readonly unknown: Listing;
-  /** Keys that only the cluster has, written by its other clients. They are no difference. */
+  /** Keys that other clients wrote to the cluster. They do not count as differences. */
   readonly others: Listing;
-  /** Keys in the range were written or deleted at the etcd during the comparison. */
+  /** True if keys in the range were written or deleted in etcd during the comparison. */
   readonly changing: boolean;
 }
 
 /**
- * @param keepExtra keys that only the cluster has, and that the import may not delete, become those of other clients
- * @throws Refused if the revision is compacted meanwhile
+ * @param keepExtra treat extra keys that the import may not delete as belonging to other clients
+ * @throws Refused if the revision is compacted during the comparison
  */
 export async function check(parties: CopyParties, keepExtra: boolean): Promise<Check> {
   const { etcd, cluster, range, ledger, leases } = parties;
@@ -71,7 +71,7 @@ export async function check(parties: CopyParties, keepExtra: boolean): Promise<C
   return { same, ...sides, ...differences, others, changing };
 }
 
-/** Writes outside the range also advance the etcd's revision, so the keys themselves have to be looked at. */
+/** Writes outside the range also advance etcd's revision, so this has to inspect the keys themselves. */
 async function hasChangedSince(compared: Side, parties: CopyParties): Promise<boolean> {
   const { revision } = await sourceNow(parties);
   if (revision === compared.revision) return false;

@@ -1,5 +1,5 @@
 /**
- * Brings the cluster to the etcd's current state by comparing both sides with the ledger. It does not rely on the etcd's
+ * Syncs the cluster to etcd's current state by comparing both sides with the ledger. It does not rely on etcd's
  * history, so it also works after a compaction, a restore or an interrupted run.
  */
 import type { QuorateClient } from '../../client/index.js';
@@ -17,13 +17,13 @@ import { Writes } from './writes.js';
 
 const batchKeys = 2_000;
 const batchBytes = 8 * 1024 * 1024;
-/** An etcd that compacts faster than it can be read would restart the scan forever. */
+/** Limits retries, because an etcd that compacts faster than it can be read would restart the scan forever. */
 const maxScans = 5;
 
 export interface CopyParties {
   readonly etcd: EtcdServer;
   readonly cluster: EtcdServer;
-  /** Of the cluster. */
+  /** A native client for the destination cluster. */
   readonly client: QuorateClient;
   readonly range: KeyRange;
   readonly state: ImportState;
@@ -34,7 +34,7 @@ export interface CopyParties {
 export interface Copied {
   puts: number;
   deletes: number;
-  /** Keys whose value in the cluster was not the import's, and was replaced by the etcd's. */
+  /** Keys that another client had written in the cluster, and that the import overwrote with etcd's value. */
   readonly overwritten: Listing;
 }
 
@@ -44,14 +44,14 @@ export interface CopyListener {
   onKeys(keys: number): void;
 }
 
-/** Returns the etcd's current revision and the number of keys in the range. */
+/** Returns etcd's current revision and the number of keys in the range. */
 export async function sourceNow({ etcd, range, state }: CopyParties): Promise<{ revision: string; count: number }> {
   const now = await countKeys(etcd, range);
   if (BigInt(now.clusterId).toString(16) === state.parties.etcd) return now;
-  throw new CommandError('the cluster id of the etcd changed during the import: check --from-etcd and run it again');
+  throw new CommandError('the etcd cluster ID changed during the import: check --from-etcd and run the import again');
 }
 
-/** Repeats a scan whose revision is compacted while it runs. */
+/** Retries a scan if its revision is compacted while it runs. */
 export async function despiteCompaction<T>(run: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
@@ -63,8 +63,8 @@ export async function despiteCompaction<T>(run: () => Promise<T>): Promise<T> {
 }
 
 /**
- * When it returns, the state's revision is that of the copy.
- * @throws the reason of `signal`, if it is aborted
+ * Copies etcd's current state, and records the copied revision in the import state.
+ * @throws the abort reason if `signal` is aborted
  */
 export function copy(parties: CopyParties, copied: Copied, listener: CopyListener, signal: AbortSignal): Promise<void> {
   return despiteCompaction(() => copyOnce(parties, copied, listener, signal));
@@ -105,7 +105,7 @@ async function copyOnce(
   }
 }
 
-/** Decides which keys of the etcd to write, and writes them in batches. */
+/** Decides which etcd keys to write, and writes them in batches. */
 class Puts {
   private readonly bulk: BulkWrites;
   private batch: Put[] = [];
@@ -149,9 +149,9 @@ class Puts {
     const entry = ledger.get(key);
     if (entry?.fingerprint !== fingerprintOf(value, lease) || entry.revision === 0) return true;
     if (target?.value.equals(value) && target.lease === lease) return false;
-    // The copy of a lease expires between two runs, and takes its keys along.
+    // The copied lease can expire between two runs, which deletes its keys.
     if (!target && lease !== '0') return true;
-    // Only another client has changed the key. That is reported, not undone, unless this is the first complete copy.
+    // Only another client has changed the key. Report that instead of overwriting it, except in the first full copy.
     return state.progress.revision === '0';
   }
 }

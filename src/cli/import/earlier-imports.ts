@@ -1,4 +1,4 @@
-/** Fills a new ledger for a cluster that an earlier import may have written to. */
+/** Seeds a new ledger for a cluster that an earlier import may have written to. */
 import type { CopyParties } from './copy.js';
 import { Refused } from './etcd-server.js';
 import { fingerprintOf, unknownOrigin } from './ledger.js';
@@ -6,7 +6,7 @@ import { countKeys, pairs, scan } from './pages.js';
 
 /**
  * A state file without a ledger, or an unrecorded key that both sides have, suggests an earlier import. A key that only
- * the cluster has may then be a copy of one that the etcd has deleted since, so it is marked as being of unknown origin.
+ * the cluster has may then be a copy of a key since deleted in etcd, so it is marked as being of unknown origin.
  */
 export async function recordEarlierImports(parties: CopyParties): Promise<void> {
   const { etcd, cluster, range, state, ledger } = parties;
@@ -24,7 +24,7 @@ export async function recordEarlierImports(parties: CopyParties): Promise<void> 
   if (wasImported) for (const key of unrecorded) ledger.set(key, unknownOrigin);
 }
 
-/** Versions up to 0.2.0 recorded only the revision that they had copied. The etcd may still have it. */
+/** Versions up to 0.2.0 recorded only the copied revision. Rebuilds the ledger from it, if etcd still has it. */
 async function recordCopyOf(revision: string, { etcd, cluster, range, state, ledger }: CopyParties): Promise<void> {
   const both = pairs(scan(etcd, range, { revision }), scan(cluster, range, { revision: '0' }));
   try {

@@ -1,4 +1,4 @@
-/** Who the import is at the etcd. Nothing of the cluster's own login goes there. */
+/** Credentials for the source etcd. The destination cluster's credentials are never sent to it. */
 import type { Credentials } from '../../client/credentials.js';
 import { readSecretFile } from '../../client/secret-file.js';
 import { asUsage } from '../credentials.js';
@@ -14,16 +14,15 @@ export async function etcdCredentials(
   { etcdUser: user, etcdPasswordFile: file }: EtcdLoginOptions,
   terminal: Terminal,
 ): Promise<Credentials> {
-  const sources = 'type it at a terminal, or give --etcd-password-file or ETCDCTL_PASSWORD';
+  const sources = 'enter the password in a terminal, or use --etcd-password-file or ETCDCTL_PASSWORD';
   if (!user) {
     if (file === undefined) return {};
     throw new CommandError('--etcd-password-file needs --etcd-user', CommandExit.USAGE);
   }
-  if (user.includes(':'))
-    throw new CommandError(`--etcd-user takes a name without the password: ${sources}`, CommandExit.USAGE);
+  if (user.includes(':')) throw new CommandError(`--etcd-user takes only a name: ${sources}`, CommandExit.USAGE);
   if (file !== undefined) return { user, password: asUsage(() => readSecretFile(file).secret) };
   const password =
-    terminal.environment.ETCDCTL_PASSWORD || (await terminal.ask(`Password of ${user} at the etcd: `, 'hidden'));
-  if (!password) throw new CommandError(`the user of the etcd needs a password: ${sources}`, CommandExit.USAGE);
+    terminal.environment.ETCDCTL_PASSWORD || (await terminal.ask(`Password for etcd user ${user}: `, 'hidden'));
+  if (!password) throw new CommandError(`the etcd user needs a password: ${sources}`, CommandExit.USAGE);
   return { user, password };
 }

@@ -1,4 +1,4 @@
-/** The result of an import from etcd, and its exit code. */
+/** Reports the result of an import from etcd, and decides its exit code. */
 import { RESERVED_ROOT } from '../../base/ranges.js';
 import { answer, type Format } from '../call.js';
 import { CommandError } from '../exit-codes.js';
@@ -13,9 +13,9 @@ const maxExamples = 5;
 export interface Outcome {
   readonly check: Check;
   readonly copied: Copied;
-  /** Keys of the etcd under /quorate/. */
+  /** etcd keys under /quorate/, which are not imported. */
   readonly skipped: Listing;
-  /** Leases of the etcd without keys. */
+  /** etcd leases without keys, which are not imported. */
   readonly skippedLeases: Listing;
   readonly auth: ImportedUsers | undefined;
 }
@@ -43,7 +43,7 @@ function documentOf({ check, copied, skipped, skippedLeases, auth }: Outcome, { 
     etcd,
     cluster,
     changing,
-    // Part of the released output. Every key is compared now, whatever has become of its lease.
+    // Always 0. Kept because it is part of the released JSON output.
     ended: 0,
     ...Object.fromEntries(listings.map(([kind, { count }]) => [kind, count])),
     names: Object.fromEntries(listings.map(([kind, { names }]) => [kind, names])),
@@ -61,13 +61,12 @@ function linesOf({ check, copied, skipped, skippedLeases }: Outcome, { leases, s
   const { puts, deletes, overwritten } = copied;
   const lines = [
     `copied: ${puts} keys, ${leases.granted} leases; deleted: ${deletes} keys`,
-    ...overwritten.lines(`overwritten: ${overwritten.count} keys that had another value in the cluster`),
-    ...skipped.lines(`left out: ${skipped.count} keys under ${RESERVED_ROOT}, which are for the cluster's own`),
-    ...skippedLeases.lines(`left out: ${skippedLeases.count} leases without keys`),
+    ...overwritten.lines(`overwritten: ${overwritten.count} keys that had a different value in the cluster`),
+    ...skipped.lines(`skipped: ${skipped.count} keys under ${RESERVED_ROOT}, which is reserved for the cluster`),
+    ...skippedLeases.lines(`skipped: ${skippedLeases.count} leases without keys`),
     ...others.lines(`left alone: ${others.count} keys that are only in the cluster`),
   ];
-  if (leases.renamed > 0)
-    lines.push(`${leases.renamed} leases have another id than at the etcd, because theirs was taken`);
+  if (leases.renamed > 0) lines.push(`${leases.renamed} leases got a new ID, because their etcd ID was already in use`);
   if (check.same)
     lines.push(
       `checked: ${etcd.keys} keys are equal (etcd revision ${etcd.revision}, cluster revision ${cluster.revision}, sha256 ${etcd.sha256})`,
@@ -79,8 +78,8 @@ function linesOf({ check, copied, skipped, skippedLeases }: Outcome, { leases, s
 function differenceLines({ missing, different, stale, unknown }: Check): string[] {
   return [
     ...missing.lines('missing in the cluster:'),
-    ...different.lines('another value or lease in the cluster:'),
-    ...stale.lines('deleted at the etcd, but still in the cluster:'),
+    ...different.lines('different value or lease in the cluster:'),
+    ...stale.lines('deleted in etcd, but still in the cluster:'),
     ...unknown.lines('only in the cluster, and possibly from an earlier import:'),
   ];
 }
@@ -90,10 +89,10 @@ function problemsOf({ etcd, missing, different, stale, unknown, changing }: Chec
   const extra = stale.count + unknown.count;
   if (missing.count + different.count > 0)
     problems.push(
-      `of ${etcd.keys} keys the cluster lacks ${missing.count} and has ${different.count} with another value or lease`,
+      `of ${etcd.keys} keys, ${missing.count} are missing in the cluster and ${different.count} have a different value or lease`,
     );
-  if (extra > 0) problems.push(`${extra} keys that the etcd has deleted, or may have, are still in the cluster`);
-  if (changing) return [...problems, 'the etcd is still changing: stop its writers and run the command again'];
+  if (extra > 0) problems.push(`${extra} keys that were, or may have been, deleted in etcd are still in the cluster`);
+  if (changing) return [...problems, 'etcd is still changing: stop its writers and run the command again'];
   if (missing.count + different.count > 0)
     problems.push(
       `to overwrite what other clients wrote in the cluster, remove ${stateFile} and run the command again`,

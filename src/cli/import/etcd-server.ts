@@ -1,4 +1,4 @@
-/** A cluster that speaks etcd's protocol: the one that is copied, and ours. Calls move on to the next endpoint when one does not answer. */
+/** An etcd v3 client, used for both the source etcd and the Quorate cluster. It fails over between endpoints. */
 import { present } from '../../base/assert.js';
 import { Code } from '../../base/errors.js';
 import { Secret } from '../../client/credentials.js';
@@ -13,17 +13,17 @@ import { CommandError, CommandExit } from '../exit-codes.js';
 
 const pauseMs = 200;
 const attemptMs = 5_000;
-/** etcd says most of these as INVALID_ARGUMENT, so only the text tells. */
+/** etcd returns most of these errors as INVALID_ARGUMENT, so they can only be recognized by their text. */
 const needsLogin = /^etcdserver: (user name is empty|invalid auth token|revision of auth store is old)/;
 const isRefusedForGood = /^(etcdserver|auth): (permission denied|authentication failed|too many wrong passwords)/;
-/** For one call. A token of etcd's may be void again at once, when somebody changes a role. */
+/** Maximum logins per request. A role change can invalidate a new etcd token immediately. */
 const mostLogins = 3;
 
 const timings = { reconnectStartMs: 100, reconnectCapMs: 1_000, pingMs: 10_000, pingAnswerMs: 5_000 };
 /** etcd's own limit for responses: a page or a watch response may hold many large values. */
 const maxResponseBytes = 2 ** 31 - 1;
 
-/** A call was refused, with the code and the text of the server. */
+/** The server rejected a request. Carries the server's status code and message. */
 export class Refused extends Error {
   override readonly name = 'Refused';
   constructor(
@@ -46,14 +46,14 @@ export class EtcdServer {
   private closed = false;
   private readonly user: string | undefined;
   private readonly secret: Secret | undefined;
-  /** What calls show; undefined: the next one logs in. */
+  /** The cached authentication metadata for requests. If undefined, the next request logs in. */
   private login: Promise<SentMetadata> | undefined;
 
   /**
-   * @param role what people call it: "the etcd", "the cluster"
-   * @param timeoutMs how long a call is tried
-   * @param loginOptions by which people say who they are there
-   * @param headers sent with every call
+   * @param role names the server in messages: "etcd" or "the cluster"
+   * @param timeoutMs how long a request is retried
+   * @param loginOptions the flags that supply credentials for this server, for error messages
+   * @param headers sent with every request
    */
   constructor(
     readonly role: string,
@@ -69,8 +69,9 @@ export class EtcdServer {
   }
 
   /**
-   * Calls until it is answered: what is called must do no harm when it is done twice. `retried` of the answer: an earlier try may have been done.
-   * @throws Refused; CommandError UNAVAILABLE when nobody answers in time, DENIED
+   * Sends a request and retries until it gets a response, so the request must be idempotent.
+   * @throws Refused if the server rejects the request
+   * @throws CommandError with UNAVAILABLE if no endpoint responds in time, or DENIED
    */
   async call<Req extends object, Res extends object>(
     method: Method<Req, object, object, Res>,
@@ -98,16 +99,16 @@ export class EtcdServer {
     }
   }
 
-  /** After it has failed, call moveOn(): its token may have ended. */
+  /** Opens a stream. If it fails, call failOver(), because the token may have expired. */
   async stream<Req extends object, Res extends object>(
     method: Method<Req, object, object, Res>,
   ): Promise<MessageStream<Req, Res>> {
     const metadata = await this.loggedIn(Date.now() + attemptMs);
-    // Cancelling emits an error, also when the caller no longer listens.
+    // Canceling emits an error, even if the caller is no longer listening.
     return new MessageStream(this.channel, method, { metadata }).on('error', () => {});
   }
 
-  /** The next call asks another member, and logs in there. */
+  /** Switches to the next endpoint. The next request logs in there. */
   moveOn(): void {
     this.login = undefined;
     this.current = (this.current + 1) % this.channels.length;
@@ -150,7 +151,7 @@ export class EtcdServer {
 
   private denied(text: string): CommandError {
     return new CommandError(
-      `${this.role} does not allow it (${text}): log in with ${this.loginOptions}, as one who has the rights`,
+      `${this.role} denied access (${text}): log in with ${this.loginOptions} as a user who has the permission`,
       CommandExit.DENIED,
     );
   }
@@ -172,7 +173,7 @@ export class EtcdServer {
     const { message } = refusal(error);
     const [, cause = message] = /Last error: (.+)/.exec(message) ?? [];
     return new CommandError(
-      `${this.role} does not answer at ${this.endpoints.join(', ')} (${cause})`,
+      `${this.role} does not respond at ${this.endpoints.join(', ')} (${cause})`,
       CommandExit.UNAVAILABLE,
     );
   }
@@ -195,7 +196,7 @@ function isTransient(error: unknown): boolean {
   return error.code === Code.UNAVAILABLE || error.code === Code.DEADLINE_EXCEEDED;
 }
 
-/** What the server said; anything else stays what it is. */
+/** Converts a failed gRPC status to a Refused error. Other errors pass through unchanged. */
 export function refusal(error: unknown): Error {
   if (isCallEnd(error)) return new Refused(error.code, error.details);
   return error instanceof Error ? error : new Error(String(error));

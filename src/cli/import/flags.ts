@@ -1,4 +1,4 @@
-/** Which flags each kind of import takes. Ignoring any other flag silently would mislead the operator. */
+/** Validates the flags for each kind of import. Silently ignoring a flag would mislead the operator. */
 import type { Command } from 'commander';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import type { Terminal } from '../terminal.js';
@@ -41,7 +41,9 @@ const sourcesByFlag: Readonly<Record<string, readonly string[]>> = {
   '--yes': archives,
 };
 
-/** Release 0.2.0 ignored these where they do not apply. Scripts may rely on that, so they only get a warning. */
+/**
+ * Version 0.2.0 ignored these flags where they do not apply. Scripts may rely on that, so they only cause a warning.
+ */
 const tolerated = /^--(?:author|comment|no-users|etcd-.*)$/;
 
 /** @throws CommandError unless the command line names exactly one source, and only flags that apply to it */
@@ -53,7 +55,7 @@ export function checkImportFlags(command: Command, terminal: Terminal): void {
     .map(({ long = '' }) => long);
   if (command.args.length > 0) given.push(file);
   const [source, second] = sources.filter((name) => given.includes(name));
-  if (source === undefined) throw usage(`name a source: ${listOf(sources, 'disjunction')}`);
+  if (source === undefined) throw usage(`specify a source: ${listOf(sources, 'disjunction')}`);
   if (second !== undefined) throw usage(`import either ${source} or ${second}, not both`);
   for (const flag of given) {
     const allowed = sourcesByFlag[flag];

@@ -1,4 +1,4 @@
-/** Keeps up with the etcd by a watch. */
+/** Replicates changes from etcd through a watch. */
 import { type WatchResponse, watchService } from '../../wire/proto/gen/etcd.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import type { Copied, CopyParties } from './copy.js';
@@ -8,19 +8,19 @@ import { Writes } from './writes.js';
 
 const pauseMs = 500;
 const saveMs = 1_000;
-/** Kind of an event (mvccpb.Event.EventType). */
+/** A value of mvccpb.Event.EventType. */
 const DELETE = 1;
 
 export interface FollowListener {
-  /** Contact is lost; it is tried on. */
+  /** Called when the connection is lost. The import keeps retrying. */
   onTrouble(sentence: string): void;
   onRecovered(): void;
   onChanges(changes: number, revision: string): void;
 }
 
 /**
- * Applies every change after the state's revision until it is aborted.
- * @returns 'missed' if the etcd was compacted or restored, so that a copy must come first; 'stopped' if it was aborted
+ * Applies every change after the saved revision until `signal` is aborted.
+ * @returns 'missed' if etcd was compacted or restored, so a full copy is needed; 'stopped' if aborted
  */
 export async function follow(
   parties: CopyParties,
@@ -43,7 +43,7 @@ export async function follow(
         error instanceof Refused || (error instanceof CommandError && error.exitCode === CommandExit.UNAVAILABLE);
       if (!passes) throw error;
       if (!troubled)
-        listener.onTrouble(error instanceof Refused ? `the etcd does not answer (${error.message})` : error.message);
+        listener.onTrouble(error instanceof Refused ? `etcd does not respond (${error.message})` : error.message);
       troubled = true;
       parties.etcd.moveOn();
       await pause(pauseMs, signal);
@@ -64,7 +64,7 @@ class Watch {
     private readonly onCreated: () => void,
   ) {}
 
-  /** Ends when it is aborted, with an error when the stream does. */
+  /** Runs until `signal` is aborted. Throws if the stream fails. */
   async run(signal: AbortSignal): Promise<'missed' | 'ended'> {
     const { etcd, range, state } = this.parties;
     const stream = await etcd.stream(watchService.watch);
@@ -76,12 +76,12 @@ class Watch {
       stream.write({ request_union: 'create_request', create_request: { ...range, start_revision } });
       for await (const message of stream) {
         if (message.created) this.onCreated();
-        // A restored etcd accepts a watch on a future revision, and sends nothing until it gets there.
+        // A restored etcd accepts a watch on a future revision, and sends nothing until it reaches that revision.
         const current = message.created && !message.canceled ? message.header?.revision : undefined;
         if (current !== undefined && BigInt(current) < BigInt(state.progress.revision)) return 'missed';
         if (message.canceled) {
           if (message.compact_revision !== '0') return 'missed';
-          throw new CommandError(`the etcd has ended the watch: ${message.cancel_reason}`);
+          throw new CommandError(`etcd canceled the watch: ${message.cancel_reason}`);
         }
         await this.apply(message);
         if (signal.aborted) break;
@@ -93,7 +93,7 @@ class Watch {
     }
   }
 
-  /** A message holds whole revisions. */
+  /** Applies one watch response. etcd never splits a revision across responses. */
   private async apply({ events }: WatchResponse): Promise<void> {
     const { leases, ledger, state } = this.parties;
     const writes = new Writes(this.parties, this.copied);

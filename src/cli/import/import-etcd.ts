@@ -37,7 +37,7 @@ export interface EtcdOptions extends EtcdLoginOptions {
 }
 
 const reservedRoot = '/quorate/';
-/** An etcd whose writers are still running would never be caught up with. */
+/** Limits catch-up rounds, because the import can never catch up while etcd's writers are running. */
 const maxCatchUps = 3;
 
 function etcdServers({ fromEtcd, etcdCacert, etcdCert, etcdKey }: EtcdOptions): Servers {
@@ -55,18 +55,18 @@ function etcdServers({ fromEtcd, etcdCacert, etcdCert, etcdKey }: EtcdOptions): 
 export async function importEtcd(options: EtcdOptions, settings: CallSettings, terminal: Terminal): Promise<void> {
   if (options.prefix.startsWith(reservedRoot))
     throw new CommandError(
-      `keys under ${reservedRoot} are the cluster's own and cannot be imported; publish them with "quorate config put"`,
+      `keys under ${reservedRoot} are reserved for the cluster and cannot be imported; publish documents with "quorate config put"`,
       CommandExit.USAGE,
     );
   const source = { ...etcdServers(options), ...(await etcdCredentials(options, terminal)) };
-  const etcd = new EtcdServer('the etcd', source, settings.timeoutMs, '--etcd-user');
+  const etcd = new EtcdServer('etcd', source, settings.timeoutMs, '--etcd-user');
   const cluster = new EtcdServer('the cluster', settings, settings.timeoutMs);
   const client = connect(settings);
   const leasesEnd = new AbortController();
   try {
     const range = rangeOf(options.prefix);
     const [{ clusterId: from }, { clusterId: to }] = [await countKeys(etcd, range), await countKeys(cluster, range)];
-    if (from === to) throw new CommandError('both sides are the same cluster', CommandExit.USAGE);
+    if (from === to) throw new CommandError('the source and the destination are the same cluster', CommandExit.USAGE);
     const parties = { etcd: hex(from), cluster: hex(to), prefix: options.prefix };
     const state = await ImportState.open(options.state ?? stateFile(parties.etcd, options.prefix), parties);
     const ledger = await Ledger.open(state.file, parties);
@@ -128,7 +128,7 @@ class Import {
     return keys;
   }
 
-  /** A lease is copied with its first key. The holder of any other has to grant it again after the move. */
+  /** A lease is copied with its first key. Clients must recreate leases without keys after the migration. */
   private async leasesWithoutKeys(): Promise<Listing> {
     const { etcd, state } = this.parties;
     const ids = new Listing();
@@ -138,7 +138,7 @@ class Import {
       for (const { ID } of leases) if (!state.leases.has(ID)) ids.add(leaseHex(ID));
     } catch (error) {
       if (!(error instanceof Refused) && exitCodeOf(error) !== CommandExit.DENIED) throw error;
-      this.terminal.complain('warning: the etcd does not list its leases; any that have no keys are left out');
+      this.terminal.complain('warning: cannot list the leases in etcd; any leases without keys are skipped');
     }
     return ids;
   }
@@ -155,8 +155,8 @@ class Import {
             total = keys;
             bar.line(
               since === '0'
-                ? `copying ${keys} keys of the etcd's revision ${revision}`
-                : `copying what changed at the etcd (last copied revision ${since}, current revision ${revision})`,
+                ? `copying ${keys} keys at etcd revision ${revision}`
+                : `copying the changes in etcd (last copied revision ${since}, current revision ${revision})`,
             );
           },
           onKeys: (done) => bar.show(done, total),
@@ -166,14 +166,14 @@ class Import {
     } catch (error) {
       if (!signal.aborted) throw error;
       throw new CommandError(
-        `interrupted after ${this.copied.puts} keys; the same command goes on from there (${this.parties.state.file})`,
+        `interrupted after ${this.copied.puts} keys; run the same command again to resume (${this.parties.state.file})`,
       );
     } finally {
       bar.clear();
     }
   }
 
-  /** Told at once: passwords are to be set while the import follows. */
+  /** Reports the result immediately, so that the operator can set passwords while --follow is running. */
   private async copyUsers(): Promise<void> {
     const { etcd, client } = this.parties;
     this.auth = await new UsersImport(etcd, client.auth, this.interrupted).run();
@@ -186,17 +186,17 @@ class Import {
     const { bar, terminal } = this;
     let changes = 0;
     let result: 'missed' | 'stopped';
-    bar.line('following the etcd; Ctrl-C ends it');
+    bar.line('replicating changes from etcd; press Ctrl-C to stop');
     do {
       result = await follow(
         this.parties,
         this.copied,
         {
-          onTrouble: (sentence) => terminal.complain(`${escapeControls(sentence)}; trying on`),
-          onRecovered: () => terminal.complain('following again'),
+          onTrouble: (sentence) => terminal.complain(`${escapeControls(sentence)}; retrying`),
+          onRecovered: () => terminal.complain('replication resumed'),
           onChanges: (some, revision) => {
             changes += some;
-            bar.status(`${changes} changes copied, up to the etcd's revision ${revision}`);
+            bar.status(`${changes} changes copied, up to etcd revision ${revision}`);
           },
         },
         this.interrupted,
@@ -206,10 +206,10 @@ class Import {
     } while (result === 'missed');
   }
 
-  /** The watch may have been behind when it was stopped, and a copy is of the revision at which it started. */
+  /** Catches up before the final comparison. The watch may have lagged, and a copy reflects only its start revision. */
   private async catchUpAndCheck(): Promise<Check> {
     const { parties, options } = this;
-    // With --follow, Ctrl-C has been pressed already.
+    // With --follow, Ctrl-C has already been pressed, so that signal is already aborted.
     const signal = options.follow ? new AbortController().signal : this.interrupted;
     let previous: Check | undefined;
     for (let catchUps = 0; ; catchUps++) {

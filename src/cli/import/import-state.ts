@@ -1,12 +1,12 @@
-/** How far an import came, in a small file, so that the next run goes on from there. */
+/** Saves the progress of an import to a file, so that the next run can resume. */
 import { readFile } from 'node:fs/promises';
 import { replaceFile } from '../../base/replace-file.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 
 export interface Progress {
-  /** Everything up to this revision of the etcd is copied; '0': nothing is yet. */
+  /** The etcd revision up to which everything has been copied. '0' if nothing has been copied yet. */
   readonly revision: string;
-  /** An interrupted copy of this revision. Only versions up to 0.2.0 write it. */
+  /** The revision of an interrupted copy. Only versions up to 0.2.0 write this field. */
   readonly copying?: { readonly revision: string };
 }
 
@@ -14,16 +14,16 @@ interface Content extends Progress {
   readonly etcd: string;
   readonly cluster: string;
   readonly prefix: string;
-  /** Lease ids of the etcd and those that stand for them in the cluster. */
+  /** Maps etcd lease IDs to the IDs of their copies in the cluster. */
   readonly leases: Readonly<Record<string, string>>;
 }
 
-/** What an import is between; a state belongs to one. */
+/** The source, destination and prefix that identify an import. */
 export type Parties = Pick<Content, 'etcd' | 'cluster' | 'prefix'>;
 
 export class ImportState {
   readonly leases: Map<string, string>;
-  /** There was no state file. */
+  /** True if no state file existed. */
   readonly isNew: boolean;
   progress: Progress;
 
@@ -39,7 +39,7 @@ export class ImportState {
       : { revision: found?.revision ?? '0' };
   }
 
-  /** @throws CommandError when the file is of another import or cannot be read */
+  /** @throws CommandError if the file belongs to another import or cannot be read */
   static async open(file: string, parties: Parties): Promise<ImportState> {
     const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return undefined;
@@ -49,18 +49,17 @@ export class ImportState {
     const found = parse(text);
     if (!found)
       throw new CommandError(
-        `${file} is not the state of an import: name another file with --state`,
+        `${file} is not an import state file: specify another file with --state`,
         CommandExit.USAGE,
       );
     if (found.etcd !== parties.etcd || found.cluster !== parties.cluster || found.prefix !== parties.prefix)
       throw new CommandError(
-        `${file} is the state of another import (etcd ${found.etcd}, cluster ${found.cluster}, prefix ${JSON.stringify(found.prefix)}): name another file with --state, or remove it to begin anew`,
+        `${file} is the state of another import (etcd ${found.etcd}, cluster ${found.cluster}, prefix ${JSON.stringify(found.prefix)}): specify another file with --state, or remove it to start over`,
         CommandExit.USAGE,
       );
     return new ImportState(file, parties, found);
   }
 
-  /** Remembers how far it came. */
   async save(progress: Progress): Promise<void> {
     this.progress = progress;
     const content: Content = { ...this.parties, ...progress, leases: Object.fromEntries(this.leases) };
@@ -68,7 +67,7 @@ export class ImportState {
       await replaceFile(this.file, `${JSON.stringify(content, undefined, 2)}\n`);
     } catch (error) {
       throw new CommandError(
-        `${this.file} cannot be written: ${(error as Error).message}; name another file with --state`,
+        `${this.file} cannot be written: ${(error as Error).message}; specify another file with --state`,
       );
     }
   }

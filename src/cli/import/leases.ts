@@ -1,19 +1,19 @@
-/** Leases of the etcd as leases of the cluster: under the same id if that is free. */
+/** Copies etcd leases to the cluster, keeping each lease's ID if it is free. */
 import { Code } from '../../base/errors.js';
 import { leaseService } from '../../wire/proto/gen/etcd.js';
 import { CommandExit, exitCodeOf } from '../exit-codes.js';
 import { type EtcdServer, pause, Refused, refusal } from './etcd-server.js';
 import type { ImportState } from './import-state.js';
 
-/** How often due leases are looked for. */
+/** How often to check for leases that are due for renewal. */
 const roundMs = 250;
-/** A lease is renewed after this part of its TTL. */
+/** A lease is renewed after this fraction of its TTL. */
 const share = 1 / 3;
 /** The shortest TTL that etcd grants by default. */
 const minTtl = 2;
 const renewalsAtOnce = 32;
 
-/** A lease id as etcdctl and the native API write it. */
+/** Formats a lease ID in hex, as etcdctl and the native API do. */
 export function leaseHex(id: string): string {
   return BigInt.asUintN(64, BigInt(id)).toString(16);
 }
@@ -27,16 +27,16 @@ function exists({ TTL, grantedTTL }: { readonly TTL: string; readonly grantedTTL
 }
 
 export class Leases {
-  /** The etcd's leases whose copies are kept alive, with the wall-clock time of the next renewal. */
+  /** The etcd leases whose copies are kept alive, with the wall-clock time of the next renewal. */
   private readonly due = new Map<string, number>();
-  /** Leases that the etcd no longer had when a key referred to them. */
+  /** Leases that no longer existed in etcd when a key referred to them. */
   private readonly ended = new Set<string>();
   private isSaved = true;
-  /** Got another id, because theirs was taken. */
+  /** Number of leases that got a new ID because theirs was in use. */
   renamed = 0;
   granted = 0;
 
-  /** @param fullTtl a copy is granted the lease's full TTL instead of its remaining time */
+  /** @param fullTtl create each copy with the lease's full TTL instead of its remaining time */
   constructor(
     private readonly etcd: EtcdServer,
     private readonly cluster: EtcdServer,
@@ -44,7 +44,9 @@ export class Leases {
     private readonly fullTtl: boolean,
   ) {}
 
-  /** Returns the cluster's copy of a lease of the etcd, granting it if necessary, or undefined if the lease has ended. */
+  /**
+   * Returns the ID of an etcd lease's copy, creating the copy if necessary. Returns undefined if the lease has expired.
+   */
   async idFor(lease: string): Promise<string | undefined> {
     if (lease === '0') return '0';
     if (this.ended.has(lease)) return undefined;
@@ -64,24 +66,24 @@ export class Leases {
     return id;
   }
 
-  /** Forgets which leases have ended, since a client may grant the same id again. */
+  /** Clears the cache of expired leases, because a client may create a lease with the same ID again. */
   recheck(): void {
     this.ended.clear();
   }
 
-  /** Saves new leases. Without a record of them, the next run would find their ids taken. */
+  /** Saves newly copied leases. Without this record, the next run would find their IDs in use. */
   async save(): Promise<void> {
     if (this.isSaved) return;
     this.isSaved = true;
     await this.state.save(this.state.progress);
   }
 
-  /** Leases of the cluster with those of the etcd that they stand for. */
+  /** Maps the cluster's lease IDs back to the original etcd lease IDs. */
   get sources(): ReadonlyMap<string, string> {
     return new Map([...this.state.leases].map(([source, id]) => [id, source]));
   }
 
-  /** Keeps each copy alive while the etcd has its lease, until the signal is aborted. */
+  /** Keeps each copy alive while its lease exists in etcd, until the signal is aborted. */
   async keepUp(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const now = Date.now();
@@ -92,11 +94,11 @@ export class Leases {
     }
   }
 
-  /** Resumes the renewal of a copy from an earlier run. Returns false if it has expired. */
+  /** Resumes renewing a lease copied by an earlier run. Returns false if the copy has expired. */
   private async resume(lease: string, id: string): Promise<boolean> {
     const found = await this.cluster.call(leaseService.leaseTimeToLive, { ID: id });
     if (!exists(found)) return false;
-    // In its last second it could expire before the next round.
+    // Renew now, because a lease in its last second could expire before the next round.
     if (Number(found.TTL) <= 0) return this.keepAlive(lease, id);
     this.schedule(lease, Number(found.TTL));
     return true;
@@ -112,7 +114,7 @@ export class Leases {
       const isLive = exists(await this.etcd.call(leaseService.leaseTimeToLive, { ID: lease }, signal));
       if (id === undefined || !isLive || !(await this.keepAlive(lease, id))) this.due.delete(lease);
     } catch (error) {
-      // The next round tries again; whoever copies meets the same trouble and says so.
+      // The next round retries. The copy loop hits the same error and reports it.
       if (!(error instanceof Error)) throw error;
     }
   }
@@ -144,7 +146,7 @@ export class Leases {
     });
   }
 
-  /** The holder renews its lease by id, so the copy gets another id only if an unrelated lease has that one. */
+  /** Clients renew leases by ID, so the copy gets a new ID only if an unrelated lease already uses the original. */
   private async obtain(lease: string, ttl: number): Promise<string> {
     let isTaken = exists(await this.cluster.call(leaseService.leaseTimeToLive, { ID: lease }));
     if (isTaken && (await this.isCopy(lease))) {
@@ -158,7 +160,7 @@ export class Leases {
     return id;
   }
 
-  /** Recognizes a copy that the state does not have, because it is from the import of another prefix or the file is lost. */
+  /** Detects a copied lease that is not in the state file, because another prefix was imported or the file was lost. */
   private async isCopy(lease: string): Promise<boolean> {
     const keysAt = async (server: EtcdServer) => {
       const { keys } = await server.call(leaseService.leaseTimeToLive, { ID: lease, keys: true });

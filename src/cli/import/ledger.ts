@@ -1,9 +1,9 @@
 /**
- * The keys that an import has written to the cluster. The key space is shared and the etcd's history may be compacted or
- * restored, so only this record can tell which keys a later run may delete.
+ * Records the keys that an import has written to the cluster. The keyspace is shared, and etcd's history may be
+ * compacted or restored, so only this record shows which keys a later run may delete.
  *
- * The file is a journal beside the state file: a JSON header, then `KEY FINGERPRINT REVISION` for a write and `KEY` alone
- * for a removal, with keys in base64. It holds no values.
+ * The file is a journal next to the state file: a JSON header, then `KEY FINGERPRINT REVISION` for a write and `KEY`
+ * alone for a removal, with keys in base64. It contains no values.
  */
 import { hash } from 'node:crypto';
 import { open, readdir } from 'node:fs/promises';
@@ -14,14 +14,14 @@ import { CommandError } from '../exit-codes.js';
 import type { Parties } from './import-state.js';
 
 const suffix = '.keys';
-/** The journal is rewritten once it has this many lines more than twice its entries. */
+/** The journal is rewritten once its line count exceeds twice the number of entries plus this slack. */
 const slackLines = 10_000;
 const linePattern = /^([A-Za-z0-9+/=]+)(?: (\S+) (\d+))?$/;
 
 export interface Entry {
-  /** Of the value and the cluster's lease. */
+  /** A hash of the value, plus the lease ID in the cluster. */
   readonly fingerprint: string;
-  /** The write had been applied by this revision of the cluster; 0 until it is acknowledged. */
+  /** A cluster revision at which the write had been applied. 0 until the write is acknowledged. */
   readonly revision: number;
 }
 
@@ -35,18 +35,18 @@ export function fingerprintOf(value: Buffer, lease: string): string {
 export class Ledger {
   private unsaved: string[] = [];
   private hasNewKeys = false;
-  /** Lines in the file. Infinite before the first save, which rewrites the file and so drops a torn last line. */
+  /** Number of lines in the file. Starts infinite, so the first save rewrites the file and drops any torn last line. */
   private savedLines = Number.POSITIVE_INFINITY;
 
   private constructor(
     private readonly file: string,
     private readonly header: string,
     private readonly entries: Map<string, Entry>,
-    /** The import had no ledger of its own yet. */
+    /** True if this import had no ledger file yet. */
     readonly isNew: boolean,
   ) {}
 
-  /** A new ledger inherits from the imports of other prefixes between the same clusters, if their files are beside it. */
+  /** A new ledger inherits entries from sibling files that record other prefixes between the same two clusters. */
   static async open(stateFile: string, { etcd, cluster, prefix }: Parties): Promise<Ledger> {
     const file = stateFile + suffix;
     const header = JSON.stringify({ etcd, cluster, prefix });
@@ -96,8 +96,8 @@ export class Ledger {
   }
 
   /**
-   * Records the puts, runs `write`, and records its revision. In that order a crash cannot leave a key in the cluster that
-   * the ledger does not know.
+   * Records the puts, runs `write`, and then records its revision. This order ensures that a crash cannot leave a key
+   * in the cluster that is missing from the ledger.
    * @param write returns the cluster's revision after the puts
    */
   async record(puts: readonly Put[], write: () => Promise<number>): Promise<void> {
@@ -113,7 +113,7 @@ export class Ledger {
       if (this.savedLines > 2 * this.entries.size + slackLines) await this.rewrite();
       else if (this.unsaved.length > 0) await this.append();
     } catch (error) {
-      throw new CommandError(`${this.file} cannot be written: ${messageOf(error)}; name another file with --state`);
+      throw new CommandError(`${this.file} cannot be written: ${messageOf(error)}; specify another file with --state`);
     }
     this.unsaved = [];
     this.hasNewKeys = false;
@@ -129,7 +129,7 @@ export class Ledger {
     const file = await open(this.file, 'a', 0o600);
     try {
       await file.appendFile(this.unsaved.join(''));
-      // Losing any other line only makes a later run report a key instead of deleting it.
+      // Only new keys need fsync. Losing any other line merely makes a later run report a key instead of deleting it.
       if (this.hasNewKeys) await file.datasync();
     } finally {
       await file.close();
@@ -138,14 +138,14 @@ export class Ledger {
   }
 }
 
-/** A key to write, with the cluster's lease. */
+/** A key to write, with its lease ID in the cluster. */
 export type Put = Pick<KeyValue, 'key' | 'value' | 'lease'>;
 
 function lineOf(name: string, { fingerprint, revision }: Entry): string {
   return `${name} ${fingerprint} ${revision}\n`;
 }
 
-/** Returns undefined if the file is missing, is damaged, or has another header. */
+/** Returns undefined if the file is missing or corrupt, or has a different header. */
 async function readJournal(
   file: string,
   accepts: (header: string) => boolean,

@@ -2,7 +2,7 @@ import { type MergeRules, QuorateError } from '../../client/index.js';
 import type { Session } from '../session.js';
 import { escapeControls } from '../table.js';
 
-/** Sets the merge rules of an imported namespace. Only administrators may, so a failure is a warning and the import continues. */
+/** Sets the merge rules of an imported namespace. This requires an administrator, so a failure is only a warning. */
 export async function importMergeRules(namespace: string, merge: MergeRules, session: Session): Promise<void> {
   const { config } = session.client;
   try {

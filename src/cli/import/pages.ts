@@ -1,18 +1,18 @@
-/** The keys of a range at one revision, page by page. */
+/** Paginated scans of a key range at one revision. */
 import { type Key, keyBytes, keyOf } from '../../base/ids.js';
 import { prefixEnd, RESERVED_BOUND, upperBound } from '../../base/ranges.js';
 import { type KeyValue, kvService } from '../../wire/proto/gen/etcd.js';
 import type { EtcdServer } from './etcd-server.js';
 import { isReserved, type KeyRange, rangeAfter } from './key-range.js';
 
-/** Values are up to 1.5 MiB, and a page is held in memory. */
+/** Kept small because a value can be 1.5 MiB and a page is held in memory. */
 const pageKeys = 100;
 const pageKeysWithoutValues = 1_000;
 /** A window that holds more pages than this is narrowed. */
 const windowPages = 10;
 
 export interface PageOptions {
-  /** 0: the current one of each page. */
+  /** The revision to read at. '0' reads each page at the then-current revision. */
   readonly revision: string;
   readonly keysOnly?: boolean;
   /** Includes the keys under /quorate/. */
@@ -24,7 +24,7 @@ interface Page {
   readonly next: Window | undefined;
 }
 
-/** The keys from `from` on that share its first `depth` bytes. */
+/** The keys, starting at `from`, that share the first `depth` bytes of `from`. */
 interface Window {
   readonly from: Buffer;
   readonly depth: number;
@@ -111,7 +111,7 @@ export async function* pairs(
   for (; target; target = (await targets.next()).value) yield { key: target.key, target };
 }
 
-/** Current revision, and how many keys there are at it. */
+/** Returns the revision, the cluster ID and the number of keys in the range. */
 export async function countKeys(
   server: EtcdServer,
   range: KeyRange,

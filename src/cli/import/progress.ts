@@ -1,4 +1,4 @@
-/** How far the copy is: a bar for people at a terminal, a line now and then for logs. */
+/** Shows import progress: a progress bar in a terminal, or an occasional line in a log. */
 import { escapeControls } from '../table.js';
 import type { Terminal } from '../terminal.js';
 
@@ -11,13 +11,13 @@ export class ProgressBar {
   private drawn = false;
   private readonly startedAt = Date.now();
 
-  /** @param quiet standard output is for programs */
+  /** @param quiet prints nothing, because stdout carries machine-readable output */
   constructor(
     private readonly terminal: Terminal,
     private readonly quiet: boolean,
   ) {}
 
-  /** `total` 0: unknown. */
+  /** @param total 0 if unknown */
   show(done: number, total: number): void {
     const { interactive } = this.terminal;
     if (!interactive && this.drawnAt === 0) this.drawnAt = this.startedAt;
@@ -25,7 +25,7 @@ export class ProgressBar {
     this.status(interactive ? `${bar(done, total)}  ${keys}` : `copied ${keys}`);
   }
 
-  /** A line that is written over by the next one; for logs now and then. */
+  /** Shows a status line that the next one overwrites. Outside a terminal, prints a line every few seconds. */
   status(text: string): void {
     if (this.quiet) return;
     const { interactive } = this.terminal;
@@ -40,13 +40,13 @@ export class ProgressBar {
     this.terminal.write(Buffer.from(`\r${escapeControls(text)}\u001b[K`));
   }
 
-  /** Removes the bar; the next line stands in its place. */
+  /** Erases the progress bar. */
   clear(): void {
     if (this.drawn) this.terminal.write(Buffer.from('\r\u001b[K'));
     this.drawn = false;
   }
 
-  /** A line above it. */
+  /** Prints a permanent line above the progress bar. */
   line(text: string): void {
     if (this.quiet) return;
     this.clear();

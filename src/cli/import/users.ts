@@ -1,4 +1,4 @@
-/** Brings an etcd's users and roles. It only adds: what the cluster has under the same name stays as it is. */
+/** Imports etcd's users and roles. It only adds: existing users and roles with the same name are not changed. */
 import { QuorateError } from '../../base/errors.js';
 import type { QuorateClient } from '../../client/index.js';
 import { grantOf } from '../../core/model/etcd-permission.js';
@@ -10,16 +10,16 @@ import { CommandError, CommandExit, exitCodeOf } from '../exit-codes.js';
 import type { EtcdServer } from './etcd-server.js';
 
 export interface ImportedUsers {
-  /** That were added, by their names in the cluster. */
+  /** The users that were added, by their names in the cluster. */
   readonly users: string[];
   readonly roles: string[];
-  /** What is not as at the etcd, and what is left to do. */
+  /** Messages about differences from etcd, and about remaining manual steps. */
   readonly notes: string[];
 }
 
 export class UsersImport {
   private readonly done: ImportedUsers = { users: [], roles: [], notes: [] };
-  /** For a role of the etcd, that of the cluster which allows the same. */
+  /** Maps each etcd role to the cluster role with the same permissions. */
   private readonly counterparts = new Map<string, string>();
 
   constructor(
@@ -28,16 +28,16 @@ export class UsersImport {
     private readonly signal: AbortSignal,
   ) {}
 
-  /** Who may copy only keys is told so, and goes on. */
+  /** If the user lacks permission to copy users and roles, adds a note and lets the import continue. */
   async run(): Promise<ImportedUsers> {
     try {
       await this.copy();
     } catch (error) {
       if (error instanceof QuorateError && ['LEVEL_NOT_KNOWN', 'UNIMPLEMENTED'].includes(error.reason))
-        this.note('left out: users and roles, which need all members updated and "quorate cluster upgrade"');
+        this.note('skipped: users and roles; upgrade all members and run "quorate cluster upgrade" to import them');
       else if (exitCodeOf(error) === CommandExit.DENIED)
         this.note(
-          'left out: users and roles, which need the role root at the etcd and the grant "admin" in the cluster',
+          'skipped: users and roles; importing them requires the role root in etcd and the "admin" permission in the cluster',
         );
       else throw error;
     }
@@ -52,7 +52,7 @@ export class UsersImport {
     const { enabled } = await auth.whoAmI();
     const ownRoles = new Map((await auth.roles()).map(({ name, grants }) => [name, grants]));
     const ownUsers = new Map((await auth.users()).map((user) => [user.name, user.roles]));
-    // Here root has all documents and services, too: a cluster that has administrators chooses further ones itself.
+    // In Quorate, root also covers documents and services. With authentication enabled, never add administrators.
     if (!enabled) this.counterparts.set(ROOT_ROLE, ROOT_ROLE);
     await this.each(
       'role',
@@ -62,20 +62,23 @@ export class UsersImport {
     await this.each('user', users, (user) => this.copyUser(user, ownUsers.get(user)));
     if (done.users.length === 0) return;
     this.note(
-      `etcd gives no passwords away: set them with "quorate user passwd NAME" for ${listed(done.users)}; certificates of these names need none`,
+      `etcd does not export passwords: set them with "quorate user passwd NAME" for ${listed(done.users)}; users who authenticate by client certificate need none`,
     );
-    if (!enabled) this.note('users are still off, and everybody may do everything until "quorate auth enable"');
+    if (!enabled)
+      this.note(
+        'authentication is still disabled: anyone who can connect has full access until you run "quorate auth enable"',
+      );
   }
 
-  /** One that is past a limit of the cluster does not hold up the others. */
+  /** Copies each user or role, skipping any that exceeds a limit of the cluster. */
   private async each(kind: string, names: readonly string[], copy: (name: string) => Promise<void>): Promise<void> {
     for (const name of names) {
-      if (this.signal.aborted) throw new CommandError('interrupted; the same command goes on from there');
+      if (this.signal.aborted) throw new CommandError('interrupted; run the same command again to resume');
       try {
         await copy(name);
       } catch (error) {
         if (!(error instanceof QuorateError && ['INVALID_FIELD', 'AUTH_LIMIT'].includes(error.reason))) throw error;
-        this.note(`left out: ${kind} ${shown(name)}: ${error.message}`);
+        this.note(`skipped: ${kind} ${shown(name)}: ${error.message}`);
       }
     }
   }
@@ -85,7 +88,9 @@ export class UsersImport {
     const grants = await this.grantsOf(role);
     const own = ownRoles.get(name);
     if (own && !isSameSet(own, grants)) {
-      this.note(`left alone: role ${shown(name)}, which has other grants in the cluster; nobody is given it`);
+      this.note(
+        `left alone: role ${shown(name)}, which has different permissions in the cluster; it is not assigned to imported users`,
+      );
       return;
     }
     if (!own) {
@@ -93,12 +98,14 @@ export class UsersImport {
       ownRoles.set(name, grants);
       this.done.roles.push(name);
       if (name !== role)
-        this.note(`role ${shown(role)} is called ${shown(name)} here: its own name is for callers without a name`);
+        this.note(
+          `role ${shown(role)} was imported as ${shown(name)}: the original name is reserved for unauthenticated clients`,
+        );
     }
     this.counterparts.set(role, name);
   }
 
-  /** Older etcds keep permissions that begin at the empty key, and some that allow nothing. */
+  /** Older etcd versions can store permissions that start at the empty key, or that allow nothing. */
   private async grantsOf(role: string): Promise<string[]> {
     const { perm } = await this.etcd.call(authService.roleGet, { role });
     return perm.flatMap(({ permType, key, range_end }) => {
@@ -122,7 +129,7 @@ export class UsersImport {
         )
       )
         this.note(
-          `left alone: user ${shown(name)}, who has the roles ${listed(own)} in the cluster and ${listed(atEtcd)} at the etcd`,
+          `left alone: user ${shown(name)}, who has the roles ${listed(own)} in the cluster and ${listed(atEtcd)} in etcd`,
         );
       return;
     }
@@ -131,9 +138,11 @@ export class UsersImport {
     this.done.users.push(name);
     const lacking = atEtcd.filter((role) => !counterparts.has(role));
     if (lacking.length > 0)
-      this.note(`user ${shown(name)} came without the roles ${listed(lacking)}; an administrator may give them`);
+      this.note(
+        `user ${shown(name)} was imported without the roles ${listed(lacking)}; an administrator can assign them`,
+      );
     if (roles.includes(ROOT_ROLE))
-      this.note(`user ${shown(name)} has the role root, and so documents and services too`);
+      this.note(`user ${shown(name)} has the role root, which also gives full access to documents and services`);
   }
 
   private note(sentence: string): void {

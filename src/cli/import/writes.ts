@@ -7,7 +7,7 @@ import { Refused } from './etcd-server.js';
 import { shown } from './key-range.js';
 import type { Put } from './ledger.js';
 
-/** The cluster takes 128 operations and 1.5 MiB at once. */
+/** Below the cluster's limit of 128 operations and 1.5 MiB per transaction. */
 const mostOperations = 100;
 const mostBytes = 1024 * 1024;
 const overheadBytes = 64;
@@ -26,7 +26,7 @@ export class Writes {
     private readonly copied: Copied,
   ) {}
 
-  /** Skips a key whose lease has ended at the etcd, which deletes the key too. */
+  /** Skips a key whose lease has expired in etcd, because etcd deletes that key too. */
   async put({ key, value, lease: source }: KeyValue): Promise<void> {
     const lease = await this.parties.leases.idFor(source);
     if (lease === undefined) return;
@@ -79,10 +79,10 @@ export class Writes {
       return await this.parties.cluster.call(kvService.txn, { success: operations });
     } catch (error) {
       if (error instanceof Refused && error.code === Code.NOT_FOUND)
-        throw new CommandError('a lease ended in the cluster while its keys were copied: run the import again');
+        throw new CommandError('a lease expired in the cluster while its keys were being copied: run the import again');
       if (error instanceof Refused)
         throw new CommandError(
-          `the cluster refuses ${operations.length === 1 ? 'the key' : `${operations.length} keys from`} ${shown(first)}: ${error.message}`,
+          `the cluster rejected ${operations.length === 1 ? 'the key' : `${operations.length} keys starting at`} ${shown(first)}: ${error.message}`,
         );
       throw error;
     }
@@ -91,7 +91,7 @@ export class Writes {
   private async reserve(key: Buffer, payloadBytes: number): Promise<void> {
     const name = key.toString('latin1');
     const bytes = payloadBytes + overheadBytes;
-    // A txn may write a key once.
+    // A transaction may write each key only once.
     if (this.keys.size >= mostOperations || this.bytes + bytes > mostBytes || this.keys.has(name)) await this.flush();
     this.keys.add(name);
     this.bytes += bytes;

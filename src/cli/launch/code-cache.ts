@@ -1,4 +1,7 @@
-/** The parts of the bundle that a command has used, with what V8 has compiled of them, in one file: a line of JSON, then code and source of each. */
+/**
+ * Caches the bundle chunks that a command uses, with their V8 code cache. The file contains a JSON header line, then
+ * the compiled code and source of each chunk.
+ */
 import { fstatSync, readFileSync, readSync } from 'node:fs';
 import { Script } from 'node:vm';
 import { openCache, writeCache } from '../../base/cache-file.js';
@@ -16,11 +19,11 @@ interface Part {
 const mostHeadBytes = 32 * 1024;
 
 export class CodeCache {
-  /** What reads each part. Its code is good until the next one is read. */
+  /** A reader for each chunk. The code buffer that it returns is valid only until the next chunk is read. */
   private readonly parts = new Map<string, () => Part>();
   private readonly scripts: Script[] = [];
 
-  /** @param stamp changes with the bundle and with Node.js */
+  /** @param stamp identifies the bundle and the Node.js version */
   constructor(
     private readonly name: string,
     private readonly stamp: string,
@@ -41,7 +44,7 @@ export class CodeCache {
     return script;
   }
 
-  /** Call it at the end, since V8 compiles a function when it first runs. */
+  /** Call this at exit, because V8 compiles each function lazily on its first call. */
   save(): void {
     if (this.scripts.every(({ cachedDataRejected }) => cachedDataRejected === false)) return;
     writeCache(this.name, () => {
@@ -57,10 +60,10 @@ export class CodeCache {
     });
   }
 
-  /** The file stays open, so it does not matter if another run replaces it. */
+  /** The file descriptor stays open, so another process can safely replace the file. */
   private index(file: number): void {
     const { size } = fstatSync(file);
-    // All parts go through its beginning: memory costs time when it is first touched.
+    // Read every chunk into the start of one buffer, because touching fresh memory pages is slow.
     const room = Buffer.allocUnsafeSlow(size);
     const read = (at: number, length: number) => room.subarray(0, readSync(file, room, 0, length, at));
     let end = read(0, Math.min(size, mostHeadBytes)).indexOf('\n') + 1;

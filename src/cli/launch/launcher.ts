@@ -1,14 +1,15 @@
 #!/usr/bin/env node
 /**
- * dist/bin/quorate.cjs, which runs the bundle of start.ts. Most commands are over in less time than it takes to compile them, so compiled code is kept between
- * runs. Node 20 can do that only for scripts, so the build makes one of each part (tools/bundle.mjs).
+ * Source of dist/bin/quorate.cjs, which runs the bundle of start.ts. Most commands take less time to run than to
+ * compile, so compiled code is cached between runs. Node 20 can cache only scripts, not modules, so the build emits
+ * each chunk as a script (tools/bundle.mjs).
  */
 import { CodeCache } from './code-cache.js';
 
-/** Set by the build. Its name has a hash of the whole bundle. */
+/** The entry chunk, defined by the build. Its name contains a hash of the entire bundle. */
 declare const firstPart: string;
 
-/** Each takes up to milliseconds to load, and many import them who seldom use them. */
+/** Built-in modules that are loaded lazily. They can take milliseconds to load, and are often imported but unused. */
 const seldomUsed = new Set(
   ['child_process', 'crypto', 'fs/promises', 'module', 'os', 'timers/promises', 'tls', 'zlib'].map(
     (name) => `node:${name}`,
@@ -41,18 +42,21 @@ function runParts(cache: CodeCache): void {
     return found.exports;
   }
   process.once('exit', (code) => code === 0 && cache.save());
-  // All is written by then, and the system frees the memory faster than Node does.
+  // All output has been written by then, and exiting directly is faster than Node's own teardown.
   process.once('beforeExit', () => process.exit());
   requirePart(firstPart);
 }
 
-/** A file for each command of the top level. Help loads commands without running them, which would leave them a poor one. */
+/**
+ * Each top-level command has its own cache. Help has a separate one, because it loads commands without running them and
+ * would leave their functions uncompiled.
+ */
 function cacheName(line: readonly string[]): string {
   if (line.some((word) => ['help', '--help', '-h'].includes(word))) return 'help';
   return line[0]?.match(/^[a-z][a-z-]*$/)?.[0] ?? 'other';
 }
 
 const line = process.argv.slice(2);
-// A member runs for long, and calls between modules cost it less than calls between scripts.
+// A member is long-running, so it uses ES modules: calls between modules are faster than calls between scripts.
 if (line[0] === 'member') void import(firstPart);
 else runParts(new CodeCache(`${cacheName(line)}.code`, `${firstPart} ${process.version} ${process.arch}`));

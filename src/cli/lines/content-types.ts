@@ -1,4 +1,4 @@
-/** The content types of documents that were read as raw keys: their histories have them. */
+/** Looks up the content types of documents that were read as raw keys. The type is stored in the history. */
 import { Code } from '../../base/errors.js';
 import { type ConfigClient, QuorateError } from '../../client/index.js';
 import { type KeyValue, kvService } from '../../wire/proto/gen/etcd.js';
@@ -16,7 +16,7 @@ export function documentNameOf({ key }: KeyValue): string {
 }
 
 export class ContentTypes {
-  /** One call for a whole page, but for administrators only, and only while etcd's API is enabled. */
+  /** Reading raw history takes one request per page, but requires an administrator and an enabled etcd API. */
   private readsRaw = true;
 
   constructor(
@@ -49,13 +49,13 @@ export class ContentTypes {
 
   private async askFor(document: KeyValue): Promise<string> {
     const name = documentNameOf(document);
-    // Nearly always it is still the newest version.
+    // Try the latest version first, because the document has almost never changed since it was read.
     for (const limit of [1, undefined]) {
       const versions = await this.config.history(name, { limit, withoutValues: true });
       const found = versions.find(({ revision }) => revision === Number(document.mod_revision));
       if (found) return found.contentType;
     }
-    throw new QuorateError('REVISION_COMPACTED', `${name} has changed too often meanwhile: export again`);
+    throw new QuorateError('REVISION_COMPACTED', `${name} changed too often during the export: run the export again`);
   }
 }
 
@@ -63,7 +63,10 @@ function historyOf(document: KeyValue): string {
   return `${historyRoot}${documentNameOf(document)}/`;
 }
 
-/** A record begins with a line of JSON. Undefined: there is none, or it is that of a document below this one, or of a release. */
+/**
+ * Reads the content type from the JSON header line of a history record. Returns undefined if the record is missing, or
+ * belongs to a nested document or a canary release.
+ */
 function typeIn(record: KeyValue | undefined, document: KeyValue): string | undefined {
   if (!record || record.key.includes('/', historyOf(document).length)) return undefined;
   if (record.mod_revision !== document.mod_revision) return undefined;

@@ -1,4 +1,4 @@
-/** `quorate export`: what the cluster holds at one revision, line by line. */
+/** `quorate export`: generates the lines for the cluster's data at one revision. */
 
 import { keyOf } from '../../base/ids.js';
 import { reasonOf } from '../../client/errors.js';
@@ -15,17 +15,17 @@ import { formatLine } from './line.js';
 export interface Exported {
   keys: number;
   documents: number;
-  /** Keys that are attached to leases, and therefore left out. */
+  /** Keys that are skipped because they are attached to leases. */
   readonly leased: Listing;
-  /** Documents that are named without their values. */
+  /** Secret documents, which are exported without their values. */
   readonly secrets: Listing;
-  /** Namespaces whose only setting is the merge rules, which the export carries. */
+  /** Number of namespaces whose only setting is the merge rules, which the export includes. */
   completeNamespaces: number;
-  /** An exported key is also a znode. */
+  /** True if any exported key is also a znode. */
   hasZnodes: boolean;
 }
 
-/** Raw keys that begin with the prefix, in order. */
+/** Yields a line for each raw key with the prefix, in key order. */
 export async function* exportKeys(
   cluster: EtcdServer,
   prefix: string,
@@ -45,7 +45,7 @@ export async function* exportKeys(
   }
 }
 
-/** Documents whose `namespace/key` begins with the prefix, in order. */
+/** Yields a line for each document whose `namespace/key` starts with the prefix, in key order. */
 export async function* exportDocuments(
   cluster: EtcdServer,
   config: ConfigClient,

@@ -1,4 +1,4 @@
-/** `quorate import FILE`: writes lines into the cluster, many with one message. */
+/** `quorate import FILE`: writes the lines of an export to the cluster with bulk writes. */
 
 import { type BulkFlushed, type BulkRefusal, type BulkWriter, QuorateError } from '../../client/index.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
@@ -22,7 +22,7 @@ export interface Label {
   readonly comment: string;
 }
 
-/** @throws CommandError when a line is wrong, or the cluster refused some */
+/** @throws CommandError if a line is invalid, or the cluster rejects any lines */
 export async function importLines(
   session: Session,
   input: Input,
@@ -40,7 +40,7 @@ export async function importLines(
       if (refusal.error.reason === 'NO_SPACE') noSpace ??= refusal;
       else {
         bar.clear();
-        terminal.complain(escapeControls(`refused: ${nameOf(refusal)}: ${refusal.error.message}`));
+        terminal.complain(escapeControls(`rejected: ${nameOf(refusal)}: ${refusal.error.message}`));
       }
     },
     onAcknowledged: ({ number }) => bar.show(number, 0),
@@ -54,7 +54,7 @@ export async function importLines(
     if (!(error instanceof QuorateError)) throw error;
     throw new QuorateError(
       error.reason,
-      `${error.message}; of ${bulk.written} lines some may be written`,
+      `${error.message}; some of the first ${bulk.written} lines may have been written`,
       error.metadata,
     );
   } finally {
@@ -65,7 +65,7 @@ export async function importLines(
   answer({ written, refused, revision }, () => `written: ${written} lines, up to revision ${revision}`);
   if (refused === 0) return;
   if (noSpace) throw quotaError(nameOf(noSpace), noSpace.error.message);
-  throw new CommandError(`the cluster refused ${refused} of ${number} lines`);
+  throw new CommandError(`the cluster rejected ${refused} of ${number} lines`);
 }
 
 async function writeLines(
@@ -85,11 +85,11 @@ async function writeLines(
       line = parseLine(text);
     } catch (error) {
       await bulk.flush();
-      const before = bulk.written === 0 ? 'nothing was written' : 'the lines before it are written';
+      const before = bulk.written === 0 ? 'nothing was written' : 'the preceding lines were written';
       throw new CommandError(`line ${number} ${(error as Error).message}; ${before}`, CommandExit.USAGE);
     }
     if (line.kind === 'secret')
-      terminal.complain(`left out: ${escapeControls(line.name)} is a secret, and an export has no value of it`);
+      terminal.complain(`skipped: ${escapeControls(line.name)} is a secret, and exports do not contain secret values`);
     else if (line.kind === 'namespace') await importMergeRules(line.namespace, line.merge, session);
     else await write(bulk, line);
   }

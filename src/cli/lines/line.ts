@@ -1,11 +1,11 @@
 /**
- * The lines that `quorate export` writes and `quorate import` takes: one JSON object each (docs/reference/export-format.md). Text that is valid UTF-8 stands as it
- * is; other bytes as base64, under a name that ends in 64.
+ * The JSON Lines format of `quorate export` and `quorate import` (docs/reference/export-format.md). Valid UTF-8 is
+ * stored as text. Other bytes are stored as base64, in a field whose name ends in 64.
  */
 import { type MergeRules, mergeRules } from '../../base/merge-rules.js';
 import { consulExportHint, startsJsonArray } from '../import/consul/export-hint.js';
 
-/** A raw key or a document, with its value; without one it is deleted. */
+/** A raw key or a document with its value. An undefined value means a deletion. */
 export type Line =
   | { readonly kind: 'key'; readonly key: Buffer; readonly value: Buffer | undefined }
   | {
@@ -15,7 +15,7 @@ export type Line =
       readonly contentType: string;
     };
 
-/** It only says that there is one. */
+/** Records that a secret exists, without its value. */
 export interface SecretLine {
   readonly kind: 'secret';
   readonly name: string;
@@ -48,7 +48,7 @@ function bytesField(name: string, bytes: Buffer): Record<string, string> {
   return { [`${name}64`]: bytes.toString('base64') };
 }
 
-/** @throws Error with a sentence about what is wrong with it */
+/** @throws Error with a message that describes the problem with the line */
 export function parseLine(text: string): AnyLine {
   if (startsJsonArray(text)) throw new Error(`starts a JSON array, not an object: ${consulExportHint}`);
   let parsed: unknown;
@@ -57,7 +57,7 @@ export function parseLine(text: string): AnyLine {
   } catch (error) {
     throw new Error(`is not JSON (${(error as Error).message})`);
   }
-  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) throw new Error('is no JSON object');
+  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) throw new Error('is not a JSON object');
   const fields = new Map<string, unknown>(Object.entries(parsed));
   if (fields.has('namespace') && fields.has('merge') && fields.size === 2) return namespaceLine(fields);
   for (const name of fields.keys())
@@ -68,10 +68,10 @@ export function parseLine(text: string): AnyLine {
   if ((name === undefined) === (key === undefined)) throw new Error('must have either a key or a document');
   if (fields.has('secret')) {
     if (typeof name === 'string' && value?.toString() === secretValue) return { kind: 'secret', name };
-    throw new Error('has a secret with a value: publish that with "quorate config put --secret"');
+    throw new Error('contains a secret value: publish it with "quorate config put --secret"');
   }
   const contentType = fields.get('contentType') ?? '';
-  if (typeof contentType !== 'string') throw new Error('has a contentType that is no string');
+  if (typeof contentType !== 'string') throw new Error('has a contentType that is not a string');
   if (key !== undefined) {
     if (contentType !== '') throw new Error('has a contentType, which raw keys do not have');
     return { kind: 'key', key, value };
@@ -103,7 +103,7 @@ function bytesOf(fields: ReadonlyMap<string, unknown>, name: string): Buffer | u
   const base64 = fields.get(`${name}64`);
   if (text !== undefined && base64 !== undefined) throw new Error(`has both ${name} and ${name}64`);
   if (text === undefined && base64 === undefined) return undefined;
-  if (typeof (text ?? base64) !== 'string') throw new Error(`has a ${name} that is no string`);
+  if (typeof (text ?? base64) !== 'string') throw new Error(`has a ${name} that is not a string`);
   if (typeof text === 'string') return Buffer.from(text, 'utf8');
   const bytes = Buffer.from(String(base64), 'base64');
   if (bytes.toString('base64').replace(/=+$/, '') !== String(base64).replace(/=+$/, ''))

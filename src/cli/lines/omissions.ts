@@ -1,4 +1,4 @@
-/** Lists what the cluster holds and an export does not carry. */
+/** Lists the cluster data that an export omits. */
 import { reasonOf } from '../../client/errors.js';
 import type { QuorateClient } from '../../client/index.js';
 import { nodeRoot } from '../../core/model/agent-record.js';
@@ -23,34 +23,34 @@ interface Source {
   readonly revision: string;
 }
 
-/** With neither prefix, the export is of the whole cluster. */
+/** If neither prefix is set, the export covers the entire cluster. */
 interface Scope {
   readonly prefix?: string;
   readonly documents?: string;
 }
 
-/** A kind of data, and how to count it. */
+/** The name of a kind of data, and a function that counts it. */
 type Kind = readonly [name: string, count: () => Promise<number>];
 
-/** Yields lines for standard error. Kinds that the user may not count are named as such. */
+/** Yields lines for stderr. Kinds of data that the user lacks permission to count are listed separately. */
 export async function* omissions(source: Source, scope: Scope, exported: Exported): AsyncGenerator<string> {
-  yield* exported.leased.lines('left out: keys attached to leases');
-  yield* exported.secrets.lines('left out: the values of secrets');
+  yield* exported.leased.lines('omitted: keys attached to leases');
+  yield* exported.secrets.lines('omitted: the values of secrets');
   const unchecked: string[] = [];
   for (const [name, count] of kindsOf(source, scope, exported)) {
     try {
       const found = await count();
-      if (found > 0) yield `left out: ${name} (${found})`;
+      if (found > 0) yield `omitted: ${name} (${found})`;
     } catch (error) {
-      // The export itself is complete, so a compaction or a cluster of an older version must not fail it.
+      // The export itself is complete, so a compaction or an older cluster must not make it fail here.
       const isUnsupported = ['LEVEL_NOT_KNOWN', 'UNIMPLEMENTED'].includes(reasonOf(error) ?? '');
       if (!isUnsupported && !(error instanceof Refused) && exitCodeOf(error) !== CommandExit.DENIED) throw error;
       if (!isUnsupported) unchecked.push(name);
     }
   }
   // No API tells whether a ZooKeeper client has written a key.
-  if (exported.hasZnodes) yield 'left out, if ZooKeeper clients use these keys: ACLs, versions and counters of znodes';
-  if (unchecked.length > 0) yield `left out, if there are any (they could not be counted): ${unchecked.join('; ')}`;
+  if (exported.hasZnodes) yield 'omitted, if ZooKeeper clients use these keys: ACLs, versions and counters of znodes';
+  if (unchecked.length > 0) yield `omitted, if there are any (they could not be counted): ${unchecked.join('; ')}`;
 }
 
 function* kindsOf(
@@ -68,7 +68,7 @@ function* kindsOf(
     yield ["Consul's flags and lock indexes of keys", under(`${consulRoot}item/${prefix ?? ''}`)];
   if (isWhole || documents !== undefined) {
     const start = documents ?? '';
-    // Some records belong to a whole namespace.
+    // Some records are stored per namespace rather than per document.
     const [namespace = '', key] = start.split('/');
     const namespaces = key === undefined ? namespace : `${namespace}/`;
     const matching = rangeOf(NAMESPACE_ROOT + namespace);

@@ -1,4 +1,4 @@
-/** Lines of a file or of standard input, one at a time, however long the whole is. */
+/** Streams the lines of a file or of standard input, so the input can be of any size. */
 
 import { isUtf8 } from 'node:buffer';
 import { createReadStream } from 'node:fs';
@@ -12,9 +12,9 @@ import { toUtf8 } from '../to-utf8.js';
 const newLine = 10;
 
 /**
- * Lines end with LF, CRLF or CR, and with nothing else: JSON may hold other separators of Unicode.
- * @param file `-`: standard input
- * @param encoding of the input, unless it has a byte order mark
+ * Only LF, CRLF and CR end a line, because JSON strings may contain other Unicode line separators.
+ * @param file a path, or `-` for standard input
+ * @param encoding the input's encoding; a byte order mark overrides it
  * @throws CommandError if the input cannot be read, or is not valid in its encoding
  */
 export async function* readLines(file: string, terminal: Terminal, encoding?: string): AsyncGenerator<string> {
@@ -23,10 +23,10 @@ export async function* readLines(file: string, terminal: Terminal, encoding?: st
   let number = 0;
   for await (const line of split(utf8(chunks(file, terminal), source))) {
     const bytes = source.encoding ? asBuffer(toUtf8(`line ${number + 1} of ${name}`, line, source.encoding)) : line;
-    // JSON in UTF-8 has no zeros, text in UTF-16 is full of them.
+    // UTF-8 JSON never contains NUL bytes, whereas UTF-16 text contains many.
     const problem = isUtf8(bytes) && !bytes.includes(0) ? undefined : readPeopleText(bytes).problem;
     if (problem !== undefined)
-      throw new CommandError(`line ${number + 1} of ${name} ${problem}, or give --encoding`, CommandExit.USAGE);
+      throw new CommandError(`line ${number + 1} of ${name} ${problem}, or use --encoding`, CommandExit.USAGE);
     for (const text of bytes.toString('utf8').replace(/\r$/, '').split('\r')) {
       number++;
       yield text;
@@ -42,7 +42,10 @@ async function* chunks(file: string, terminal: Terminal): AsyncGenerator<Uint8Ar
   }
 }
 
-/** Converts UTF-16 and drops a byte order mark. In both cases it clears `source.encoding`: the lines need no further conversion. */
+/**
+ * Converts UTF-16 and drops a byte order mark. In both cases it clears `source.encoding`, because the lines need no
+ * further conversion.
+ */
 async function* utf8(
   input: AsyncIterable<Uint8Array>,
   source: { encoding: string | undefined },
@@ -56,7 +59,7 @@ async function* utf8(
       continue;
     }
     head = Buffer.concat([head, chunk]);
-    // The longest mark has three bytes.
+    // The longest byte order mark has three bytes.
     if (head.length < 3) continue;
     begun = true;
     const marked = markedEncoding(head);

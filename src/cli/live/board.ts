@@ -1,15 +1,15 @@
-/** What a live table of instances shows: those that are there, and for a moment those that have just gone. */
+/** The state of the live instance table: the current instances and, briefly, those that were just removed. */
 import type { RegistryEvent } from '../../client/events.js';
 import { type Instance, instanceName } from '../../client/instance.js';
 
-/** How long a change stands out, milliseconds. */
+/** How long a change stays highlighted. */
 const freshMs = 4_000;
 
 export interface BoardRow {
   readonly instance: Instance;
-  /** Not listed any more. */
+  /** True if the instance was removed. */
   readonly gone: boolean;
-  /** It came, changed or went a moment ago. */
+  /** True if the instance was recently added, changed or removed. */
   readonly fresh: boolean;
 }
 
@@ -21,11 +21,11 @@ interface Entry {
 
 export class Board {
   revision = 0;
-  /** When something was last heard of the cluster; undefined before the first state. */
+  /** When the last event arrived. Undefined before the first snapshot. */
   heardAt: number | undefined;
   private readonly entries = new Map<string, Entry>();
 
-  /** @param now milliseconds of any clock, the same for all calls */
+  /** @param now the time in milliseconds; all calls must use the same clock */
   take(event: RegistryEvent, now: number): void {
     const first = this.heardAt === undefined;
     this.heardAt = now;
@@ -33,7 +33,7 @@ export class Board {
     if (event.kind === 'snapshot') {
       const there = new Set(event.items.map(instanceName));
       for (const [name, { gone }] of this.entries) if (!gone && !there.has(name)) this.remove(name, now);
-      // What was there already when one begins to look is no news.
+      // Do not highlight the instances of the initial snapshot.
       for (const instance of event.items) this.put(instance, first ? Number.NEGATIVE_INFINITY : now);
     } else if (event.kind === 'changes') {
       for (const ref of event.removed) this.remove(instanceName(ref), now);
@@ -41,7 +41,7 @@ export class Board {
     }
   }
 
-  /** By service and id. Forgets what has gone some time ago. */
+  /** Returns the rows sorted by service and ID, and drops instances that were removed a while ago. */
   rows(now: number): BoardRow[] {
     for (const [name, { gone, changedAt }] of this.entries)
       if (gone && now - changedAt > freshMs) this.entries.delete(name);

@@ -1,4 +1,4 @@
-/** One picture of a live table of instances: lines that fit the terminal. */
+/** Renders one frame of the live instance table as lines that fit the terminal. */
 
 import { formatAddress } from '../../base/address.js';
 import { type Instance, isUsable } from '../../client/instance.js';
@@ -9,30 +9,30 @@ import type { Board, BoardRow } from './board.js';
 import { fitted, textWidth } from './text-width.js';
 
 export interface FrameOptions {
-  /** What is watched, such as prod/compute. */
+  /** The name of what is being watched, such as prod/compute. */
   readonly title: string;
   readonly columns: number;
   readonly rows: number;
   readonly colours: boolean;
-  /** Milliseconds of the clock that the board goes by. */
+  /** The current time in milliseconds, on the same clock as the board. */
   readonly now: number;
   /** Wall-clock milliseconds. */
   readonly wall: number;
-  /** Name the service of each instance. */
+  /** Whether to show the SERVICE column. */
   readonly withService: boolean;
 }
 
 interface Column {
   readonly title: string;
-  /** Wide tables lose the columns with the highest number first; those without one stay. */
+  /** If the table is too wide, columns with the highest number are dropped first. Columns without one always stay. */
   readonly leaves?: number;
-  /** Takes what is left, and may be cut down to this. */
+  /** If set, the column takes the remaining width and may shrink to this size. */
   readonly shrinksTo?: number;
   readonly right?: boolean;
   text(row: BoardRow, wall: number): string;
 }
 
-/** A quiet cluster sends a sign of life every 2 s. */
+/** An idle cluster sends a progress event every 2 s, so a longer silence indicates an outage. */
 const silenceMs = 5_000;
 const gap = 2;
 
@@ -58,10 +58,10 @@ const columns: readonly Column[] = [
   { title: 'ZONE', leaves: 4, text: ({ instance }) => instance.zone },
   { title: 'VERSION', leaves: 5, text: ({ instance }) => instance.version },
   { title: 'WEIGHT', leaves: 6, right: true, text: ({ instance }) => String(instance.weight) },
-  { title: 'WHY', leaves: 3, shrinksTo: 12, text: ({ instance, gone }) => (gone ? '' : whyNotWell(instance)) },
+  { title: 'REASON', leaves: 3, shrinksTo: 12, text: ({ instance, gone }) => (gone ? '' : whyNotWell(instance)) },
 ];
 
-/** At most `rows` lines, none wider than `columns`. */
+/** Returns at most `rows` lines, none wider than `columns`. */
 export function frame(board: Board, options: FrameOptions): string[] {
   const { now, wall, rows, columns: width, colours } = options;
   const paint = (text: string, ...styles: readonly (Style | undefined)[]) => {
@@ -75,7 +75,10 @@ export function frame(board: Board, options: FrameOptions): string[] {
     head.splice(
       1,
       0,
-      paint(fitted(`nothing comes from the cluster since ${age(wall - silence, wall)}: this may be old`, width), 'red'),
+      paint(
+        fitted(`no response from the cluster for ${age(wall - silence, wall)}: this view may be stale`, width),
+        'red',
+      ),
     );
   if (all.length === 0)
     return [...head, board.heardAt === undefined ? 'waiting for the cluster' : 'no instances'].slice(0, rows);
@@ -107,7 +110,7 @@ export function frame(board: Board, options: FrameOptions): string[] {
   return [...head, title, ...lines, ...(more > 0 ? [paint(`… and ${more} more`, 'dim')] : [])].slice(0, rows);
 }
 
-/** `prod/compute: 5 instances, 3 usable (4 UP, 1 DRAINING; 1 FAILING), revision 12`: what is as it should be is not listed. */
+/** Returns, for example, `prod/compute: 5 instances, 3 usable (1 DRAINING, 1 FAILING), revision 12`. */
 function heading(board: Board, all: readonly BoardRow[], { title }: FrameOptions): string {
   const there = all.filter(({ gone }) => !gone).map(({ instance }) => instance);
   const usable = there.filter(isUsable).length;
@@ -125,7 +128,7 @@ function countsOf(names: readonly string[]): string[] {
   return [...counts].sort(([a], [b]) => (a < b ? -1 : 1)).map(([name, count]) => `${count} ${name}`);
 }
 
-/** Chooses the columns that fit, and how wide each is. */
+/** Chooses the columns that fit, and their widths. */
 function layOut(wanted: readonly Column[], rows: readonly BoardRow[], width: number, wall: number) {
   let sized = wanted
     .map((column) => {
@@ -152,12 +155,12 @@ function cellText(column: Column, row: BoardRow, wall: number): string {
   return escapeControls(column.text(row, wall)) || '-';
 }
 
-/** Lines that are too wide even without the columns that may go. */
+/** Truncates a line that is still too wide after the optional columns are dropped. */
 function cut(line: string, width: number): string {
   return textWidth(line) > width ? fitted(line, width) : line.trimEnd();
 }
 
-/** What people should look at. */
+/** Colors an instance by how much attention it needs. */
 function colourOf(instance: Instance): Style | undefined {
   if (instance.health === 'FAILING' || instance.status === 'DOWN') return 'red';
   if (instance.health === 'SUSPECT') return 'magenta';
@@ -165,12 +168,12 @@ function colourOf(instance: Instance): Style | undefined {
   return 'green';
 }
 
-/** When it became as it is. */
+/** Returns the time of the instance's last registration, health change or status change. */
 function since(instance: Instance): number {
   return Math.max(instance.registeredAtMs, instance.healthChangedAtMs, instance.statusChangedAtMs);
 }
 
-/** `12s`, `3m`, `2h`, `5d`. */
+/** Formats an age as `12s`, `3m`, `2h` or `5d`. */
 export function age(sinceMs: number, wall: number): string {
   if (sinceMs <= 0) return '';
   const seconds = Math.max(0, Math.floor((wall - sinceMs) / 1_000));

@@ -1,4 +1,4 @@
-/** A terminal's screen that is drawn over and over, and given back as it was. */
+/** Redraws a full-screen view on the terminal's alternate screen, and restores the original screen afterward. */
 import { printable } from '../printable.js';
 import type { Terminal } from '../terminal.js';
 
@@ -6,9 +6,9 @@ import type { Terminal } from '../terminal.js';
 const csi = '\u001b[';
 const enter = `${csi}?1049h${csi}?25l${csi}H${csi}J`;
 const leave = `${csi}?25h${csi}?1049l`;
-/** Faster than this nobody reads. */
+/** Minimum time between redraws. */
 const paceMs = 100;
-/** Ages go on without events. */
+/** Redraw periodically, because the displayed ages change even without events. */
 const refreshMs = 1_000;
 
 export class Screen {
@@ -16,7 +16,7 @@ export class Screen {
   private soon: NodeJS.Timeout | undefined;
   private readonly stopResize: () => void;
 
-  /** @param picture the lines to show, none longer than the screen is wide */
+  /** @param render returns the lines to show, none wider than the screen */
   constructor(
     private readonly terminal: Terminal,
     private readonly picture: (size: { readonly columns: number; readonly rows: number }) => readonly string[],
@@ -27,12 +27,12 @@ export class Screen {
     this.draw();
   }
 
-  /** The picture is another one: draws it soon. */
+  /** Schedules a redraw. */
   change(): void {
     this.soon ??= setTimeout(() => this.draw(), paceMs);
   }
 
-  /** Gives the screen back; what was shown last stays as text. */
+  /** Restores the original screen and prints the last frame as plain output. */
   close(): void {
     clearInterval(this.refresh);
     clearTimeout(this.soon);
@@ -46,7 +46,8 @@ export class Screen {
     this.soon = undefined;
     const { columns, rows } = this.terminal.size();
     const lines = this.picture({ columns, rows }).slice(0, rows);
-    // Each line is cleared as it is written, so that nothing flickers; before its text, since a full line leaves the cursor on its last character.
+    // Clear line by line to avoid flicker. Clear before writing the text, because a full-width line leaves the cursor
+    // on its last character.
     const text = lines.map((line) => `${csi}K${printable(line)}`).join('\r\n');
     this.terminal.write(Buffer.from(`${csi}H${text}${lines.length < rows ? `\r\n${csi}J` : ''}`));
   }

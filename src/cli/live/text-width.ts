@@ -1,4 +1,4 @@
-/** How many columns of a terminal a text takes. */
+/** Measures the width of text in terminal columns. */
 
 const combining = /\p{Mark}|\u200b|\u200c|\u200d|\ufe0f/u;
 /** East Asian wide and full-width characters, and pictographs. */
@@ -11,7 +11,7 @@ export function textWidth(text: string): number {
   return columns;
 }
 
-/** The text in exactly so many columns: filled up with spaces, or cut with an ellipsis. */
+/** Pads the text with spaces, or truncates it with an ellipsis, to exactly `columns` columns. */
 export function fitted(text: string, columns: number): string {
   const needed = textWidth(text);
   if (needed <= columns) return text + ' '.repeat(columns - needed);

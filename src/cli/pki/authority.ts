@@ -1,4 +1,4 @@
-/** Makes certificates. All of X.509 is the library's, all cryptography Node.js'. */
+/** Issues certificates. The X.509 library does the encoding, and Node.js does the cryptography. */
 import 'reflect-metadata';
 import { randomBytes, webcrypto, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -7,28 +7,28 @@ import { certificateBlocks } from '../../net/tls/credentials.js';
 import { clusterUri, memberUri } from '../../net/tls/member-names.js';
 
 export interface KeyPair {
-  /** PEM. Of a CA that follows another: with the certificate that the other one has signed for it. */
+  /** PEM. During a CA rotation, the new CA's certificate is followed by its cross-signed certificate. */
   readonly cert: string;
   readonly key: string;
 }
 
 const day = 86_400_000;
-/** Clocks of other machines may be behind, by a whole time zone if they are set to local time. */
+/** Certificates are backdated by a day, because a host whose clock is set to local time can be hours behind. */
 const earlierMs = 86_400_000;
 const authorityDays = 3_650;
-/** What all clients take: Apple's refuse more, https://support.apple.com/en-us/103769 */
+/** The longest validity that all clients accept. Apple rejects longer ones: https://support.apple.com/en-us/103769 */
 export const longestDays = 825;
 
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 const serverAuth = x509.ExtendedKeyUsage.serverAuth;
 const clientAuth = x509.ExtendedKeyUsage.clientAuth;
-/** Every member can be called from its own machine. */
+/** Included in every member certificate, so that local clients can always connect. */
 const ownMachine = ['localhost', '127.0.0.1', '::1'];
 
 type Name = x509.JsonGeneralName;
 type CryptoKey = webcrypto.CryptoKey;
 
-/** A CA for one cluster. */
+/** Creates the CA of a cluster. */
 export async function makeAuthority(cluster: string): Promise<KeyPair> {
   const keys = await makeKeys();
   const cert = await x509.X509CertificateGenerator.createSelfSigned({
@@ -40,14 +40,14 @@ export async function makeAuthority(cluster: string): Promise<KeyPair> {
   return { cert: pemOf(cert), key: await keyText(keys.privateKey) };
 }
 
-/** The certificate of a new CA, signed by the old one: who trusts only the old one trusts the new one by this. */
+/** Cross-signs a new CA with the old one, so that anyone who trusts only the old CA also trusts the new one. */
 export async function crossSign(successor: KeyPair, old: KeyPair, cluster: string): Promise<string> {
   const { subjectName, publicKey } = new x509.X509Certificate(successor.cert);
   const key = await publicKey.export();
   return issue(old, authorityDays, { subject: subjectName.toJSON(), key }, await authorityExtensions(cluster, key));
 }
 
-/** For a member, which calls others and is called. */
+/** Issues a member certificate, valid for both server and client authentication. */
 export function certifyMember(
   authority: KeyPair,
   cluster: string,
@@ -67,7 +67,7 @@ export function certifyMember(
   );
 }
 
-/** For a program that calls members. */
+/** Issues a client certificate. */
 export function certifyClient(authority: KeyPair, cluster: string, name: string, days = longestDays): Promise<KeyPair> {
   return certify(
     authority,
@@ -93,7 +93,7 @@ async function certify(
     new x509.SubjectAlternativeNameExtension([...names]),
     await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
   ]);
-  // With what leads from a new CA to the old one, while there are two.
+  // During a CA rotation, append the cross-signed certificate that chains the new CA to the old one.
   const [, ...between] = certificateBlocks(authority.cert);
   return { cert: [cert, ...between].join(''), key: await keyText(keys.privateKey) };
 }
@@ -109,7 +109,7 @@ async function issue(
   const cert = await x509.X509CertificateGenerator.create({
     ...rest,
     notBefore,
-    // What outlives its CA is trusted no longer than that.
+    // A certificate cannot be trusted for longer than its CA, so cap its expiry.
     notAfter: notAfter < issuer.notAfter ? notAfter : issuer.notAfter,
     subject,
     issuer: issuer.subjectName.toJSON(),
@@ -132,7 +132,7 @@ async function authorityExtensions(cluster: string, key: CryptoKey): Promise<x50
 function lasting(days: number) {
   const now = Date.now();
   const serialNumber = randomBytes(16);
-  // A positive number (RFC 5280 §4.1.2.2).
+  // The serial number must be positive (RFC 5280 §4.1.2.2).
   serialNumber[0] = ((serialNumber[0] ?? 0) & 0x7f) | 0x40;
   return {
     serialNumber: serialNumber.toString('hex'),
@@ -158,7 +158,7 @@ function pemOf(certificate: x509.X509Certificate): string {
   return `${certificate.toString('pem')}\n`;
 }
 
-/** Of the cluster that a CA is for. */
+/** Returns the name of the cluster that a CA certificate belongs to. */
 export function clusterOf(authority: string): string | undefined {
   const { subjectAltName = '' } = new X509Certificate(authority);
   return /^URI:spiffe:\/\/([A-Za-z0-9][A-Za-z0-9._-]*)$/.exec(subjectAltName)?.[1];

@@ -1,11 +1,14 @@
-/** The folder of a cluster's CA: its key, what members and programs are to trust, and who was invited. No running member needs it. */
+/**
+ * The directory of a cluster's CA: its key, the trust bundle and the list of invited members. Running members do not
+ * need it.
+ */
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { replaceFile } from '../../base/replace-file.js';
 import { certificateBlocks } from '../../net/tls/credentials.js';
 import { certifyClient, certifyMember, clusterOf, crossSign, type KeyPair, makeAuthority } from './authority.js';
 
-/** A member that a join file was made for. */
+/** A member for which a join file was created. */
 export interface Invited {
   readonly name: string;
   /** "host:port" */
@@ -18,7 +21,10 @@ export interface CertificatePaths {
 }
 
 const trustedFile = 'ca.crt';
-/** What signs, in one file, so that it changes at once: the CA's certificate, one that leads to the CA before while both are trusted, and the key. */
+/**
+ * Holds the CA certificate, the cross-signed certificate during a rotation, and the private key. One file lets them be
+ * replaced atomically.
+ */
 const authorityFile = 'ca.key';
 const invitedFile = 'invited.json';
 
@@ -33,28 +39,28 @@ export class CertificateFolder {
     return existsSync(this.file(authorityFile));
   }
 
-  /** Both the old and the new CA are trusted. */
+  /** True during a CA rotation, while both the old and the new CA are trusted. */
   get isChanging(): boolean {
     return certificateBlocks(this.authority.cert).length > 1;
   }
 
-  /** PEM of all CAs that members and programs are to trust. */
+  /** The PEM bundle of all CAs that members and clients should trust. */
   get trusted(): string {
     return this.read(trustedFile);
   }
 
-  /** Signs. @throws Error when there is none, or it is not one of ours */
+  /** The CA that signs certificates. @throws Error if there is none, or it was not created by `quorate certs ca` */
   get authority(): KeyPair & { readonly cluster: string } {
     if (!this.exists)
       throw new Error(
-        `there is no CA in ${this.directory}: make one with "quorate certs ca", or name its folder with --dir`,
+        `no CA found in ${this.directory}: create one with "quorate certs ca", or specify its directory with --dir`,
       );
     const text = this.read(authorityFile);
     const [own, ...between] = certificateBlocks(text);
     const key = /-----BEGIN PRIVATE KEY-----[^-]+-----END PRIVATE KEY-----/.exec(text)?.[0];
     const cluster = own && clusterOf(own);
     if (own === undefined || cluster === undefined || key === undefined)
-      throw new Error(`${this.file(authorityFile)} is not of a CA that "quorate certs ca" has made`);
+      throw new Error(`${this.file(authorityFile)} was not created by "quorate certs ca"`);
     return { cert: [own, ...between].join(''), key: `${key}\n`, cluster };
   }
 
@@ -71,17 +77,17 @@ export class CertificateFolder {
     await this.write(authorityFile, cert + key);
   }
 
-  /** From now on a new CA signs; whoever trusts the old one trusts it, too. */
+  /** Starts a rotation. A new CA signs from now on, and is cross-signed by the old one. */
   async beginChange(): Promise<void> {
     const old = this.authority;
     const successor = await makeAuthority(old.cluster);
     const between = await crossSign(successor, old, old.cluster);
-    // First whom to trust: a change that is interrupted here can be begun again.
+    // Write the trust bundle first, so that a rotation interrupted here can be restarted.
     await this.write(trustedFile, successor.cert + certificateBlocks(old.cert)[0]);
     await this.write(authorityFile, successor.cert + between + successor.key);
   }
 
-  /** The old CA is trusted no more. */
+  /** Completes a rotation by removing the old CA from the trust bundle. */
   async endChange(): Promise<void> {
     const { cert, key } = this.authority;
     const own = certificateBlocks(cert)[0] ?? '';
@@ -94,7 +100,9 @@ export class CertificateFolder {
     await this.write(invitedFile, `${JSON.stringify([...others, member], undefined, 2)}\n`);
   }
 
-  /** Makes the files of a member's certificate, where `tls: {}` looks for them. @param hosts by which it is called */
+  /**
+   * Writes a member's certificate and key where `tls: {}` expects them. @param hosts its host names and IP addresses
+   */
   async addMember(name: string, hosts: readonly string[] = [], days?: number): Promise<CertificatePaths> {
     const { authority } = this;
     return this.writePair(name, await certifyMember(authority, authority.cluster, name, hosts, days));
@@ -111,7 +119,7 @@ export class CertificateFolder {
     return { cert: this.file(`${name}.crt`), key: this.file(`${name}.key`) };
   }
 
-  /** Only its owner may read it. */
+  /** Writes a file that only its owner can read. */
   private async write(name: string, text: string): Promise<void> {
     await replaceFile(this.file(name), text);
   }

@@ -1,4 +1,4 @@
-/** What is to say of certificates in files: whose they are, until when, and what is wrong. */
+/** Inspects certificate files for their names, expiry dates and problems. */
 import { createPrivateKey, type X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { readJoinFile } from '../../member/settings/join-file.js';
@@ -6,20 +6,20 @@ import { certificatesIn, dayOf, endOf, warnBeforeMs } from '../../net/tls/creden
 
 export interface Inspected {
   readonly file: string;
-  /** Names and addresses in it. */
+  /** The host names and addresses in the certificate. */
   readonly names: readonly string[];
   readonly expires: string;
-  /** Empty: nothing. */
+  /** Empty if the certificate has no problems. */
   readonly problems: readonly string[];
 }
 
-/** @param trusted PEM of the CAs; undefined: nothing is said of who has signed */
+/** @param trusted the PEM bundle of trusted CAs; if undefined, the signature is not checked */
 export function inspect(file: string, trusted: string | undefined): Inspected {
   const { cert, key } = file.endsWith('.join')
     ? readJoinFile(file)
     : { cert: readFileSync(file, 'utf8'), key: undefined };
   const [own] = certificatesIn(cert, file);
-  if (!own) throw new Error(`${file} has no certificate`);
+  if (!own) throw new Error(`${file} contains no certificate`);
   return {
     file,
     names: (own.subjectAltName ?? own.subject).split(', '),
@@ -31,9 +31,9 @@ export function inspect(file: string, trusted: string | undefined): Inspected {
 function timeProblems(certificate: X509Certificate): string[] {
   const now = Date.now();
   const end = endOf(certificate);
-  if (end <= now) return [`has expired on ${dayOf(end)}: make a new one`];
-  if (Date.parse(certificate.validFrom) > now) return ['is not valid yet: look at the clock'];
-  return end - now < warnBeforeMs ? [`expires on ${dayOf(end)}: make a new one`] : [];
+  if (end <= now) return [`expired on ${dayOf(end)}: issue a new certificate`];
+  if (Date.parse(certificate.validFrom) > now) return ['is not valid yet: check the system clock'];
+  return end - now < warnBeforeMs ? [`expires on ${dayOf(end)}: issue a new certificate`] : [];
 }
 
 function signatureProblems(own: X509Certificate, chain: string, trusted: string | undefined): string[] {
@@ -45,7 +45,7 @@ function signatureProblems(own: X509Certificate, chain: string, trusted: string 
     if (authorities.some((signer) => isSignedBy(last, signer))) return [];
     last = between.find((signer) => isSignedBy(last, signer)) ?? last;
   }
-  return ['is not signed by a CA that ca.crt trusts: make a new one'];
+  return ['is not signed by a CA in ca.crt: issue a new certificate'];
 }
 
 function isSignedBy(certificate: X509Certificate, signer: X509Certificate): boolean {
@@ -55,5 +55,5 @@ function isSignedBy(certificate: X509Certificate, signer: X509Certificate): bool
 function keyProblems(own: X509Certificate, key: string | undefined): string[] {
   return key === undefined || own.checkPrivateKey(createPrivateKey(key))
     ? []
-    : ['its key belongs to another certificate'];
+    : ['the private key does not match the certificate'];
 }

@@ -1,17 +1,17 @@
-/** Whether a cluster can spare a member. */
+/** Decides whether the cluster is healthy enough to take a member down. */
 import type { MemberStatus } from '../../client/index.js';
 import type { MemberView } from '../member-views.js';
 
 export interface Health {
   readonly views: readonly MemberView[];
   readonly leader: MemberStatus | undefined;
-  /** A phrase for each; none: the cluster is healthy. */
+  /** One description per problem. Empty if the cluster is healthy. */
   readonly problems: readonly string[];
 }
 
 /**
- * Healthy: the members answer, follow one leader, and have applied what it had committed. Under load nobody is ever level with the leader, so that is measured
- * against an earlier look.
+ * The cluster is healthy if all members respond, follow one leader and have applied the entries it had committed.
+ * Followers always lag under load, so they are compared with the commit index from the previous poll.
  */
 export function healthOf(views: readonly MemberView[], earlier?: Health): Health {
   const [leader] = views
@@ -19,17 +19,17 @@ export function healthOf(views: readonly MemberView[], earlier?: Health): Health
     .sort((a, b) => b.term - a.term);
   const committed = (earlier?.leader ?? leader)?.commitIndex ?? 0;
   const problems = views.flatMap(({ name, address, status }) => {
-    const problem = status ? problemOf(status, leader, committed) : 'does not answer';
+    const problem = status ? problemOf(status, leader, committed) : 'does not respond';
     return problem === undefined ? [] : `${name ?? address} ${problem}`;
   });
   return { views, leader, problems: leader ? problems : [...problems, 'there is no leader'] };
 }
 
 function problemOf(status: MemberStatus, leader: MemberStatus | undefined, committed: number): string | undefined {
-  if (status.recovering) return 'is recovering from a loss of data';
-  // Other alarms do not keep a member from standing in for another, and a restart may be their cure.
+  if (status.recovering) return 'is recovering from data loss';
+  // Other alarms do not stop a member from covering for another, and a restart may even clear them.
   if (status.alarms.some(({ kind, memberId }) => kind === 'corrupt' && memberId === status.memberId))
-    return 'has the alarm corrupt';
+    return 'has a corruption alarm';
   if (!leader) return undefined;
   if (status.leaderId !== leader.memberId || status.term !== leader.term) return `does not follow ${leader.name}`;
   return status.appliedIndex < committed ? 'is catching up' : undefined;

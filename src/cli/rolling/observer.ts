@@ -1,4 +1,4 @@
-/** Looks at the members of a cluster again and again, each over a connection of its own. */
+/** Polls the members of a cluster, each over its own connection. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { isDenial } from '../../base/errors.js';
 import { reasonOf } from '../../client/errors.js';
@@ -9,7 +9,7 @@ import { withConnection } from '../member-views.js';
 import { type Health, healthOf } from './health.js';
 
 export const pollMs = 100;
-/** A member that lives answers at once. */
+/** A running member responds well within this time. */
 const answerMs = 2_000;
 
 export class Observer {
@@ -18,7 +18,7 @@ export class Observer {
     readonly members: readonly ClusterMember[],
   ) {}
 
-  /** Undefined: it does not answer. @throws QuorateError when it denies access */
+  /** Returns undefined if the member does not respond. @throws QuorateError if it denies access */
   async statusOf({ id, clientAddress }: ClusterMember): Promise<MemberStatus | undefined> {
     try {
       const status = await this.cluster.status({ endpoint: clientAddress, timeoutMs: answerMs });
@@ -31,8 +31,8 @@ export class Observer {
   }
 
   /**
-   * Waits until the cluster has been healthy for `settleMs` without a break.
-   * @throws CommandError when it is not healthy at the deadline, which is in performance.now() milliseconds
+   * Waits until the cluster has been continuously healthy for `settleMs`.
+   * @throws CommandError if it is not healthy at the deadline, which is a performance.now() time
    */
   async healthy(deadline: number, settleMs = 0): Promise<Health> {
     let health: Health | undefined;
@@ -57,7 +57,7 @@ export class Observer {
   }
 }
 
-/** Members that were never started are left out. */
+/** Runs `work` with an observer of all members that have ever started. */
 export function withObserver<T>(
   servers: Servers,
   members: readonly ClusterMember[],

@@ -7,9 +7,11 @@ import { CommandError, CommandExit, exitCodeOf } from '../exit-codes.js';
 import { type Observer, pollMs } from './observer.js';
 
 export interface RollingOptions {
-  /** For each member to come back and catch up. */
+  /** Time allowed for each member to come back and catch up. */
   readonly waitMs: number;
-  /** How long it must then stay healthy: clients connect to it again meanwhile, and one that fails right after its start is noticed. */
+  /**
+   * How long the cluster must then stay healthy. This lets clients reconnect, and catches a crash right after startup.
+   */
   readonly settleMs: number;
   /** May return before the member has stopped. */
   restart(member: ClusterMember): Promise<void>;
@@ -22,7 +24,7 @@ export interface Restarted {
   readonly version: string;
 }
 
-/** Learners first, whom no majority needs; the leader last, so that leadership moves once. */
+/** Learners go first because they do not affect quorum. The leader goes last, so that leadership moves only once. */
 export function inRestartOrder(members: readonly ClusterMember[], leaderId: number | undefined): ClusterMember[] {
   const rank = ({ id, learner }: ClusterMember): number => Number(!learner) + Number(id === leaderId);
   return [...members].sort((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name));
@@ -36,7 +38,7 @@ export class RollingRestart {
     private readonly options: RollingOptions,
   ) {}
 
-  /** @throws CommandError at the first member that fails, with those that are left */
+  /** @throws CommandError at the first member that fails; the message lists the remaining members */
   async run(members: readonly ClusterMember[]): Promise<readonly Restarted[]> {
     try {
       for (const member of members) this.done.push(await this.step(member));
@@ -44,7 +46,7 @@ export class RollingRestart {
     } catch (error) {
       const left = members.slice(this.done.length).map(({ name }) => name);
       throw new CommandError(
-        `stopped at ${left[0]}: ${messageOf(error)}; put that right, then go on with --only ${left.join(',')}`,
+        `stopped at ${left[0]}: ${messageOf(error)}; fix the problem, then continue with --only ${left.join(',')}`,
         exitCodeOf(error),
       );
     }
@@ -62,7 +64,7 @@ export class RollingRestart {
     return { name, versionBefore, version };
   }
 
-  /** Waits until the cluster is healthy and another member leads it. */
+  /** Waits until the cluster is healthy, and transfers leadership away from the member if it is the leader. */
   private async relieve(member: ClusterMember): Promise<MemberStatus> {
     const { observer } = this;
     const deadline = this.deadline();
@@ -70,16 +72,22 @@ export class RollingRestart {
     const successor = voters.find(({ name }) => this.done.some((each) => each.name === name)) ?? voters[0];
     for (;;) {
       const { views } = await observer.healthy(deadline);
-      const status = present(views.find((view) => view.status?.memberId === member.id)?.status, 'it is healthy');
+      const status = present(
+        views.find((view) => view.status?.memberId === member.id)?.status,
+        'a healthy member has a status',
+      );
       if (status.role !== 'LEADER' || !successor) return status;
-      this.options.say(`${member.name}: handing leadership to ${successor.name}`);
+      this.options.say(`${member.name}: transferring leadership to ${successor.name}`);
       await observer.cluster.transferLeadership(successor.name).catch((error: unknown) => {
         if (reasonOf(error) !== 'TRANSFER_FAILED' || performance.now() >= deadline) throw error;
       });
     }
   }
 
-  /** Returns what the new process says. The old one may answer for a while yet: to go on then would take two members down at once. */
+  /**
+   * Returns the status of the new process. The old process may keep responding for a while, and continuing then would
+   * take two members down at once.
+   */
   private async restart(member: ClusterMember, before: MemberStatus): Promise<MemberStatus> {
     let deadline: number | undefined;
     const ran = this.options.restart(member).finally(() => {
@@ -91,12 +99,12 @@ export class RollingRestart {
       wasAway ||= !status;
       if (deadline === undefined) continue;
       await ran;
-      // Version 0.1.0 does not say when it started.
+      // Version 0.1.0 does not report its start time.
       if (status && (status.startedAtMs !== before.startedAtMs || (wasAway && status.startedAtMs === 0))) return status;
       if (performance.now() < deadline) continue;
       throw status
-        ? new CommandError('the program succeeded, but the member is still the same process')
-        : new CommandError('it has not come back (see its log)', CommandExit.UNAVAILABLE);
+        ? new CommandError('the restart command succeeded, but the member is still the same process')
+        : new CommandError('the member did not come back (see its log)', CommandExit.UNAVAILABLE);
     }
   }
 

@@ -1,19 +1,19 @@
-/** A program that has the terminal while the command waits for it: an editor, or that of `config env`. */
+/** Runs a program in the foreground and waits for it: an editor, or the program of `config env`. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { isatty } from 'node:tty';
 import { cannotStart, shellExitCode } from './program.js';
 import { Signals } from './signals.js';
 
-/** A terminal sends these to the program as well, and a second Ctrl-C means "at once" to many. */
+/** The terminal already sends these signals to the program. Many programs treat a second Ctrl-C as a forced exit. */
 const ofTerminal: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT', 'SIGWINCH'];
 
-/** Gives its exit code. */
+/** Returns the program's exit code. */
 export async function runInForeground(file: string, words: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
   let signals: Signals | undefined;
   try {
     const child = spawn(file, words, { stdio: 'inherit', env });
-    // In a container, `docker kill` reaches process 1 alone, terminal or not.
+    // In a container, `docker kill` signals only PID 1, even with a terminal.
     const sharesSignals = process.pid !== 1 && [0, 1, 2].some(isatty);
     signals = new Signals((signal) => {
       if (!sharesSignals || !ofTerminal.includes(signal)) child.kill(signal);

@@ -1,6 +1,9 @@
 import { type Credentials, credentialVariables as variables } from '../../client/credentials.js';
 
-/** The program calls as the one who runs it. But a secret that was typed or piped gets into no environment: then the program has no name. */
+/**
+ * The program inherits the CLI's credentials. A secret that was typed or piped is never put in the environment, so the
+ * program is then unauthenticated.
+ */
 export function inheritedCredentials(own: Credentials, environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const password = own.password === environment[variables.password] ? own.password : undefined;
   return {

@@ -1,4 +1,4 @@
-/** The address by which others reach this machine: the one that it would use itself to talk to them. */
+/** Finds the address to advertise: the local address that this host uses to reach the cluster. */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer, isIPv6 } from 'node:net';
@@ -6,11 +6,11 @@ import { parseAddress } from '../../base/address.js';
 import { CommandError } from '../exit-codes.js';
 
 /**
- * The local address of the route to the first of these that has one; nothing is sent.
- * @throws CommandError when there is no route to any of them
+ * Returns the local address of the route to the first routable endpoint. No packets are sent.
+ * @throws CommandError if there is no route to any endpoint
  */
 export async function ownAddress(endpoints: readonly string[]): Promise<string> {
-  let cause = 'none is given';
+  let cause = 'no endpoints were given';
   for (const endpoint of endpoints) {
     const target = parseAddress(endpoint);
     if (!target) continue;
@@ -27,11 +27,11 @@ export async function ownAddress(endpoints: readonly string[]): Promise<string> 
     }
   }
   throw new CommandError(
-    `no address of this machine leads to ${endpoints.join(', ')} (${cause}): name it with --address`,
+    `this host has no route to ${endpoints.join(', ')} (${cause}): specify the instance's address with --address`,
   );
 }
 
-/** A port of that address that nobody listens on just now. @throws CommandError when this machine has no such address */
+/** Returns a port that is currently free on `host`. @throws CommandError if `host` is not a local address */
 export async function freePort(host: string): Promise<number> {
   const server = createServer();
   try {
@@ -41,7 +41,9 @@ export async function freePort(host: string): Promise<number> {
     const address = server.address();
     return typeof address === 'object' && address ? address.port : 0;
   } catch (error) {
-    throw new CommandError(`no port of ${host} can be had: ${error instanceof Error ? error.message : String(error)}`);
+    throw new CommandError(
+      `cannot find a free port on ${host}: ${error instanceof Error ? error.message : String(error)}`,
+    );
   } finally {
     server.close();
   }

@@ -1,23 +1,23 @@
-/** The program that `quorate run` runs: started, told of signals, its end as an exit code. */
+/** The child process of `quorate run`: starts it, forwards signals and reports its exit code. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { CommandError } from '../exit-codes.js';
 
-/** As shells answer for a program that is not there, or that may not be run. */
+/** The shell's exit codes for a program that is not found or not executable. */
 const notFound = 127;
 const notExecutable = 126;
 
 export class Program {
-  /** The exit code, or 128 and the number of the signal that ended it, as shells have it. Fails when it could not be started. */
+  /** Resolves with the exit code, or 128 plus the signal number as in a shell. Rejects if the program cannot start. */
   readonly exited: Promise<number>;
   private readonly child: ChildProcess;
   private over = false;
-  /** The signal that told it to end. */
+  /** The termination signal that was sent to the program. */
   private ending: NodeJS.Signals | undefined;
 
   /**
-   * Starts it with this process's input, output and errors. It gets a session of its own, so that a terminal's Ctrl-C reaches `quorate run` alone, which
-   * drains the instance first.
+   * Starts the program with this process's stdio. It runs in its own session, so that Ctrl-C reaches only `quorate
+   * run`, which drains the instance first.
    */
   constructor(file: string, arguments_: readonly string[], environment: NodeJS.ProcessEnv) {
     this.child = spawn(file, arguments_, { stdio: 'inherit', detached: true, env: environment });
@@ -28,7 +28,7 @@ export class Program {
       });
       this.child.once('exit', (code, signal) => {
         this.over = true;
-        // A shell does not pass on what ends it, and what it has started would stay behind.
+        // A shell does not forward the termination signal, so signal the group to avoid orphaning its children.
         if (this.ending) this.signalGroup(this.ending);
         resolve(shellExitCode(code, signal));
       });
@@ -49,7 +49,7 @@ export class Program {
     this.child.kill(signal);
   }
 
-  /** Ends it and what it has started: SIGTERM, and SIGKILL when that does not help in time. */
+  /** Sends SIGTERM, then SIGKILL to the process group if the program is still running after `graceMs`. */
   async stop(graceMs: number): Promise<void> {
     this.signal('SIGTERM');
     const killing = setTimeout(() => {
@@ -59,13 +59,13 @@ export class Program {
     clearTimeout(killing);
   }
 
-  /** It and what it has started, as far as that has made no group of its own. */
+  /** Signals the program's process group, which includes children that have not created their own group. */
   private signalGroup(signal: NodeJS.Signals): void {
     if (this.pid === undefined) return;
     try {
       process.kill(-this.pid, signal);
     } catch (error) {
-      // Nobody is left.
+      // ESRCH means that the group has no processes left.
       if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) throw error;
     }
   }
@@ -76,7 +76,7 @@ export function shellExitCode(code: number | null, signal: NodeJS.Signals | null
 }
 
 export function cannotStart(file: string, error: NodeJS.ErrnoException): CommandError {
-  if (error.code === 'ENOENT') return new CommandError(`there is no program ${file}`, notFound);
-  if (error.code === 'EACCES') return new CommandError(`${file} may not be run`, notExecutable);
-  return new CommandError(`${file} cannot be run: ${error.message}`);
+  if (error.code === 'ENOENT') return new CommandError(`program not found: ${file}`, notFound);
+  if (error.code === 'EACCES') return new CommandError(`${file} is not executable`, notExecutable);
+  return new CommandError(`cannot run ${file}: ${error.message}`);
 }

@@ -1,4 +1,6 @@
-/** The story of `quorate run`: start the program, register it when it works, drain and deregister it before it ends. */
+/**
+ * The lifecycle of `quorate run`: register the program once it is ready, then drain and deregister it before it exits.
+ */
 
 import { formatDuration } from '../../base/duration.js';
 import { QuorateError } from '../../base/errors.js';
@@ -15,14 +17,14 @@ import { started } from './start-check.js';
 export interface RunOptions {
   readonly client: QuorateClient;
   readonly instance: InstanceData;
-  /** What must pass before it is registered. */
+  /** Health checks that must pass before the instance is registered. */
   readonly startChecks: readonly Check[];
   readonly ttlMs: number;
-  /** How long the program may take until its checks pass; undefined: as long as it lives. */
+  /** How long the program may take to pass its checks. Undefined means no limit. */
   readonly startWithinMs: number | undefined;
-  /** How long consumers may take to take notice of its end. */
+  /** How long to wait for consumers to acknowledge the drain. */
   readonly drainMs: number;
-  /** Hears what happens: a word for programs and a sentence for people. */
+  /** Reports progress with a machine-readable event name and a human-readable message. */
   readonly say: (event: RunEvent, sentence: string) => void;
 }
 
@@ -37,13 +39,13 @@ export type RunEvent =
   | 'trouble';
 
 const tellAfterMs = 5_000;
-/** How long a program that was told to end may take before it is killed. */
+/** How long the program has to exit after SIGTERM before it is killed. */
 export const killAfterMs = 10_000;
-/** More than it waits for consumers, a drain may take so long: the store may be away. */
+/** Extra time for the drain request beyond the wait for consumers, in case the cluster is unavailable. */
 const drainGraceMs = 2_000;
-/** A registration that is on its way when the program is to end may still arrive, and is taken back then. */
+/** At shutdown, how long to wait for a registration in flight, so that it can be deregistered. */
 const registerGraceMs = 2_000;
-/** Deregistrations when the program has ended already: its lease does it too. */
+/** Timeout for deregistering. If it expires, the lease's expiry removes the instance anyway. */
 const deregisterMs = 5_000;
 
 /** @returns the exit code of the program */
@@ -75,7 +77,10 @@ export async function runRegistered(
   return exited;
 }
 
-/** @returns false when the program or a signal came first. @throws CommandError when the time is up; the program has been stopped. */
+/**
+ * Waits for the startup checks to pass. Returns false if the program exits or a signal arrives first.
+ * @throws CommandError if the startup timeout expires; the program is stopped first
+ */
 async function works(program: Pick<Program, 'stop'>, stop: AbortSignal, options: RunOptions): Promise<boolean> {
   const { startWithinMs } = options;
   const late = startWithinMs === undefined ? undefined : timeoutSignal(startWithinMs);
@@ -89,11 +94,11 @@ async function works(program: Pick<Program, 'stop'>, stop: AbortSignal, options:
   if (stop.aborted) return false;
   await program.stop(killAfterMs);
   throw new CommandError(
-    `the program does not work after ${formatDuration(startWithinMs ?? 0)} and was stopped: ${why}`,
+    `the program was not ready after ${formatDuration(startWithinMs ?? 0)} and was stopped: ${why}`,
   );
 }
 
-/** Until it is done: the program works, and need not stop because the store is away. */
+/** Retries until the instance is registered. A healthy program should not stop because the cluster is unavailable. */
 async function register(
   stop: AbortSignal,
   hurried: AbortSignal,
@@ -102,11 +107,11 @@ async function register(
   const giveUp = AbortSignal.any([hurried, after(stop, registerGraceMs)]);
   const { client, instance, ttlMs, say } = options;
   const onStateChange = (state: RegistrationState) => {
-    if (state === 'lost') say('lost', 'the registration was lost; registering anew');
+    if (state === 'lost') say('lost', 'the registration was lost; registering again');
     if (state === 'reregistered') say('registered', 'registered again');
   };
   const onReplaced = () =>
-    say('replaced', 'a newer registration has taken the instance over; the program goes on without one');
+    say('replaced', 'replaced by a newer registration with the same ID; the program keeps running unregistered');
   while (!stop.aborted) {
     try {
       const registration = await client.registry.register(instance, {
@@ -126,7 +131,7 @@ async function register(
   return undefined;
 }
 
-/** Aborted so many milliseconds after the other. */
+/** Returns a signal that aborts `ms` milliseconds after `signal` does. */
 function after(signal: AbortSignal, ms: number): AbortSignal {
   const controller = new AbortController();
   void aborted(signal).then(() => setTimeout(() => controller.abort(), ms).unref());
@@ -154,7 +159,7 @@ async function drain(
     });
     const left = leftText(drained);
     if (left === '') say('drained', `drained: ${drainedText(drained)}`);
-    else say('trouble', `not everyone has let go within ${formatDuration(drainMs)}: ${left}`);
+    else say('trouble', `not all consumers acknowledged the drain within ${formatDuration(drainMs)}: ${left}`);
   } catch (error) {
     say('trouble', `not drained: ${error instanceof Error ? error.message : String(error)}`);
   }

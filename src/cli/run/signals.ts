@@ -1,21 +1,21 @@
-/** Signals that this process gets while it runs a program. */
+/** Handles the signals that this process receives while it runs a program. */
 import { takeEndSignals } from '../../member/end-signals.js';
 
-/** Are the program's own affair, as SIGHUP is while the terminal is there. */
+/** Signals that are always forwarded to the program. SIGHUP is too, as long as the terminal is still open. */
 const others = ['SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGWINCH'] as const;
 
 export class Signals {
-  /** Aborted by the first signal that is to end the program. */
+  /** Aborted by the first termination signal. */
   readonly ended: AbortSignal;
-  /** Aborted by the second: whoever sends it does not want to wait. */
+  /** Aborted by the second termination signal, which means "do not wait". */
   readonly hurried: AbortSignal;
-  /** The signal that is to end the program. */
+  /** The termination signal to forward to the program. */
   ending: NodeJS.Signals | undefined;
   private handedOver = false;
   private readonly listeners: (readonly [NodeJS.Signals, () => void])[];
   private readonly giveBack: () => void;
 
-  /** @param passOn gets the signals that are for the program: those that do not end it, and after handOver() all */
+  /** @param forward receives the signals for the program: non-terminating ones, and all of them after handOver() */
   constructor(private readonly passOn: (signal: NodeJS.Signals) => void) {
     const first = new AbortController();
     const second = new AbortController();
@@ -31,7 +31,7 @@ export class Signals {
       first.abort();
     };
     this.giveBack = takeEndSignals({
-      // The program has a session of its own and does not notice that the terminal has gone.
+      // The program runs in its own session and does not see the terminal close, so send it SIGTERM.
       end: (signal) => end(signal === 'SIGHUP' ? 'SIGTERM' : signal),
       onSentHangup: () => passOn('SIGHUP'),
     });
@@ -39,7 +39,7 @@ export class Signals {
     for (const [signal, listener] of this.listeners) process.on(signal, listener);
   }
 
-  /** Nothing is left to be done before the program ends: it gets the signal that is to end it, if there was one, and every one that comes. */
+  /** Ends the graceful shutdown phase: forwards the pending termination signal, if any, and all later signals. */
   handOver(): void {
     this.handedOver = true;
     if (this.ending) this.passOn(this.ending);

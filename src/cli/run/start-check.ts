@@ -1,4 +1,4 @@
-/** Waits until a program that was just started works: the same checks that members make, from here. */
+/** Waits until a newly started program is ready, by running the members' health checks locally. */
 import { setLongTimeout } from '../../base/timers.js';
 import type { HealthCheck } from '../../client/health-check.js';
 import type { InstanceData } from '../../client/instance.js';
@@ -8,7 +8,7 @@ import { openProbe } from '../../server/registry/checks/probes.js';
 const pauseMs = 200;
 const timeoutMs = 2_000;
 
-/** The checks of an instance, as they are made before it is registered; without any, whether its port can be connected to. */
+/** Returns the checks to pass before registration. Defaults to a TCP check of the instance's port. */
 export function startChecks(instance: InstanceData): Check[] {
   const { checks = [] } = instance;
   return checks.length > 0
@@ -32,17 +32,17 @@ function startCheck({ address, port }: InstanceData, check: HealthCheck): Check 
 export interface StartCheckOptions {
   readonly checks: readonly Check[];
   readonly signal: AbortSignal;
-  /** Hears now and then why it still waits. */
+  /** Called periodically with the reason why the program is not ready yet. */
   readonly onWaiting: (why: string) => void;
-  /** How long it waits before it says so for the first time, and again after as long. */
+  /** The delay before the first onWaiting call, and between later calls. */
   readonly tellAfterMs: number;
 }
 
-/** Resolves when all checks have passed once after each other; undefined. Or, when aborted, with what was wrong last. */
+/** Resolves with undefined once each check has passed in turn. If aborted, resolves with the last failure. */
 export async function started(options: StartCheckOptions): Promise<string | undefined> {
   const { signal } = options;
   let told = performance.now();
-  let why = 'nothing was checked yet';
+  let why = 'no check has run yet';
   for (const check of options.checks) {
     for (;;) {
       if (signal.aborted) return why;
@@ -59,7 +59,7 @@ export async function started(options: StartCheckOptions): Promise<string | unde
   return undefined;
 }
 
-/** Undefined: it passed; else what is wrong. */
+/** Runs one check. Resolves with undefined if it passes, and with the reason if it fails. */
 function probe(check: Check, signal: AbortSignal): Promise<string | undefined> {
   return new Promise((resolve) => {
     const probe = openProbe(check);
@@ -72,11 +72,11 @@ function probe(check: Check, signal: AbortSignal): Promise<string | undefined> {
     const abort = probe.run((result) => end(result.kind === 'passed' ? undefined : result.why));
     const late = setLongTimeout(() => {
       abort();
-      end(`no answer within ${check.timeoutMs} ms`);
+      end(`no response within ${check.timeoutMs} ms`);
     }, check.timeoutMs);
     const onAbort = () => {
       abort();
-      end('not waited for any longer');
+      end('the check was canceled');
     };
     signal.addEventListener('abort', onAbort, { once: true });
   });

@@ -1,4 +1,4 @@
-/** The member processes of `quorate up`: started together, stopped together, deaths reported. */
+/** Supervises the member processes of `quorate up`: starts and stops them together, and reports exits. */
 
 import { setTimeout as pause } from 'node:timers/promises';
 import { ExitCode } from '../../base/errors.js';
@@ -11,7 +11,7 @@ import { type Exit, MemberProcess } from './member-process.js';
 import { prefixOf } from './prefix.js';
 
 export class Fleet {
-  /** Resolves when no member is left, or when one could not start for a reason that the operator must mend. */
+  /** Resolves when all members have exited, or when one fails to start for a reason that the operator must fix. */
   readonly over: Promise<void>;
   private readonly members: readonly MemberProcess[];
   private firstFailure: Exit | undefined;
@@ -29,7 +29,8 @@ export class Fleet {
     this.members = names.map((name, position) => {
       const prefix = prefixOf(names, position, terminal.colours);
       const member = new MemberProcess(name, settings.file, heap, (line) => {
-        // Members that stop together tell of losing each other. A log that is kept has that; a person needs only errors.
+        // During shutdown, members log that they are losing each other. A terminal shows only errors; log files get
+        // all.
         if (this.stopping && terminal.interactive && errorSentence(line) === undefined) return;
         for (const shown of translate(line).split('\n')) terminal.write(`${prefix}${shown}\n`);
       });
@@ -54,17 +55,17 @@ export class Fleet {
     return this.members.map((member) => member.look());
   }
 
-  /** The exit that ended it all: the first with a sentence, or else the first. */
+  /** The exit to report as the cause: the first with an error message, or else the first of all. */
   get failure(): Exit | undefined {
     return this.firstFailure;
   }
 
-  /** From now on the death of a member ends the others no more. */
+  /** After this call, one member's exit no longer stops the others. */
   markReady(): void {
     this.wasReady = true;
   }
 
-  /** SIGTERM to all, SIGKILL to those that are still there after `graceMs`. */
+  /** Sends SIGTERM to all members, then SIGKILL to any that are still running after `graceMs`. */
   async stop(graceMs: number): Promise<void> {
     this.stopping = true;
     for (const member of this.members) member.signal('SIGTERM');
@@ -74,7 +75,7 @@ export class Fleet {
     patience.abort();
     for (const member of this.members) {
       if (!member.alive) continue;
-      this.terminal.complain(`${member.name} did not stop in ${graceMs / 1000} s and is killed`);
+      this.terminal.complain(`${member.name} did not stop within ${graceMs / 1000} s; killing it`);
       member.signal('SIGKILL');
     }
     await gone;
@@ -85,12 +86,12 @@ export class Fleet {
     if (this.firstFailure?.sentence === undefined && (exit.sentence !== undefined || !this.firstFailure))
       this.firstFailure = exit;
     const left = this.running;
-    const rest = left === 0 ? 'no member is left' : `${left} of ${this.members.length} members go on`;
+    const rest = left === 0 ? 'no members are running' : `${left} of ${this.members.length} members are still running`;
     this.terminal.complain(`${exit.name} has stopped (${exit.how}); ${rest}`);
   }
 }
 
-/** Settings and ports are the operator's to mend, at once; damaged data of one member leaves the others useful. */
+/** Settings and port errors stop the whole cluster. If one member has corrupt data, the others can still run. */
 function cannotStart(exit: Exit): boolean {
   return exit.code === ExitCode.SETTINGS || exit.code === ExitCode.PORT;
 }

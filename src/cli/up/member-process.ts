@@ -11,11 +11,11 @@ const main = packageFile('dist/cli/main.js');
 
 export interface Exit {
   readonly name: string;
-  /** undefined: ended by a signal */
+  /** Undefined if a signal ended the process. */
   readonly code: number | undefined;
-  /** "exit code 69" or "SIGKILL" */
+  /** Describes the exit, such as "exit code 69" or "SIGKILL". */
   readonly how: string;
-  /** The last error that it logged, if any: of a fatal one, the sentence that explains it. */
+  /** The last error message that the member logged, if any. After a fatal error, this explains the exit. */
   readonly sentence: string | undefined;
 }
 
@@ -28,13 +28,13 @@ export class MemberProcess {
   private sentence: string | undefined;
 
   /**
-   * Starts the member. The channel between the processes makes the member stop when `up` dies without a word; its own process group keeps
-   * a terminal's Ctrl-C away from it, so that `up` alone decides the order of stopping.
+   * Starts the member. The IPC channel makes the member stop if `up` dies. A separate process group keeps Ctrl-C from
+   * reaching the member, so that `up` controls the shutdown order.
    */
   constructor(
     readonly name: string,
     settingsFile: string,
-    /** Bytes, unless somebody has said it to Node.js. */
+    /** The heap limit in bytes, unless a Node.js option already sets one. */
     heap: number,
     onLine: (line: string) => void,
   ) {
@@ -69,7 +69,7 @@ export class MemberProcess {
       stream?.on('end', () => lines.end());
     }
     this.exited = new Promise((resolve) => {
-      // "close" comes after the last output, so the sentence is known.
+      // "close" fires after the last output, so the error message is known by then.
       this.child.once('close', (code, signal) => resolve(this.onClose(code, signal)));
       this.child.once('error', (error) => {
         this.running = false;
@@ -78,7 +78,7 @@ export class MemberProcess {
     });
   }
 
-  /** undefined when the process could not be made. */
+  /** Undefined if the process could not be spawned. */
   get pid(): number | undefined {
     return this.child.pid;
   }
@@ -87,10 +87,10 @@ export class MemberProcess {
     return this.running;
   }
 
-  /** Its last answer; it is asked for the next. */
+  /** Returns the member's latest readiness response, and requests a new one. */
   look(): ReadyAnswer | undefined {
     if (!this.child.connected) return undefined;
-    // If it is gone meanwhile, its exit tells.
+    // Ignore send errors. If the member has exited, the exit handler reports it.
     if (!this.isAsked) this.child.send(readyQuestion, () => {});
     this.isAsked = true;
     return this.answer;
@@ -111,7 +111,7 @@ export class MemberProcess {
   }
 }
 
-/** Options of this Node.js process that a member should have too, such as --max-old-space-size. */
+/** Returns the Node.js options of this process that members should inherit, such as --max-old-space-size. */
 function nodeOptions(): string[] {
   return process.execArgv.filter((option) => !option.startsWith('--inspect'));
 }

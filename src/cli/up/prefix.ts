@@ -1,18 +1,18 @@
-/** Puts the member's name before every line that the member writes. */
+/** Prefixes each line of a member's output with the member's name. */
 
 import { StringDecoder } from 'node:string_decoder';
 import { styled } from '../colours.js';
 
 const colours = [36, 33, 32, 35, 34, 96, 93];
 
-/** Makes the prefix for the i-th of the members: `n1 | `, coloured for a terminal. */
+/** Returns a member's prefix, such as `n1 | `, colored in a terminal. */
 export function prefixOf(names: readonly string[], position: number, coloured: boolean): string {
   const width = names.reduce((widest, name) => Math.max(widest, name.length), 0);
   const text = `${(names[position] ?? '').padEnd(width)} | `;
   return coloured ? styled(text, [colours[position % colours.length] ?? 0]) : text;
 }
 
-/** Cuts a stream of bytes into lines; a line longer than `longest` is cut. */
+/** Splits a byte stream into lines. A line longer than `maxLength` is split. */
 export class Lines {
   private readonly decoder = new StringDecoder('utf8');
   private rest = '';
@@ -29,7 +29,7 @@ export class Lines {
     if (this.rest.length > this.longest) this.end();
   }
 
-  /** The stream has ended: what is left is a line too. */
+  /** Emits any remaining partial line when the stream ends. */
   end(): void {
     const rest = this.rest;
     this.rest = '';

@@ -1,22 +1,23 @@
-/** Finds out when a cluster answers. */
+/** Waits until a cluster is ready to serve requests. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ReadyAnswer } from '../../member/parent-channel.js';
 import type { Fleet } from './fleet.js';
 
 export interface Ready {
   readonly leader: string;
-  /** Client addresses of the members that answer. */
+  /** Client addresses of the members that are ready. */
   readonly endpoints: readonly string[];
 }
 
 const pollMs = 25;
-/** How long the last members may take to answer once a majority has a leader. */
+/** How long to wait for the remaining members once a majority has a leader. */
 const stragglersMs = 2_000;
 
 /**
- * Resolves when a majority of the members agrees on a leader and a linearizable read works; undefined when aborted first.
+ * Resolves when a majority of the members agrees on a leader and a linearizable read succeeds. Resolves with undefined
+ * if aborted first.
  *
- * @param addresses client addresses of the fleet's members, in its order
+ * @param addresses client addresses of the fleet's members, in the same order
  */
 export async function ready(
   addresses: readonly string[],
@@ -35,7 +36,7 @@ export async function ready(
   return undefined;
 }
 
-/** The leader of the newest term, and who names it. */
+/** Returns the leader of the latest term, and the members that recognize it. */
 function agreed(addresses: readonly string[], answers: readonly (ReadyAnswer | undefined)[]): Ready | undefined {
   const newest = Math.max(...answers.map((answer) => (answer?.leader ? answer.term : 0)));
   const leaders = answers.map((answer) => (answer?.term === newest ? answer.leader : undefined));

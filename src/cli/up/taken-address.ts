@@ -1,14 +1,14 @@
-/** Looks whether the members' addresses can be had before any of them is started. */
+/** Checks that the members' addresses are free before starting any member. */
 import { createServer } from 'node:net';
 import { parseAddress } from '../../base/address.js';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import type { MemberSettings } from '../../member/settings/settings.js';
 
 /**
- * One sentence instead of one from each member. It also keeps `up` from taking another cluster at these addresses for its own: that one
- * would answer before the new members have found out that they cannot listen.
+ * Reports one error instead of one per member. It also keeps `up` from mistaking another cluster on these addresses for
+ * its own, since that cluster would respond before the new members fail to bind.
  *
- * @throws FatalError PORT for the first address that another process has. What else keeps a member from listening it says itself.
+ * @throws FatalError PORT for the first address that is in use. Members report other listen errors themselves.
  */
 export async function refuseTakenAddresses(members: readonly MemberSettings[]): Promise<void> {
   for (const { name, clientAddress, peerAddress } of members) {
@@ -18,14 +18,14 @@ export async function refuseTakenAddresses(members: readonly MemberSettings[]): 
     ] as const) {
       if ((await listenFailure(address)) !== 'EADDRINUSE') continue;
       throw new FatalError(
-        `the ${field} address ${address} of ${name} is taken by another process: stop that process (does this cluster run already?) or change "${field}" in the settings`,
+        `the ${field} address ${address} of ${name} is in use by another process: stop that process (is this cluster already running?) or change "${field}" in the settings`,
         ExitCode.PORT,
       );
     }
   }
 }
 
-/** The system's code for why nobody can listen there; undefined: one can. */
+/** Tries to listen on an address. Returns the system error code, or undefined on success. */
 export function listenFailure(text: string): Promise<string | undefined> {
   const address = parseAddress(text);
   if (!address) return Promise.resolve('EINVAL');

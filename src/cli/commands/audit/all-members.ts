@@ -1,4 +1,4 @@
-/** Each member has the audit of its own callers, so an answer is whole only if all give theirs. */
+/** Each member audits only its own clients, so a complete result needs a response from every member. */
 import { Code, isDenial, QuorateError } from '../../../base/errors.js';
 import type { QuorateClient } from '../../../client/index.js';
 import type { CallSettings } from '../../call.js';
@@ -14,7 +14,10 @@ export interface Silent {
   readonly why: string;
 }
 
-/** Says on standard error who is silent or records nothing. @throws QuorateError when the request or the caller is refused */
+/**
+ * Queries every member, and reports on stderr any that is unreachable or has auditing disabled.
+ * @throws QuorateError if the request is invalid or denied
+ */
 export async function askAll<Answer extends { readonly recording: boolean }>(
   settings: CallSettings,
   terminal: Terminal,
@@ -24,28 +27,32 @@ export async function askAll<Answer extends { readonly recording: boolean }>(
   const servers = { ...(await loggedIn(settings, timeoutMs)), timeoutMs };
   const views = await memberViews(servers, timeoutMs, false);
   const members = views.filter(({ name }) => name !== undefined);
-  // A member that is silent at its own address may have answered at one of the endpoints.
+  // A member that is unreachable at its advertised address may have responded at one of the given endpoints.
   const once = members.filter(
     (view) => view === (members.find(({ name, status }) => status && name === view.name) ?? view),
   );
   const results = await Promise.all(
-    (once.length > 0 ? once : views).map(async ({ address, name: member = address, status, failure = 'no answer' }) => {
-      const result = status
-        ? await withConnection({ ...servers, endpoints: [address] }, (client) => ask(client, address)).catch(whySilent)
-        : failure;
-      return { member, result };
-    }),
+    (once.length > 0 ? once : views).map(
+      async ({ address, name: member = address, status, failure = 'no response' }) => {
+        const result = status
+          ? await withConnection({ ...servers, endpoints: [address] }, (client) => ask(client, address)).catch(
+              whySilent,
+            )
+          : failure;
+        return { member, result };
+      },
+    ),
   );
   results.sort((a, b) => a.member.localeCompare(b.member));
   const answers = results.flatMap(({ member, result }) => (typeof result === 'string' ? [] : [{ member, ...result }]));
   const silent = results.flatMap(({ member, result }) =>
     typeof result === 'string' ? [{ member, why: causeIn(result) }] : [],
   );
-  for (const { member, why } of silent) terminal.complain(escapeControls(`${member} did not answer: ${why}`));
+  for (const { member, why } of silent) terminal.complain(escapeControls(`${member} did not respond: ${why}`));
   const off = answers.filter(({ recording }) => !recording).map(({ member }) => member);
   if (off.length > 0)
     terminal.complain(
-      `the audit is off at ${off.join(', ')}: it is on while users are, unless audit.mode says otherwise`,
+      `audit logging is disabled on ${off.join(', ')}: it is enabled with authentication, unless audit.mode overrides that`,
     );
   return { answers, silent };
 }
@@ -53,7 +60,7 @@ export async function askAll<Answer extends { readonly recording: boolean }>(
 export function failIfSilent(silent: readonly Silent[]): void {
   if (silent.length === 0) return;
   const names = silent.map(({ member }) => member).join(', ');
-  throw new CommandError(`the audit of ${names} is left out`, CommandExit.UNAVAILABLE);
+  throw new CommandError(`the result is incomplete: the audit log of ${names} is missing`, CommandExit.UNAVAILABLE);
 }
 
 function whySilent(error: unknown): string {

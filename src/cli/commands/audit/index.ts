@@ -10,18 +10,23 @@ import { since } from './since.js';
 import { verifyCommand } from './verify.js';
 
 export function auditCommands(terminal: Terminal): Command {
-  return callCommand('audit', 'who has changed what, and who was refused; asks all members')
-    .option('--who <user>', 'only this user, or "anonymous"')
-    .option('--what <name>', 'only this document, service, key, user, role or member; or a prefix and *')
-    .option('--since <time>', 'how long ago, such as 2d, or a time such as 2026-03-01T09:30Z', since)
+  return callCommand('audit', 'search the audit log of all members for changes and denied requests')
+    .option('--who <user>', 'filter by user, or "anonymous"')
+    .option('--what <name>', 'filter by document, service, key, user, role or member; a trailing * matches a prefix')
+    .option(
+      '--since <time>',
+      'show entries since a duration ago, such as 2d, or since a time, such as 2026-03-01T09:30Z',
+      since,
+    )
     .addOption(new RenamedOption('--denied', '--refused', 'show only denied requests'))
-    .option('--logins', 'also logins that succeeded')
-    .option('--limit <count>', 'so many of the newest', positive, 100)
+    .option('--logins', 'include successful logins')
+    .option('--limit <count>', 'maximum number of entries; the newest are shown', positive, 100)
     .addCommand(verifyCommand(terminal))
     .addHelpText(
       'after',
       `
-Needs the grant "audit". If a member is silent, the others' entries are shown and the exit code is 5.
+Requires the "audit" permission. If a member does not respond, the entries of the other members are shown and
+the exit code is 5.
 
 Examples:
   quorate audit --who ann --what 'prod/web/*' --since 2d
@@ -38,7 +43,7 @@ Examples:
         answer(terminal, settings.format, { entries, more, silent }, () =>
           entries.length === 0 ? 'no entries' : table(header, entries.map(rowOf)),
         );
-      if (more && !settings.format) terminal.complain(`these are the newest ${limit}; --limit shows more`);
+      if (more && !settings.format) terminal.complain(`showing the newest ${limit} entries; use --limit to see more`);
       failIfSilent(silent);
     });
 }

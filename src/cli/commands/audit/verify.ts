@@ -8,12 +8,12 @@ import { askAll, failIfSilent } from './all-members.js';
 import { since } from './since.js';
 
 export function verifyCommand(terminal: Terminal): Command {
-  return callCommand('verify', 'check that the audit files of all members are as they were written')
-    .option('--since <time>', 'leave out older files: how long ago, such as 2d, or a time', since)
+  return callCommand('verify', 'verify that the audit log files of all members have not been tampered with')
+    .option('--since <time>', 'skip files older than a duration, such as 2d, or a time', since)
     .addHelpText(
       'after',
       `
-The exit code is 1 if something was changed or removed, else 5 if a member is silent.
+The exit code is 1 if anything was modified or removed. Otherwise it is 5 if a member does not respond.
 
 Examples:
   quorate audit verify
@@ -25,7 +25,8 @@ Examples:
       const { answers, silent } = await askAll(settings, terminal, (client, at) => client.audit.verify(at, { since }));
       if (answers.length > 0) answer(terminal, settings.format, { members: answers, silent }, () => report(answers));
       const damaged = answers.filter(({ findings }) => findings.length > 0).map(({ member }) => member);
-      if (damaged.length > 0) throw new CommandError(`the audit of ${damaged.join(', ')} is not as it was written`);
+      if (damaged.length > 0)
+        throw new CommandError(`the audit log of ${damaged.join(', ')} was modified after it was written`);
       failIfSilent(silent);
     });
 }
@@ -45,12 +46,12 @@ function report(members: readonly (AuditVerification & { member: string })[]): s
 }
 
 const meanings = new Map([
-  ['changed', 'a line was changed, added or cut out here'],
-  ['cut', 'the end was cut off, or the file was rewritten with fewer lines'],
-  ['added', 'they come after the end that the cluster knows'],
-  ['rewritten', 'the file was rewritten: its chain does not lead to the head that the cluster keeps'],
-  ['missing', 'the file was removed, and not by rotation'],
-  ['unknown', 'the cluster knows no such file of this member'],
+  ['changed', 'a line was modified, inserted or removed here'],
+  ['cut', 'the file was truncated, or rewritten with fewer lines'],
+  ['added', 'these lines come after the end of the file as recorded in the cluster'],
+  ['rewritten', 'the file was rewritten: its hash chain does not match the hash recorded in the cluster'],
+  ['missing', 'the file was removed, but not by log rotation'],
+  ['unknown', 'the cluster has no record of this file for this member'],
 ]);
 
 function findingText({ file, kind, firstLine, lastLine }: AuditFinding): string {

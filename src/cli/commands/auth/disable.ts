@@ -6,19 +6,19 @@ import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 
 export function disableCommand(terminal: Terminal): Command {
-  return callCommand('disable', 'turn users off, so that everybody may do everything')
-    .option('--yes', 'do not ask at a terminal whether to go on')
+  return callCommand('disable', 'disable authentication, giving full access to anyone who can connect')
+    .option('--yes', 'skip the confirmation prompt')
     .addHelpText(
       'after',
       `
-Users, roles and tokens are kept; sessions end.
+Users, roles and tokens are kept. Login sessions end.
 
 Example:
   quorate auth disable --user root`,
     )
     .action(({ yes }: { yes?: boolean }, command: Command) =>
       withClient(command, terminal, async ({ client, answer }) => {
-        if (!yes) await confirmed('Let everybody who reaches the cluster do everything?', terminal);
+        if (!yes) await confirmed('Give full access to anyone who can connect to the cluster?', terminal);
         await client.auth.disable();
         answer({ enabled: false }, () => usersOff);
       }),

@@ -13,15 +13,19 @@ interface Options extends NewPasswordOptions {
 }
 
 export function enableCommand(terminal: Terminal): Command {
-  return callCommand('enable', 'show what will stop working, make the first administrator, and turn users on')
-    .argument('[name]', 'of the administrator', authName, 'root')
-    .option('--dry-run', 'only show what will stop working')
-    .option('--yes', 'do not ask whether to go on')
+  return callCommand(
+    'enable',
+    'enable authentication and create the first administrator, after listing the clients that would break',
+  )
+    .argument('[name]', 'name of the administrator', authName, 'root')
+    .option('--dry-run', 'only list the clients that would break')
+    .option('--yes', 'skip the confirmation prompt')
     .addOption(newPasswordOption())
     .addHelpText(
       'after',
       `
-Users, roles and tokens can be made before, and programs can log in before: those that do are not counted.
+You can create users, roles and tokens, and clients can log in, before authentication is enabled. Clients that
+already log in are not listed.
 
 Examples:
   quorate auth enable --dry-run
@@ -34,19 +38,19 @@ Examples:
         const { enabled } = await client.auth.whoAmI();
         if (enabled && !options.dryRun)
           throw new CommandError(
-            'users are on already: "quorate user passwd" sets a password, and "quorate auth reset" one that is lost',
+            'authentication is already enabled: use "quorate user passwd" to change a password, or "quorate auth reset" if it is lost',
             CommandExit.PRECONDITION,
           );
         const report = await anonymousReport(client, callSettings(command, terminal));
         if (options.dryRun) return answer({ enabled, ...report }, () => reportText(report));
         if (!format) terminal.write(`${reportText(report)}\n\n`);
         else if (!options.yes) terminal.complain(reportText(report));
-        if (!options.yes && !(await confirmed('Turn users on?', terminal)))
-          throw new CommandError('there is no terminal to ask whether to go on: give --yes', CommandExit.USAGE);
+        if (!options.yes && !(await confirmed('Enable authentication?', terminal)))
+          throw new CommandError('cannot ask for confirmation without a terminal: use --yes', CommandExit.USAGE);
         await client.auth.enable(user, await newPassword(user, options, terminal));
         answer(
           { enabled: true, user, ...report },
-          lines(`users are on; the administrator logs in with --user ${user}`),
+          lines(`authentication is enabled; log in as the administrator with --user ${user}`),
         );
       }),
     );

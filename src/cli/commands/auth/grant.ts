@@ -5,21 +5,21 @@ import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 
 export function grantCommand(terminal: Terminal): Command {
-  return callCommand('grant', 'allow a role something')
+  return callCommand('grant', 'grant a permission to a role')
     .argument('<role>', 'name of the role', authName)
-    .argument('<grant...>', 'KIND, or KIND VERB NAME')
+    .argument('<grant...>', 'the permission: KIND, or KIND VERB NAME')
     .addHelpText(
       'after',
       `
-Grants:
+Permissions:
   config read|write NAMESPACE[/KEY]                  documents
-  config approve|override NAMESPACE[/KEY]            approve the proposals of others; publish without a review
-  service read|register|manage NAMESPACE[/SERVICE]   services; each verb includes those before it
-  key read|write|readwrite KEY [END]                 raw keys, of etcd's and Consul's clients
+  config approve|override NAMESPACE[/KEY]            approve other users' proposals; publish without review
+  service read|register|manage NAMESPACE[/SERVICE]   services; each verb includes the ones before it
+  key read|write|readwrite KEY [END]                 raw keys, as used by etcd and Consul clients
   session, members, metrics, snapshot, audit, admin
 
-A name that ends with * is a prefix; quote it for the shell. The role anonymous says what everybody may do without a
-name, the role dns what DNS tells.
+A name that ends with * matches a prefix; quote it in the shell. The role anonymous defines what unauthenticated
+clients may do. The role dns defines which services DNS exposes.
 
 Examples:
   quorate grant web config write 'prod/web/*'
@@ -36,13 +36,13 @@ Examples:
 }
 
 export function revokeCommand(terminal: Terminal): Command {
-  return callCommand('revoke', 'take a grant from a role')
+  return callCommand('revoke', 'revoke a permission from a role')
     .argument('<role>', 'name of the role', authName)
-    .argument('<grant...>', 'KIND, or KIND VERB NAME')
+    .argument('<grant...>', 'the permission: KIND, or KIND VERB NAME')
     .addHelpText(
       'after',
       `
-Name the grant as "quorate role show" does: a part of one cannot be taken.
+Specify the grant exactly as "quorate role show" prints it. You cannot revoke part of a grant.
 
 Example:
   quorate revoke web config write 'prod/web/*'`,

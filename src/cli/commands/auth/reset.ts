@@ -16,10 +16,13 @@ interface Options extends NewPasswordOptions {
 }
 
 export function resetCommand(terminal: Terminal): Command {
-  return localCommand('reset', 'when locked out: give an administrator a new password, on the machine of a member')
-    .argument('[name]', 'of the user, who is made if need be and gets the role root', authName, 'root')
+  return localCommand('reset', "recover from a lockout: reset an administrator's password, on the host of a member")
+    .argument('[name]', 'user name; the user is created if necessary and given the role root', authName, 'root')
     .addOption(
-      new Option('--data <directory>', 'its data directory, or the one above (default without settings: data)')
+      new Option(
+        '--data <directory>',
+        "the member's data directory, or its parent (default without a settings file: data)",
+      )
         .argParser(filePath)
         .conflicts('settings'),
     )
@@ -27,8 +30,10 @@ export function resetCommand(terminal: Terminal): Command {
     .addHelpText(
       'after',
       `
-Run it as the user of the system that runs the member, or as root. The member must run, and its cluster have a leader.
-The sessions of the user end; its tokens and all other users stay. The member's log and the audit tell of it.
+Run this command as the operating system user that runs the member, or as root. The member must be running, and
+the cluster must have a leader.
+The user's login sessions end. Its tokens and all other users are unchanged. The reset is recorded in the
+member's log and in the audit log.
 
 Examples:
   quorate auth reset
@@ -37,14 +42,14 @@ Examples:
     .action(async (user: string, options: Options, command: Command) => {
       checkLoginName(user);
       if (process.platform === 'win32')
-        throw new CommandError('this needs a unix socket: run it at a member that is not on Windows');
+        throw new CommandError('this command needs a Unix socket: run it on a member that is not on Windows');
       const directory = await runningMember(options);
       const member = await askForReset(directory, user, await newPassword(user, options, terminal));
       answer(
         terminal,
         formatOf(command),
         { user, member, directory },
-        lines(`user ${user}: has the new password and the role root, by member ${member} (${directory})`),
+        lines(`user ${user}: password reset and role root granted, through member ${member} (${directory})`),
       );
     });
 }
@@ -64,7 +69,7 @@ function below(directory: string): string[] {
   try {
     return readdirSync(directory).map((name) => path.join(directory, name));
   } catch {
-    // The attempt to connect there says why.
+    // The later attempt to connect to this directory reports the error.
     return [];
   }
 }

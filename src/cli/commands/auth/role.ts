@@ -8,7 +8,7 @@ import type { Terminal } from '../../terminal.js';
 
 /** `quorate role …` */
 export function roleCommands(terminal: Terminal): Command {
-  return callCommand('role', 'look after roles, which hold the grants of users')
+  return callCommand('role', 'manage roles for role-based access control (RBAC)')
     .addCommand(addCommand(terminal))
     .addCommand(listCommand(terminal))
     .addCommand(showCommand(terminal))
@@ -16,9 +16,9 @@ export function roleCommands(terminal: Terminal): Command {
 }
 
 function addCommand(terminal: Terminal): Command {
-  return callCommand('add', 'make a role')
+  return callCommand('add', 'create a role')
     .argument('<role>', 'name of the role', authName)
-    .option('--grant <grant>', 'what it allows (see "quorate grant --help"); may be repeated', repeated)
+    .option('--grant <grant>', 'a permission to grant (repeatable; see "quorate grant --help")', repeated)
     .addHelpText(
       'after',
       `
@@ -35,7 +35,7 @@ Examples:
 }
 
 function listCommand(terminal: Terminal): Command {
-  return callCommand('list', 'list the roles and their grants')
+  return callCommand('list', 'list roles and their permissions')
 
     .addHelpText(
       'after',
@@ -52,7 +52,7 @@ Example:
 }
 
 function showCommand(terminal: Terminal): Command {
-  return callCommand('show', 'show the grants and the users of a role')
+  return callCommand('show', "show a role's permissions and users")
     .argument('<role>', 'name of the role', authName)
     .addHelpText(
       'after',
@@ -64,14 +64,14 @@ Example:
       withClient(command, terminal, async ({ client, answer }) => {
         const [found, all] = await Promise.all([roleNamed(client, role), client.auth.users()]);
         const users = all.filter(({ roles }) => roles.includes(role)).map(({ name }) => name);
-        const holders = role === 'anonymous' ? 'everybody' : users.join(', ') || 'none';
+        const holders = role === 'anonymous' ? 'everyone' : users.join(', ') || 'none';
         answer({ ...found, users }, () => `${roleTable([found])}\nusers: ${escapeControls(holders)}`);
       }),
     );
 }
 
 function deleteCommand(terminal: Terminal): Command {
-  return callCommand('delete', 'delete a role; its users lose it')
+  return callCommand('delete', 'delete a role and remove it from all users')
     .argument('<role>', 'name of the role', authName)
     .addHelpText(
       'after',

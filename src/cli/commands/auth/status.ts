@@ -7,7 +7,10 @@ import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 
 export function statusCommand(terminal: Terminal): Command {
-  return callCommand('status', 'say whether users are on; to an administrator also what there is')
+  return callCommand(
+    'status',
+    'show whether authentication is enabled; administrators also see user, role and token counts',
+  )
     .addHelpText(
       'after',
       `
@@ -18,7 +21,7 @@ Example:
       withClient(command, terminal, async ({ client, answer }) => {
         const caller = await client.auth.whoAmI();
         const { enabled } = caller;
-        const state = enabled ? 'users are on' : usersOff;
+        const state = enabled ? 'authentication is enabled' : usersOff;
         if (enabled && !isAdministrator(caller)) return answer({ enabled }, () => state);
         const [{ length: users }, { length: roles }, { length: tokens }, open] = await Promise.all([
           client.auth.users(),

@@ -21,24 +21,24 @@ interface CreateOptions {
 
 /** `quorate token …` */
 export function tokenCommands(terminal: Terminal): Command {
-  return callCommand('token', 'look after tokens, by which programs log in')
+  return callCommand('token', 'manage access tokens, which applications use to authenticate')
     .addCommand(createCommand(terminal))
     .addCommand(listCommand(terminal))
     .addCommand(revokeCommand(terminal));
 }
 
 function createCommand(terminal: Terminal): Command {
-  return callCommand('create', 'make a token, and print it this once')
-    .argument('<name>', 'of the token', authName)
-    .option('--for <user>', 'whose token it is (default: who is logged in)', authName)
-    .option('--grant <grant>', 'what it may do at most (see "quorate grant --help"); may be repeated', repeated)
-    .option('--ttl <duration>', 'how long it lasts (default: 90d)', duration)
-    .option('--out <file>', 'write it to this file, which only you can read', filePath)
+  return callCommand('create', 'create a token; its secret is shown only once')
+    .argument('<name>', 'name of the token', authName)
+    .option('--for <user>', 'user who owns the token (default: the current user)', authName)
+    .option('--grant <grant>', 'limit the token to this permission (repeatable; see "quorate grant --help")', repeated)
+    .option('--ttl <duration>', 'lifetime of the token (default: 90d)', duration)
+    .option('--out <file>', 'write the token to this file, readable only by you', filePath)
     .addHelpText(
       'after',
       `
-A token may do what its grants allow and its user may, too. Without --grant it has the documents, services, keys,
-sessions and metrics of its user.
+A token has only the permissions that both its own grants and its user allow. Without --grant, it inherits its
+user's permissions for documents, services, keys, sessions and metrics.
 
 Examples:
   quorate token create deploy --for ci --ttl 30d --out ci.token --user root
@@ -47,31 +47,31 @@ Examples:
     .action((name: string, options: CreateOptions, command: Command) =>
       withClient(command, terminal, async ({ client, answer }) => {
         const { out, grant: grants, ttl: ttlMs } = options;
-        // It is replaced, which a device or a link must not be.
+        // The output file is replaced, which must not happen to a device or a symlink.
         if (out !== undefined && lstatSync(out, { throwIfNoEntry: false })?.isFile() === false)
-          throw new CommandError(`${out} is no plain file; without --out the token is printed`, CommandExit.USAGE);
+          throw new CommandError(`${out} is not a regular file; omit --out to print the token`, CommandExit.USAGE);
         const user = await ownerOf(client, options.for);
         const { secret, ...token } = await client.auth.createToken(name, { user, grants, ttlMs });
-        const made = `token ${name} of ${user}: ends ${time(token.expiresAt.getTime())} UTC`;
+        const made = `token ${name} of ${user}: expires ${time(token.expiresAt.getTime())} UTC`;
         if (out === undefined || out === '-') {
-          if (!formatOf(command)) terminal.complain(`${escapeControls(made)}; it is shown only now`);
+          if (!formatOf(command)) terminal.complain(`${escapeControls(made)}; it will not be shown again`);
           return answer({ ...token, secret }, () => secret);
         }
         await replaceFile(out, `${secret}\n`).catch(async (error: unknown) => {
           const fate = await client.auth.revokeToken(name, { user }).then(
-            () => 'the token was taken back',
-            () => 'take the token back with "quorate token revoke"',
+            () => 'the token was revoked',
+            () => 'revoke the token with "quorate token revoke"',
           );
-          throw new CommandError(`${out} cannot be written (${messageOf(error)}); ${fate}`);
+          throw new CommandError(`cannot write ${out} (${messageOf(error)}); ${fate}`);
         });
-        answer({ ...token, file: out }, lines(`${made}; it is in ${out}`));
+        answer({ ...token, file: out }, lines(`${made}; saved to ${out}`));
       }),
     );
 }
 
 function listCommand(terminal: Terminal): Command {
-  return callCommand('list', 'list your tokens; for an administrator, all')
-    .option('--for <user>', 'only those of this user', authName)
+  return callCommand('list', 'list your tokens; administrators see all tokens')
+    .option('--for <user>', "list only this user's tokens", authName)
     .addHelpText(
       'after',
       `
@@ -81,10 +81,10 @@ Example:
     .action((options: { for?: string }, command: Command) =>
       withClient(command, terminal, async ({ client, answer }) => {
         const tokens = await client.auth.tokens({ user: options.for });
-        const end = (ms: number) => time(ms) + (ms <= Date.now() ? ' (ended)' : '');
+        const end = (ms: number) => time(ms) + (ms <= Date.now() ? ' (expired)' : '');
         answer({ tokens }, () =>
           table(
-            ['USER', 'TOKEN', 'ENDS (UTC)', "OF ITS USER'S GRANTS AT MOST"],
+            ['USER', 'TOKEN', 'EXPIRES (UTC)', 'LIMITED TO'],
             tokens.map(({ user, name, expiresAt, grants }) => [
               user,
               name,
@@ -98,9 +98,9 @@ Example:
 }
 
 function revokeCommand(terminal: Terminal): Command {
-  return callCommand('revoke', 'take a token back')
-    .argument('<name>', 'of the token', authName)
-    .option('--for <user>', 'whose token it is (default: who is logged in)', authName)
+  return callCommand('revoke', 'revoke a token')
+    .argument('<name>', 'name of the token', authName)
+    .option('--for <user>', 'user who owns the token (default: the current user)', authName)
     .addHelpText(
       'after',
       `
@@ -109,15 +109,15 @@ Example:
     )
     .action((name: string, options: { for?: string }, command: Command) =>
       withClient(command, terminal, async ({ client, answer }) => {
-        // The cluster would quote it in its refusal and its audit.
+        // The cluster would repeat the secret in its error message and in the audit log.
         if (isTokenSecret(name))
           throw new CommandError(
-            'give the name of the token, not the token: "quorate whoami --token-file FILE" tells it',
+            'specify the token\'s name, not its secret: "quorate whoami --token-file FILE" shows the name',
             CommandExit.USAGE,
           );
         const user = await ownerOf(client, options.for);
         await client.auth.revokeToken(name, { user });
-        answer({ user, name }, lines(`token ${name} of ${user}: taken back`));
+        answer({ user, name }, lines(`token ${name} of ${user}: revoked`));
       }),
     );
 }
@@ -125,5 +125,5 @@ Example:
 async function ownerOf(client: QuorateClient, named: string | undefined): Promise<string> {
   const user = named ?? (await client.auth.whoAmI()).user;
   if (user !== undefined) return user;
-  throw new CommandError('a token belongs to a user: log in with --user, or name one with --for', CommandExit.USAGE);
+  throw new CommandError('a token needs an owner: log in with --user, or specify a user with --for', CommandExit.USAGE);
 }

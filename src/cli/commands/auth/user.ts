@@ -8,13 +8,13 @@ import { table } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 
 interface PasswordOptions extends NewPasswordOptions {
-  /** False: --no-password. */
+  /** False if --no-password was given. */
   readonly password: boolean;
 }
 
 /** `quorate user …` */
 export function userCommands(terminal: Terminal): Command {
-  return callCommand('user', 'look after users')
+  return callCommand('user', 'manage users')
     .addCommand(addCommand(terminal))
     .addCommand(listCommand(terminal))
     .addCommand(passwdCommand(terminal))
@@ -25,9 +25,9 @@ export function userCommands(terminal: Terminal): Command {
 }
 
 function addCommand(terminal: Terminal): Command {
-  return callCommand('add', 'make a user')
-    .argument('<name>', 'of the user', authName)
-    .option('--role <role>', 'a role that it has; may be repeated', repeated)
+  return callCommand('add', 'create a user')
+    .argument('<name>', 'name of the user', authName)
+    .option('--role <role>', 'a role to assign (repeatable)', repeated)
     .addOption(newPasswordOption())
     .addOption(noPasswordOption())
     .addHelpText(
@@ -50,7 +50,7 @@ Examples:
 }
 
 function listCommand(terminal: Terminal): Command {
-  return callCommand('list', 'list the users and their roles')
+  return callCommand('list', 'list users and their roles')
 
     .addHelpText(
       'after',
@@ -77,8 +77,8 @@ Example:
 }
 
 function passwdCommand(terminal: Terminal): Command {
-  return callCommand('passwd', 'set a password, which ends the sessions of its user')
-    .argument('[name]', 'of the user (default: who is logged in)', authName)
+  return callCommand('passwd', "change a user's password and end the user's login sessions")
+    .argument('[name]', 'name of the user (default: the current user)', authName)
     .addOption(newPasswordOption())
     .addOption(noPasswordOption())
     .addHelpText(
@@ -91,7 +91,7 @@ Examples:
     .action((name: string | undefined, options: PasswordOptions, command: Command) =>
       withClient(command, terminal, async ({ client, answer }) => {
         const user = name ?? (await client.auth.whoAmI()).user;
-        if (user === undefined) throw new CommandError('name the user, or log in with --user', CommandExit.USAGE);
+        if (user === undefined) throw new CommandError('specify a user name, or log in with --user', CommandExit.USAGE);
         await client.auth.setPassword(await passwordOf(user, options, terminal), { user });
         answer(
           { user, hasPassword: options.password },
@@ -102,9 +102,9 @@ Examples:
 }
 
 function personCommand(terminal: Terminal): Command {
-  return callCommand('person', 'say whose account a user is: in reviews, those of one person count as one')
-    .argument('<name>', 'of the user', authName)
-    .argument('<person>', 'any name; a user without one is the person of its own name', authName)
+  return callCommand('person', 'link a user account to a person; in reviews, all accounts of one person count as one')
+    .argument('<name>', 'name of the user', authName)
+    .argument('<person>', "any name for the person; an unlinked user counts as a person with the user's name", authName)
     .addHelpText(
       'after',
       `
@@ -114,14 +114,14 @@ Example:
     .action((user: string, person: string, _options: object, command: Command) =>
       withClient(command, terminal, async ({ client, answer }) => {
         await client.auth.setPerson(user, person);
-        answer({ user, person }, lines(`user ${user}: is an account of ${person}`));
+        answer({ user, person }, lines(`user ${user}: linked to ${person}`));
       }),
     );
 }
 
 function deleteCommand(terminal: Terminal): Command {
   return callCommand('delete', 'delete a user and its tokens')
-    .argument('<name>', 'of the user', authName)
+    .argument('<name>', 'name of the user', authName)
     .addHelpText(
       'after',
       `
@@ -137,8 +137,8 @@ Example:
 }
 
 function grantCommand(terminal: Terminal): Command {
-  return callCommand('grant', 'give a user a role')
-    .argument('<name>', 'of the user', authName)
+  return callCommand('grant', 'assign a role to a user')
+    .argument('<name>', 'name of the user', authName)
     .argument('<role>', 'name of the role', authName)
     .addHelpText(
       'after',
@@ -155,8 +155,8 @@ Example:
 }
 
 function revokeCommand(terminal: Terminal): Command {
-  return callCommand('revoke', 'take a role from a user')
-    .argument('<name>', 'of the user', authName)
+  return callCommand('revoke', 'remove a role from a user')
+    .argument('<name>', 'name of the user', authName)
     .argument('<role>', 'name of the role', authName)
     .addHelpText(
       'after',
@@ -173,7 +173,10 @@ Example:
 }
 
 function noPasswordOption(): Option {
-  return new Option('--no-password', 'it has none, and logs in by token or certificate').conflicts('newPasswordFile');
+  return new Option(
+    '--no-password',
+    'set no password; the user authenticates with a token or client certificate',
+  ).conflicts('newPasswordFile');
 }
 
 async function passwordOf(user: string, options: PasswordOptions, terminal: Terminal): Promise<string> {

@@ -15,12 +15,13 @@ const kindOfVerb = new Map([
 ]);
 
 export function whoCanCommand(terminal: Terminal): Command {
-  return callCommand('who-can', 'list who may do something, and by which roles and tokens')
-    .argument('<what...>', '[KIND] VERB NAME, or a KIND that has no verbs')
+  return callCommand('who-can', 'list the users who have a permission, and the roles and tokens that provide it')
+    .argument('<what...>', 'the permission: [KIND] VERB NAME, or a KIND that has no verbs')
     .addHelpText(
       'after',
       `
-Without a kind, read and write mean documents, register and manage services. It needs the grant audit.
+If KIND is omitted, read and write refer to documents, and register and manage refer to services. Requires the
+"audit" permission.
 
 Examples:
   quorate who-can read prod/web/limits.json
@@ -40,9 +41,9 @@ Examples:
 function allowedText({ enabled, anonymous, dns, users }: Allowed): string {
   const rows = users.map(({ name, roles, tokens }) => [name, roles.join(', '), tokens.join(', ')]);
   return [
-    ...(enabled ? [] : [`${usersOff}; with users on:`]),
-    ...(anonymous ? ['everybody, also without a name (role anonymous)'] : []),
-    ...(dns ? ['everybody who asks DNS (role dns)'] : []),
-    rows.length > 0 ? table(['USER', 'ROLES', 'TOKENS'], rows) : 'no user',
+    ...(enabled ? [] : [`${usersOff}; with authentication enabled:`]),
+    ...(anonymous ? ['anyone, even without authentication (role anonymous)'] : []),
+    ...(dns ? ['anyone who queries DNS (role dns)'] : []),
+    rows.length > 0 ? table(['USER', 'ROLES', 'TOKENS'], rows) : 'no users',
   ].join('\n');
 }

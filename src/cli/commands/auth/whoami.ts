@@ -7,7 +7,7 @@ import { escapeControls, time } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 
 export function whoamiCommand(terminal: Terminal): Command {
-  return callCommand('whoami', 'say who the cluster takes you for, and what you may do')
+  return callCommand('whoami', 'show the authenticated user and its permissions')
 
     .addHelpText(
       'after',
@@ -22,19 +22,19 @@ Example:
         answer({ ...caller, user, by, token }, () => callerText(caller));
         if (user === null && callSettings(command, terminal).tls?.cert)
           terminal.complain(
-            'the certificate does not count: no user has its name, or members ask for none (tls.clients in their settings)',
+            'the client certificate was not used to authenticate: no user matches its name, or the members do not request client certificates (see tls.clients in their settings)',
           );
       }),
     );
 }
 
 function callerText({ enabled, user, by, roles, token }: Caller): string {
-  const said = [user === undefined ? 'not logged in' : `${user}, by ${by}`];
+  const said = [user === undefined ? 'not logged in' : `${user}, authenticated by ${by}`];
   if (token)
     said.push(
-      `token ${token.name} ends ${time(token.expiresAt.getTime())} UTC, and allows of the grants below at most: ${token.grants.join(', ')}`,
+      `token ${token.name} expires ${time(token.expiresAt.getTime())} UTC and limits the permissions below to: ${token.grants.join(', ')}`,
     );
   if (!enabled) said.push(usersOff);
-  else if (roles.length === 0) said.push('no grants');
+  else if (roles.length === 0) said.push('no permissions');
   return [...said.map(escapeControls), ...(roles.length > 0 ? [roleTable(roles)] : [])].join('\n');
 }

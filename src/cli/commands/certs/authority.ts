@@ -6,12 +6,15 @@ import type { Terminal } from '../../terminal.js';
 import { type FolderOptions, nodeName, openFolder, withFolder } from './folder.js';
 
 export function authorityCommand(terminal: Terminal): Command {
-  return withFolder(localCommand('ca', 'make the CA of a cluster, which signs all other certificates'))
-    .option('--cluster <name>', 'name of the cluster (default: that of the settings, or else quorate)', nodeName)
+  return withFolder(
+    localCommand('ca', "create the cluster's certificate authority (CA), which signs all other certificates"),
+  )
+    .option('--cluster <name>', 'name of the cluster (default: the name in the settings file, or quorate)', nodeName)
     .addHelpText(
       'after',
       `
-Keep the folder where only operators can read it: whoever has ca.key can make members. No running member needs it.
+Keep the directory readable only by operators: anyone with ca.key can issue member certificates. Running members
+do not need that key.
 
 Examples:
   quorate certs ca
@@ -21,7 +24,7 @@ Examples:
       const folder = await openFolder(options);
       if (folder.exists)
         throw new CommandError(
-          `there is a CA in ${options.dir} already: replace it with "quorate certs rotate-ca", or name another folder with --dir`,
+          `a CA already exists in ${options.dir}: replace it with "quorate certs rotate-ca", or choose another directory with --dir`,
           CommandExit.PRECONDITION,
         );
       const cluster = options.cluster ?? clusterNameIn(settingsFileOf(command)) ?? 'quorate';
@@ -29,9 +32,9 @@ Examples:
       const [key, cert] = [folder.file('ca.key'), folder.file('ca.crt')];
       answer(terminal, formatOf(command), { cluster, cert, key }, () =>
         [
-          `${cert}  the certificate of the CA of ${cluster}: programs trust members by it`,
-          `${key}  signs certificates; keep it secret`,
-          'next: "quorate invite NAME ADDRESS" for each machine, or "quorate certs member NAME ADDRESS" for members of a cluster.yml',
+          `${cert}  CA certificate of ${cluster}; clients use it to verify members`,
+          `${key}  CA private key; keep it secret`,
+          'next: run "quorate invite NAME ADDRESS" for each host, or "quorate certs member NAME ADDRESS" for each member in a cluster.yml',
         ].join('\n'),
       );
     });

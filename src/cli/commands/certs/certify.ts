@@ -5,14 +5,14 @@ import type { Terminal } from '../../terminal.js';
 import { hosts, type LastingOptions, memberName, nodeName, openAuthority, withDays } from './folder.js';
 
 export function memberCertificateCommand(terminal: Terminal): Command {
-  return withDays(localCommand('member', 'make the certificate of a member'))
-    .argument('<name>', 'as the settings name it', memberName)
-    .argument('<addresses...>', 'host names and IP addresses by which it is called, without ports', hosts)
+  return withDays(localCommand('member', 'issue a member certificate'))
+    .argument('<name>', 'member name, as in the settings file', memberName)
+    .argument('<addresses...>', 'host names and IP addresses of the member, without ports', hosts)
     .addHelpText(
       'after',
       `
-localhost and its addresses are always in it. Its files are where "tls: {}" in cluster.yml looks for them. A running member takes a new
-certificate within seconds.
+The certificate always includes localhost and the loopback addresses. The files are written where "tls: {}" in
+cluster.yml expects them. A running member reloads its certificate within seconds.
 
 Examples:
   quorate certs member n1 10.0.0.1
@@ -25,8 +25,8 @@ Examples:
 }
 
 export function clientCommand(terminal: Terminal): Command {
-  return withDays(localCommand('client', 'make a certificate for a program, where members ask for one'))
-    .argument('<name>', 'whose it is', nodeName)
+  return withDays(localCommand('client', 'issue a client certificate for mutual TLS'))
+    .argument('<name>', 'name of the client', nodeName)
     .addHelpText(
       'after',
       `

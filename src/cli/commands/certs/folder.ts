@@ -1,4 +1,4 @@
-/** What the commands around certificates share. The library that makes them is loaded with the first use: no other command pays for it. */
+/** Helpers shared by the certificate commands. The X.509 library is loaded lazily to keep other commands fast. */
 
 import { isIPv6 } from 'node:net';
 import path from 'node:path';
@@ -19,7 +19,7 @@ export interface LastingOptions extends FolderOptions {
 
 export function withFolder(command: Command): Command {
   return command
-    .option('--dir <directory>', 'folder of the CA (default: certs, beside the settings file)', filePath)
+    .option('--dir <directory>', 'directory of the CA (default: certs, next to the settings file)', filePath)
     .hook('preAction', (self) => {
       self.opts().dir ??= path.join(path.dirname(settingsFileOf(self)), 'certs');
     });
@@ -28,7 +28,7 @@ export function withFolder(command: Command): Command {
 export function withDays(command: Command): Command {
   return withFolder(command).option(
     '--days <number>',
-    'how long it is valid (default: 825, the most that all take)',
+    'validity in days (default: 825, the longest that all TLS clients accept)',
     positive,
   );
 }
@@ -38,7 +38,7 @@ export async function openFolder({ dir }: FolderOptions): Promise<CertificateFol
   return new Folder(dir);
 }
 
-/** @throws CommandError when there is no CA */
+/** @throws CommandError if there is no CA */
 export async function openAuthority(options: FolderOptions) {
   const folder = await openFolder(options);
   try {
@@ -48,25 +48,27 @@ export async function openAuthority(options: FolderOptions) {
   }
 }
 
-/** A name as settings take it. */
+/** Parses a name by the same rules as the settings file. */
 export function nodeName(text: string): string {
   if (!/^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$/.test(text))
-    throw new InvalidArgumentError('A name has letters, digits, ".", "_" and "-", and begins with a letter or digit.');
+    throw new InvalidArgumentError(
+      'A name may contain only letters, digits, ".", "_" and "-", and must start with a letter or digit.',
+    );
   return text;
 }
 
-/** One whose files are none of the folder's own. */
+/** Parses a member name, rejecting any whose files would overwrite the CA's or a client's files. */
 export function memberName(text: string): string {
   if (/^(ca$|client-)/i.test(text))
     throw new InvalidArgumentError(
-      `The files of the folder would be overwritten: certificates for "${text}" need another folder.`,
+      `A certificate for "${text}" would overwrite CA or client files: use another directory for it.`,
     );
   return nodeName(text);
 }
 
 export function host(text: string): string {
   if (!isHost(text) && !isIPv6(text))
-    throw new InvalidArgumentError('An address is a host name or an IP address, without a port.');
+    throw new InvalidArgumentError('Expected a host name or an IP address, without a port.');
   return text;
 }
 

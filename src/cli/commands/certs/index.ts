@@ -4,7 +4,7 @@ import { withSubcommands } from '../../subcommands.js';
 
 /** `quorate certs …` */
 export function certificateCommands(): Command {
-  return withSubcommands(localCommand('certs', 'make and look after certificates; no cluster is needed'), {
+  return withSubcommands(localCommand('certs', 'create and manage TLS certificates (works offline)'), {
     ca: async () => (await import('./authority.js')).authorityCommand,
     member: async () => (await import('./certify.js')).memberCertificateCommand,
     client: async () => (await import('./certify.js')).clientCommand,

@@ -5,14 +5,15 @@ import type { Terminal } from '../../terminal.js';
 import { type FolderOptions, openAuthority, withFolder } from './folder.js';
 
 export function rotateCommand(terminal: Terminal): Command {
-  return withFolder(localCommand('rotate-ca', 'replace the CA while the cluster runs'))
-    .option('--finish', 'trust the old CA no more')
+  return withFolder(localCommand('rotate-ca', 'rotate the CA without downtime'))
+    .option('--finish', 'complete the rotation: stop trusting the old CA')
     .addHelpText(
       'after',
       `
-First without --finish: a new CA signs from then on, and both are trusted. Then give every member a new certificate and the new ca.crt
-("quorate invite" or "quorate certs member"), and every program the new ca.crt, and a new certificate if it has one, in any order. When all
-have them, --finish, and the same once more.
+1. Run without --finish. A new CA signs from then on, and both CAs are trusted.
+2. In any order, give every member a new certificate and the new ca.crt ("quorate invite" or
+   "quorate certs member"), and give every client the new ca.crt, and a new certificate if it uses one.
+3. Run with --finish, then distribute the files once more.
 
 Example:
   quorate certs rotate-ca`,
@@ -21,18 +22,21 @@ Example:
       const { folder } = await openAuthority(options);
       const { isChanging } = folder;
       if (options.finish === true && !isChanging)
-        throw new CommandError('there is only one CA: begin without --finish', CommandExit.PRECONDITION);
+        throw new CommandError(
+          'no CA rotation is in progress: run this command without --finish first',
+          CommandExit.PRECONDITION,
+        );
       if (options.finish !== true && isChanging)
         throw new CommandError(
-          'there are two CAs already: end that with --finish when all members have new certificates',
+          'a CA rotation is already in progress: complete it with --finish once all members have new certificates',
           CommandExit.PRECONDITION,
         );
       await (options.finish ? folder.endChange() : folder.beginChange());
       const trusted = folder.file('ca.crt');
       answer(terminal, formatOf(command), { ca: trusted, authorities: options.finish ? 1 : 2 }, () =>
         options.finish
-          ? `${trusted} has only the new CA: give it to all members and programs`
-          : `${trusted} has both CAs, and the new one signs: now make new certificates for all members and for programs that have one, give it to all programs, and end with "quorate certs rotate-ca --finish"`,
+          ? `${trusted} now contains only the new CA: distribute it to all members and clients`
+          : `${trusted} now contains both CAs, and the new CA signs: issue new certificates for all members and for clients that use one, distribute this file to all clients, then run "quorate certs rotate-ca --finish"`,
       );
     });
 }

@@ -9,12 +9,12 @@ import type { Terminal } from '../../terminal.js';
 import { type FolderOptions, openFolder, withFolder } from './folder.js';
 
 export function showCommand(terminal: Terminal): Command {
-  return withFolder(localCommand('show', 'tell whose certificates are, until when they are valid, and what is wrong'))
-    .argument('[files...]', 'certificates in PEM form, or join files (default: all of the folder)')
+  return withFolder(localCommand('show', 'show the names, expiry dates and problems of certificates'))
+    .argument('[files...]', 'PEM certificates or join files (default: all certificates in the CA directory)')
     .addHelpText(
       'after',
       `
-The exit code is 4 when something is wrong with one of them.
+The exit code is 4 if any certificate has a problem.
 
 Examples:
   quorate certs show
@@ -27,7 +27,7 @@ Examples:
       const found = (files.length > 0 ? files : certificatesOf(options.dir)).map((file) => inspect(file, trusted));
       answer(terminal, formatOf(command), { certificates: found }, () => textOf(found));
       if (found.some(({ problems }) => problems.length > 0))
-        throw new CommandError('not all of these certificates are good', CommandExit.PRECONDITION);
+        throw new CommandError('some of these certificates have problems', CommandExit.PRECONDITION);
     });
 }
 
@@ -35,7 +35,7 @@ function certificatesOf(directory: string): string[] {
   const names = existsSync(directory) ? readdirSync(directory).filter((name) => name.endsWith('.crt')) : [];
   if (names.length === 0)
     throw new CommandError(
-      `there are no certificates in ${directory}: name files, or its folder with --dir`,
+      `no certificates found in ${directory}: specify files, or the CA directory with --dir`,
       CommandExit.NOT_FOUND,
     );
   return names.sort().map((name) => path.join(directory, name));
@@ -43,7 +43,7 @@ function certificatesOf(directory: string): string[] {
 
 function textOf(found: readonly Inspected[]): string {
   return table(
-    ['FILE', 'EXPIRES', 'NAMES', 'WRONG'],
+    ['FILE', 'EXPIRES', 'NAMES', 'PROBLEMS'],
     found.map(({ file, expires, names, problems }) => [
       file,
       expires.slice(0, 10),

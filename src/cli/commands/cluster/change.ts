@@ -1,4 +1,4 @@
-/** The commands that change who the members are. */
+/** Commands that change the cluster membership. */
 import type { Command } from 'commander';
 import { type Address, formatAddress } from '../../../base/address.js';
 import { callCommand } from '../../call.js';
@@ -12,13 +12,16 @@ interface Addresses {
 }
 
 export function addCommand(terminal: Terminal): Command {
-  return withAddresses(callCommand('add', 'add a member; it becomes a voter once it has caught up'))
+  return withAddresses(callCommand('add', 'add a member as a learner; it becomes a voter once it has caught up'))
     .argument('<name>', 'name of the new member')
-    .option('--stay-learner', 'do not make it a voter: it serves watches and reads, and its loss hurts nobody')
+    .option(
+      '--stay-learner',
+      'keep the member a non-voting learner: it serves reads and watches, and does not count toward quorum',
+    )
     .addHelpText(
       'after',
       `
-"quorate member --join" does the same and starts the member at once.
+"quorate member --join" adds and starts a member in one step.
 
 Example:
   quorate cluster add n4 --client 127.0.0.1:7104 --peer 127.0.0.1:7204`,
@@ -36,7 +39,7 @@ Example:
 }
 
 export function promoteCommand(terminal: Terminal): Command {
-  return callCommand('promote', 'make a learner a voter')
+  return callCommand('promote', 'promote a learner to a voter')
     .argument('<name>', 'name of the learner')
     .addHelpText('after', '\nExample:\n  quorate cluster promote n4')
     .action((name: string, _options: object, command: Command) =>
@@ -48,8 +51,8 @@ export function promoteCommand(terminal: Terminal): Command {
 }
 
 export function removeCommand(terminal: Terminal): Command {
-  return callCommand('remove', 'remove a member, also the leader or a dead one; it stops by itself')
-    .argument('<name>', 'name of the member, or its id if it has no name because it was never started')
+  return callCommand('remove', 'remove a member, even the leader or a failed member; a running member then shuts down')
+    .argument('<name>', 'name of the member, or its ID if it never started and so has no name')
     .addHelpText('after', '\nExample:\n  quorate cluster remove n3')
     .action((name: string, _options: object, command: Command) =>
       withClient(command, terminal, async ({ client, answer }) => {
@@ -60,13 +63,13 @@ export function removeCommand(terminal: Terminal): Command {
 }
 
 export function replaceCommand(terminal: Terminal): Command {
-  return withAddresses(callCommand('replace', 'let a new member take the place of another, in one change'))
-    .argument('<name>', 'name of the member that leaves')
-    .argument('<successor>', 'name of the new member; may be the same')
+  return withAddresses(callCommand('replace', 'replace a member with a new one in a single membership change'))
+    .argument('<name>', 'name of the member to replace')
+    .argument('<successor>', 'name of the new member; may be the same name')
     .addHelpText(
       'after',
       `
-The other leaves when the new member, started with "quorate member --join", has caught up.
+The old member is removed once the new member, started with "quorate member --join", has caught up.
 
 Example:
   quorate cluster replace n3 n4 --client 127.0.0.1:7104 --peer 127.0.0.1:7204`,
@@ -74,15 +77,15 @@ Example:
     .action((name: string, successor: string, options: Addresses, command: Command) =>
       withClient(command, terminal, async ({ client, answer }) => {
         const member = await client.cluster.replaceMember(name, { name: successor, ...texts(options) });
-        answer({ member, replaces: name }, () => `${successor} takes the place of ${name} once it has caught up`);
+        answer({ member, replaces: name }, () => `${successor} will replace ${name} once it has caught up`);
       }),
     );
 }
 
 function withAddresses(command: Command): Command {
   return command
-    .requiredOption('--client <address>', 'host:port where programs connect to it', address)
-    .requiredOption('--peer <address>', 'host:port where the other members connect to it', address);
+    .requiredOption('--client <address>', 'client address of the new member (host:port)', address)
+    .requiredOption('--peer <address>', 'peer address of the new member (host:port)', address);
 }
 
 function texts({ client, peer }: Addresses): { clientAddress: string; peerAddress: string } {

@@ -5,12 +5,16 @@ import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 
 export function compactCommand(terminal: Terminal): Command {
-  return callCommand('compact', 'forget old revisions; the newest version of every key stays')
-    .addArgument(new Argument('[revision]', 'forget what is older (default: the current revision)').argParser(positive))
+  return callCommand('compact', 'compact the revision history; the latest version of every key is kept')
+    .addArgument(
+      new Argument('[revision]', 'discard revisions older than this one (default: the current revision)').argParser(
+        positive,
+      ),
+    )
     .addHelpText(
       'after',
       `
-Reads at older revisions and watches that resume from them no longer work; config history is kept.
+After compaction, you cannot read at an older revision or resume a watch from one. Document history is kept.
 
 Examples:
   quorate cluster compact

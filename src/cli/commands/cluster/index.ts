@@ -4,17 +4,20 @@ import { withSubcommands } from '../../subcommands.js';
 
 /** `quorate cluster …` */
 export function clusterCommands(): Command {
-  return withSubcommands(callCommand('cluster', 'look after the cluster itself'), {
-    members: async () => (await import('./members.js')).membersCommand,
-    add: async () => (await import('./change.js')).addCommand,
-    promote: async () => (await import('./change.js')).promoteCommand,
-    remove: async () => (await import('./change.js')).removeCommand,
-    replace: async () => (await import('./change.js')).replaceCommand,
-    'transfer-leader': async () => (await import('./transfer-leader.js')).transferLeaderCommand,
-    restart: async () => (await import('./restart.js')).restartCommand,
-    wait: async () => (await import('./wait.js')).waitCommand,
-    upgrade: async () => (await import('./upgrade.js')).upgradeCommand,
-    compact: async () => (await import('./compact.js')).compactCommand,
-    'invalid-records': async () => (await import('./invalid-records.js')).invalidRecordsCommand,
-  });
+  return withSubcommands(
+    callCommand('cluster', 'manage cluster membership, leadership, rolling restarts, upgrades and compaction'),
+    {
+      members: async () => (await import('./members.js')).membersCommand,
+      add: async () => (await import('./change.js')).addCommand,
+      promote: async () => (await import('./change.js')).promoteCommand,
+      remove: async () => (await import('./change.js')).removeCommand,
+      replace: async () => (await import('./change.js')).replaceCommand,
+      'transfer-leader': async () => (await import('./transfer-leader.js')).transferLeaderCommand,
+      restart: async () => (await import('./restart.js')).restartCommand,
+      wait: async () => (await import('./wait.js')).waitCommand,
+      upgrade: async () => (await import('./upgrade.js')).upgradeCommand,
+      compact: async () => (await import('./compact.js')).compactCommand,
+      'invalid-records': async () => (await import('./invalid-records.js')).invalidRecordsCommand,
+    },
+  );
 }

@@ -54,7 +54,7 @@ async function remove({ client, answer }: Session, keys: true | readonly string[
   );
 }
 
-/** A list is limited in length, so this repeats until one has nothing more to delete. */
+/** The list of invalid records is limited in length, so this repeats until nothing is left to delete. */
 async function deleteUnusable(client: QuorateClient): Promise<string[]> {
   const all: string[] = [];
   for (;;) {

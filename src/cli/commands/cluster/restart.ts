@@ -17,17 +17,29 @@ interface Options {
 }
 
 export function restartCommand(terminal: Terminal): Command {
-  return callCommand('restart', 'restart or update the members one at a time, while the cluster goes on')
-    .argument('<program...>', 'after --: what restarts one member; {name} and {host} stand for its name and host')
+  return callCommand('restart', 'perform a rolling restart or upgrade, one member at a time')
+    .argument(
+      '<program...>',
+      "command that restarts one member, after --; {name} and {host} are replaced with the member's name and host",
+    )
     .option('--only <names>', 'restart only these members', list)
-    .option('--wait <duration>', 'how long a member may take to come back, and to catch up (default: 5m)', duration)
-    .option('--settle <duration>', 'how long all must be healthy before the next one (default: 2s)', duration)
-    .option('--dry-run', 'check the cluster and print what would be run')
+    .option(
+      '--wait <duration>',
+      'time allowed for a member to come back, and again to catch up (default: 5m)',
+      duration,
+    )
+    .option(
+      '--settle <duration>',
+      'how long all members must be healthy before the next restart (default: 2s)',
+      duration,
+    )
+    .option('--dry-run', 'check the cluster and print the commands without running them')
     .addHelpText(
       'after',
       `
-Learners go first, the leader last, after it has handed over. A member is restarted only while all are healthy; the first
-failure ends the command. The program runs on this machine, without a shell.
+Learners restart first. The leader restarts last, after transferring leadership. A member is restarted only
+while all members are healthy, and the first failure stops the rolling restart. The command runs on this host,
+without a shell.
 
 Examples:
   quorate cluster restart --dry-run -- systemctl restart quorate@{name}
@@ -45,10 +57,10 @@ Examples:
         await withObserver(settings, needed, async (observer) => {
           const { leader } = await observer.healthy(performance.now() + settings.timeoutMs);
           if (members.filter(({ learner }) => !learner).length < 3)
-            terminal.complain('warning: with fewer than three voters, calls wait while one of them restarts');
+            terminal.complain('warning: with fewer than three voters, requests block while a voter restarts');
           const order = inRestartOrder(chosen, leader?.memberId);
           if (options.dryRun) return showPlan(session, program, order);
-          // Changes nothing, but a caller who may not move the leader hears that now, and not at the last member.
+          // A no-op transfer, so that a missing permission fails now rather than at the last member.
           await observer.cluster.transferLeadership(leader?.name);
           const restarted = await rollingRestart(observer, program, options, terminal).run(order);
           session.answer({ restarted }, () => `restarted ${restarted.map(({ name }) => name).join(', ')}`);

@@ -4,8 +4,8 @@ import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 
 export function transferLeaderCommand(terminal: Terminal): Command {
-  return callCommand('transfer-leader', 'hand leadership to another member')
-    .argument('[name]', 'name of the member (default: the most up-to-date one)')
+  return callCommand('transfer-leader', 'transfer leadership to another member')
+    .argument('[name]', 'name of the new leader (default: the most up-to-date member)')
     .addHelpText(
       'after',
       `

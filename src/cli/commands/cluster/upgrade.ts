@@ -4,12 +4,13 @@ import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 
 export function upgradeCommand(terminal: Terminal): Command {
-  return callCommand('upgrade', 'after all members were updated: let them do what only the new version can')
+  return callCommand('upgrade', "raise the cluster's feature level after all members run the new version")
     .addHelpText(
       'after',
       `
-Until then all members do as the old version does, and you can go back to it; afterwards an older version
-is refused. Without this command it happens by itself a day after the last member was updated.
+Until the feature level is raised, members behave like the old version and you can downgrade. Afterward, the
+cluster rejects older versions. Without this command, the feature level is raised automatically one day after
+the last member was upgraded.
 
 Example:
   quorate cluster upgrade`,
@@ -17,7 +18,7 @@ Example:
     .action((_options: object, command: Command) =>
       withClient(command, terminal, async ({ client, answer }) => {
         const { level } = await client.cluster.upgrade();
-        answer({ level }, () => `the cluster has level ${level}`);
+        answer({ level }, () => `the cluster is at feature level ${level}`);
       }),
     );
 }

@@ -7,15 +7,19 @@ import { withObserver } from '../../rolling/observer.js';
 import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 
-/** So often it asks again who the members are: one that is being replaced never comes back. */
+/** How often the member list is refreshed. A member that is being replaced never comes back. */
 const roundMs = 3_000;
 
 export function waitCommand(terminal: Terminal): Command {
-  return callCommand('wait', 'wait until all members answer, follow one leader and have caught up')
+  return callCommand(
+    'wait',
+    'wait until the cluster is healthy: all members respond, follow one leader and have caught up',
+  )
     .addHelpText(
       'after',
       `
-For scripts that restart machines themselves. After --timeout it says what is wrong, and the exit code is 5.
+Use this in scripts that restart hosts. If --timeout expires, the command reports the problem and exits with
+code 5.
 
 Example:
   quorate cluster wait --timeout 5m`,

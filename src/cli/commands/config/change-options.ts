@@ -1,4 +1,4 @@
-/** Options that every change of a document takes. */
+/** Options shared by all commands that change a document. */
 import type { Command } from 'commander';
 import { count } from '../../parse.js';
 import type { Session } from '../../session.js';
@@ -16,7 +16,7 @@ export function addChangeOptions(command: Command): Command {
   return addPublishOptions(
     command.option(
       '--if-version <n>',
-      'only if this is the current version; 0: only if there is no such document',
+      'compare-and-swap: apply only if this is the current version; 0 means the document must not exist',
       count,
     ),
   );
@@ -24,17 +24,17 @@ export function addChangeOptions(command: Command): Command {
 
 export function addPublishOptions(command: Command): Command {
   return addAuthorOptions(command)
-    .option('--replace', 'take back a release that has the document')
-    .option('--again', 'also a content that the guard of a release has taken back');
+    .option('--replace', 'abort any open canary release of the document')
+    .option('--again', 'allow content that canary analysis has already rolled back');
 }
 
 export function addAuthorOptions(command: Command): Command {
   return command
-    .option('--author <name>', 'who makes the change (default: the user)')
-    .option('--comment <text>', 'why');
+    .option('--author <name>', 'author to record in the history (default: the current user)')
+    .option('--comment <text>', 'comment to record in the history');
 }
 
-/** What to send: the user's name stands in for an absent author. */
+/** Builds the request options. The author defaults to the current user. */
 export async function changeOptions(options: ChangeOptions, ownName: Session['ownName']) {
   return {
     author: options.author ?? (await ownName()),

@@ -8,12 +8,12 @@ import { addContentOptions, type ContentOptions, changeOf, givenContent } from '
 import { mergedText, warnOfSpringDifferences } from './layering.js';
 
 export function checkCommand(terminal: Terminal): Command {
-  const command = callCommand('check', 'try a value against layers and schemas, and publish nothing');
+  const command = callCommand('check', 'validate a value against layers and schemas without publishing it');
   return addContentOptions(command.argument('<document>', 'namespace/key', documentName))
     .addHelpText(
       'after',
       `
-If the value, or a document that builds on it, would not fit, the exit code is 4.
+The exit code is 4 if the value, or a document that uses it as a layer, would be invalid.
 
 Example:
   quorate config check prod/web/limits.json --file limits.json`,
@@ -22,7 +22,7 @@ Example:
       const content = await givenContent(name, value, options, terminal);
       await withClient(self, terminal, async ({ client, answer }) => {
         const { merged } = await client.config.check([await changeOf(client.config, name, content, terminal)]);
-        answer({ ...name, merged }, () => `${fullName(name)} would be taken${mergedText(name, merged)}`);
+        answer({ ...name, merged }, () => `${fullName(name)} would be accepted${mergedText(name, merged)}`);
         warnOfSpringDifferences(merged, terminal);
       });
     });

@@ -1,4 +1,4 @@
-/** How commands take the content of a document. */
+/** Options for supplying the content of a document. */
 import { type Command, Option } from 'commander';
 import { contentTypeFor } from '../../../base/content-type.js';
 import type { ConfigClient, ConfigDocument, PublishChange } from '../../../client/index.js';
@@ -26,25 +26,28 @@ export interface GivenContent extends Pick<ContentOptions, 'secret' | 'contentTy
 
 export function addContentOptions(command: Command): Command {
   return command
-    .argument('[value]', 'the value; - reads it from standard input')
-    .option('--file <file>', 'take the value from a file', filePath)
-    .option('--secret', 'keep it sealed, and its later versions too; without a value it is asked for')
+    .argument('[value]', 'the value, or - to read it from standard input')
+    .option('--file <file>', 'read the value from a file', filePath)
+    .option('--secret', 'encrypt this version and all later versions; prompts for the value if none is given')
     .option(
       '--content-type <type>',
-      "such as application/json; '' removes it (default: the existing type, or for a new document that of its extension)",
+      "media type, such as application/json; '' removes it (default: the existing type, or inferred from the extension of a new document)",
     )
     .addOption(
-      new Option('--part <part>', 'what the value is of a layered document; whole ends the layering').choices([
-        'own',
-        'whole',
-      ]),
+      new Option(
+        '--part <part>',
+        'for a layered document: "own" sets its overrides; "whole" sets the entire value and removes the layers',
+      ).choices(['own', 'whole']),
     )
     .addOption(encodingOption('the value'))
-    .option('--to-utf8', 'convert to UTF-8 if the encoding is evident, as from a byte order mark or an XML declaration')
+    .option(
+      '--to-utf8',
+      'convert to UTF-8 if the encoding can be detected, for example from a byte order mark or an XML declaration',
+    )
     .addOption(strictOption());
 }
 
-/** Reads the value and converts it, if asked to. */
+/** Reads the value, and converts it to UTF-8 if requested. */
 export async function givenContent(
   name: DocumentName,
   value: string | undefined,
@@ -62,9 +65,9 @@ export async function givenContent(
   const given = typed ? Buffer.from(typed) : await bytesOf(value, file, terminal);
   const put = options.toUtf8 || encoding ? toUtf8(file ?? 'the value', given, encoding) : given;
   if (isAlsoUtf8(given, encoding))
-    terminal.complain(`warning: the value is also valid UTF-8; if it is not ${encoding}, leave out --encoding`);
+    terminal.complain(`warning: the value is also valid UTF-8; if it is not ${encoding}, omit --encoding`);
   if (secret && /^[^\n]+\n$/.test(Buffer.from(put).toString()))
-    terminal.complain('warning: the line break at its end is part of the secret; echo adds one, printf does not');
+    terminal.complain('warning: the trailing newline is part of the secret; echo adds one, printf does not');
   return { put, secret, contentType, part, strict };
 }
 
@@ -100,14 +103,17 @@ export async function bytesOf(
   terminal: Terminal,
 ): Promise<Uint8Array> {
   if (file !== undefined) {
-    if (value !== undefined) throw new CommandError('give either a value or --file, not both', CommandExit.USAGE);
+    if (value !== undefined) throw new CommandError('specify either a value or --file, not both', CommandExit.USAGE);
     try {
       return terminal.readFile(file);
     } catch (error) {
-      throw new CommandError(`${file} cannot be read: ${(error as Error).message}`, CommandExit.USAGE);
+      throw new CommandError(`cannot read ${file}: ${(error as Error).message}`, CommandExit.USAGE);
     }
   }
   if (value === undefined)
-    throw new CommandError('give the value as an argument, with --file, or - for standard input', CommandExit.USAGE);
+    throw new CommandError(
+      'missing value: pass it as an argument, with --file, or as - to read standard input',
+      CommandExit.USAGE,
+    );
   return value === '-' ? terminal.readInput() : Buffer.from(value, 'utf8');
 }

@@ -8,7 +8,7 @@ import { addProposingOptions, hasTerms, propose, type TermOptions } from './prop
 import { concludeWait, waitOption } from './uptake-text.js';
 
 export function deleteCommand(terminal: Terminal): Command {
-  const command = callCommand('delete', 'delete a document; its history stays').addArgument(
+  const command = callCommand('delete', 'delete a document; its history is kept').addArgument(
     new Argument('<document>', 'namespace/key').argParser(documentName),
   );
   return addProposingOptions(addChangeOptions(command))

@@ -16,18 +16,18 @@ interface DiffOptions {
   readonly to?: number;
 }
 
-/** undefined stands for "before the first version". */
+/** One side of a diff. Undefined represents the state before the first version. */
 type Side = ConfigDocument | undefined;
 
 export function diffCommand(terminal: Terminal): Command {
   return callCommand('diff', 'compare two versions of a document, line by line')
     .addArgument(new Argument('<document>', 'namespace/key').argParser(documentName))
-    .option('--from <version>', 'the older side (default: the version before --to)', positive)
-    .option('--to <version>', 'the newer side (default: the newest version)', positive)
+    .option('--from <version>', 'old version (default: the version before --to)', positive)
+    .option('--to <version>', 'new version (default: the latest version)', positive)
     .addHelpText(
       'after',
       `
-The exit code does not tell whether the versions differ.
+The exit code does not indicate whether the versions differ.
 
 Examples:
   quorate config diff prod/app.json
@@ -63,7 +63,7 @@ async function sides(client: QuorateClient, name: DocumentName, options: DiffOpt
   return [from === 0 ? undefined : await version(client, name, from), to];
 }
 
-/** What was taken back was never the one before. */
+/** Returns the previous stable version, skipping versions whose canary release was never promoted. */
 async function versionBefore(client: QuorateClient, { name, version }: ConfigDocument): Promise<number> {
   const older = await client.config.history(name, { beforeVersion: version, withoutValues: true });
   return older.find(({ release }) => !release)?.version ?? version - older.length - 1;
@@ -75,7 +75,7 @@ async function newest(client: QuorateClient, name: DocumentName): Promise<Config
   return document;
 }
 
-/** From the history, which also knows versions that are deletions. */
+/** Reads from the history, because it also contains the versions that are deletions. */
 async function version(client: QuorateClient, name: DocumentName, wanted: number): Promise<ConfigDocument> {
   const [document] = await client.config.history(name, { limit: 1, beforeVersion: wanted + 1 });
   if (document?.version !== wanted) throw notFound(name, wanted);

@@ -26,22 +26,23 @@ interface EditOptions extends ChangeOptions, TermOptions {
 interface Draft {
   readonly name: DocumentName;
   readonly before: ConfigDocument | undefined;
-  /** What the editor was given. */
+  /** The content that the editor was opened with. */
   readonly old: Uint8Array | undefined;
   readonly contentType: string;
   readonly file: string;
 }
 
 export function editCommand(terminal: Terminal): Command {
-  const command = callCommand('edit', 'change a document in your editor, or write a new one')
+  const command = callCommand('edit', 'edit or create a document in your editor')
     .argument('<document>', 'namespace/key', documentName)
-    .option('--content-type <type>', 'such as application/json (default: as before)');
+    .option('--content-type <type>', 'media type, such as application/json (default: the existing type)');
   return addProposingOptions(addPublishOptions(command))
     .addHelpText(
       'after',
       `
-The editor is $VISUAL, $EDITOR or vi. When it ends, the difference is shown and a comment is asked for. If somebody else
-has changed the document meanwhile, nothing is published (exit code 4) and your text is kept in a file.
+The editor is $VISUAL, $EDITOR or vi. When it exits, the command shows a diff and prompts for a comment. If
+someone else changed the document in the meantime, nothing is published (exit code 4) and your edits are saved
+to a file.
 
 Examples:
   quorate config edit prod/db/url
@@ -56,7 +57,7 @@ Examples:
           await publish(draft, await edit(draft, terminal), options, session, terminal);
           discard();
         } catch (error) {
-          if (changedValue(draft)) terminal.complain(`your text is kept in ${draft.file}`);
+          if (changedValue(draft)) terminal.complain(`your edits are saved in ${draft.file}`);
           else discard();
           throw error;
         }
@@ -64,7 +65,7 @@ Examples:
     );
 }
 
-/** In a folder that only the user can open, and named so that the editor knows the syntax. */
+/** Creates the draft in a private directory, with a file extension that enables syntax highlighting. */
 function newDraft({ name, before, old }: Pick<Draft, 'name' | 'before' | 'old'>, options: EditOptions): Draft {
   if (before) checkHasValue(before);
   const contentType = options.contentType ?? before?.contentType ?? contentTypeFor(name.key);
@@ -103,14 +104,15 @@ async function edit(draft: Draft, terminal: Terminal): Promise<Uint8Array | unde
 async function runEditor(file: string, { environment, interactive }: Terminal): Promise<void> {
   const isWindows = process.platform === 'win32';
   const editor = environment.VISUAL || environment.EDITOR || (interactive && (isWindows ? 'notepad' : 'vi'));
-  if (!editor) throw new CommandError('there is no terminal for an editor: set EDITOR, or use "quorate config put"');
-  // As with Git, the variable is a command line of the user's own. The file's name is no part of it.
+  if (!editor)
+    throw new CommandError('cannot open an editor without a terminal: set EDITOR, or use "quorate config put"');
+  // As in Git, the variable is a shell command. The file name is passed as an argument, never interpolated.
   const code = isWindows
     ? await runInForeground('cmd', ['/c', ...editor.split(' '), file], environment)
     : await runInForeground('/bin/sh', ['-c', `exec ${editor} "$1"`, 'sh', file], environment);
   if (code !== 0)
     throw new CommandError(
-      `the editor ${editor} ended with ${code}, so nothing was changed; VISUAL or EDITOR names another`,
+      `the editor ${editor} exited with code ${code}, so nothing was changed; set VISUAL or EDITOR to use another editor`,
     );
 }
 
@@ -128,7 +130,7 @@ async function publish(
   if (!session.format && !before?.secret) terminal.write(`${diffText(difference(old, value), terminal)}\n`);
   const strange = strangeEncoding(value);
   if (strange !== undefined) terminal.complain(`warning: the value ${strange}`);
-  const comment = options.comment ?? (await terminal.ask('Comment (Enter publishes, Ctrl-C does not): ', 'shown'));
+  const comment = options.comment ?? (await terminal.ask('Comment (Enter to publish, Ctrl-C to cancel): ', 'shown'));
   const content = { contentType, part: before?.layers && ('own' as const) };
   if (hasTerms(options))
     return propose(session, [{ name, put: value, ...content, ifVersion }], { ...options, comment });

@@ -14,20 +14,21 @@ import { bareLine } from '../../saved-text.js';
 import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 
-/** Linux starts no program with a longer `NAME=value` (MAX_ARG_STRLEN). */
+/** The longest `NAME=value` that Linux allows in a process environment (MAX_ARG_STRLEN). */
 const mostVariableBytes = 128 * 1024 - 1;
 
 export function envCommand(terminal: Terminal): Command {
   return callCommand('env', 'run a program with documents as its environment variables')
     .usage('[options] <prefix> [-- program [arguments...]]')
     .argument('<prefix>', 'namespace or namespace/prefix', documentFolder)
-    .argument('[program...]', 'and its arguments, after --; without one the variables are printed for a shell')
+    .argument('[program...]', 'program and arguments, after --; if omitted, the variables are printed as shell exports')
     .addOption(consumerOption())
     .addHelpText(
       'after',
       `
-The document db/url below the prefix becomes DB_URL; two that give one name are refused. They are read once, at one
-revision, and replace inherited variables, PATH too. The exit code is the program's.
+The document db/url under the prefix becomes DB_URL. It is an error if two documents map to the same name. The
+documents are read once, at a single revision, and override inherited variables, including PATH. The command
+exits with the program's exit code.
 
 Examples:
   quorate config env prod -- node server.js
@@ -53,22 +54,22 @@ async function variablesBelow(config: ConfigClient, { namespace, key }: Document
       .toUpperCase()
       .replace(/\W|^(?=\d|$)/g, '_');
     const other = found.get(name);
-    if (other) throw new CommandError(`${other.name} and ${document.name} both give ${name}: rename one of them`);
+    if (other) throw new CommandError(`${other.name} and ${document.name} both map to ${name}: rename one of them`);
     found.set(name, document);
   }
   if (found.size === 0)
     throw new CommandError(
-      `there are no documents below ${namespace}/${key}; see "quorate config ${key === '' ? 'namespaces' : `list ${namespace}`}"`,
+      `no documents found under ${namespace}/${key}; see "quorate config ${key === '' ? 'namespaces' : `list ${namespace}`}"`,
       CommandExit.NOT_FOUND,
     );
   return Object.fromEntries([...found].map(([name, document]) => [name, textOf(name, document)]));
 }
 
 function textOf(variable: string, { name, value }: ConfigDocument): string {
-  const refused = (why: string) => new CommandError(`${name} cannot be a variable: it ${why}`);
+  const refused = (why: string) => new CommandError(`${name} cannot be an environment variable: it ${why}`);
   const { text, problem } = readPeopleText(value);
   if (problem !== undefined) throw refused(problem);
-  if (text.includes('\0')) throw refused('has a zero byte');
+  if (text.includes('\0')) throw refused('contains a NUL byte');
   if (Buffer.byteLength(`${variable}=${text}`) > mostVariableBytes) throw refused('is larger than 128 KiB');
   return bareLine(text);
 }

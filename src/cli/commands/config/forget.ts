@@ -5,13 +5,14 @@ import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 
 export function forgetCommand(terminal: Terminal): Command {
-  return callCommand('redact', 'empty an older version, such as a secret that was published in the open')
+  return callCommand('redact', 'erase the value of an old version, such as a secret that was published in plain text')
     .argument('<document>', 'namespace/key', documentName)
-    .requiredOption('--version <n>', 'the version; not one that is in force', positive)
+    .requiredOption('--version <n>', 'version to redact; it must not be in use', positive)
     .addHelpText(
       'after',
       `
-It cannot be undone, and is for administrators. History goes on showing who published the version, and when.
+This cannot be undone, and requires an administrator. The history still shows who published the version and
+when.
 
 Example:
   quorate config redact prod/db/url --version 1`,
@@ -19,9 +20,9 @@ Example:
     .action((name: DocumentName, { version }: { version: number }, command: Command) =>
       withClient(command, terminal, async ({ client, answer }) => {
         const forgotten = await client.config.forget(name, version);
-        answer({ ...name, ...forgotten }, () => `${name.namespace}/${name.key}: version ${version} is forgotten`);
+        answer({ ...name, ...forgotten }, () => `${name.namespace}/${name.key}: version ${version} is redacted`);
         terminal.complain(
-          'warning: older revisions have it until "quorate cluster compact", the members\' files for longer, and backups for good: change the secret itself',
+          'warning: the value remains in older revisions until "quorate cluster compact", in the members\' data files for longer, and in backups permanently: rotate the secret',
         );
       }),
     );

@@ -14,9 +14,9 @@ import { type SourceFlags, showSource } from './layering.js';
 export function getCommand(terminal: Terminal): Command {
   return callCommand('get', 'print the value of a document, byte for byte')
     .addArgument(new Argument('<document>', 'namespace/key').argParser(documentName))
-    .option('--version <n>', 'an older version', positive)
+    .option('--version <n>', 'print this version instead of the current one', positive)
     .addOption(new RenamedOption('--overrides', '--own', 'print only the overrides of a layered document'))
-    .addOption(new Option('--origins', 'of a layered document: where each value came from').conflicts('own'))
+    .addOption(new Option('--origins', 'show which layer each value of a layered document comes from').conflicts('own'))
     .addOption(consumerOption())
     .addHelpText(
       'after',
@@ -35,7 +35,7 @@ Examples:
         if (options.own || options.origins) return showSource(document, options, session, terminal);
         if (format) return answer(revealedJson(document), String);
         writeContent(terminal, document.value);
-        // A person's prompt should begin on its own line; programs get the bytes and nothing else.
+        // In a terminal, end with a newline so that the shell prompt starts on its own line. Pipes get the exact bytes.
         if (terminal.interactive && document.value.at(-1) !== 10) terminal.write('\n');
       }),
     );

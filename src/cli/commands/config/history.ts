@@ -16,11 +16,11 @@ interface HistoryOptions {
 }
 
 export function historyCommand(terminal: Terminal): Command {
-  return callCommand('history', 'show the versions of a document, newest first')
+  return callCommand('history', 'show the version history of a document, newest first')
     .addArgument(new Argument('<document>', 'namespace/key').argParser(documentName))
-    .option('--limit <n>', 'at most this many versions, up to 100 (default: all that are kept)', positive)
-    .option('--before <version>', 'only versions below this one', positive)
-    .option('--values', 'also the values')
+    .option('--limit <n>', 'maximum number of versions, up to 100 (default: all retained versions)', positive)
+    .option('--before <version>', 'show only versions older than this one', positive)
+    .option('--values', 'include the values')
     .addHelpText(
       'after',
       `
@@ -55,7 +55,7 @@ Examples:
               document.contentType,
               options.values || document.sha256 === '' ? valuePreview(document) : document.sha256.slice(0, 12),
               ...(isLayered ? [layersText(document.layers ?? [])] : []),
-              releases.get(document.release) ?? 'for all',
+              releases.get(document.release) ?? 'stable',
             ]),
           ),
         );
@@ -63,7 +63,7 @@ Examples:
     );
 }
 
-/** By id. Asked for only if a version is not for all. */
+/** Returns the status of each release, keyed by ID. Skips the request if all versions are stable. */
 async function releaseTexts(
   config: ConfigClient,
   { namespace, key }: DocumentName,

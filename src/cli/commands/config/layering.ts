@@ -1,4 +1,4 @@
-/** What the commands share that publish or show layered documents. */
+/** Helpers for commands that publish or show layered documents. */
 
 import { Option } from 'commander';
 import { QuorateError } from '../../../base/errors.js';
@@ -15,7 +15,7 @@ export function layersText(layers: readonly Layer[]): string {
   return layers.map(({ namespace, key, version }) => `${namespace}/${key}@${version}`).join(', ');
 }
 
-/** Further lines for the answer to a publication of this document. */
+/** Returns extra output lines that list the documents that a publish has re-merged. */
 export function mergedText({ namespace, key }: DocumentName, merged: readonly Merged[] = []): string {
   return merged
     .filter(({ name, removed }) => name !== `${namespace}/${key}` || removed.length > 0)
@@ -69,7 +69,7 @@ export async function showSource(
   else writeContent(terminal, terminal.interactive ? `${source.own.trimEnd()}\n` : source.own);
 }
 
-/** The document as people write it: of a layered one, the own part. */
+/** Returns the editable content of a document. For a layered document, that is its overrides. */
 export async function asWritten(
   document: ConfigDocument | undefined,
   { client }: Session,

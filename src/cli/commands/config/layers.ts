@@ -18,19 +18,23 @@ interface LayersOptions extends ChangeOptions, TermOptions {
 }
 
 export function layersCommand(terminal: Terminal): Command {
-  const command = callCommand('layers', 'show or set the documents that a document builds on')
+  const command = callCommand('layers', 'show or set the layers that a document inherits from')
     .argument('<document>', 'namespace/key', documentName)
-    .argument('[layers...]', 'namespace/key of each, the lowest first', (text, before: DocumentName[] = []) => [
-      ...before,
-      documentName(text),
-    ])
-    .option('--none', 'end the layering; the document keeps its value')
-    .addOption(mergeOption('merge by JSON Merge Patch, or as Spring ranks separate files').conflicts('none'));
+    .argument(
+      '[layers...]',
+      'namespace/key of each layer, lowest priority first',
+      (text, before: DocumentName[] = []) => [...before, documentName(text)],
+    )
+    .option('--none', 'remove all layers; the document keeps its merged value')
+    .addOption(
+      mergeOption("merge rules: JSON Merge Patch, or Spring's precedence for separate files").conflicts('none'),
+    );
   return addProposingOptions(addChangeOptions(command))
     .addHelpText(
       'after',
       `
-What the document had becomes its own part, which lies on top. It is merged anew whenever one of its layers is published.
+The document's existing content becomes its overrides, which take precedence over all layers. The document is
+merged again whenever one of its layers is published.
 
 Examples:
   quorate config layers prod/web/app.yaml base/defaults.yaml env/eu.yaml
@@ -39,7 +43,7 @@ Examples:
   quorate config get prod/web/app.yaml --origins`,
     )
     .action((name: DocumentName, layers: DocumentName[], options: LayersOptions, self: Command) => {
-      if (options.none && layers.length > 0) self.error('error: give either layers or --none, not both');
+      if (options.none && layers.length > 0) self.error('error: specify either layers or --none, not both');
       return withClient(self, terminal, (session) =>
         layers.length > 0 || options.none || options.merge ? set(name, layers, options, session) : show(name, session),
       );
@@ -85,7 +89,7 @@ async function set(
   warnOfSpringDifferences(published.merged, session);
 }
 
-/** Only a document whose name tells no format takes that of its layer. */
+/** Infers the content type from the key's extension, falling back to the layer's content type. */
 async function typeOf({ key }: DocumentName, layer: DocumentName | undefined, config: ConfigClient): Promise<string> {
   if (declaredFormat({ key, contentType: '' })) return contentTypeFor(key);
   return layer ? (await config.get(layer))?.contentType || contentTypeFor(layer.key) : '';

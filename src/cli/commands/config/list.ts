@@ -8,9 +8,9 @@ import { table } from '../../table.js';
 import { hint, type Terminal } from '../../terminal.js';
 
 export function listCommand(terminal: Terminal): Command {
-  return callCommand('list', 'list the documents of a namespace')
-    .addArgument(new Argument('<prefix>', 'namespace, or namespace/beginning-of-key').argParser(documentPrefix))
-    .option('--values', 'with --json: also the values')
+  return callCommand('list', 'list the documents in a namespace')
+    .addArgument(new Argument('<prefix>', 'namespace, or namespace/key-prefix').argParser(documentPrefix))
+    .option('--values', 'include the values (with --json)')
     .addHelpText(
       'after',
       `
@@ -35,7 +35,8 @@ Examples:
             ]),
           ),
         );
-        if (documents.length === 0) hint(terminal, '"quorate config namespaces" shows where there are documents');
+        if (documents.length === 0)
+          hint(terminal, '"quorate config namespaces" lists the namespaces that contain documents');
       }),
     );
 }

@@ -9,8 +9,8 @@ import type { Terminal } from '../../terminal.js';
 import { mergeOption } from './layering.js';
 
 export function namespaceCommand(terminal: Terminal): Command {
-  return callCommand('namespace', 'show or change what holds for all documents of a namespace')
-    .argument('<namespace>', 'such as prod', namespaceName)
+  return callCommand('namespace', 'show or change the settings of a namespace')
+    .argument('<namespace>', 'name of the namespace, such as prod', namespaceName)
     .addOption(
       new RenamedOption(
         '--check-syntax',
@@ -19,12 +19,16 @@ export function namespaceCommand(terminal: Terminal): Command {
       ),
     )
     .addOption(new RenamedOption('--no-check-syntax', '--no-check-form', 'accept any value if no schema applies'))
-    .option('--approvals <n>', 'every change needs the approval of so many other people; 0: of none', count)
-    .addOption(mergeOption('the merge rules of documents that get their first layers from now on'))
+    .option(
+      '--approvals <n>',
+      'number of approvals from other people that each change requires; 0 disables review',
+      count,
+    )
+    .addOption(mergeOption('default merge rules for documents that become layered from now on'))
     .addHelpText(
       'after',
       `
-Only administrators change the settings. Documents that are there stay as they are.
+Only administrators can change the settings. Existing documents are not affected.
 
 Examples:
   quorate config namespace staging --check-syntax

@@ -9,7 +9,8 @@ export function namespacesCommand(terminal: Terminal): Command {
     .addHelpText(
       'after',
       `
-A namespace is not made or deleted: it is there while something is in it. Only what you may read is counted.
+Namespaces are not created or deleted explicitly: a namespace exists as long as it contains something. The
+counts include only what you have permission to read.
 
 Example:
   quorate config namespaces`,
@@ -24,7 +25,7 @@ Example:
           ),
         );
         if (namespaces.length === 0)
-          hint(terminal, 'the first document makes one: quorate config put prod/db/url postgres://db');
+          hint(terminal, 'publish a document to create a namespace: quorate config put prod/db/url postgres://db');
       }),
     );
 }

@@ -16,13 +16,13 @@ interface PullOptions {
 }
 
 export function pullCommand(terminal: Terminal): Command {
-  return withFolderArguments(callCommand('pull', 'write documents into a folder, a file each'))
-    .option('--delete', 'also delete the files of documents that were deleted')
+  return withFolderArguments(callCommand('pull', 'download documents into a directory, one file per document'))
+    .option('--delete', 'also delete the files of deleted documents')
     .addHelpText(
       'after',
       `
-A file that you have changed is never overwritten; if its document has changed too, the exit code is 4. To drop your
-change, delete the file and pull again. "quorate config push" publishes it.
+Files that you have changed are never overwritten. If the document has also changed, the exit code is 4. To
+discard your change, delete the file and pull again. To publish it, use "quorate config push".
 
 Examples:
   quorate config pull conf prod
@@ -48,12 +48,12 @@ Examples:
         )
           hint(
             terminal,
-            `${directory} is the folder, and gets all namespaces; for one alone: quorate config pull FOLDER ${shellWord(directory)}`,
+            `${directory} was taken as the directory, and receives all namespaces; to pull one namespace: quorate config pull DIRECTORY ${shellWord(directory)}`,
           );
         const conflicts = changes.filter(({ action }) => action === 'conflict').length;
         if (conflicts > 0)
           throw new CommandError(
-            `${counted(conflicts, 'document')} changed on both sides: move your file away, pull again, and merge the two`,
+            `${counted(conflicts, 'document')} changed both locally and in the cluster: move your file away, pull again, and merge the two`,
             CommandExit.PRECONDITION,
           );
       }),
@@ -66,7 +66,7 @@ function decide(
 ): Omit<Change, 'name'> {
   if (!file) return { action: 'add' };
   if (!documentChanged) return { action: 'keep', note: 'not pushed yet' };
-  if (fileChanged) return { action: 'conflict', note: 'your file stays' };
+  if (fileChanged) return { action: 'conflict', note: 'your file is kept' };
   if (document) return { action: 'change' };
   return options.delete
     ? { action: 'delete' }
@@ -75,7 +75,7 @@ function decide(
 
 async function carryOut(due: readonly Differing[], { folder, base }: Comparison, directory: string): Promise<void> {
   try {
-    // Backwards, `a/b` comes before `a`: the folder gets the plain name.
+    // In reverse order, `a/b` is written before `a`, so the directory gets the plain name.
     for (const { name, document } of due.toReversed()) {
       if (document) await folder.write(name, document.value);
       else folder.remove(name);

@@ -16,15 +16,16 @@ interface Options {
 
 export function purgeCommand(terminal: Terminal): Command {
   return callCommand('purge', 'remove the history of deleted documents and free their quota')
-    .argument('<documents>', 'a namespace, a folder such as prod/jobs/, or one document', documentPrefix)
-    .option('--older-than <duration>', 'only documents that were deleted at least this long ago', duration)
-    .option('--dry-run', 'count, and remove nothing')
-    .option('-y, --yes', 'do not ask for confirmation; required without a terminal')
+    .argument('<documents>', 'a namespace, a prefix such as prod/jobs/, or one document', documentPrefix)
+    .option('--older-than <duration>', 'purge only documents that were deleted at least this long ago', duration)
+    .option('--dry-run', 'count what would be purged, without removing it')
+    .option('-y, --yes', 'skip the confirmation prompt; required without a terminal')
     .addHelpText(
       'after',
       `
-It cannot be undone, and is for administrators. Documents that exist, or that an open release or proposal names, are skipped.
-Version numbers are never reused: new documents of the namespace start above every purged version.
+This cannot be undone, and requires an administrator. Documents that still exist, or that are part of an open
+release or proposal, are skipped. Version numbers are never reused: new documents in the namespace start above
+every purged version.
 
 Examples:
   quorate config purge prod --older-than 30d --dry-run

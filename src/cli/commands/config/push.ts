@@ -38,24 +38,24 @@ interface Pushed extends Change, Differing {
 }
 
 export function pushCommand(terminal: Terminal): Command {
-  const command = withFolderArguments(callCommand('push', 'publish the files of a folder that have changed'))
+  const command = withFolderArguments(callCommand('push', 'publish the changed files in a directory'))
     .option('--delete', 'also delete the documents whose files were deleted')
-    .option('--diff', 'show the lines that change (default: at a terminal, and with --dry-run)')
-    .option('--yes', 'do not ask at a terminal')
-    .option('--force', 'your changes win in conflicts; also needed for another cluster or prefix than that of the pull')
+    .option('--diff', 'show a diff (default in a terminal and with --dry-run)')
+    .option('--yes', 'skip the confirmation prompt')
+    .option(
+      '--force',
+      'overwrite conflicting changes in the cluster; also required to push to a different cluster or prefix than you pulled from',
+    )
     .addOption(strictOption())
     .addOption(encodingOption('files that are not UTF-8').conflicts('verbatim'))
-    .option(
-      '--verbatim',
-      'keep what editors add: byte order marks, UTF-16, CRLF, a newline after a value that had none',
-    );
+    .option('--verbatim', 'keep what editors add: byte order marks, UTF-16, CRLF and trailing newlines');
   return addProposingOptions(addPublishOptions(command))
     .addHelpText(
       'after',
       `
-It first shows what would change. If one of those documents has changed in the cluster since the pull, nothing is
-published and the exit code is 4. Hidden files, backups of editors and links are left out.
-Files that do not parse or are not UTF-8 get a warning on standard error. With --strict nothing is published then.
+The command first shows what would change. If any of those documents has changed in the cluster since the pull,
+nothing is published and the exit code is 4. Hidden files, editor backups and symlinks are skipped.
+Files that do not parse or are not UTF-8 cause a warning on standard error. With --strict, they stop the push.
 
 Examples:
   quorate config push conf --comment "raise limits"
@@ -64,7 +64,10 @@ Examples:
     )
     .action((directory: string, prefix: DocumentName | undefined, options: PushOptions, self: Command) => {
       if (!existsSync(directory))
-        throw new CommandError(`there is no folder ${directory}: "quorate config pull" makes one`, CommandExit.USAGE);
+        throw new CommandError(
+          `directory ${directory} does not exist: create it with "quorate config pull"`,
+          CommandExit.USAGE,
+        );
       return withClient(self, terminal, (session) => push(directory, prefix, options, session, terminal));
     });
 }
@@ -98,10 +101,10 @@ async function push(
     try {
       await publish(due, base, options, session, terminal);
     } finally {
-      // A folder that is read-only, as in a pipeline, is no reason to say that the push has failed.
+      // A read-only directory, as in a CI pipeline, must not make a successful push fail.
       if (!isForeign)
         await writeBase(directory, base).catch((error: Error) =>
-          warn([`the push is not noted: ${error.message}`], terminal),
+          warn([`could not record the push in the directory: ${error.message}`], terminal),
         );
     }
   }
@@ -120,15 +123,18 @@ async function push(
 function refuseFaults({ faults, files, skipped }: Folder, { prefix }: Base): void {
   if (faults.length > 0)
     throw new CommandError(
-      `nothing was published: rename or remove the ${counted(faults.length, 'file')} named above`,
+      `nothing was published: rename or remove the ${counted(faults.length, 'file')} listed above`,
       CommandExit.USAGE,
     );
   if (prefix === '' && files.size === 0 && skipped.length > 0)
-    throw new CommandError('name the namespace of these files after the folder, such as prod', CommandExit.USAGE);
+    throw new CommandError(
+      'specify the namespace for these files after the directory, such as prod',
+      CommandExit.USAGE,
+    );
 }
 
 function decide({ file, document, documentChanged }: Differing, options: PushOptions): Omit<Pushed, keyof Differing> {
-  if (!file && !options.delete) return { action: 'keep', note: 'it has no file; --delete deletes it' };
+  if (!file && !options.delete) return { action: 'keep', note: 'no local file; --delete deletes the document' };
   if (documentChanged && !options.force)
     return {
       action: 'conflict',
@@ -136,12 +142,11 @@ function decide({ file, document, documentChanged }: Differing, options: PushOpt
     };
   if (!file) return { action: 'delete' };
   const value = options.verbatim ? file : asMeant(file, document?.value);
-  const note =
-    Buffer.compare(value, file) === 0 ? strangeEncoding(value) : 'without what the editor added; see --verbatim';
+  const note = Buffer.compare(value, file) === 0 ? strangeEncoding(value) : 'editor artifacts removed; see --verbatim';
   return { action: document ? 'change' : 'add', value, note };
 }
 
-/** Values may be secret, so the log of a job has them only on request. */
+/** Values may be sensitive, so non-interactive output such as a CI log includes diffs only on request. */
 function show(changes: readonly Pushed[], { diff, dryRun }: PushOptions, terminal: Terminal): void {
   for (const change of changes) {
     terminal.write(`${changeLine(change, terminal)}\n`);
@@ -150,14 +155,14 @@ function show(changes: readonly Pushed[], { diff, dryRun }: PushOptions, termina
   }
 }
 
-/** So that a dry run tells what schemas refuse, and a push in parts does not stop half-way for them. */
+/** Validates up front, so that a dry run reports schema violations and a multi-batch push does not fail halfway. */
 async function checkAhead(due: readonly Pushed[], { dryRun }: PushOptions, { client }: Session): Promise<void> {
   const batches = inBatches(due);
   if (!dryRun && batches.length < 2) return;
   try {
     for (const batch of batches) await client.config.check(batch.map(publishChange));
   } catch (error) {
-    // Older members have no schemas, and who may only read may still see what would change.
+    // Older members do not support schemas, and a read-only user may still preview the changes.
     const reason = reasonOf(error);
     if (reason !== 'UNIMPLEMENTED' && !(reason && isDenial(reason))) throw error;
   }
@@ -178,7 +183,7 @@ async function publish(
     warnOfSpringDifferences(merged, terminal);
     for (const { name, value } of batch) agree(base, name, value && sha256(value));
     if (batches.length > 1)
-      terminal.complain(`published part ${i + 1} of ${batches.length}, up to ${batch.at(-1)?.name}`);
+      terminal.complain(`published batch ${i + 1} of ${batches.length}, up to ${batch.at(-1)?.name}`);
   }
 }
 

@@ -13,7 +13,7 @@ import { concludeWait, waitOption } from './uptake-text.js';
 interface PutOptions extends ContentOptions, ChangeOptions, TermOptions {}
 
 export function putCommand(terminal: Terminal): Command {
-  const command = callCommand('put', 'publish a document').addArgument(
+  const command = callCommand('put', 'create or update a document').addArgument(
     new Argument('<document>', 'namespace/key').argParser(documentName),
   );
   return addProposingOptions(addChangeOptions(addContentOptions(command)))
@@ -21,10 +21,9 @@ export function putCommand(terminal: Terminal): Command {
     .addHelpText(
       'after',
       `
-The value is stored byte for byte, unless --encoding or --to-utf8 is given. A value that does not parse or is not UTF-8
-gets a warning on standard error; --strict rejects it with exit code 4.
-
-A value that begins with a dash goes after --: quorate config put prod/flags -- -v
+The value is stored byte for byte, unless you use --encoding or --to-utf8. A value that does not parse or is not
+UTF-8 causes a warning on standard error; --strict rejects it with exit code 4.
+Put a value that starts with a dash after --: quorate config put prod/flags -- -v
 
 Examples:
   quorate config put prod/db/url postgres://db.internal/app
@@ -55,13 +54,13 @@ Examples:
         warnOfSpringDifferences(published.merged, terminal);
         if (options.secret && stable && !stable.secret)
           terminal.complain(
-            `warning: older versions stay open: "quorate config forget ${stable.name} --version ${stable.version}" empties the last`,
+            `warning: older versions remain in plain text: "quorate config redact ${stable.name} --version ${stable.version}" erases the previous one`,
           );
         concludeWait(published.uptake, format, terminal);
         if (published.version === 1 && !format)
           hint(
             terminal,
-            `"quorate config watch ${name.namespace}" follows changes; "quorate help config watch" shows how a program does`,
+            `"quorate config watch ${name.namespace}" streams changes; "quorate help config watch" shows how to watch from code`,
           );
       });
     });

@@ -8,9 +8,9 @@ import { mergedText, warnOfSpringDifferences } from './layering.js';
 import { concludeWait, waitOption } from './uptake-text.js';
 
 export function rollbackCommand(terminal: Terminal): Command {
-  const command = callCommand('rollback', 'publish the content of an older version again')
+  const command = callCommand('rollback', 'roll back a document by republishing an older version')
     .addArgument(new Argument('<document>', 'namespace/key').argParser(documentName))
-    .requiredOption('--to <version>', 'the version whose content to publish', positive);
+    .requiredOption('--to <version>', 'version to restore', positive);
   return addChangeOptions(command)
     .addOption(waitOption())
     .addHelpText(

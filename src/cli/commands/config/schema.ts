@@ -12,11 +12,11 @@ import { table } from '../../table.js';
 import { hint, type Terminal } from '../../terminal.js';
 import { bytesOf } from './content-options.js';
 
-const nameHelp = "namespace/key, or 'namespace/prefix*'";
+const nameHelp = "document (namespace/key) or prefix ('namespace/prefix*') that the schema applies to";
 
 /** `quorate config schema …` */
 export function schemaCommands(): Command {
-  return withSubcommands(callCommand('schema', 'JSON Schemas that documents must fit'), {
+  return withSubcommands(callCommand('schema', 'manage the JSON Schemas that validate documents'), {
     put: async () => putCommand,
     get: async () => getCommand,
     list: async () => listCommand,
@@ -26,20 +26,22 @@ export function schemaCommands(): Command {
 
 function schemaName(text: string): string {
   if (!/^[^/]+\/.*[^/]$/.test(text))
-    throw new InvalidArgumentError("Name a document, or a prefix and a star: prod/app.json, 'prod/web/*', 'prod/*'.");
+    throw new InvalidArgumentError(
+      "Expected a document, or a prefix followed by *: prod/app.json, 'prod/web/*', 'prod/*'.",
+    );
   return text;
 }
 
 function putCommand(terminal: Terminal): Command {
-  return callCommand('put', 'set the schema of a document, or of all under a prefix')
+  return callCommand('put', 'set the schema for a document or a prefix')
     .argument('<name>', nameHelp, schemaName)
-    .argument('<file>', 'JSON Schema 2020-12 or draft-07; - reads it from standard input', filePath)
+    .argument('<file>', 'JSON Schema file (2020-12 or draft-07), or - for standard input', filePath)
     .addOption(new RenamedOption('--skip-existing', '--from-now-on', 'do not validate existing documents'))
-    .option('--dry-run', 'check, and set nothing')
+    .option('--dry-run', 'validate without setting the schema')
     .addHelpText(
       'after',
       `
-If documents are there that do not fit, nothing is set and the exit code is 4.
+If any existing document violates the schema, the schema is not set and the exit code is 4.
 
 Examples:
   quorate config schema put 'prod/web/*' web.schema.json
@@ -54,7 +56,10 @@ Examples:
         const { revision } = await client.config.schemas.put(name, text, { fromNowOn, dryRun });
         answer({ name, revision, applied: !dryRun }, () => `schema ${name} ${dryRun ? 'would be' : 'is'} set`);
         if (!/\*$|\.\w+$/.test(name))
-          hint(terminal, `it covers only the document of this name; '${name}/*' covers those below it`);
+          hint(
+            terminal,
+            `this schema applies only to the document with exactly this name; use '${name}/*' for the documents under it`,
+          );
       });
     });
 }
@@ -66,14 +71,14 @@ function getCommand(terminal: Terminal): Command {
     .action((name: string, _options: object, self: Command) =>
       withClient(self, terminal, async ({ client, answer }) => {
         const schema = await client.config.schemas.get(name);
-        if (!schema) throw new QuorateError('SCHEMA_NOT_FOUND', `there is no schema ${name}`);
+        if (!schema) throw new QuorateError('SCHEMA_NOT_FOUND', `schema ${name} does not exist`);
         answer(schema, () => schema.text.trimEnd());
       }),
     );
 }
 
 function listCommand(terminal: Terminal): Command {
-  return callCommand('list', 'list the schemas of a namespace, or those that cover a document')
+  return callCommand('list', 'list the schemas in a namespace, or the schemas that apply to a document')
     .argument('<prefix>', 'namespace, or namespace/key', documentPrefix)
     .addHelpText(
       'after',
@@ -93,7 +98,7 @@ function listCommand(terminal: Terminal): Command {
 }
 
 function deleteCommand(terminal: Terminal): Command {
-  return callCommand('delete', 'delete a schema; its documents stay')
+  return callCommand('delete', 'delete a schema; its documents are kept')
     .argument('<name>', nameHelp, schemaName)
     .addHelpText('after', "\nExample:\n  quorate config schema delete 'prod/web/*'")
     .action((name: string, _options: object, self: Command) =>

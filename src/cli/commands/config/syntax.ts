@@ -1,4 +1,4 @@
-/** Finds values that programs will not be able to read, before they are published. */
+/** Checks the syntax and encoding of values before they are published. */
 import { isAscii, isUtf8 } from 'node:buffer';
 import { Option } from 'commander';
 import { declaredFormat } from '../../../base/content-type.js';
@@ -11,14 +11,14 @@ import type { Terminal } from '../../terminal.js';
 export interface Value {
   readonly name: string;
   readonly bytes: Uint8Array;
-  /** If empty, the name decides the format. */
+  /** If empty, the format is inferred from the name. */
   readonly contentType: string;
   readonly secret?: boolean | undefined;
 }
 
 const binaryType = /^(?:image|audio|video|font)\/|octet-stream/i;
 
-/** Loaded on demand to keep the CLI's start fast. Each throws Malformed. */
+/** Parsers are loaded lazily to keep CLI startup fast. Each throws Malformed. */
 const parsers = {
   JSON: async () => (await import('../../../base/formats/json.js')).readJson,
   YAML: async () => (await import('../../../base/formats/yaml-reader.js')).readYaml,
@@ -39,7 +39,7 @@ export function formatToCheck({ name, contentType }: Omit<Value, 'bytes'>): keyo
   return format === 'env' || format === 'text' ? undefined : format;
 }
 
-/** @param mayQuote the message may quote from the value */
+/** @param mayQuote whether the message may quote from the value */
 export async function syntaxProblem(value: Value, mayQuote: boolean): Promise<string | undefined> {
   const format = formatToCheck(value);
   if (format === undefined) return undefined;
@@ -60,7 +60,7 @@ export async function syntaxProblem(value: Value, mayQuote: boolean): Promise<st
 function encodingProblem({ bytes, contentType }: Value): string | undefined {
   const strange = binaryType.test(contentType) ? undefined : strangeEncoding(bytes);
   if (strange) return `the value ${strange}; --encoding converts it`;
-  // A converted document keeps its content type, and HTTP clients decode by that.
+  // A converted document keeps its content type, and HTTP clients decode the value by its charset.
   const charset = /;\s*charset="?(?!utf-?8)([\w-]+)/i.exec(contentType)?.[1];
   if (charset === undefined || isAscii(bytes) || !isUtf8(bytes)) return undefined;
   return `the value is UTF-8, but its content type says charset=${charset}; change that with --content-type`;
@@ -91,7 +91,7 @@ export async function checkValues(
   }
   if (strict && broken > 0)
     throw new CommandError(
-      `nothing was published: --strict rejects the ${counted(broken, 'document')} named above`,
+      `nothing was published: --strict rejects the ${counted(broken, 'document')} listed above`,
       CommandExit.PRECONDITION,
     );
 }

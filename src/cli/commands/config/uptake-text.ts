@@ -1,4 +1,4 @@
-/** How far the consumers of a document are, in words. */
+/** Formats adoption: how many consumers have the current version of a document. */
 import { Option } from 'commander';
 import type { Uptake } from '../../../client/uptake.js';
 import type { Format } from '../../call.js';
@@ -12,34 +12,34 @@ const mostNamed = 3;
 export function waitOption(): Option {
   return new Option(
     '--wait <duration>',
-    'wait so long at most until all consumers have it; exit code 1 if some do not',
+    'wait up to this long for all consumers to have the current version; exit code 1 if some do not',
   ).argParser(duration);
 }
 
-/** `3 of 4 consumers up to date, 1 refused`. */
+/** Returns, for example, `3 of 4 consumers up to date, 1 rejected`. */
 export function uptakeText({ total, current, refused, silentMembers }: Uptake): string {
   return [
-    total === 0 ? 'no consumer follows it' : `${current} of ${counted(total, 'consumer')} up to date`,
-    refused > 0 ? `, ${refused} refused` : '',
-    silentMembers.length > 0 ? `; no word from ${silentMembers.join(', ')}` : '',
+    total === 0 ? 'no consumers are watching it' : `${current} of ${counted(total, 'consumer')} up to date`,
+    refused > 0 ? `, ${refused} rejected` : '',
+    silentMembers.length > 0 ? `; no response from ${silentMembers.join(', ')}` : '',
   ].join('');
 }
 
-/** After a change. @param uptake undefined: nobody has waited */
+/** Reports the result of --wait after a change. @param uptake undefined if --wait was not given */
 export function concludeWait(uptake: Uptake | undefined, format: Format, terminal: Terminal): void {
   if (!uptake) return;
   if (!format) terminal.write(`${uptakeText(uptake)}\n`);
-  requireAll(uptake, 'it is published, but ');
+  requireAll(uptake, 'the change was published, but ');
 }
 
-/** @throws CommandError unless all are known to be up to date */
+/** @throws CommandError unless all consumers are known to be up to date */
 export function requireAll({ total, current, consumers, silentMembers }: Uptake, preface = ''): void {
   const faults = consumers
     .filter((each) => !each.current)
     .slice(0, mostNamed)
-    .map(({ name, refusal }) => (refusal === '' ? `${name} is behind` : `${name} has refused it (${refusal})`));
+    .map(({ name, refusal }) => (refusal === '' ? `${name} is behind` : `${name} rejected it (${refusal})`));
   const more = total - current - faults.length;
-  if (more > 0) faults.push(`${more} more without it`);
-  if (silentMembers.length > 0) faults.push(`the consumers at ${silentMembers.join(', ')} are not known`);
+  if (more > 0) faults.push(`${more} more not up to date`);
+  if (silentMembers.length > 0) faults.push(`the consumers connected to ${silentMembers.join(', ')} are unknown`);
   if (faults.length > 0) throw new CommandError(escapeControls(preface + faults.join('; ')));
 }

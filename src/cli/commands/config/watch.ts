@@ -16,22 +16,26 @@ interface WatchOptions {
 }
 
 export function watchCommand(terminal: Terminal): Command {
-  return callCommand('watch', 'follow a document, a prefix or a namespace until Ctrl-C')
-    .addArgument(new Argument('<document>', 'namespace/key, or namespace for all of it').argParser(documentPrefix))
-    .option('--prefix', 'follow all keys that begin with the one given')
-    .option('--after <revision>', 'begin with the changes after this revision instead of the current state', count)
+  return callCommand('watch', 'watch a document, a prefix or a namespace for changes until Ctrl-C')
+    .addArgument(
+      new Argument('<document>', 'namespace/key, or a namespace to watch all of its documents').argParser(
+        documentPrefix,
+      ),
+    )
+    .option('--prefix', 'watch all keys that start with the given key')
+    .option('--after <revision>', 'start with the changes after this revision instead of the current state', count)
     .addOption(consumerOption())
     .addHelpText(
       'after',
       `
-One line per document: revision, name, version, author, value. With --json one event per line.
+Prints one line per document: revision, name, version, author and value. With --json, prints one event per line.
 
-A program of your own follows them with this package (docs/guides/typescript.md in it has more). Save as follow.mjs:
+To watch from your own code, use this package (see docs/guides/typescript.md). Save this as follow.mjs:
   import { connect } from 'quorate';
   const quorate = connect({ endpoints: '127.0.0.1:7101' });
   for await (const event of quorate.config.watch({ namespace: 'prod' }))
     for (const document of event.items ?? []) console.log(document.name, document.text());
-Any other program gets them at its start from "quorate config env".
+Any other program can receive documents at startup through "quorate config env".
 
 Examples:
   quorate config watch prod/db/url
@@ -57,13 +61,13 @@ Examples:
     );
 }
 
-/** One event for programs. */
+/** Converts an event for JSON or YAML output. */
 export function eventJson(event: ConfigEvent): object {
   if (event.kind === 'progress') return event;
   return { ...event, items: event.items.map(documentWithValueJson) };
 }
 
-/** One event for people. */
+/** Formats an event as human-readable lines. */
 export function eventLines(event: ConfigEvent): string[] {
   switch (event.kind) {
     case 'progress':
@@ -71,7 +75,7 @@ export function eventLines(event: ConfigEvent): string[] {
     case 'snapshot': {
       const all = event.items.map((document) => documentLine(event.revision, document, ''));
       return event.resync
-        ? [`${event.revision}  resync: changes in between were compacted; the state now:`, ...all]
+        ? [`${event.revision}  resync: intermediate changes were compacted; current state:`, ...all]
         : all;
     }
     case 'changes':

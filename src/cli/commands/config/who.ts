@@ -8,14 +8,15 @@ import type { Terminal } from '../../terminal.js';
 import { requireAll, uptakeText, waitOption } from './uptake-text.js';
 
 export function whoCommand(terminal: Terminal): Command {
-  return callCommand('consumers', 'show who follows a document, and with which version')
+  return callCommand('consumers', 'list the consumers of a document and the version that each one has')
     .addArgument(new Argument('<document>', 'namespace/key').argParser(documentName))
     .addOption(waitOption())
     .addHelpText(
       'after',
       `
-Counts the open watches, views and bindings on all members, and names up to 100: first who has refused the document,
-then who is behind. Who only reads it, or uses another protocol, is not known.
+Counts the open watches, views and bindings on all members, and lists up to 100 consumers: first those that
+rejected the document, then those that are behind. Clients that read without watching, or that use another
+protocol, are not tracked.
 
 Examples:
   quorate config consumers prod/db/url
@@ -24,7 +25,7 @@ Examples:
     .action((name: DocumentName, { wait }: { wait?: number }, command: Command) =>
       withClient(command, terminal, async ({ client, answer }) => {
         const uptake = await client.config.consumers(name, { waitMs: wait });
-        // Throws for a misspelt name, which must not pass as "all have it".
+        // Throws if the document does not exist, so that a misspelled name is not reported as fully adopted.
         if (uptake.total === 0) await client.config.history(name, { limit: 1, withoutValues: true });
         answer({ ...name, ...uptake }, () => `${name.namespace}/${name.key}: ${linesOf(uptake).join('\n')}`);
         if (wait !== undefined) requireAll(uptake);
@@ -47,6 +48,6 @@ function linesOf(uptake: Uptake): string[] {
 }
 
 function stateText({ current, refusal, release }: ConsumerState): string {
-  if (!current) return refusal === '' ? 'behind' : `refused: ${refusal}`;
+  if (!current) return refusal === '' ? 'behind' : `rejected: ${refusal}`;
   return release === 0 ? 'up to date' : `in release ${release}`;
 }

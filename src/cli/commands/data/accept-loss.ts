@@ -3,14 +3,15 @@ import { answer, formatOf, localCommand } from '../../call.js';
 import type { Terminal } from '../../terminal.js';
 
 export function acceptLossCommand(terminal: Terminal): Command {
-  return localCommand('accept-loss', 'go on with what is left of lost data, when no majority of members has everything')
-    .argument('<directory>', 'that a member refuses, such as data/n1')
+  return localCommand('accept-loss', 'accept data loss and continue, when no majority of members has complete data')
+    .argument('<directory>', 'data directory that a member refuses to start with, such as data/n1')
     .addHelpText(
       'after',
       `
-Writes that were acknowledged may be gone for good afterwards. Where a majority has lost nothing it is not needed: a member is made
-whole by the others. Otherwise stop all members, run it for each one that refuses to start, then start all of them within
-half a minute: so the one with the most of the log leads, and the others take over what it has.
+Acknowledged writes may be lost permanently. You do not need this command if a majority of members has lost
+nothing, because a member then recovers from the others.
+Otherwise, stop all members, run this command for each member that refuses to start, and then start all members
+within 30 seconds. The member with the most complete log becomes the leader, and the others replicate from it.
 
 Example:
   quorate data accept-loss data/n1`,
@@ -20,8 +21,8 @@ Example:
       const loss = await acceptLoss(directory);
       answer(terminal, formatOf(command), { directory, accepted: loss !== undefined, loss: loss?.what ?? null }, () =>
         loss
-          ? `${directory}: ${loss.what}; its member goes on without that`
-          : `${directory} lacks nothing that its member knows of: nothing was changed`,
+          ? `${directory}: ${loss.what}; the member will continue without the lost data`
+          : `${directory} has no recorded data loss: nothing was changed`,
       );
     });
 }

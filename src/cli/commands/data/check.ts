@@ -8,13 +8,13 @@ import { size, table } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 
 export function checkCommand(terminal: Terminal): Command {
-  return localCommand('check', 'tell whether a data directory is whole, and what to do if not')
-    .argument('<directory>', 'of one member, such as data/n1; it is only read')
+  return localCommand('check', 'check a data directory for corruption, and explain how to recover')
+    .argument('<directory>', "a member's data directory, such as data/n1; it is not modified")
     .addHelpText(
       'after',
       `
-Reads all files, without opening the database: a copy will do, and a read-only disk. The member must be stopped. The exit code is 0
-when all is whole, otherwise 65.
+Reads all files without opening the database, so it also works on a copy or a read-only disk. The member must be
+stopped. The exit code is 0 if the data is intact, and 65 otherwise.
 
 Examples:
   quorate data check data/n1
@@ -26,17 +26,17 @@ Examples:
       const next = wayOn(directory, checked);
       answer(terminal, formatOf(command), checkedJson(directory, checked, next), () => checkedText(directory, checked));
       if (checked.problems.length > 0)
-        throw new CommandError(`data directory ${directory} is damaged: ${next}`, ExitCode.DATA);
+        throw new CommandError(`data directory ${directory} is corrupt: ${next}`, ExitCode.DATA);
       if (!formatOf(command)) terminal.write(`${next}\n`);
     });
 }
 
 function wayOn(directory: string, { problems, others, contents }: Checked): string {
-  if (problems.length === 0) return 'all is whole: a member can start with it';
-  const save = `save what can be read with "quorate data rescue ${shellWord(directory)} FILE" and make a new cluster from that`;
+  if (problems.length === 0) return 'the data is intact: a member can start with it';
+  const save = `save the readable data with "quorate data rescue ${shellWord(directory)} FILE" and restore a new cluster from that file`;
   if (others.length === 0) return save;
   const name = contents.identity?.memberName ?? 'the member';
-  return `if a majority of the members is well (${others.join(', ')} are the others), move this directory away and start ${name} again, and it catches up from them; if not, ${save}`;
+  return `if a majority of the members is healthy (the others are ${others.join(', ')}), move this directory away and restart ${name}, which then catches up from them; otherwise, ${save}`;
 }
 
 function checkedJson(directory: string, { files, contents, problems, others }: Checked, next: string): object {
@@ -82,7 +82,7 @@ function checkedText(directory: string, { files, contents, problems, others }: C
       ['cluster', identity?.clusterId.toString(16)],
       ['other members', others.join(', ')],
       ['format', identity && String(identity.format)],
-      ['log', log.first === 0 ? 'empty' : `entries ${log.first} to ${log.last}, the last of term ${log.lastTerm}`],
+      ['log', log.first === 0 ? 'empty' : `entries ${log.first} to ${log.last}, last term ${log.lastTerm}`],
       [
         'state',
         state && `revision ${state.revision} (compacted up to ${state.compactedRevision}), index ${state.appliedIndex}`,
@@ -91,7 +91,7 @@ function checkedText(directory: string, { files, contents, problems, others }: C
       ['leases', String(machine.leases.size)],
     ],
   );
-  const rows = files.map(({ name, bytes, problem }) => [name, size(bytes), problem ?? 'whole']);
+  const rows = files.map(({ name, bytes, problem }) => [name, size(bytes), problem ?? 'intact']);
   return [about, '', table(['FILE', 'SIZE', 'STATE'], rows), ...problems.map((problem) => `- ${problem}`), ''].join(
     '\n',
   );

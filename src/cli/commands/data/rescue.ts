@@ -12,15 +12,20 @@ import type { Terminal } from '../../terminal.js';
 import { summaryJson } from '../snapshot/summary.js';
 
 export function rescueCommand(terminal: Terminal): Command {
-  return localCommand('rescue', 'save what can be read of a data directory in a snapshot')
-    .argument('<directory>', 'of one member, such as data/n1; it is only read')
-    .argument('<file>', 'the snapshot; one that is there is replaced when the new one is whole', filePath)
+  return localCommand('rescue', 'salvage the readable data of a corrupt data directory into a snapshot file')
+    .argument('<directory>', "a member's data directory, such as data/n1; it is not modified")
+    .argument(
+      '<file>',
+      'snapshot file to write; an existing file is replaced only once the new one is complete',
+      filePath,
+    )
     .addHelpText(
       'after',
       `
-For a member whose data is damaged and that no other member has: an only member, or the best of several that are all damaged
-("quorate data check" tells). The member must be stopped. What cannot be read is left out and told; then revisions go on
-1000000000 later, and older ones are compacted, so that no client takes the new state for the one that it knew.
+Use this when no member has an intact copy of the data: on a single-member cluster, or on the least damaged of
+several corrupt members (see "quorate data check"). The member must be stopped.
+Unreadable data is skipped and reported. In that case the revision jumps ahead by 1000000000 and older revisions
+are compacted, so that no client mistakes the rescued state for the state it knew.
 
 Examples:
   quorate data rescue data/n1 rescued.snapshot
@@ -29,7 +34,7 @@ Examples:
     .action(async (directory: string, file: string, _options: object, command: Command) => {
       if (!path.relative(directory, file).startsWith('..'))
         throw new CommandError(
-          `${file} lies in the directory that is to be saved: name another place`,
+          `${file} is inside the directory being rescued: choose another location`,
           CommandExit.USAGE,
         );
       const { rescue } = await import('../../../member/repair/rescue.js');
@@ -60,18 +65,17 @@ function rescuedText(file: string, rescued: Rescued): string {
   const { state, keys, leases, bytes } = summary;
   return [
     `${file}: revision ${state.revision}, ${keys} keys, ${leases} leases, ${size(bytes)}, verified`,
-    ...(isComplete ? ['all that the directory held is there'] : lossLines(rescued)),
-    'next: give the new cluster a name of its own ("cluster:" in its settings) and move the old data directories away, then',
+    ...(isComplete ? ['all data in the directory was recovered'] : lossLines(rescued)),
+    'next: give the new cluster a different name ("cluster:" in its settings), move the old data directories away, and run',
     `  quorate snapshot restore ${shellWord(file)}`,
   ].join('\n');
 }
 
 function lossLines({ files, contents, missingEntries, mended }: Rescued): string[] {
   const lines = losses(files, contents);
-  if (missingEntries > 0) lines.push(`${missingEntries} entries of the log could not be applied`);
-  for (const { namespace, key } of mended)
-    lines.push(`${namespace}/${key} was put together from one of its two records`);
+  if (missingEntries > 0) lines.push(`${missingEntries} log entries could not be applied`);
+  for (const { namespace, key } of mended) lines.push(`${namespace}/${key} was rebuilt from one of its two records`);
   if (lines.length === 0)
-    lines.push('the end of the newest log: a write that was under way when the member was killed, or damage');
-  return ['what could not be read is left out:', ...lines.map((line) => `- ${line}`)];
+    lines.push('the end of the newest log file: either a write in flight when the member was killed, or corruption');
+  return ['unreadable data was skipped:', ...lines.map((line) => `- ${line}`)];
 }

@@ -4,7 +4,7 @@ import { withSubcommands } from '../../subcommands.js';
 
 /** `quorate secrets …` */
 export function secretsCommands(): Command {
-  return withSubcommands(callCommand('secrets', 'look after the keys that seal what "config put --secret" publishes'), {
+  return withSubcommands(callCommand('secrets', 'manage the encryption keys for secrets ("config put --secret")'), {
     keygen: async () => (await import('./keygen.js')).keygenCommand,
     use: async () => (await import('./use.js')).useCommand,
     status: async () => (await import('./status.js')).statusCommand,

@@ -12,13 +12,14 @@ import { filePath } from '../../parse.js';
 import type { Terminal } from '../../terminal.js';
 
 export function keygenCommand(terminal: Terminal): Command {
-  return localCommand('keygen', 'add a new master key to a key file; no cluster is needed')
-    .argument('<name>', 'of the key', keyName)
-    .option('--file <file>', `the key file (default: that of the settings, or else ${defaultKeyFile})`, filePath)
+  return localCommand('keygen', 'generate a master key and add it to a key file (works offline)')
+    .argument('<name>', 'name of the new key', keyName)
+    .option('--file <file>', `key file (default: the file named in the settings, or ${defaultKeyFile})`, filePath)
     .addHelpText(
       'after',
       `
-Run it once, and copy the file to every member. Keep a copy apart from your snapshots: without it their secrets are lost.
+Run this once, and copy the file to every member. Store a copy separately from your backups: without it, the
+secrets in them cannot be decrypted.
 
 Examples:
   quorate secrets keygen k1
@@ -33,13 +34,13 @@ Examples:
         formatOf(command),
         { name, file },
         () =>
-          `${file} has the master key ${name}; keep a copy in a safe place\nnext: give every member this file, then "quorate secrets use ${name}"`,
+          `added the master key ${name} to ${file}; keep a copy in a safe place\nnext: copy this file to every member, then run "quorate secrets use ${name}"`,
       );
     });
 }
 
 function keyName(text: string): string {
-  if (!masterKeyName.test(text)) throw new InvalidArgumentError(`A name has ${masterKeyNameRule}.`);
+  if (!masterKeyName.test(text)) throw new InvalidArgumentError(`A key name must have ${masterKeyNameRule}.`);
   return text;
 }
 
@@ -51,10 +52,13 @@ async function addKey(file: string, name: string): Promise<void> {
   const { text, keys, problem } = readKeyFile(file);
   if (problem) throw new CommandError(problem);
   if (keys.some(({ id }) => id.name === name))
-    throw new CommandError(`${file} has a key ${name} already: choose another name`, CommandExit.PRECONDITION);
+    throw new CommandError(
+      `${file} already contains a key named ${name}: choose another name`,
+      CommandExit.PRECONDITION,
+    );
   const { uid, gid, mode } = statSync(file);
   await write(file, withNewKey(text, name));
-  // The member must still be able to read it after root has added a key.
+  // Restore the owner and mode, so that the member can still read the file after root has added a key.
   chownSync(file, uid, gid);
   chmodSync(file, mode);
 }
@@ -64,6 +68,6 @@ async function write(file: string, text: string): Promise<void> {
     await replaceFile(file, text);
     await syncDirectory(path.dirname(file));
   } catch (error) {
-    throw new CommandError(`${file} cannot be written (${(error as NodeJS.ErrnoException).code})`, CommandExit.USAGE);
+    throw new CommandError(`cannot write ${file} (${(error as NodeJS.ErrnoException).code})`, CommandExit.USAGE);
   }
 }

@@ -4,12 +4,12 @@ import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 
 export function rotateCommand(terminal: Terminal): Command {
-  return callCommand('rotate', 'give a namespace a new data key for the secrets that are published from now on')
-    .argument('<namespace>', 'one that has secrets')
+  return callCommand('rotate', 'rotate the data key that encrypts new secrets in a namespace')
+    .argument('<namespace>', 'a namespace that contains secrets')
     .addHelpText(
       'after',
       `
-For when a master key has leaked or is lost, after "quorate secrets use". Versions that there are keep their data key.
+Run this after "quorate secrets use" if a master key was leaked or lost. Existing versions keep their data key.
 
 Example:
   quorate secrets rotate prod`,
@@ -17,7 +17,7 @@ Example:
     .action((namespace: string, _options: object, command: Command) =>
       withClient(command, terminal, async ({ client, answer }) => {
         const number = await client.secrets.rotate(namespace);
-        answer({ namespace, number }, () => `${namespace}: data key ${number} seals what is published from now on`);
+        answer({ namespace, number }, () => `${namespace}: new secrets are now encrypted with data key ${number}`);
       }),
     );
 }

@@ -6,7 +6,7 @@ import { table } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 
 export function statusCommand(terminal: Terminal): Command {
-  return callCommand('status', 'show which master keys the members have, and which may go')
+  return callCommand('status', 'show which master keys the members have, and which can be removed')
     .addHelpText(
       'after',
       `
@@ -26,11 +26,13 @@ export function statusText({ keys, problems }: SecretsStatus): string {
   const lines = [...problems];
   if (rows.length > 0) lines.unshift(table(['MASTER KEY', 'FINGERPRINT', 'DATA KEYS', 'MISSING ON', 'STATE'], rows));
   if (!keys.some(({ inUse }) => inUse))
-    lines.push('no master key is in use: "quorate secrets keygen" makes one, "quorate secrets use" chooses it');
+    lines.push(
+      'no master key is in use: create one with "quorate secrets keygen", then activate it with "quorate secrets use"',
+    );
   return lines.join('\n');
 }
 
 function stateOf({ inUse, dataKeys }: MasterKeyStatus): string {
   if (inUse) return 'in use';
-  return dataKeys > 0 ? 'still needed' : 'may go, unless older snapshots need it';
+  return dataKeys > 0 ? 'still needed' : 'removable, unless older backups need it';
 }

@@ -6,12 +6,12 @@ import type { Terminal } from '../../terminal.js';
 import { statusText } from './status.js';
 
 export function useCommand(terminal: Terminal): Command {
-  return callCommand('use', 'have a master key protect all secrets, once every member has it')
-    .argument('<name>', "as in the members' key files")
+  return callCommand('use', 'activate a master key for all secrets, once every member has it')
+    .argument('<name>', "name of the key in the members' key files")
     .addHelpText(
       'after',
       `
-Only the data keys of namespaces are written anew: no document changes, and no member needs a restart.
+Only the namespaces' data keys are re-encrypted. No document changes, and no member needs a restart.
 
 Example:
   quorate secrets use k1`,
@@ -23,7 +23,7 @@ Example:
         const left = status.keys.find(({ inUse, dataKeys }) => !inUse && dataKeys > 0);
         if (left)
           throw new CommandError(
-            `${name} is in use, but ${left.name} still wraps data keys: give it to every member, and run this again`,
+            `${name} is in use, but some data keys are still encrypted with ${left.name}: copy that key to every member, then run this command again`,
           );
       }),
     );

@@ -1,7 +1,7 @@
 import { QuorateError } from '../../../base/errors.js';
 import type { Terminal } from '../../terminal.js';
 
-/** Sets a status as an operator; who may only register the service sets it as its owner would. */
+/** Sets a status override. Without the manage permission, falls back to setting the status as the instance's owner. */
 export async function asOperator<T>(
   operator: string,
   terminal: Terminal,
@@ -14,7 +14,7 @@ export async function asOperator<T>(
     if (!need?.startsWith('service manage ')) throw error;
     const result = await set({});
     terminal.complain(
-      `without the grant "${need}" the status lasts only until the instance registers anew or sets another`,
+      `without the permission "${need}", the status lasts only until the instance re-registers or sets another status`,
     );
     return result;
   }

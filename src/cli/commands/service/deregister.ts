@@ -5,12 +5,12 @@ import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 
 export function deregisterCommand(terminal: Terminal): Command {
-  return callCommand('deregister', 'remove an instance at once')
+  return callCommand('deregister', 'deregister an instance immediately')
     .addArgument(new Argument('<instance>', 'namespace/service/id').argParser(instanceName))
     .addHelpText(
       'after',
       `
-An owner that is still alive registers again.
+If the process that owns the instance is still running, it registers again.
 
 Example:
   quorate service deregister prod/compute/i1`,

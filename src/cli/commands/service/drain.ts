@@ -14,16 +14,18 @@ interface Options {
 }
 
 export function drainCommand(terminal: Terminal): Command {
-  return callCommand('drain', 'let consumers finish with an instance, and wait until they send it nothing new')
+  return callCommand('drain', 'drain an instance: wait until consumers stop sending it new requests')
     .addArgument(new Argument('<instance>', 'namespace/service/id').argParser(instanceName))
-    .addOption(new Option('--wait <duration>', 'how long to wait for them').argParser(duration).default(30_000, '30s'))
-    .option('--reason <text>', 'why, for those who look')
+    .addOption(
+      new Option('--wait <duration>', 'how long to wait for the consumers').argParser(duration).default(30_000, '30s'),
+    )
+    .option('--reason <text>', 'reason to show with the status')
     .addHelpText(
       'after',
       `
-The instance becomes DRAINING and stays so until \`quorate service status … UP\`, also when it is registered anew. Exit code 0
-means that every consumer that follows the service has let go of it: what it answers now it can finish, and then stop.
-With 1 some had not, or could not be asked.
+The instance stays DRAINING, even if it re-registers, until you run "quorate service status … UP". Exit code 0
+means that every consumer watching the service has stopped sending new requests, so the instance can finish
+those in flight and shut down. Exit code 1 means that some consumers did not confirm or could not be reached.
 
 Example:
   quorate service drain prod/compute/i1 --reason "new kernel" && ssh i1 reboot`,
@@ -41,7 +43,9 @@ Example:
         answer({ ...name, ...drained }, () => `${full}: DRAINING; ${drainedText(drained)}`);
         const left = leftText(drained);
         if (left !== '')
-          throw new CommandError(`${full}: not everyone has let go within ${formatDuration(wait)}: ${left}`);
+          throw new CommandError(
+            `${full}: not all consumers acknowledged the drain within ${formatDuration(wait)}: ${left}`,
+          );
       }),
     );
 }

@@ -10,12 +10,12 @@ import { table, time } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 
 export function healthCommand(terminal: Terminal): Command {
-  return callCommand('health', 'show how healthy the instances of a service are, and why')
+  return callCommand('health', "show the health check results of a service's instances")
     .addArgument(new Argument('<service>', 'namespace/service').argParser(serviceName))
     .addHelpText(
       'after',
       `
-Exit code 0 means that at least one instance can be called (UP, and PASSING or SUSPECT), 4 that none can.
+The exit code is 0 if at least one instance can receive traffic (UP, and PASSING or SUSPECT), and 4 if none can.
 
 Example:
   quorate service health prod/compute`,
@@ -30,7 +30,7 @@ Example:
         const usable = instances.filter(isUsable).length;
         answer({ ...name, usable, instances: instances.map(healthJson), checks }, () =>
           table(
-            ['INSTANCE', 'STATUS', 'HEALTH', 'SINCE (UTC)', 'CHECKS', 'WHY'],
+            ['INSTANCE', 'STATUS', 'HEALTH', 'SINCE (UTC)', 'CHECKS', 'REASON'],
             instances.map((instance) => [
               instance.id,
               instance.status,
@@ -43,7 +43,7 @@ Example:
         );
         if (usable === 0)
           throw new CommandError(
-            `no instance of ${name.namespace}/${name.service} can be called`,
+            `no instance of ${name.namespace}/${name.service} can receive traffic`,
             CommandExit.PRECONDITION,
           );
       }),

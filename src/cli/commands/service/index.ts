@@ -4,15 +4,18 @@ import { withSubcommands } from '../../subcommands.js';
 
 /** `quorate service …` */
 export function serviceCommands(): Command {
-  return withSubcommands(callCommand('service', 'register and find instances of services'), {
-    register: async () => (await import('./register.js')).registerCommand,
-    deregister: async () => (await import('./deregister.js')).deregisterCommand,
-    list: async () => (await import('./list.js')).listCommand,
-    instances: async () => (await import('./instances.js')).instancesCommand,
-    watch: async () => (await import('./watch.js')).watchCommand,
-    status: async () => (await import('./status.js')).statusCommand,
-    health: async () => (await import('./health.js')).healthCommand,
-    set: async () => (await import('./set.js')).setCommand,
-    drain: async () => (await import('./drain.js')).drainCommand,
-  });
+  return withSubcommands(
+    callCommand('service', 'service discovery: register, find, health-check and drain service instances'),
+    {
+      register: async () => (await import('./register.js')).registerCommand,
+      deregister: async () => (await import('./deregister.js')).deregisterCommand,
+      list: async () => (await import('./list.js')).listCommand,
+      instances: async () => (await import('./instances.js')).instancesCommand,
+      watch: async () => (await import('./watch.js')).watchCommand,
+      status: async () => (await import('./status.js')).statusCommand,
+      health: async () => (await import('./health.js')).healthCommand,
+      set: async () => (await import('./set.js')).setCommand,
+      drain: async () => (await import('./drain.js')).drainCommand,
+    },
+  );
 }

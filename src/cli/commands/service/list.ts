@@ -6,8 +6,8 @@ import { table } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 
 export function listCommand(terminal: Terminal): Command {
-  return callCommand('list', 'list the services of a namespace that have instances')
-    .addArgument(new Argument('<namespace>', 'such as prod').argParser(namespaceName))
+  return callCommand('list', 'list the services in a namespace that have instances')
+    .addArgument(new Argument('<namespace>', 'name of the namespace, such as prod').argParser(namespaceName))
     .addHelpText(
       'after',
       `

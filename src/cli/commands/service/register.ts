@@ -22,17 +22,17 @@ interface RegisterOptions extends InstanceOptions {
 export function registerCommand(terminal: Terminal): Command {
   const basics = callCommand('register', 'register an instance and keep it registered until Ctrl-C')
     .addArgument(new Argument('<service>', 'namespace/service').argParser(serviceName))
-    .addArgument(new Argument('<address>', 'host:port that consumers call').argParser(address))
-    .option('--id <id>', 'id of the instance (default: made of host and port)')
+    .addArgument(new Argument('<address>', 'host:port to advertise to consumers').argParser(address))
+    .option('--id <id>', 'instance ID (default: derived from the host and port)')
     .addOption(
-      new Option('--ttl <duration>', 'how long it stays registered without a sign of life')
+      new Option('--ttl <duration>', 'how long the instance stays registered without a heartbeat')
         .argParser(duration)
         .default(10_000, '10s'),
     );
   const command = addInstanceOptions(basics)
-    .option('--status <status>', 'UP, DRAINING, DOWN or STARTING (default: UP)', status)
-    .option('--detach', 'register and exit at once: the instance is gone when the ttl is over');
-  return addCheckOptions(command, 'check that the cluster makes')
+    .option('--status <status>', 'initial status: UP, DRAINING, DOWN or STARTING (default: UP)', status)
+    .option('--detach', 'register and exit; the instance expires after the TTL');
+  return addCheckOptions(command, 'health check for the cluster to run')
     .addHelpText(
       'after',
       `
@@ -58,12 +58,12 @@ Examples:
             () => `${full}: registered for ${formatDuration(ttlMs)} (lease ${lease})`,
           );
         }
-        // Asked for before the registration, so that a Ctrl-C in between deregisters too.
+        // Listen for Ctrl-C before registering, so that an interrupt during registration also deregisters.
         const interrupted = terminal.interrupted();
         const over = new AbortController();
         const onReplaced = () => over.abort();
         const onStateChange = (state: RegistrationState) => {
-          if (state === 'lost') terminal.complain(`${full}: the registration was lost; registering anew`);
+          if (state === 'lost') terminal.complain(`${full}: the registration was lost; registering again`);
           if (state === 'reregistered') terminal.complain(`${full}: registered again`);
         };
         const registration = await client.registry.register(instance, { ttlMs, onReplaced, onStateChange });
@@ -71,7 +71,7 @@ Examples:
         answer({ ...name, id, lease, ttlMs }, () => `${full}: registered until Ctrl-C (lease ${lease})`);
         await aborted(AbortSignal.any([interrupted, over.signal]));
         if (registration.replaced)
-          throw new CommandError(`${full}: a newer registration has taken the instance over`, CommandExit.FAILED);
+          throw new CommandError(`${full}: replaced by a newer registration with the same ID`, CommandExit.FAILED);
         await registration.close();
         if (!format) terminal.write(`${full}: deregistered\n`);
       }),

@@ -1,4 +1,4 @@
-/** Options that select instances. */
+/** Options that filter instances. */
 import type { Command } from 'commander';
 import { InvalidArgumentError } from 'commander';
 import type { Health, InstanceSelector, InstanceStatus } from '../../../client/instance.js';
@@ -15,14 +15,14 @@ export interface SelectorOptions {
 
 export function addSelectorOptions(command: Command): Command {
   return command
-    .option('--status <list>', 'only these: UP, DRAINING, DOWN, STARTING', statuses)
-    .option('--health <list>', 'only these: PASSING, FAILING, SUSPECT, UNCHECKED', healths)
-    .option('--zone <list>', 'only these zones', list)
-    .option('--version <list>', 'only these versions', list)
-    .option('--meta <name=value>', 'only with this metadata (may be repeated)', pair)
+    .option('--status <list>', 'filter by status: UP, DRAINING, DOWN, STARTING', statuses)
+    .option('--health <list>', 'filter by health: PASSING, FAILING, SUSPECT, UNCHECKED', healths)
+    .option('--zone <list>', 'filter by zone', list)
+    .option('--version <list>', 'filter by version', list)
+    .option('--meta <name=value>', 'filter by a metadata value (repeatable)', pair)
     .option(
       '--where <condition>',
-      'only with such metadata: "key", "!key", "key!=value", "key in (a, b)", "key notin (a, b)" (may be repeated)',
+      'filter by a metadata selector: "key", "!key", "key!=value", "key in (a, b)", "key notin (a, b)" (repeatable)',
       conditions,
     );
 }
@@ -42,11 +42,11 @@ function statuses(text: string, previous: readonly InstanceStatus[] = []): Insta
   return [...previous, ...list(text).map(status)];
 }
 
-/** A status in any case. */
+/** Parses an instance status, ignoring case. */
 export function status(text: string): InstanceStatus {
   const upper = text.toUpperCase();
   if (upper === 'UP' || upper === 'DRAINING' || upper === 'DOWN' || upper === 'STARTING') return upper;
-  throw new InvalidArgumentError('A status is UP, DRAINING, DOWN or STARTING.');
+  throw new InvalidArgumentError('Expected UP, DRAINING, DOWN or STARTING.');
 }
 
 function healths(text: string, previous: readonly Health[] = []): Health[] {
@@ -56,10 +56,10 @@ function healths(text: string, previous: readonly Health[] = []): Health[] {
 function health(text: string): Health {
   const upper = text.toUpperCase();
   if (upper === 'PASSING' || upper === 'FAILING' || upper === 'SUSPECT' || upper === 'UNCHECKED') return upper;
-  throw new InvalidArgumentError('A health is PASSING, FAILING, SUSPECT or UNCHECKED.');
+  throw new InvalidArgumentError('Expected PASSING, FAILING, SUSPECT or UNCHECKED.');
 }
 
-/** Not lists: a condition may have commas of its own. */
+/** Collects conditions without splitting at commas, because a condition may contain commas. */
 export function conditions(text: string, previous: readonly string[] = []): string[] {
   return [...previous, text];
 }

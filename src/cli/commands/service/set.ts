@@ -30,9 +30,9 @@ const policies = ['pick_first', 'round_robin', 'weighted_round_robin', 'least_re
 export function setCommand(terminal: Terminal): Command {
   const preservation = (flags: string, oldFlag: string, description: string) =>
     new RenamedOption(flags, oldFlag, description).helpGroup('Self-preservation:');
-  const command = callCommand('set', 'change the settings of a service')
+  const command = callCommand('set', "configure a service's load balancing, health checks and self-preservation")
     .addArgument(new Argument('<service>', 'namespace/service').argParser(serviceName))
-    .option('--policy <policy>', `how consumers choose that do not say it themselves: ${policies.join(', ')}`, policy)
+    .option('--policy <policy>', `default load-balancing policy for consumers: ${policies.join(', ')}`, policy)
     .addOption(
       preservation(
         '--self-preservation <on|off>',
@@ -68,9 +68,9 @@ export function setCommand(terminal: Terminal): Command {
         'maximum time that lost instances stay listed',
       ).argParser(duration),
     );
-  return addCheckOptions(command, 'check of instances that name none')
+  return addCheckOptions(command, 'default health check for instances that define none')
     .addOption(
-      new Option('--remove-checks', 'have no checks for instances that name none')
+      new Option('--remove-checks', "remove the service's default health checks")
         .conflicts(['check', 'checkInterval', 'checkTimeout', 'checkRise', 'checkFall'])
         .conflicts([
           'checkMethod',
@@ -85,7 +85,8 @@ export function setCommand(terminal: Terminal): Command {
     .addHelpText(
       'after',
       `
-What is not named stays as it is: --check-interval without --check changes the checks that there are.
+Settings that you do not specify are unchanged. For example, --check-interval without --check updates the
+existing health checks.
 
 Examples:
   quorate service set prod/compute --policy least_request --check http/ready --check-interval 5s
@@ -94,7 +95,7 @@ Examples:
     .action((name: ServiceName, options: Options, self: Command) =>
       withClient(self, terminal, async ({ client, answer }) => {
         if (!hasOwnOptions(options))
-          throw new CommandError('name a setting that shall change: see --help', CommandExit.USAGE);
+          throw new CommandError('specify at least one setting to change: see --help', CommandExit.USAGE);
         const before = await client.registry.getService(name.namespace, name.service);
         const settings = changed(before, options);
         await client.registry.putService(name.namespace, name.service, settings, { ifVersion: before.version });
@@ -125,13 +126,13 @@ function changed(before: ServiceInfo, options: Options): ServiceSettings {
 
 function changedChecks(before: readonly HealthCheck[], options: Options): readonly HealthCheck[] {
   if (options.removeChecks) return [];
-  // Without any that could be changed, the options that say how are refused.
+  // With no existing checks to update, checksOf rejects --check-* options that come without --check.
   if (options.check || before.length === 0) return checksOf(options);
   return withOptions(before, options);
 }
 
 function policy(text: string): BalancingPolicy {
   const found = policies.find((each) => each === text);
-  if (!found) throw new InvalidArgumentError(`A policy is one of ${policies.join(', ')}.`);
+  if (!found) throw new InvalidArgumentError(`Expected one of ${policies.join(', ')}.`);
   return found;
 }

@@ -16,18 +16,17 @@ interface Options {
 }
 
 export function statusCommand(terminal: Terminal): Command {
-  return callCommand('status', 'show how a service is and what is set for it, or set the status of an instance')
+  return callCommand('status', "show a service's status and settings, or override the status of an instance")
     .addArgument(new Argument('<name>', 'namespace/service, or namespace/service/id').argParser(serviceOrInstance))
     .addArgument(
       new Argument('[status]', 'new status of the instance: UP, DRAINING, DOWN or STARTING').argParser(status),
     )
-    .option('--reason <text>', 'why, for those who look')
+    .option('--reason <text>', 'reason to show with the status')
     .addHelpText(
       'after',
       `
-The status stays until you set UP, also when the instance is registered anew. If its owner says worse, that counts.
-
-What \`quorate service drain\` does and this does not: wait until consumers have taken notice.
+The override stays in effect until you set UP, even if the instance re-registers. If the instance itself reports
+a worse status, that status wins. Unlike "quorate service drain", this command does not wait for consumers.
 
 Examples:
   quorate service status prod/compute
@@ -39,8 +38,8 @@ Examples:
         if ('id' in name !== (to !== undefined))
           throw new CommandError(
             'id' in name
-              ? `say which status ${name.namespace}/${name.service}/${name.id} shall have: UP, DRAINING, DOWN or STARTING`
-              : 'a status is that of an instance: namespace/service/id',
+              ? `specify the new status of ${name.namespace}/${name.service}/${name.id}: UP, DRAINING, DOWN or STARTING`
+              : 'a status can be set only on an instance: namespace/service/id',
             CommandExit.USAGE,
           );
         if ('id' in name && to) {
@@ -51,7 +50,7 @@ Examples:
             }),
           );
           const note =
-            now === to ? '' : `, as its owner says; what an operator had set is ${to === 'UP' ? 'over' : to}`;
+            now === to ? '' : `, as reported by the instance; the status override is ${to === 'UP' ? 'cleared' : to}`;
           return answer(
             { ...name, status: now, revision },
             () => `${name.namespace}/${name.service}/${name.id}: ${now}${note}`,
@@ -63,7 +62,7 @@ Examples:
     );
 }
 
-/** A service for people. */
+/** Formats a service's status and settings as text. */
 export function serviceText(info: ServiceInfo): string {
   const { guard } = info;
   const count = Object.values(info.statuses).reduce((sum, each) => sum + each, 0);
@@ -72,20 +71,20 @@ export function serviceText(info: ServiceInfo): string {
     ['service', `${info.namespace}/${info.name}`],
     ['instances', count === 0 ? 'none' : `${count}: ${counts(info.statuses)}; ${counts(info.healths)}`],
     ['policy', info.policy],
-    ['checks', info.checks.length === 0 ? 'those of each instance' : info.checks.map(checkText).join('\n')],
+    ['checks', info.checks.length === 0 ? 'defined per instance' : info.checks.map(checkText).join('\n')],
     [
-      'guard',
+      'self-preservation',
       guard.off
         ? 'off'
-        : `keeps instances listed when more than ${guard.percent} % (at least ${guard.atLeast}) end within ${formatDuration(guard.windowMs)}, for ${formatDuration(guard.holdMs)} at most`,
+        : `keeps instances listed for up to ${formatDuration(guard.holdMs)} when more than ${guard.percent}% (at least ${guard.atLeast}) expire within ${formatDuration(guard.windowMs)}`,
     ],
-    ['settings', info.version === 0 ? 'never set' : `version ${info.version}`],
+    ['settings', info.version === 0 ? 'defaults' : `version ${info.version}`],
   ];
-  if (info.ended > 0) rows.push(['ended lately', `${info.ended} without a word`]);
+  if (info.ended > 0) rows.push(['recently expired', `${info.ended} without deregistering`]);
   if (info.guardingSinceMs !== undefined)
     rows.push([
-      'GUARDING',
-      `since ${time(info.guardingSinceMs)} UTC: ${held} listed as SUSPECT whose leases have ended`,
+      'PRESERVING',
+      `since ${time(info.guardingSinceMs)} UTC: ${held} with expired leases still listed as SUSPECT`,
     ]);
   const width = Math.max(...rows.map(([title]) => title.length)) + 2;
   return rows

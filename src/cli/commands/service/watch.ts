@@ -20,20 +20,23 @@ interface WatchOptions extends SelectorOptions {
 }
 
 export function watchCommand(terminal: Terminal): Command {
-  const command = callCommand('watch', 'follow the instances of services until Ctrl-C')
+  const command = callCommand('watch', 'watch the instances of services for changes until Ctrl-C')
     .addArgument(
-      new Argument('<namespace>', 'such as prod; prod/compute is short for prod compute').argParser(servicesOf),
+      new Argument(
+        '<namespace>',
+        'name of the namespace, such as prod; prod/compute is short for prod compute',
+      ).argParser(servicesOf),
     )
-    .addArgument(new Argument('[services...]', 'all services of the namespace when none is named'))
-    .option('--after <revision>', 'begin with the changes after this revision instead of the current state', count)
-    .option('--lines', 'one line per change, also on a terminal');
+    .addArgument(new Argument('[services...]', 'services to watch (default: all services in the namespace)'))
+    .option('--after <revision>', 'start with the changes after this revision instead of the current state', count)
+    .option('--lines', 'print one line per change, even in a terminal');
   return addSelectorOptions(command)
     .addHelpText(
       'after',
       `
-On a terminal a table that keeps itself up to date. Otherwise, with --lines and with --after, one line per instance:
-revision, + (there) or - (gone), name, status, health, address, and why it is not as it should be. With --json one
-event per line.
+In a terminal, shows a live table. Otherwise, and with --lines or --after, prints one line per instance:
+revision, + (present) or - (removed), name, status, health, address and the reason for any problem. With --json,
+prints one event per line.
 
 Examples:
   quorate service watch prod
@@ -62,7 +65,7 @@ Examples:
     );
 }
 
-/** A table on the whole screen until Ctrl-C. */
+/** Shows a full-screen live table until Ctrl-C. */
 async function showLive(
   events: AsyncIterable<RegistryEvent>,
   terminal: Terminal,
@@ -92,7 +95,7 @@ async function showLive(
   }
 }
 
-/** One event for people. */
+/** Formats an event as human-readable lines. */
 export function eventLines(event: RegistryEvent): string[] {
   switch (event.kind) {
     case 'progress':
@@ -100,7 +103,7 @@ export function eventLines(event: RegistryEvent): string[] {
     case 'snapshot': {
       const all = event.items.map((instance) => instanceLine(event.revision, instance));
       return event.resync
-        ? [`${event.revision}  resync: changes in between were compacted; the state now:`, ...all]
+        ? [`${event.revision}  resync: intermediate changes were compacted; current state:`, ...all]
         : all;
     }
     case 'changes':

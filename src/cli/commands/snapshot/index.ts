@@ -4,9 +4,12 @@ import { withSubcommands } from '../../subcommands.js';
 
 /** `quorate snapshot …` */
 export function snapshotCommands(): Command {
-  return withSubcommands(callCommand('snapshot', 'save the whole state in a file, and begin a new cluster from one'), {
-    save: async () => (await import('./save.js')).saveCommand,
-    inspect: async () => (await import('./inspect.js')).inspectCommand,
-    restore: async () => (await import('./restore.js')).restoreCommand,
-  });
+  return withSubcommands(
+    callCommand('snapshot', 'back up the cluster to a snapshot file, and restore a new cluster from a backup'),
+    {
+      save: async () => (await import('./save.js')).saveCommand,
+      inspect: async () => (await import('./inspect.js')).inspectCommand,
+      restore: async () => (await import('./restore.js')).restoreCommand,
+    },
+  );
 }

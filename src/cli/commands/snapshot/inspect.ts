@@ -5,16 +5,16 @@ import type { Terminal } from '../../terminal.js';
 import { summaryJson, summaryText } from './summary.js';
 
 export function inspectCommand(terminal: Terminal): Command {
-  return offlineCommand('inspect', 'verify a snapshot and show what is in it')
+  return offlineCommand('inspect', 'verify a snapshot file and summarize its contents')
     .argument(
       '<file>',
-      'saved by "quorate snapshot save", or by "etcdctl snapshot save" from a cluster of Quorate',
+      'file saved by "quorate snapshot save", or by "etcdctl snapshot save" from a Quorate cluster',
       filePath,
     )
     .addHelpText(
       'after',
       `
-Reads the whole file; no cluster is needed.
+Reads the entire file. No cluster is needed.
 
 Example:
   quorate snapshot inspect backup.snapshot`,

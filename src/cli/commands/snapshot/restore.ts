@@ -15,18 +15,26 @@ interface RestoreCommandOptions {
 }
 
 export function restoreCommand(terminal: Terminal): Command {
-  return offlineCommand('restore', 'make the data directories of a new cluster from a snapshot')
-    .argument('<file>', 'the snapshot', filePath)
-    .option('--join-file <file>', 'instead of settings: the file of "quorate invite" that founds it', filePath)
-    .option('--name <name>', 'make only the directory of this member (default: of all)')
-    .option('--data <directory>', 'where the directories are made (default: as the settings say)', filePath)
+  return offlineCommand(
+    'restore',
+    'restore a backup: create the data directories of a new cluster from a snapshot file',
+  )
+    .argument('<file>', 'snapshot file to restore', filePath)
+    .option(
+      '--join-file <file>',
+      'use the first member\'s join file from "quorate invite" instead of a settings file',
+      filePath,
+    )
+    .option('--name <name>', "restore only this member's data directory (default: all members)")
+    .option('--data <directory>', 'parent of the data directories (default: from the settings file)', filePath)
     .addHelpText(
       'after',
       `
-The new cluster needs a name of its own ("cluster:" in its settings), so that no member or client takes it for the old one; its
-members are those of its settings. Keys, history, revisions and documents go on where they were; leases have the time left that they
-had. Directories that are there must be empty. Make the directories of all members from the same file, on one machine or with --name
-on each, before the first one starts. With --join-file only the first member is restored, and the others join it.
+The new cluster needs a different name ("cluster:" in its settings), so that no member or client mistakes it for
+the old one. Its members are those in its settings. Keys, history, revisions and documents are preserved, and
+leases keep their remaining time. Existing directories must be empty.
+Restore all members from the same file before starting any of them, either on one host or with --name on each
+host. With --join-file, only the first member is restored, and the others join it.
 
 Examples:
   quorate snapshot restore backup.snapshot --settings new.yml
@@ -50,7 +58,7 @@ Examples:
       answer(terminal, formatOf(command), document, () =>
         [
           ...directories.map((made) => `${made.name}: ${made.directory}`),
-          `cluster "${loaded.clusterName}" begins at revision ${revision} with ${summary.keys} keys`,
+          `cluster "${loaded.clusterName}" starts at revision ${revision} with ${summary.keys} keys`,
         ].join('\n'),
       );
     });
@@ -60,7 +68,7 @@ function foundedBy(joinFile: string): Settings {
   const { name, client, peer, members } = invitationIn(joinFile);
   if (members.length > 0)
     throw new CommandError(
-      `${joinFile} joins a cluster, and gets its data from there: restore with the file of the member that was invited first`,
+      `${joinFile} joins an existing cluster and gets its data from there: restore with the join file of the first member that you invited`,
       CommandExit.USAGE,
     );
   const newcomer = { name, client, peer, joinFile, data: undefined, insecure: false, settingsPath: undefined };

@@ -8,13 +8,14 @@ import type { Terminal } from '../../terminal.js';
 import { summaryJson } from './summary.js';
 
 export function saveCommand(terminal: Terminal): Command {
-  return callCommand('save', 'save a consistent image of the whole state in a file')
-    .argument('<file>', 'where to; a file that is there is replaced when the new one is whole', filePath)
+  return callCommand('save', 'back up the cluster: save a consistent snapshot of all data to a file')
+    .argument('<file>', 'file to write; an existing file is replaced only once the new one is complete', filePath)
     .addHelpText(
       'after',
       `
-One member streams it while the cluster goes on; it is checked against the member's hash and read again from disk before it gets
-its name. It holds all keys with their history, documents, instances and leases.
+One member streams the snapshot while the cluster keeps serving requests. The file is verified against the
+member's hash and read back from disk before it gets its final name. It contains all keys with their history,
+documents, instances and leases.
 
 Examples:
   quorate snapshot save backup.snapshot

@@ -1,4 +1,4 @@
-/** A snapshot for people and for programs. */
+/** Formats the summary of a snapshot file as text or JSON. */
 import type { SnapshotSummary } from '../../../member/backup/inspect.js';
 import { size, table } from '../../table.js';
 
@@ -22,13 +22,13 @@ export function summaryJson(file: string, { metadata, state, keys, versions, lea
   };
 }
 
-/** Two columns. */
+/** Formats the summary as a two-column table. */
 export function summaryText(file: string, summary: SnapshotSummary): string {
   const shown = summaryJson(file, summary);
   const { clusterId, members, savedAt, savedBy } = shown;
   const rows: [string, string][] = [
     ['SNAPSHOT', file],
-    ['cluster', clusterId === null ? 'not in a file of etcdctl' : clusterId.toString(16)],
+    ['cluster', clusterId === null ? 'unknown (saved by etcdctl)' : clusterId.toString(16)],
     ['members', members.join(', ')],
     ['saved', `${savedAt === null ? '' : `${savedAt.slice(0, 19).replace('T', ' ')} `}by ${savedBy}`],
     ['revision', `${shown.revision} (compacted up to ${shown.compactedRevision})`],

@@ -1,4 +1,7 @@
-/** Apollo's export: `owner/app/ENV/app+cluster+namespace.ext`, each a JSON list of items or, from older versions, the file itself. */
+/**
+ * Reads an Apollo export. Each `owner/app/ENV/app+cluster+namespace.ext` entry is a JSON list of items or, in older
+ * versions, the file itself.
+ */
 
 import * as z from 'zod';
 import { declaringUtf8 } from '../../to-utf8.js';
@@ -24,7 +27,7 @@ export function apolloDocuments(files: Files, encoding: string | undefined): Exp
   );
 }
 
-/** The app that owns each. */
+/** Maps each public namespace to the app that owns it. */
 function publicNamespaces(files: Files, encoding: string | undefined): ReadonlyMap<string, string> {
   const owners = new Map<string, string>();
   for (const [path, bytes] of files) {
@@ -38,7 +41,7 @@ function documentOf(path: string, entry: string, owners: ReadonlyMap<string, str
   const [last = '', environment] = path.split('/').reverse();
   const [app, cluster, file, ...rest] = last.split('+');
   if (!environment || !app || !cluster || !file || rest.length > 0)
-    throw unreadable(path, 'is not named owner/app/ENV/app+cluster+namespace.ext: is this an export of Apollo?');
+    throw unreadable(path, 'is not named owner/app/ENV/app+cluster+namespace.ext: is this an Apollo export?');
   const namespace = environment.toLowerCase();
   const owner = owners.get(file.replace(/\.properties$/, '')) ?? app;
   // Apollo merges items, and every format but properties has a single item that holds the whole file.
@@ -47,7 +50,7 @@ function documentOf(path: string, entry: string, owners: ReadonlyMap<string, str
   const text = contentOf(path, entry, associated !== undefined);
   const name = `${namespace}/${app}/${cluster === 'default' ? '' : `${cluster}/`}${file}`;
   const document = { path, name, associated, contentType: contentTypeOf(file) ?? 'text/plain' };
-  // Each cluster has all namespaces of its app, used or not.
+  // Apollo exports every namespace of an app for each cluster, even if it is unused.
   if (text === '') return { ...document, value: undefined, note: 'it has no items' };
   return { ...document, value: Buffer.from(declaringUtf8(text)) };
 }
@@ -58,7 +61,7 @@ function contentOf(path: string, text: string, isAssociated: boolean): string {
   if (items?.length === 0 && (isAssociated || !path.endsWith('.json'))) return '';
   if (!path.endsWith('.properties')) return items?.find(({ key }) => key === 'content')?.value ?? text;
   if (items) return propertiesText(items.sort((a, b) => a.lineNum - b.lineNum));
-  if (/^\s*\[\s*\{/.test(text)) throw unreadable(path, 'is no list of items as Apollo writes it');
+  if (/^\s*\[\s*\{/.test(text)) throw unreadable(path, "is not a list of items in Apollo's format");
   return text;
 }
 

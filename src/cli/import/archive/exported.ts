@@ -4,32 +4,32 @@ import { CommandError, CommandExit } from '../../exit-codes.js';
 import { escapeControls } from '../../table.js';
 import { fileToUtf8 } from '../../to-utf8.js';
 
-/** A document in the export of another system. */
+/** A document read from another system's export. */
 export interface Exported {
-  /** In the archive. */
+  /** The path in the archive. */
   readonly path: string;
-  /** `namespace/key`, not yet checked. */
+  /** `namespace/key`, not yet validated. */
   readonly name: string;
-  /** Undefined: it is left out. */
+  /** Undefined if the document is skipped. */
   readonly value: Uint8Array | undefined;
   readonly contentType: string;
   readonly secret?: boolean;
-  /** The public namespace of Apollo that it is associated with: it overrides some of its keys, or replaces it whole. */
+  /** The associated Apollo public namespace. This document overrides some of its keys, or replaces it entirely. */
   readonly associated?: { readonly name: string; readonly byKey: boolean } | undefined;
-  /** Becomes the comment of its version. */
+  /** Becomes the comment of the published version. */
   readonly description?: string | undefined;
-  /** For the person who imports it. */
+  /** A note to show to the user who runs the import. */
   readonly note?: string | undefined;
 }
 
-/** @param format its name, or a name that ends with it */
+/** @param format a format name, or a file name with that extension */
 export function contentTypeOf(format: string): string | undefined {
   return /(?:^|\.)html$/i.test(format) ? 'text/html' : contentTypeFor(`.${format}`) || undefined;
 }
 
 export function textOf(path: string, bytes: Uint8Array, encoding: string | undefined): string {
   const { text, problem } = readPeopleText(fileToUtf8(path, bytes, encoding));
-  if (problem) throw unreadable(path, `${problem}, or give --encoding`);
+  if (problem) throw unreadable(path, `${problem}, or use --encoding`);
   return text;
 }
 

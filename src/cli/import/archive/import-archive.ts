@@ -18,7 +18,7 @@ import { readArchive } from './read-archive.js';
 
 interface Planned extends Exported, Change {
   readonly ifVersion: number;
-  /** Of a document that has been given layers since an earlier import. */
+  /** Set if the document has gained layers since an earlier import, so that only its overrides are replaced. */
   readonly part: 'own' | undefined;
 }
 
@@ -40,7 +40,7 @@ export async function importArchive(
     if (!options.yes) await confirmed(`Publish ${documents}?`, terminal);
     const { author = await session.ownName(), comment = `imported from ${path.basename(file)}` } = options;
     await publish(config, due, { author, comment }, terminal);
-    // Nacos and Apollo serve Spring applications, which expect layers to rank as separate files do.
+    // Nacos and Apollo serve Spring applications, which expect layers to have the precedence of separate files.
     for (const namespace of new Set(due.map(({ name }) => name.slice(0, name.indexOf('/')))))
       await importMergeRules(namespace, 'spring', session);
   }
@@ -49,7 +49,7 @@ export async function importArchive(
   );
   if (conflicts > 0)
     throw new CommandError(
-      `the cluster differs in ${counted(conflicts, 'document')}: overwrite with --force, or leave out with --skip`,
+      `the cluster has different values for ${counted(conflicts, 'document')}: overwrite with --force, or exclude with --skip`,
       CommandExit.PRECONDITION,
     );
 }
@@ -77,13 +77,13 @@ function decide(
 ): Omit<Change, 'name'> {
   if (!value) return { action: 'skip', note };
   const isEqual = written !== undefined && Buffer.compare(written, value) === 0;
-  if (isEqual && (there?.secret || !secret)) return { action: 'keep', note: 'it is there already' };
+  if (isEqual && (there?.secret || !secret)) return { action: 'keep', note: 'already up to date' };
   if (there && !isEqual && !force) return { action: 'conflict', note: `the cluster has version ${there.version}` };
   const notes = [secret && 'secret', note, description && `description: ${description}`];
   return { action: there ? 'change' : 'add', note: notes.filter(Boolean).join('; ') || undefined };
 }
 
-/** A publication has one comment, so documents with different descriptions are published separately. */
+/** A publish request has one comment, so documents with different descriptions are published separately. */
 function byDescription(documents: readonly Planned[]): Planned[][] {
   const groups = new Map<string | undefined, Planned[]>();
   for (const document of documents) {
@@ -99,7 +99,9 @@ function commentOf(document: Planned | undefined, comment: string, terminal: Ter
   const both = comment ? `${document.description} (${comment})` : document.description;
   if (both.length <= limits.commentLength) return both;
   if (document.description.length > limits.commentLength)
-    terminal.complain(`warning: the description of ${document.name} is cut to ${limits.commentLength} characters`);
+    terminal.complain(
+      `warning: the description of ${document.name} was truncated to ${limits.commentLength} characters`,
+    );
   return document.description.slice(0, limits.commentLength).replace(/\p{Cs}$/u, '');
 }
 
@@ -126,7 +128,8 @@ async function publish(
       done += batch.length;
     }
   } catch (error) {
-    if (done > 0) terminal.complain(`${done} of ${due.length} are published; the same command goes on from there`);
+    if (done > 0)
+      terminal.complain(`published ${done} of ${due.length} documents; run the same command again to continue`);
     throw error;
   }
 }

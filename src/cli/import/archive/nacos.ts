@@ -1,10 +1,13 @@
-/** Nacos' export: `group/dataId`, with types and descriptions in `.metadata.yml`. The older `.meta.yml` has only the names of apps. */
+/**
+ * Reads a Nacos export: `group/dataId` entries, with types and descriptions in `.metadata.yml`. The older `.meta.yml`
+ * contains only app names.
+ */
 import { parse } from 'yaml';
 import * as z from 'zod';
 import { contentTypeOf, type Exported, textOf, unreadable } from './exported.js';
 import type { Files } from './zip.js';
 
-/** The failsafe schema reads Java's null as text. */
+/** YAML's failsafe schema reads Java's null as the string "null". */
 const optionalText = z
   .string()
   .optional()
@@ -24,17 +27,17 @@ export function nacosDocuments(files: Files, namespace: string, encoding: string
   const documents = [...files].flatMap(([path, value]): Exported | [] => {
     const [dataId = '', group, ...above] = path.split('/').reverse();
     if (dataId === '.metadata.yml' || dataId === '.meta.yml') return [];
-    // One folder more comes of unpacking and packing again.
-    if (!group || above.length > 1) throw unreadable(path, 'is not named group/dataId: is this an export of Nacos?');
+    // Allow one extra directory level, which results from unzipping and zipping again.
+    if (!group || above.length > 1) throw unreadable(path, 'is not named group/dataId: is this a Nacos export?');
     const { type = '', desc, appName, configTags } = metadata.get(`${group}/${dataId}`) ?? {};
     const dropped = [appName && `app name ${appName}`, configTags && `tags ${configTags}`].filter(Boolean);
     return {
       path,
       name: nameOf(namespace, group, dataId),
       value,
-      // "text" is also what Nacos says where nobody has chosen a type.
+      // Nacos also reports the type "text" if none was chosen.
       contentType: contentTypeOf(type) ?? contentTypeOf(dataId) ?? 'text/plain',
-      // Nacos keeps these encrypted, and exports them in the open.
+      // Nacos stores `cipher-` entries encrypted, but exports them in plain text.
       secret: dataId.startsWith('cipher-'),
       description: desc,
       note: dropped.length > 0 ? `not imported: ${dropped.join(', ')}` : undefined,
@@ -44,7 +47,7 @@ export function nacosDocuments(files: Files, namespace: string, encoding: string
   const present = new Set(documents.map(({ path }) => path.split('/').slice(-2).join('/')));
   for (const [path, { group, dataId }] of metadata) {
     if (present.has(path)) continue;
-    const note = 'the metadata names it, but the archive has no such file';
+    const note = 'listed in the metadata, but missing from the archive';
     documents.push({ path, name: nameOf(namespace, group, dataId), value: undefined, contentType: '', note });
   }
   return documents;
@@ -59,10 +62,10 @@ function metadataIn(files: Files, encoding: string | undefined): ReadonlyMap<str
   if (!found) return new Map();
   const text = textOf(...found, encoding);
   try {
-    // All is text in the failsafe schema: a dataId may look like a number.
+    // The failsafe schema reads every scalar as a string, which matters because a dataId may look like a number.
     const { metadata } = Metadata.parse(parse(text, { schema: 'failsafe', logLevel: 'error' }));
     return new Map(metadata.map((entry) => [`${entry.group}/${entry.dataId}`, entry]));
   } catch {
-    throw unreadable(found[0], 'is no list of group, dataId and type as Nacos writes it');
+    throw unreadable(found[0], "is not a list of group, dataId and type in Nacos's format");
   }
 }

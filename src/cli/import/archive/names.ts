@@ -1,11 +1,11 @@
-/** The names that exported documents get here. */
+/** Renames, matches and validates the names of imported documents. */
 import { escapeNacosName } from '../../../core/model/nacos-names.js';
 import { checkConfigKey, checkConfigValue, checkNamespace } from '../../../core/model/validate.js';
 import type { Exported } from './exported.js';
 
 export type Rename = readonly [from: string, to: string];
 
-/** A `^` ties the text to the beginning. */
+/** Applies the renames in order. A leading `^` anchors a rename to the start of the name. */
 export function renamed(name: string, renames: readonly Rename[]): string {
   return renames.reduce((before, [from, to]) => {
     if (!from.startsWith('^')) return before.split(from).join(to);
@@ -18,7 +18,7 @@ export function escapedName(name: string): string {
   return name.replace(/(?<=\/)[^/]+/g, escapeNacosName);
 }
 
-/** @param pattern of the whole name, with `*` for any text */
+/** @param pattern must match the entire name; `*` matches any text */
 export function matches(name: string, pattern: string): boolean {
   const [first = '', ...middle] = pattern.split('*');
   const last = middle.pop();
@@ -32,14 +32,14 @@ export function matches(name: string, pattern: string): boolean {
   return name.startsWith(first) && name.slice(at).endsWith(last);
 }
 
-/** A sentence for each document that cannot be published as it is. */
+/** Returns an error message for each document that cannot be published. */
 export function faultsOf(documents: readonly Exported[]): string[] {
   const paths = new Map<string, string>();
   return documents.flatMap(({ path, name, value }) => {
     if (!value) return [];
     const other = paths.get(name);
     paths.set(name, path);
-    const fault = other === undefined ? refusalOf(name, value) : `both ${other} and ${path} get this name`;
+    const fault = other === undefined ? refusalOf(name, value) : `both ${other} and ${path} map to this name`;
     return fault === undefined ? [] : `${name}: ${fault}`;
   });
 }

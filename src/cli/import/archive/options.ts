@@ -9,7 +9,7 @@ export interface ArchiveOptions {
   readonly namespace?: string;
   readonly rename?: readonly Rename[];
   readonly skip?: readonly string[];
-  /** False: --no-secret. */
+  /** False if --no-secret was given. */
   readonly secret?: readonly string[] | false;
   readonly force?: boolean;
   readonly dryRun?: boolean;
@@ -21,28 +21,35 @@ export interface ArchiveOptions {
 
 export function withArchiveOptions(command: Command): Command {
   return command
-    .option('--from-apollo <zip>', "an export of Apollo's portal", filePath)
-    .option('--from-nacos <zip>', "an export of Nacos' console", filePath)
-    .option('--namespace <name>', 'that gets the documents of Nacos', namespaceName)
-    .option('--rename <old=new>', 'of a zip: replace this text in all names, with ^old at their beginning only', rename)
-    .option('--skip <pattern>', 'of a zip: leave these documents out; * stands for any text', patterns)
-    .option('--secret <pattern>', 'of a zip: seal these documents, beside those that Nacos had encrypted', patterns)
-    .option('--no-secret', 'of a zip: seal none')
-    .option('--force', 'of a zip: overwrite documents that have another value')
-    .option('--dry-run', 'of a zip: only show what would change')
-    .option('--yes', 'of a zip: do not ask at a terminal');
+    .option('--from-apollo <zip>', 'import a zip file exported from the Apollo portal', filePath)
+    .option('--from-nacos <zip>', 'import a zip file exported from the Nacos console', filePath)
+    .option('--namespace <name>', 'from Nacos: namespace to import the documents into', namespaceName)
+    .option('--rename <old=new>', 'from a zip: replace this text in all names; ^old matches only at the start', rename)
+    .option('--skip <pattern>', 'from a zip: skip matching documents; * matches any text', patterns)
+    .option(
+      '--secret <pattern>',
+      'from a zip: encrypt matching documents, in addition to those that Nacos had encrypted',
+      patterns,
+    )
+    .option('--no-secret', 'from a zip: do not encrypt any documents')
+    .option('--force', 'from a zip: overwrite documents that have a different value')
+    .option('--dry-run', 'from a zip: show what would change, without publishing')
+    .option('--yes', 'from a zip: skip the confirmation prompt');
 }
 
-/** Undefined: this is another kind of import. */
+/** Returns the zip file to import, or undefined for other kinds of import. */
 export function zipOf(file: string | undefined, options: ArchiveOptions): string | undefined {
   if (file?.toLowerCase().endsWith('.zip'))
-    throw new CommandError(`say whose export it is: --from-apollo ${file} or --from-nacos ${file}`, CommandExit.USAGE);
+    throw new CommandError(
+      `specify the source of the export: --from-apollo ${file} or --from-nacos ${file}`,
+      CommandExit.USAGE,
+    );
   return options.fromApollo ?? options.fromNacos;
 }
 
 function rename(text: string, previous: readonly Rename[] = []): Rename[] {
   const equals = text.lastIndexOf('=');
-  if (equals < 1) throw new InvalidArgumentError("Give old=new, such as ':=-' or '^pro/=prod/'.");
+  if (equals < 1) throw new InvalidArgumentError("Expected old=new, such as ':=-' or '^pro/=prod/'.");
   return [...previous, [text.slice(0, equals), text.slice(equals + 1)]];
 }
 

@@ -1,4 +1,4 @@
-/** A line of a properties file; without a key, a comment or a blank one. */
+/** A line of a properties file. An empty key represents a comment or a blank line. */
 export interface Property {
   readonly key: string;
   readonly value: string;
@@ -7,7 +7,7 @@ export interface Property {
 
 const escapes: Readonly<Record<string, string>> = { '\t': 't', '\n': 'n', '\r': 'r', '\f': 'f' };
 
-/** What java.util.Properties reads as these again, from a reader of UTF-8. */
+/** Serializes properties so that java.util.Properties reads the same values back from UTF-8. */
 export function propertiesText(properties: readonly Property[]): string {
   return properties
     .flatMap(linesOf)

@@ -12,29 +12,29 @@ import { escapedName, faultsOf, matches, type Rename, renamed } from './names.js
 import type { ArchiveOptions } from './options.js';
 import { readZip } from './zip.js';
 
-/** The documents of an export as the options want them, by name. @throws CommandError unless all can be published */
+/** Reads the documents of an export, applies the options, and sorts by name. @throws CommandError if any is invalid */
 export async function readArchive(file: string, options: ArchiveOptions, terminal: Terminal): Promise<Exported[]> {
   const { fromNacos, namespace, encoding } = options;
   if (fromNacos !== undefined && namespace === undefined)
-    throw usage('an export of Nacos does not name its namespace: give one, such as --namespace prod');
+    throw usage('a Nacos export does not include its namespace: specify one, such as --namespace prod');
   const files = await readZip(file);
   const found = namespace === undefined ? apolloDocuments(files, encoding) : nacosDocuments(files, namespace, encoding);
-  if (found.length === 0) throw usage(`${file} has no documents`);
+  if (found.length === 0) throw usage(`${file} contains no documents`);
   const documents = found.map((each) => asWanted(each, options)).sort((a, b) => (a.name < b.name ? -1 : 1));
-  // A slip in a pattern would publish passwords in the open.
+  // A typo in a --secret pattern would publish passwords in plain text.
   const idle = (options.secret || []).find(
     (pattern) => !found.some(({ name }) => matchesEither(renamed(name, options.rename ?? []), pattern)),
   );
-  if (idle !== undefined) throw usage(`--secret ${idle} matches no whole name, such as ${documents[0]?.name}`);
+  if (idle !== undefined)
+    throw usage(`--secret ${idle} matches no document; it must match an entire name, such as ${documents[0]?.name}`);
   for (const doubt of doubtsOf(found, documents, options)) terminal.complain(`warning: ${escapeControls(doubt)}`);
   const metadata = new Listing();
   for (const path of files.keys()) if (isUnusedMetadata(path, options)) metadata.add(path);
-  for (const line of metadata.lines('left out: metadata, such as the owners and names of apps'))
-    terminal.complain(line);
+  for (const line of metadata.lines('skipped: metadata, such as the owners and names of apps')) terminal.complain(line);
   const faults = faultsOf(documents);
   for (const fault of faults) terminal.complain(escapeControls(fault));
   if (faults.length > 0)
-    throw usage(`nothing was published: --rename or --skip the ${counted(faults.length, 'document')} named above`);
+    throw usage(`nothing was published: --rename or --skip the ${counted(faults.length, 'document')} listed above`);
   return documents;
 }
 
@@ -51,24 +51,24 @@ function* doubtsOf(
   for (const rule of rename) {
     const after = names.map((name) => renamed(name, [rule]));
     if (after.every((name, i) => name === names[i]))
-      yield `--rename ${rule.join('=')} changes no name, such as ${names[0]}`;
+      yield `--rename ${rule.join('=')} has no effect on names such as ${names[0]}`;
     names = after;
   }
   for (const pattern of skip)
     if (!names.some((name) => matchesEither(name, pattern)))
-      yield `--skip ${pattern} matches no whole name, such as ${names[0]}`;
+      yield `--skip ${pattern} matches no document; it must match an entire name, such as ${names[0]}`;
   for (const { name, value } of wanted) {
     const candidates = value && !isUtf8(value) && candidateEncodings(value);
     if (!candidates) continue;
     const advice =
       candidates.length > 0 ? `; it could be ${listOfEncodings(candidates)}, which --encoding converts` : '';
-    yield `${name} is not UTF-8, and is kept as it is${advice}`;
+    yield `${name} is not UTF-8 and is imported unchanged${advice}`;
   }
   for (const { path, value } of fromNacos === undefined ? [] : found)
     if (value && isAlsoUtf8(value, encoding)) yield keptAsUtf8(path, encoding);
 }
 
-/** Patterns and renames see the name as Nacos has it. Patterns also match its escaped form, which the listing shows. */
+/** Patterns and renames apply to the original Nacos name. Patterns also match the escaped name shown in the listing. */
 function matchesEither(name: string, pattern: string): boolean {
   return matches(name, pattern) || matches(escapedName(name), pattern);
 }
@@ -92,10 +92,10 @@ function asWanted(document: Exported, options: ArchiveOptions): Exported {
 function adviceOn({ associated, value }: Exported, rename: readonly Rename[]): string | undefined {
   if (!associated) return undefined;
   const publicName = renamed(associated.name, rename);
-  if (!value) return `its programs read ${publicName}`;
+  if (!value) return `its applications read ${publicName}`;
   return associated.byKey
-    ? `only what it overrides: make ${publicName} its layer`
-    : `replaces ${publicName} whole, as in Apollo`;
+    ? `contains only overrides: add ${publicName} as its layer`
+    : `replaces ${publicName} entirely, as in Apollo`;
 }
 
 function usage(sentence: string): CommandError {

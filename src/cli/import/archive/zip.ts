@@ -5,10 +5,10 @@ import { limits } from '../../../base/limits.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { escapeControls, size } from '../../table.js';
 
-/** Contents by path. */
+/** File contents, keyed by path. */
 export type Files = ReadonlyMap<string, Buffer>;
 
-/** Folders, and what macOS and Windows add when an archive is packed again. */
+/** Matches directories, and the files that macOS and Windows add when an archive is repacked. */
 const noContent = /\/$|^__MACOSX\/|(?:^|\/)(?:\.DS_Store|Thumbs\.db)$/;
 
 export async function readZip(file: string): Promise<Files> {
@@ -17,22 +17,23 @@ export async function readZip(file: string): Promise<Files> {
     zip = await openPromise(file, { autoClose: false });
     const files = new Map<string, Buffer>();
     for (const entry of await entriesOf(zip)) {
-      if (files.has(entry.fileName)) throw new Error(`it has ${entry.fileName} twice`);
+      if (files.has(entry.fileName)) throw new Error(`it contains ${entry.fileName} twice`);
       const bytes = await buffer(await zip.openReadStreamPromise(entry));
-      if (crc32(bytes) !== entry.crc32) throw new Error(`${entry.fileName} is damaged`);
+      if (crc32(bytes) !== entry.crc32) throw new Error(`${entry.fileName} is corrupt`);
       files.set(entry.fileName, bytes);
     }
     return files;
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    const cause = code === 'EISDIR' ? 'it is a folder; give the export as it was downloaded' : escapeControls(message);
+    const cause =
+      code === 'EISDIR' ? 'it is a directory; pass the export as it was downloaded' : escapeControls(message);
     throw new CommandError(`${file} cannot be read as a zip file: ${cause}`, CommandExit.USAGE);
   } finally {
     zip?.close();
   }
 }
 
-/** Sizes are judged before anything is unpacked; yauzl holds each entry to the size that it claims. */
+/** Checks the size limits before unpacking anything. yauzl enforces each entry's declared size. */
 async function entriesOf(zip: ZipFile): Promise<Entry[]> {
   if (zip.entryCount > limits.archiveEntries)
     throw new Error(`it has more than ${limits.archiveEntries} entries: export in parts`);

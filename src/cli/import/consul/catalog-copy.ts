@@ -16,7 +16,7 @@ import type { ConsulServer } from './consul-server.js';
 import type { Comparison } from './findings.js';
 import type { ConsulImportState } from './state.js';
 
-/** The cluster's endpoint for copies: protocols/consul/import-endpoint.ts. */
+/** The cluster's endpoint for imported entries. See protocols/consul/import-endpoint.ts. */
 const importPath = 'internal/import';
 const marksSchema = z.object({
   Nodes: z.array(z.object({ Node: z.string(), Moved: z.boolean() })),
@@ -35,7 +35,7 @@ type Entry = CatalogNode | CatalogService;
 interface Table<T extends Entry> {
   readonly noun: 'nodes' | 'services';
   readonly entries: ReadonlyMap<string, T>;
-  /** `moved`: the host or program has registered in the cluster itself, and is no longer copied. */
+  /** `moved` means that the host or application has registered directly with the cluster and is no longer copied. */
   readonly marks: ReadonlyMap<string, 'copy' | 'moved'>;
   /** The digests of the entries that this import owns. */
   readonly written: Map<string, string>;
@@ -57,7 +57,7 @@ export class CatalogCopy {
     private readonly state: Pick<ConsulImportState, 'nodes' | 'services'>,
   ) {}
 
-  /** @param signal stops between two writes */
+  /** @param signal stops the sync between two writes */
   async sync(source: SourceCatalog, signal?: AbortSignal): Promise<void> {
     const { nodes, services } = await this.readTarget();
     const wanted = supportedServices(source);
@@ -77,7 +77,9 @@ export class CatalogCopy {
   async compare(source: SourceCatalog, comparison: Comparison): Promise<void> {
     const { nodes, services, filtered } = await this.readTarget();
     if (filtered)
-      comparison.incomplete.add('the cluster hides some services from this user: log in as one who can read all');
+      comparison.incomplete.add(
+        'the cluster hides some services from this user: log in as a user who can read all services',
+      );
     const wanted = supportedServices(source);
     comparison.nodes = this.compareTable(nodes, source.nodes, comparison);
     comparison.services = this.compareTable(services, wanted, comparison);
@@ -172,7 +174,7 @@ export class CatalogCopy {
     const response = await this.cluster.sendToAny({ method: 'GET', path: `${importPath}?consistent` });
     if (response.status === 404)
       throw new CommandError(
-        'this member is too old to import services: name an upgraded one with --endpoints, or import only keys with --prefix',
+        'this member is too old to import services: specify an upgraded member with --endpoints, or import only keys with --prefix',
       );
     if (response.status !== 200) throw this.cluster.failure(importPath, response);
     const { Nodes, Services } = this.cluster.parse(importPath, response.text, marksSchema);
@@ -203,7 +205,7 @@ function isCurrent(existing: Entry, entry: Entry): boolean {
   return existing.node.Address === entry.node.Address && entryDigest(existing) === entryDigest(entry);
 }
 
-/** The import of release 0.2.0 left no marks, but stored the checks of an agent's node with each of its services. */
+/** The 0.2.0 import did not mark its copies, but it stored the node's checks with each of the node's services. */
 function isUnmarkedCopy({ checks }: CatalogService): boolean {
   return checks.some(({ CheckID }) => CheckID === 'serfHealth');
 }
@@ -220,8 +222,8 @@ function reportLeftover(table: Table<Entry>, key: string, { extra }: Comparison)
 }
 
 /**
- * Finds the services of the source that run against the cluster already, but are not marked as moved. They registered
- * before they were copied, or through another protocol.
+ * Finds source services that already use the cluster but are not marked as moved. They registered before they were
+ * copied, or through another protocol.
  */
 function movedServices(wanted: ReadonlyMap<string, CatalogService>, here: Table<CatalogService>): ReadonlySet<string> {
   const byHost = new Map<string, (Placement & { readonly key: string })[]>();
@@ -237,7 +239,7 @@ function movedServices(wanted: ReadonlyMap<string, CatalogService>, here: Table<
   }
   const moved = new Set<string>();
   for (const [key, entry] of here.entries) {
-    // The cluster itself decides about an entry with the same node and ID.
+    // The cluster itself detects a move if the node and ID are the same.
     if (wanted.has(key) || here.marks.get(key) === 'copy' || isUnmarkedCopy(entry)) continue;
     const candidates = new Set(hostKeys(entry).flatMap((host) => byHost.get(host) ?? []));
     const same = findSameInstance(placementOf(entry), [...candidates]);

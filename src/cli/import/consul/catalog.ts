@@ -46,12 +46,12 @@ export interface CatalogService extends CatalogNode {
 }
 
 export interface Catalog {
-  /** By name. Nodes that only run a Consul server are left out. */
+  /** Keyed by name. Omits nodes that run only a Consul server. */
   readonly nodes: ReadonlyMap<string, CatalogNode>;
-  /** By serviceKey. */
+  /** Keyed by serviceKey. */
   readonly services: ReadonlyMap<string, CatalogService>;
   readonly filtered: boolean;
-  /** The index of each list that changes with the catalog, by path. */
+  /** The Consul index of each catalog list, keyed by path. */
   readonly indexes: ReadonlyMap<string, number>;
 }
 
@@ -120,7 +120,7 @@ export async function waitForChange(
   }
 }
 
-/** After a failure, starts nothing new and waits for the steps that are running. */
+/** Runs `step` on the items concurrently. After a failure, starts no new steps and waits for the running ones. */
 export async function forEachConcurrently<T>(items: readonly T[], step: (item: T) => Promise<void>): Promise<void> {
   const queue = items.values();
   const errors: unknown[] = [];
@@ -131,7 +131,7 @@ export async function forEachConcurrently<T>(items: readonly T[], step: (item: T
   if (errors.length > 0) throw errors[0];
 }
 
-/** Covers everything that is copied except the output of checks, which changes with every probe. */
+/** Hashes everything that is copied except check output, which changes with every probe. */
 export function entryDigest(entry: CatalogNode | CatalogService): string {
   const checks = entry.checks.map(({ CheckID, Name, Status, Notes }) =>
     JSON.stringify([CheckID, Name || CheckID, Status, Notes]),
@@ -143,7 +143,7 @@ export function entryDigest(entry: CatalogNode | CatalogService): string {
 
 function serviceFields({ service }: CatalogService): readonly unknown[] {
   const { Service, Tags, Address, Port, Meta, TaggedAddresses, Weights, EnableTagOverride } = service;
-  // Agents derive these from the service's own address. The catalog API does not.
+  // Consul agents derive these tagged addresses from the service's own address, but the catalog API does not.
   const tagged = sorted(TaggedAddresses).filter(
     ([tag, value]) => !(/^[lw]an_ipv[46]$/.test(tag) && value.Address === Address && value.Port === Port),
   );

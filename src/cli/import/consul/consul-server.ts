@@ -28,16 +28,16 @@ export interface ConsulResponse {
 
 interface Request {
   readonly method: 'GET' | 'PUT' | 'POST';
-  /** After /v1/. */
+  /** The path after /v1/. */
   readonly path: string;
   readonly body?: Buffer | string;
   readonly waitMs?: number;
-  /** Returns a response of 500 or more instead of retrying. */
+  /** If true, a 5xx response is returned instead of retried. */
   readonly acceptsErrors?: boolean;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Makes a read wait until the index has passed. */
+/** Parameters of a blocking query, which waits until Consul's index exceeds `index`. */
 export interface Blocking {
   readonly index: number;
   readonly waitMs: number;
@@ -60,7 +60,7 @@ export class ConsulServer {
     this.secret = Secret.of(servers);
   }
 
-  /** A consistent read. A 404 is parsed as null. */
+  /** Performs a consistent read. A 404 is parsed as null. */
   async get<T>(
     path: string,
     schema: z.ZodType<T>,
@@ -70,7 +70,7 @@ export class ConsulServer {
     const fullPath = `${path}${path.includes('?') ? '&' : '?'}consistent${query}`;
     const response = await this.send({ ...blocking, method: 'GET', path: fullPath });
     const { status, index, filtered, text } = response;
-    // Consul's 404 for missing keys has an index. Any other 404 must not pass for an empty source.
+    // Consul's 404 for missing keys includes an index. Any other 404 must not be mistaken for an empty source.
     const isEmpty = status === 404 && (index > 0 || text === '');
     if (status !== 200 && !isEmpty) throw this.failure(path, response);
     return { found: this.parse(path, isEmpty ? 'null' : text, schema), index, filtered };
@@ -82,7 +82,9 @@ export class ConsulServer {
     return status === 200 ? this.parse(path, text, schema) : undefined;
   }
 
-  /** Returns the response if it is a success, or rejects only this content. Throws for any other failure. */
+  /**
+   * Returns the response on success, or if the server rejects this particular content. Throws for any other failure.
+   */
   async put(path: string, body: Buffer | string): Promise<ConsulResponse> {
     const response = await this.sendToAny({ method: 'PUT', path, body });
     if ([200, 400, 409, 413].includes(response.status)) return response;
@@ -97,7 +99,7 @@ export class ConsulServer {
     );
   }
 
-  /** Retries until the server responds with less than 500, so the request must be idempotent. */
+  /** Retries until the status is below 500, so the request must be idempotent. */
   async send(request: Request): Promise<ConsulResponse> {
     const deadline = Date.now() + this.timeoutMs;
     for (;;) {
@@ -116,7 +118,9 @@ export class ConsulServer {
     }
   }
 
-  /** Like `send`, but tries the other servers after a 404. During a rolling upgrade, only some have a new endpoint. */
+  /**
+   * Like `send`, but tries the other servers after a 404. During a rolling upgrade, only some have the newer endpoints.
+   */
   async sendToAny(request: Request): Promise<ConsulResponse> {
     let response = await this.send(request);
     for (let tried = 1; response.status === 404 && tried < this.servers.endpoints.length; tried++) {
@@ -130,13 +134,13 @@ export class ConsulServer {
     const text = response.text.trim();
     if (isDenied(response) && this.role === 'the cluster')
       return new CommandError(
-        `the cluster does not allow ${path} (${text}): log in with --user or --token-file as a user who has the permission`,
+        `the cluster denied access to ${path} (${text}): log in with --user or --token-file as a user who has the permission`,
         CommandExit.DENIED,
       );
     if (isDenied(response))
-      return new CommandError(`Consul does not allow ${path} (${text}): set CONSUL_HTTP_TOKEN`, CommandExit.USAGE);
+      return new CommandError(`Consul denied access to ${path} (${text}): set CONSUL_HTTP_TOKEN`, CommandExit.USAGE);
     const advice = text.includes('HTTPS server') ? ' Write the address as https://host:port.' : '';
-    return new CommandError(`${this.role} answers ${path} with ${response.status}: ${text}${advice}`);
+    return new CommandError(`${this.role} responded to ${path} with ${response.status}: ${text}${advice}`);
   }
 
   private useNextEndpoint(): void {
@@ -151,7 +155,7 @@ export class ConsulServer {
         ? ': check --consul-cacert, --consul-cert, --consul-key and CONSUL_TLS_SERVER_NAME'
         : '';
     return new CommandError(
-      `${this.role} does not answer at ${endpoints.join(', ')} (${why})${advice}`,
+      `${this.role} does not respond at ${endpoints.join(', ')} (${why})${advice}`,
       CommandExit.UNAVAILABLE,
     );
   }
@@ -175,7 +179,7 @@ export class ConsulServer {
       const sent = files
         ? secureRequest(`https://${endpoint}`, { ...options, ...files, ...tlsVerification }, resolve)
         : request(`http://${endpoint}`, options, resolve);
-      sent.on('timeout', () => sent.destroy(new Error('no answer in time')));
+      sent.on('timeout', () => sent.destroy(new Error('request timed out')));
       sent.on('error', reject);
       sent.end(body);
     });

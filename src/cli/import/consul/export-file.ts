@@ -14,14 +14,16 @@ import { type Item, type Items, KeyCopy } from './keys.js';
 import { report } from './report.js';
 
 export interface ExportOptions {
-  /** `-` is standard input. */
+  /** A file path, or `-` for standard input. */
   readonly file: string;
   readonly encoding: string | undefined;
   readonly prefix: string;
   readonly keepExtra: boolean;
 }
 
-/** Go matches field names in any case, so `consul kv import` also reads the response to `GET /v1/kv/?recurse`. */
+/**
+ * Go matches JSON field names case-insensitively, so `consul kv import` also accepts the `GET /v1/kv/?recurse` format.
+ */
 function lowerCased(entry: unknown): unknown {
   if (typeof entry !== 'object' || entry === null) return entry;
   return Object.fromEntries(Object.entries(entry).map(([name, value]) => [name.toLowerCase(), value]));
@@ -56,7 +58,9 @@ export async function importConsulExport(
   const comparison = new Comparison(options.keepExtra);
   await keys.compare(source, comparison);
   if (items.size === 0)
-    comparison.incomplete.add('there are no keys to import; check the prefix, and the token that made the export');
+    comparison.incomplete.add(
+      'there are no keys to import; check the prefix, and the token that was used for the export',
+    );
   const scope = prefix === '' ? '' : ` under ${JSON.stringify(prefix)}`;
   const summary = {
     fields: { copied: { keys: keys.copied }, prefix },

@@ -37,7 +37,7 @@ export class Comparison {
   keys = 0;
   nodes = 0;
   services = 0;
-  /** Why the source may have more than the import has seen. */
+  /** Reasons why the import may not have seen all of the source's data. */
   readonly incomplete = new Set<string>();
   readonly differences = new Findings();
   /** Entries of the cluster that the import does not manage. They are not differences. */

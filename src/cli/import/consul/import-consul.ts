@@ -38,6 +38,7 @@ export async function importConsul(options: ConsulOptions, settings: CallSetting
   const { servers, prefix } = options;
   const consul = new ConsulServer('Consul', servers, settings.timeoutMs);
   const [datacenter = ''] = await readDatacenters(consul);
+  // This string is saved in the state file and hashed into its name, so it must not change.
   const source = { consul: `${datacenter} at ${servers.endpoints.toSorted().join(',')}`, prefix };
   const state = await ConsulImportState.open(options.state ?? defaultStateFile(source), source);
   await new ConsulImport(consul, state, options, settings, terminal).run();
@@ -50,7 +51,7 @@ class ConsulImport {
   private readonly bar: ProgressBar;
   private readonly interrupted: AbortSignal;
   private readonly warnings = new Set<string>();
-  /** Why the latest read of each kind may be incomplete. */
+  /** The reason, if any, why the latest read of the keys or the catalog may be incomplete. */
   private readonly incomplete = new Map<'keys' | 'catalog', string>();
   private savedVersion: string;
 
@@ -111,7 +112,7 @@ class ConsulImport {
 
   private async follow(): Promise<void> {
     await this.save();
-    this.bar.line('following Consul; Ctrl-C ends it');
+    this.bar.line('replicating changes from Consul; press Ctrl-C to stop');
     const failed = new AbortController();
     const signal = AbortSignal.any([this.interrupted, failed.signal]);
     let index = 0;
@@ -146,7 +147,7 @@ class ConsulImport {
     while (!signal.aborted) {
       try {
         await step();
-        if (isFailing) terminal.complain('following again');
+        if (isFailing) terminal.complain('replication resumed');
         isFailing = false;
       } catch (error) {
         if (signal.aborted) return;
@@ -157,7 +158,7 @@ class ConsulImport {
       await this.save();
       for (const reason of this.incomplete.values()) this.warnOnce(`${reason}; nothing is deleted until then`);
       const { keys, services } = this.copied;
-      this.bar.status(`${changesOf(keys)} changes of keys, ${changesOf(services)} of services copied`);
+      this.bar.status(`copied ${changesOf(keys)} key changes and ${changesOf(services)} service changes`);
       if (!signal.aborted) await pause(isFailing ? retryMs : pauseMs, signal);
     }
   }
@@ -197,7 +198,7 @@ class ConsulImport {
     return reason === undefined;
   }
 
-  /** Changes whenever the state does. */
+  /** A string that changes whenever the import state changes. */
   private get stateVersion(): string {
     const { keys, nodes, services } = this.state;
     return JSON.stringify([this.copied, keys.size, nodes.size, services.size]);
@@ -209,7 +210,7 @@ class ConsulImport {
     const { file } = this.state;
     await this.state.save((why) =>
       this.warnOnce(
-        `${file} cannot be written (${why}), so a later run deletes nothing: name another file with --state`,
+        `cannot write ${file} (${why}), so a later run will not delete anything: specify another file with --state`,
       ),
     );
   }

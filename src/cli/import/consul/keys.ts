@@ -10,7 +10,7 @@ import { isAnonymousAt } from './visibility.js';
 
 const itemSchema = z.object({
   Key: z.string(),
-  /** Base64. */
+  /** Base64-encoded. */
   Value: text,
   Flags: orElse(flags, '0'),
   Session: text,
@@ -61,7 +61,7 @@ export class KeyCopy {
     private readonly save: () => Promise<void> = () => Promise.resolve(),
   ) {}
 
-  /** @param signal stops between two writes */
+  /** @param signal stops the sync between two writes */
   async sync({ items, isComplete }: SourceKeys, signal?: AbortSignal): Promise<void> {
     for (const key of this.handled.keys()) if (!items.has(key)) this.handled.delete(key);
     const changed = [...items.values()].filter(
@@ -70,7 +70,7 @@ export class KeyCopy {
     const gone = isComplete ? this.goneFrom(items) : [];
     if (changed.length + gone.length === 0) return;
     const { items: here, filtered } = await this.readCluster(gone);
-    // Without a record, keys on both sides suggest an earlier import, which may have written the others too.
+    // With no saved state, keys on both sides suggest an earlier import, which may have written the other keys too.
     if (this.written.size === 0 && changed.some(({ Key }) => here.has(Key)))
       for (const key of here.keys()) this.written.set(key, unknownOrigin);
 
@@ -82,7 +82,7 @@ export class KeyCopy {
       if (existing && isSame(existing, item)) this.handled.set(item.Key, itemDigest(item));
       else if (!existing || this.whyProtected(item, existing) === undefined) {
         if (existing && !this.isAsWritten(existing))
-          this.overwritten.add('keys that had another value in the cluster', item.Key);
+          this.overwritten.add('keys that had a different value in the cluster', item.Key);
         toSet.push(item);
       }
     }
@@ -103,7 +103,7 @@ export class KeyCopy {
     const { items: here, filtered } = await this.readCluster(this.goneFrom(items));
     const { differences, extra, leftAlone, notImported } = comparison;
     if (filtered)
-      comparison.incomplete.add('the cluster hides some keys from this user: log in as one who can read all');
+      comparison.incomplete.add('the cluster hides some keys from this user: log in as a user who can read all keys');
     comparison.keys = items.size;
     for (const item of items.values()) {
       const difference = this.differenceOf(item, here.get(item.Key));
@@ -127,7 +127,7 @@ export class KeyCopy {
     return [...this.written.keys()].filter((key) => !source.has(key));
   }
 
-  /** @param gone copies of deleted keys. An anonymous caller cannot tell whether a missing one is deleted or hidden. */
+  /** @param gone keys deleted at the source. An anonymous client cannot tell if a missing copy is deleted or hidden. */
   private async readCluster(gone: readonly string[]): Promise<{ readonly items: Items; readonly filtered: boolean }> {
     const { items, filtered } = await readKeys(this.cluster, this.prefix);
     const isInDoubt = gone.some((key) => !items.has(key));
@@ -165,7 +165,7 @@ export class KeyCopy {
     else for (const item of batch) await this.set([item]);
   }
 
-  /** Base64 would make a large value exceed the limit of a transaction. */
+  /** Writes a large value on its own, because base64 encoding would exceed the transaction size limit. */
   private async setLarge(item: Item): Promise<void> {
     // With escaped slashes, the server does not normalize a key such as a//b.
     const path = `kv/${encodeURIComponent(item.Key)}`;

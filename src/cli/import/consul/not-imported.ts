@@ -1,4 +1,4 @@
-/** Lists what Consul has and the import cannot carry. */
+/** Lists the Consul features and data that cannot be imported. */
 import * as z from 'zod';
 import { type Catalog, forEachConcurrently } from './catalog.js';
 import type { ConsulServer } from './consul-server.js';
@@ -27,7 +27,7 @@ const configKinds = [
   'terminating-gateway',
 ];
 
-/** Only names are read. The list of tokens also has their secrets. */
+/** Parses only the names, because the list of tokens also contains their secrets. */
 const namesSchema = listOf(
   z
     .object({ Name: text, ID: text, AccessorID: text })

@@ -11,7 +11,7 @@ import { CommandError, CommandExit } from '../../exit-codes.js';
 import { endpoints, filePath } from '../../parse.js';
 
 export interface ConsulFlags {
-  /** True: the address is in CONSUL_HTTP_ADDR. */
+  /** True if the flag has no value, in which case the address comes from CONSUL_HTTP_ADDR. */
   readonly fromConsul?: readonly string[] | true;
   readonly fromConsulExport?: string;
   readonly consulCacert?: string;
@@ -28,13 +28,17 @@ export function withConsulOptions(command: Command): Command {
   return command
     .option(
       '--from-consul [endpoints]',
-      "addresses of Consul's HTTP API: host:port,host:port (default: CONSUL_HTTP_ADDR)",
+      'import from the Consul HTTP API at these addresses: host:port,host:port (default: CONSUL_HTTP_ADDR)',
       consulEndpoints,
     )
-    .option('--from-consul-export <file>', 'output of "consul kv export"; - reads standard input', filePath)
-    .option('--consul-cacert <file>', "certificate of Consul's CA (default: CONSUL_CACERT)", filePath)
+    .option('--from-consul-export <file>', 'import the output of "consul kv export"; - reads standard input', filePath)
+    .option('--consul-cacert <file>', 'CA certificate for verifying Consul (default: CONSUL_CACERT)', filePath)
     .option('--consul-cert <file>', 'client certificate for Consul (default: CONSUL_CLIENT_CERT)', filePath)
-    .option('--consul-key <file>', 'its key (default: CONSUL_CLIENT_KEY)', filePath);
+    .option(
+      '--consul-key <file>',
+      'private key of the Consul client certificate (default: CONSUL_CLIENT_KEY)',
+      filePath,
+    );
 }
 
 function consulEndpoints(text: string): string[] {

@@ -1,4 +1,6 @@
-/** Prints the result of an import. "Equal" and exit code 0 tell the operator that the writers can move. */
+/**
+ * Prints the result of an import. "Equal" and exit code 0 tell the operator that it is safe to switch the writers over.
+ */
 import { answer, type Format } from '../../call.js';
 import { CommandError } from '../../exit-codes.js';
 import { counted } from '../../table.js';
@@ -11,7 +13,7 @@ interface Summary {
   readonly overwritten: Findings;
   /** Printed if both sides are equal. */
   readonly equal: string;
-  /** What to do about differences. */
+  /** Advice to print if the sides differ. */
   readonly advice: string;
 }
 
@@ -20,7 +22,7 @@ export function report(comparison: Comparison, summary: Summary, format: Format,
   const { keys, nodes, services, differences, leftAlone, notImported, incomplete } = comparison;
   const same = differences.count === 0 && incomplete.size === 0;
   const verdict =
-    differences.count === 0 ? 'only a part of the data is visible' : counted(differences.count, 'difference');
+    differences.count === 0 ? 'only part of the data is visible' : counted(differences.count, 'difference');
   const document = {
     same,
     keys,

@@ -13,7 +13,7 @@ export interface WrittenKey {
   readonly index: number;
 }
 
-/** Stands for a key that an import may have written. Such a key is never deleted, but it is reported if the source lacks it. */
+/** Marks a key that an earlier import may have written. It is never deleted, but is reported if the source lacks it. */
 export const unknownOrigin: WrittenKey = { digest: '', index: 0 };
 
 const digests = z.array(z.tuple([z.string(), z.string()]));
@@ -26,7 +26,7 @@ const stateSchema = z.object({
 });
 type Content = z.output<typeof stateSchema>;
 
-/** Consul has no cluster ID, so a source is known by its addresses and its datacenter. */
+/** Consul has no cluster ID, so a source is identified by its addresses and datacenter. */
 export type Source = Pick<Content, 'consul' | 'prefix'>;
 
 export function digestOf(content: string): string {
@@ -39,7 +39,7 @@ export function defaultStateFile(source: Source): string {
 
 export class ConsulImportState {
   readonly keys: Map<string, WrittenKey>;
-  /** Digests of what was written. */
+  /** Digests of the entries that the import wrote. */
   readonly nodes: Map<string, string>;
   readonly services: Map<string, string>;
   private saving: Promise<void> = Promise.resolve();
@@ -57,7 +57,7 @@ export class ConsulImportState {
   /** @throws CommandError if the file belongs to another import or cannot be read */
   static async open(file: string, source: Source): Promise<ConsulImportState> {
     const unusable = (why: string) =>
-      new CommandError(`${file} ${why}: name another file with --state, or remove it`, CommandExit.USAGE);
+      new CommandError(`${file} ${why}: specify another file with --state, or remove it`, CommandExit.USAGE);
     const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return undefined;
       throw unusable(`cannot be read (${error.message})`);
@@ -69,7 +69,7 @@ export class ConsulImportState {
     return new ConsulImportState(file, source, found);
   }
 
-  /** @param onFailure the import can go on without the file, because a later run then lists what it would have deleted */
+  /** @param onFailure called if the write fails. The import continues, but a later run can only list stale entries. */
   save(onFailure: (message: string) => void): Promise<void> {
     // Keys and the catalog are followed concurrently, and two writes would share a temporary file.
     this.saving = this.saving.then(async () => {

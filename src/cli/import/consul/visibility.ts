@@ -1,6 +1,6 @@
 /**
- * Decides whether Consul's lists are complete. ACLs remove entries from a list without an error. The header that reports
- * this exists since Consul 1.11 and is never sent to anonymous callers, so its absence alone proves nothing.
+ * Decides whether Consul's lists are complete. ACLs remove entries from a list without an error. The header that
+ * reports this was added in Consul 1.11 and is never sent to anonymous clients, so its absence proves nothing.
  */
 import * as z from 'zod';
 import type { ConsulServer } from './consul-server.js';
@@ -31,13 +31,13 @@ export async function whyIncomplete(consul: ConsulServer, filtered: boolean): Pr
     return "Consul's ACLs hide some entries from this token: use a token that can read all keys, nodes and services";
   const response = await consul.send({ method: 'GET', path: tokenPath });
   if (response.anonymous)
-    return 'the source has authentication enabled and does not tell anonymous callers what it hides: set CONSUL_HTTP_TOKEN';
+    return 'the source has authentication enabled and does not tell anonymous clients what it hides: set CONSUL_HTTP_TOKEN';
   if (response.status === 401 && response.text.includes('ACL support disabled')) return whyServersFilter(consul);
   if (response.status === 404) return whyUnknownWithoutTokenApi(consul);
   const token = response.status === 200 ? consul.parse(tokenPath, response.text, tokenSchema) : undefined;
   if (token && isManagement(token)) return undefined;
   if (!token || token.AccessorID === anonymousToken)
-    return 'Consul has ACLs enabled and does not tell anonymous callers what it hides: set CONSUL_HTTP_TOKEN';
+    return 'Consul has ACLs enabled and does not tell anonymous clients what it hides: set CONSUL_HTTP_TOKEN';
   if (await reportsFiltering(consul)) return undefined;
   return 'this Consul may be too old to report what its ACLs hide: use a token that has only the global-management policy';
 }
@@ -47,7 +47,7 @@ export async function isAnonymousAt(cluster: ConsulServer): Promise<boolean> {
   return (await cluster.send({ method: 'GET', path: tokenPath })).anonymous;
 }
 
-/** A second policy could deny something. */
+/** Requires global-management to be the token's only policy, because a second policy could deny access. */
 function isManagement({ Type, Policies, Roles }: z.output<typeof tokenSchema>): boolean {
   return Type === 'management' || (Policies.length === 1 && Policies[0]?.ID === globalManagement && Roles.length === 0);
 }
@@ -59,7 +59,7 @@ async function whyServersFilter(consul: ConsulServer): Promise<string | undefine
   return "Consul's servers enforce ACLs, but this agent has them disabled: import from a server, with CONSUL_HTTP_TOKEN";
 }
 
-/** Consul before 1.4, or a proxy that blocks the ACL endpoints. */
+/** Handles Consul before 1.4, and proxies that block the ACL endpoints. */
 async function whyUnknownWithoutTokenApi(consul: ConsulServer): Promise<string | undefined> {
   const agent = await consul.getIfAllowed('agent/self', agentSchema);
   if (agent?.DebugConfig?.ACLsEnabled === false) return whyServersFilter(consul);
@@ -70,7 +70,7 @@ async function whyUnknownWithoutTokenApi(consul: ConsulServer): Promise<string |
 
 /** Servers are upgraded before client agents, so the agent's version is enough. */
 async function reportsFiltering(consul: ConsulServer): Promise<boolean> {
-  // Needs no permission. Agents before 1.13 do not know the resource, and respond with 400.
+  // This request needs no permission. Agents before 1.13 do not know the peering resource and respond with 400.
   const body = JSON.stringify([{ Resource: 'peering', Access: 'read' }]);
   if ((await consul.send({ method: 'POST', path: 'internal/acl/authorize', body })).status === 200) return true;
   const agent = await consul.getIfAllowed('agent/self', agentSchema);

@@ -45,7 +45,7 @@ function sourceOf({ fromZookeeper = [], zookeeperAuthFile: file }: ZooKeeperOpti
   const servers = { endpoints: fromZookeeper.map(parseEndpoint), tls: wantTls(fromZookeeper) ? {} : undefined };
   if (file === undefined) return servers;
   const [, user, password] = /^([^:]+):(.+)$/.exec(asUsage(() => readSecretFile(file).secret)) ?? [];
-  if (!user) throw new CommandError(`${file} must hold one line, name:password`, CommandExit.USAGE);
+  if (!user) throw new CommandError(`${file} must contain one line, name:password`, CommandExit.USAGE);
   return { ...servers, user, password };
 }
 
@@ -53,10 +53,11 @@ async function report(copy: TreeCopy, keepExtra: boolean, { format }: CallSettin
   const { differing, hidden, extra, others } = await copy.check();
   const { nodes, ephemeral, foreignAcls, unfit, quotas } = copy;
   const problems = [
-    unfit.count > 0 && `left out with all below them, as reserved or past a limit: ${examplesOf(unfit)}`,
-    differing.count > 0 && `changed meanwhile: ${examplesOf(differing)}; stop the clients and run the command again`,
+    unfit.count > 0 && `skipped with their subtrees, because they are reserved or exceed a limit: ${examplesOf(unfit)}`,
+    differing.count > 0 &&
+      `changed during the import: ${examplesOf(differing)}; stop the clients and run the command again`,
     hidden.count > 0 &&
-      `ZooKeeper does not list all children of ${examplesOf(hidden)}: give --zookeeper-auth-file for a user who may read them`,
+      `ZooKeeper does not list all children of ${examplesOf(hidden)}: use --zookeeper-auth-file with a user who can read them`,
     extra.count > 0 &&
       !keepExtra &&
       `only in the cluster, and possibly deleted in ZooKeeper since an earlier import: ${examplesOf(extra)}; delete them yourself, or accept them with --keep-extra`,
@@ -74,9 +75,9 @@ async function report(copy: TreeCopy, keepExtra: boolean, { format }: CallSettin
   answer(terminal, format, document, () =>
     [
       `copied: ${nodes} nodes`,
-      ...ephemeral.lines(`left out: ${ephemeral.count} ephemeral nodes`),
-      ...quotas.lines(`left out: the quotas of ${quotas.count} subtrees`),
-      ...unfit.lines(`left out: ${unfit.count} subtrees that the cluster cannot hold`),
+      ...ephemeral.lines(`skipped: ${ephemeral.count} ephemeral nodes`),
+      ...quotas.lines(`skipped: the quotas of ${quotas.count} subtrees`),
+      ...unfit.lines(`skipped: ${unfit.count} subtrees that the cluster cannot store`),
       ...others.lines(`left alone: ${others.count} nodes that other clients wrote in the cluster`),
       ...extra.lines(`left alone: ${extra.count} nodes that are only in the cluster`),
       ...differing.lines(`different: ${differing.count} nodes`),
@@ -84,7 +85,7 @@ async function report(copy: TreeCopy, keepExtra: boolean, { format }: CallSettin
       ...(same ? [`checked: ${nodes} nodes are equal on both sides`] : []),
     ].join('\n'),
   );
-  const aclWarning = `${foreignAcls.count} nodes have ACL entries of a scheme such as sasl or x509, which match nobody here`;
+  const aclWarning = `${foreignAcls.count} nodes have ACL entries with a scheme such as sasl or x509, which match no client in Quorate`;
   for (const line of foreignAcls.lines(aclWarning)) terminal.complain(line);
   if (!same) throw new CommandError(problems.join('. '));
 }

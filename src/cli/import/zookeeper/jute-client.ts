@@ -15,16 +15,16 @@ export interface Reply {
 }
 
 export interface SessionTerms {
-  /** 0 in an answer: the session has expired. */
+  /** In a response, 0 means that the session has expired. */
   readonly timeoutMs: number;
   readonly id: LeaseId;
   readonly password: Buffer;
 }
 
-/** One connection to a server of ZooKeeper's protocol, with any number of calls under way. It does not reconnect. */
+/** One ZooKeeper protocol connection, with any number of requests in flight. It does not reconnect. */
 export class JuteClient {
   onEvent: (type: number, path: Key) => void = () => {};
-  /** Hears of replies in their order among the events, which promises do not keep. */
+  /** Called synchronously for each reply, preserving its order relative to watch events, which promises would not. */
   onReply: (reply: Reply) => void = () => {};
   private readonly frames = new Frames();
   private readonly out = new JuteWriter();
@@ -56,29 +56,29 @@ export class JuteClient {
     }));
   }
 
-  /** Pings from now on, and gives up a server that is silent for the whole timeout. */
+  /** Starts sending pings, and closes the connection if the server is silent for the entire timeout. */
   keepAlive(timeoutMs: number): void {
     this.pings = setInterval(() => {
-      if (performance.now() - this.heardAt > timeoutMs) this.socket.destroy(new Error('it does not answer'));
+      if (performance.now() - this.heardAt > timeoutMs) this.socket.destroy(new Error('no response'));
       else this.call(Op.ping).catch(() => {});
     }, timeoutMs / 3).unref();
   }
 
   call(op: number, write?: (out: JuteWriter) => unknown): Promise<Reply> {
-    // ZooKeeper answers every ping with this one.
+    // ZooKeeper replies to every ping with xid -2.
     const xid = op === Op.ping ? -2 : ++this.xid;
     const out = this.begin().int(xid).int(op);
     write?.(out);
     out.end();
     return this.expect((body, answered) => {
-      if (answered !== xid) throw new JuteError(`reply ${answered} came in the place of ${xid}`);
+      if (answered !== xid) throw new JuteError(`expected the reply to xid ${xid}, but got ${answered}`);
       const reply = { zxid: body.long(), code: body.int(), body };
       this.onReply(reply);
       return reply;
     });
   }
 
-  /** Ends the session, if the connection is still there. */
+  /** Closes the session if the connection is still open, then closes the socket. */
   async close(): Promise<void> {
     await this.call(Op.closeSession).catch(() => {});
     this.socket.destroy();
@@ -103,7 +103,7 @@ export class JuteClient {
       for (let next = this.frames.next(mostReplyBytes); next; next = this.frames.next(mostReplyBytes)) this.take(next);
     } catch (thrown) {
       if (!(thrown instanceof JuteError)) throw thrown;
-      this.socket.destroy(new Error(`it does not speak ZooKeeper's protocol: ${thrown.message}`));
+      this.socket.destroy(new Error(`the server does not speak the ZooKeeper protocol: ${thrown.message}`));
     }
   }
 
@@ -114,7 +114,7 @@ export class JuteClient {
       this.onEvent(type, message.path());
       return;
     }
-    // It stays in line until it is read, so that it hears of a failure.
+    // Dequeue the request only after its reply is parsed, so that a parse error still rejects it.
     this.waiting.at(0)?.take(message, xid);
     this.waiting.shift();
   }

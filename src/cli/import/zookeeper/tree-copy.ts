@@ -10,7 +10,7 @@ import { Listing } from '../listing.js';
 import { type CopiedNode, shownPath, type ZooKeeperServer } from './zookeeper-server.js';
 
 const atOnce = 128;
-/** Header, lengths and Stat of a restore, and numbers of an entry of its ACL. */
+/** Fixed overhead of a restore request (header, lengths and Stat), and of each ACL entry in it. */
 const requestBytes = 88;
 const entryBytes = 12;
 const quotaRoot = '/zookeeper/quota' as Key;
@@ -31,9 +31,9 @@ export interface TreeCheck {
 /** Copies a tree level by level, parents first. */
 export class TreeCopy {
   readonly ephemeral = new Listing();
-  /** Nodes with an ACL of a scheme that the cluster does not know. */
+  /** Nodes whose ACL uses a scheme that the cluster does not support. */
   readonly foreignAcls = new Listing();
-  /** Nodes that the cluster cannot hold, with all that is below them. */
+  /** Nodes that the cluster cannot store. Their subtrees are skipped too. */
   readonly unfit = new Listing();
   readonly quotas = new Listing();
   private readonly copied = new Map<Key, Stat>();
@@ -53,7 +53,7 @@ export class TreeCopy {
   async run(top: Key): Promise<void> {
     await this.source.sync(top);
     if (!(await this.source.stat(top)))
-      throw new CommandError(`ZooKeeper has no node ${shownPath(top)}`, CommandExit.NOT_FOUND);
+      throw new CommandError(`node ${shownPath(top)} does not exist in ZooKeeper`, CommandExit.NOT_FOUND);
     await this.addMissing(parentOf(top));
     if (top === ROOT) await this.listQuotas();
     for (let level = [top]; level.length > 0; ) level = (await inGroups(level, (path) => this.copy(path))).flat();
@@ -113,7 +113,7 @@ export class TreeCopy {
     if (node) await this.cluster.restore(node);
   }
 
-  /** @returns its children */
+  /** Copies one node and returns its children. */
   private async copy(path: Key): Promise<Key[]> {
     const node = path !== ROOT && isBuiltIn(path) ? undefined : await this.source.read(path);
     if (!node) return [];

@@ -1,4 +1,4 @@
-/** A cluster that speaks ZooKeeper's protocol: the one that is copied, and ours. */
+/** A ZooKeeper protocol client, used for both the source ZooKeeper and the Quorate cluster. */
 import { connect, type Socket } from 'node:net';
 import { connect as connectSecurely } from 'node:tls';
 import { type Key, keyBytes } from '../../../base/ids.js';
@@ -32,7 +32,7 @@ export class ZooKeeperServer {
   private isClosed = false;
   private readonly secret: Secret | undefined;
 
-  /** @param timeoutMs how long it tries to connect */
+  /** @param timeoutMs how long to keep trying to connect */
   constructor(
     private readonly role: 'ZooKeeper' | 'the cluster',
     private readonly servers: Servers,
@@ -41,7 +41,7 @@ export class ZooKeeperServer {
     this.secret = Secret.of(servers);
   }
 
-  /** Undefined: it is not there. */
+  /** Returns undefined if the node does not exist. */
   async read(path: Key): Promise<CopiedNode | undefined> {
     const [content, access] = await Promise.all([
       this.call(Op.getData, path, (out) => out.bool(false)),
@@ -49,7 +49,7 @@ export class ZooKeeperServer {
     ]);
     if (!content || !access) return undefined;
     const acl = readAcl(access);
-    // Only who may change an ACL is shown its digests.
+    // ZooKeeper masks the digests in an ACL unless the client has the ADMIN permission.
     if (acl.some(({ scheme, id }) => scheme === 'digest' && id.endsWith(':x'))) throw this.denied(path);
     return { path, data: content.bytes(), stat: readStat(content), acl };
   }
@@ -70,7 +70,7 @@ export class ZooKeeperServer {
 
   async restore({ path, data, acl, stat }: CopiedNode): Promise<void> {
     const body = await this.call(Op.restore, path, (out) => writeStat(writeAcl(out.bytes(data), acl), stat));
-    if (!body) throw new CommandError(`somebody has deleted the parent of ${shownPath(path)} in ${this.role}`);
+    if (!body) throw new CommandError(`the parent of ${shownPath(path)} was deleted in ${this.role} during the import`);
   }
 
   async close(): Promise<void> {
@@ -78,21 +78,21 @@ export class ZooKeeperServer {
     await (await this.connecting?.catch(() => undefined))?.close();
   }
 
-  /** Undefined: NoNode. */
+  /** Returns undefined if the server responds with NoNode. */
   private async call(op: number, path: Key, rest?: (out: JuteWriter) => unknown): Promise<JuteReader | undefined> {
     const { code, body } = await this.persist(op, (out) => (rest ? rest(out.path(path)) : out.path(path)));
     if (code === ZnodeCode.ok) return body;
     if (code === ZnodeCode.noNode) return undefined;
     if (code === ZnodeCode.noAuth) throw this.denied(path);
     if (code === ZnodeCode.unimplemented)
-      throw new CommandError('--endpoints must name client ports of the cluster', CommandExit.USAGE);
+      throw new CommandError('--endpoints must list client ports of a Quorate cluster', CommandExit.USAGE);
     if (code === ZnodeCode.quotaExceeded && this.role !== 'ZooKeeper')
-      throw quotaError(shownPath(path), 'delete what is not needed or raise the quota, then run the command again');
+      throw quotaError(shownPath(path), 'delete unneeded data or raise the quota, then run the command again');
     const [name = `error ${code}`] = Object.entries(ZnodeCode).find(([, known]) => known === code) ?? [];
-    throw new CommandError(`${this.role} refuses ${shownPath(path)}: ${name}`);
+    throw new CommandError(`${this.role} rejected ${shownPath(path)}: ${name}`);
   }
 
-  /** No call of an import does harm when it is done twice. */
+  /** Retries after a connection failure. This is safe because all of the import's requests are idempotent. */
   private async persist(op: number, write: (out: JuteWriter) => unknown): Promise<Reply> {
     for (let attempt = 1; ; attempt++) {
       this.connecting ??= this.connect();
@@ -134,22 +134,22 @@ export class ZooKeeperServer {
 
   private async logIn(client: JuteClient): Promise<JuteClient> {
     const { socket } = client;
-    socket.setTimeout(Math.min(handshakeMs, this.timeoutMs), () => socket.destroy(new Error('it does not answer')));
+    socket.setTimeout(Math.min(handshakeMs, this.timeoutMs), () => socket.destroy(new Error('no response')));
     client.keepAlive((await client.handshake()).timeoutMs);
     socket.setTimeout(0);
     if (!this.secret) return client;
     const { user } = this.servers;
     const [scheme, shown] = user ? ['digest', `${user}:${this.secret.reveal()}`] : ['token', this.secret.reveal()];
     const { code } = await client.call(Op.auth, (out) => out.int(0).text(scheme).text(shown));
-    if (code !== ZnodeCode.ok) throw new CommandError(`${this.role} refuses the login`, CommandExit.DENIED);
+    if (code !== ZnodeCode.ok) throw new CommandError(`${this.role} rejected the login`, CommandExit.DENIED);
     return client;
   }
 
   private denied(path: Key): CommandError {
     const sentence =
       this.role === 'ZooKeeper'
-        ? `ZooKeeper does not show ${shownPath(path)} with its ACL: give --zookeeper-auth-file, of one who may read and administer it`
-        : 'the cluster takes this import only from an administrator: log in with --user or --token-file';
+        ? `ZooKeeper denied access to ${shownPath(path)} or its ACL: use --zookeeper-auth-file with a user who has the READ and ADMIN permissions`
+        : 'only an administrator can import from ZooKeeper: log in with --user or --token-file';
     return new CommandError(sentence, CommandExit.DENIED);
   }
 

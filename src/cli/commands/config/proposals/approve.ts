@@ -8,13 +8,13 @@ import { differences } from './differences.js';
 import { proposalJson, proposalText } from './text.js';
 
 export function approveCommand(terminal: Terminal): Command {
-  return callCommand('approve', "approve somebody else's proposal; the last approval publishes it")
-    .argument('<id>', 'of the proposal', positive)
-    .option('--yes', 'do not show it and ask at a terminal')
+  return callCommand('approve', "approve another user's proposal; the last required approval publishes it")
+    .argument('<id>', 'ID of the proposal', positive)
+    .option('--yes', 'skip the diff and the confirmation prompt')
     .addHelpText(
       'after',
       `
-It needs the grant "config approve", and a login by password or certificate.
+Requires the "config approve" permission, and authentication by password or client certificate.
 
 Example:
   quorate config approve 41310 --user root`,

@@ -7,11 +7,11 @@ import type { Terminal } from '../../../terminal.js';
 
 type Change = Proposal['changes'][number];
 
-/** What a proposal changes: of the versions that it was made for or, once it is outdated, of the present ones. */
+/** Formats the diff of a proposal against its base versions or, if it is outdated, against the current versions. */
 export async function differences(config: ConfigClient, proposal: Proposal, terminal: Terminal): Promise<string> {
   const texts = proposal.changes.map(async (change) => {
     const { document, deleted, baseVersion } = change;
-    const hidden = document || deleted ? standIn(document) : '(its content is not kept)';
+    const hidden = document || deleted ? standIn(document) : '(content not retained)';
     if (hidden) return `${fullName(change)}\n${hidden}`;
     const version = proposal.state === 'OUTDATED' ? undefined : baseVersion;
     const before = version === 0 ? undefined : await config.get(change, { version });
@@ -28,7 +28,7 @@ function title(change: Change, before: ConfigDocument | undefined): string {
   const notes = [
     before && `against version ${before.version}`,
     deleted && 'deleted',
-    derived && 'follows its layer',
+    derived && 'updated through a layer',
     moved('type', before?.contentType, document?.contentType),
     moved('layers', layersOf(before), layersOf(document)),
   ];

@@ -10,9 +10,9 @@ import { documentsText } from './text.js';
 const header = ['ID', 'STATE', 'DOCUMENTS', 'APPROVALS', 'AT (UTC)', 'UNTIL (UTC)', 'AUTHOR', 'COMMENT'];
 
 export function proposalsCommand(terminal: Terminal): Command {
-  return callCommand('proposals', 'list the changes that wait for approvals or a time, newest first')
-    .argument('[namespace]', 'only those of this one', namespaceName)
-    .option('--all', 'also those that have ended')
+  return callCommand('proposals', 'list proposals (changes waiting for approval or a scheduled time), newest first')
+    .argument('[namespace]', 'list only the proposals in this namespace', namespaceName)
+    .option('--all', 'include closed proposals')
     .addHelpText(
       'after',
       `

@@ -19,22 +19,26 @@ interface Options extends ContentOptions, TermOptions, StepOptions, ChangeOption
 }
 
 export function proposeCommand(terminal: Terminal): Command {
-  const command = callCommand('propose', 'have a change wait for approvals, for a time, or both').argument(
+  const command = callCommand('propose', 'propose a change for review, schedule it for later, or both').argument(
     '[document]',
     'namespace/key',
     documentName,
   );
   addContentOptions(command)
-    .addOption(new Option('--delete', 'propose its deletion').conflicts(['file', 'contentType']))
-    .option('--approvals <n>', 'at least so many (default: as the namespace asks; without a time at least 1)', positive)
-    .option('--renew <id>', 'in place of this proposal; without a document, its changes once more', positive)
-    .option('--yes', 'do not ask at a terminal');
+    .addOption(new Option('--delete', 'propose deleting the document').conflicts(['file', 'contentType']))
+    .option(
+      '--approvals <n>',
+      "minimum number of approvals (default: the namespace's setting; at least 1 if no time is given)",
+      positive,
+    )
+    .option('--renew <id>', 'supersede this proposal; without a document, propose the same changes again', positive)
+    .option('--yes', 'skip the confirmation prompt');
   return addChangeOptions(addRolloutOptions(addTermOptions(command)))
     .addHelpText(
       'after',
       `
-With --to, or another option of "config release", it begins a release. The content type stays as it was unless one is
-given. "config push --propose" proposes several documents together.
+With --to or another option of "config release", the proposal starts a canary release. The content type is
+unchanged unless you specify one. To propose several documents together, use "config push --propose".
 
 Examples:
   quorate config propose prod/web/banner.txt sale --at +2h
@@ -55,12 +59,12 @@ Examples:
 }
 
 function mistakeIn(name: DocumentName | undefined, value: string | undefined, options: Options): string | undefined {
-  if (options.replace) return 'a proposal cannot replace a release: take that back first, which needs no approval';
-  if (options.delete && value !== undefined) return 'give either a value or --delete, not both';
+  if (options.replace) return 'a proposal cannot replace a release: abort the release first, which needs no approval';
+  if (options.delete && value !== undefined) return 'specify either a value or --delete, not both';
   if (name) return undefined;
-  if (!options.renew) return 'name a document, or a proposal with --renew';
+  if (!options.renew) return 'specify a document, or a proposal with --renew';
   const ofDocument = options.file ?? options.delete ?? options.secret ?? options.contentType ?? options.ifVersion;
-  return ofDocument === undefined ? undefined : 'name the document that these options are for';
+  return ofDocument === undefined ? undefined : 'specify the document that these options apply to';
 }
 
 async function confirmRenewal(id: number, { yes }: Options, session: Session, terminal: Terminal): Promise<void> {
@@ -68,5 +72,5 @@ async function confirmRenewal(id: number, { yes }: Options, session: Session, te
   const { config } = session.client;
   terminal.write(`${await differences(config, await config.proposals.get(id), terminal)}\n\n`);
   await session.tellCluster();
-  if (!yes) await confirmed('Propose this?', terminal);
+  if (!yes) await confirmed('Propose these changes?', terminal);
 }

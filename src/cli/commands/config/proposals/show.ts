@@ -7,8 +7,8 @@ import { differences } from './differences.js';
 import { proposalJson, proposalText } from './text.js';
 
 export function proposalCommand(terminal: Terminal): Command {
-  return callCommand('proposal', 'show a proposal and the lines that it changes')
-    .argument('<id>', 'of the proposal', positive)
+  return callCommand('proposal', 'show a proposal and its diff')
+    .argument('<id>', 'ID of the proposal', positive)
     .addHelpText(
       'after',
       `

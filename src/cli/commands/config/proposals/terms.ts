@@ -1,4 +1,4 @@
-/** The options that make a proposal of a change, in every command that has them. */
+/** Options that turn a change into a proposal. */
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { ProposeOptions, PublishChange } from '../../../../client/index.js';
@@ -11,10 +11,14 @@ export interface TermOptions extends Pick<ProposeOptions, 'at' | 'until' | 'over
   readonly propose?: boolean;
 }
 
-/** For a command that otherwise publishes at once. */
+/** Adds the proposal options to a command that publishes immediately by default. */
 export function addProposingOptions(command: Command): Command {
   return addTermOptions(command).addOption(
-    new Option('--propose', 'have it wait for approval').conflicts(['wait', 'replace', 'override']),
+    new Option('--propose', 'submit the change for approval instead of publishing it').conflicts([
+      'wait',
+      'replace',
+      'override',
+    ]),
   );
 }
 
@@ -22,13 +26,15 @@ export function addTermOptions(command: Command): Command {
   const term = (flags: string, description: string) =>
     new Option(flags, description).argParser(filled).conflicts(['wait', 'replace']);
   return command
-    .addOption(term('--at <time>', 'not before: "2027-03-01 09:00 Europe/Paris", RFC 3339 with an offset, or +90m'))
-    .addOption(term('--until <time>', 'then what was there before comes back'))
-    .addOption(term('--override <reason>', 'go without the approvals that the namespace asks for'));
+    .addOption(
+      term('--at <time>', 'schedule the change: "2027-03-01 09:00 Europe/Paris", RFC 3339 with an offset, or +90m'),
+    )
+    .addOption(term('--until <time>', 'make the change temporary: restore the previous content at this time'))
+    .addOption(term('--override <reason>', 'bypass the approvals that the namespace requires, and record this reason'));
 }
 
 function filled(text: string): string {
-  if (text.trim() === '') throw new InvalidArgumentError('It must not be empty.');
+  if (text.trim() === '') throw new InvalidArgumentError('The value must not be empty.');
   return text;
 }
 

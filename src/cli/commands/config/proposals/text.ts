@@ -1,4 +1,4 @@
-/** Proposals in words. */
+/** Formats proposals for output. */
 import { describeInstant } from '../../../../base/instant.js';
 import type { Proposal, ReleaseStep } from '../../../../client/index.js';
 import { fullName } from '../../../../core/model/config-keys.js';
@@ -14,7 +14,7 @@ export function proposalJson(proposal: Proposal): object {
   return { ...proposal, changes };
 }
 
-/** All that an approval is for, but the contents. */
+/** Formats everything that an approver needs to know about a proposal, except the diff. */
 export function proposalText(proposal: Proposal): string {
   const { id, state, why, atMs, untilMs, rollout } = proposal;
   const facts = {
@@ -45,18 +45,18 @@ function missing({ approvalsNeeded, approvers }: Proposal): number {
 function stateText(proposal: Proposal): string {
   const { state, changes, rollout, revision } = proposal;
   if (state === 'WAITING')
-    return `waits for ${missing(proposal) > 0 ? counted(missing(proposal), 'approval') : 'its time'}`;
+    return `is waiting for ${missing(proposal) > 0 ? counted(missing(proposal), 'approval') : 'its scheduled time'}`;
   if (state === 'OUTDATED') return 'is outdated';
-  if (state === 'EXPIRED') return 'is undone';
-  if (state === 'WITHDRAWN') return 'has ended';
-  if (rollout) return `has begun release ${revision}`;
+  if (state === 'EXPIRED') return 'was reverted';
+  if (state === 'WITHDRAWN') return 'is closed';
+  if (rollout) return `started release ${revision}`;
   return `is published ${changes.length === 1 ? `as version ${changes[0]?.version}` : `in revision ${revision}`}`;
 }
 
 function rolloutText({ steps, byHand, acceptRefusals }: NonNullable<Proposal['rollout']>): string {
   const each = steps.map((step) => `to ${audienceText(step)}${byHand ? '' : ` for ${span(step.forMs ?? 0)}`}`);
-  const accepts = acceptRefusals > 0 ? `; accepts ${counted(acceptRefusals, 'refusal')}` : '';
-  return `${each.join(', ')}, then to all${byHand ? '; by hand' : accepts}`;
+  const accepts = acceptRefusals > 0 ? `; accepts ${counted(acceptRefusals, 'rejection')}` : '';
+  return `${each.join(', ')}, then to all${byHand ? '; manual' : accepts}`;
 }
 
 function audienceText(step: ReleaseStep): string {

@@ -8,8 +8,8 @@ import { addAuthorOptions, type ChangeOptions, changeOptions } from '../change-o
 import { proposalJson, proposalText } from './text.js';
 
 export function withdrawCommand(terminal: Terminal): Command {
-  return addAuthorOptions(callCommand('withdraw', 'drop or turn down a proposal, or undo a temporary one now'))
-    .argument('<id>', 'of the proposal', positive)
+  return addAuthorOptions(callCommand('withdraw', 'withdraw or reject a proposal, or revert a temporary change now'))
+    .argument('<id>', 'ID of the proposal', positive)
     .addHelpText(
       'after',
       `
@@ -22,7 +22,7 @@ Example:
         answer(proposalJson(proposal), () => proposalText(proposal));
         if (proposal.state === 'PUBLISHED')
           throw new CommandError(
-            'nothing was undone: "quorate config rollback" brings back an older version',
+            'nothing was reverted: use "quorate config rollback" to restore an older version',
             CommandExit.PRECONDITION,
           );
       }),

@@ -22,21 +22,21 @@ interface ReleaseOptions extends ContentOptions, StepOptions, ChangeOptions {
 export function releaseCommand(terminal: Terminal): Command {
   const command = callCommand(
     'release',
-    'give a change to some consumers first; it is taken back if they fail',
+    'start a canary release: roll out a change in steps, with automatic rollback if consumers fail',
   ).addArgument(new Argument('<document>', 'namespace/key').argParser(documentName));
   addContentOptions(command).addOption(
-    new Option('--delete', 'release its deletion').conflicts(['file', 'contentType']),
+    new Option('--delete', 'release the deletion of the document').conflicts(['file', 'contentType']),
   );
   return addChangeOptions(addRolloutOptions(command))
-    .option('--follow', 'wait for its end, and fail unless it is for all')
-    .option('--dry-run', 'list who would get each step, and release nothing')
+    .option('--follow', 'wait until the release ends, and fail unless it is promoted')
+    .option('--dry-run', 'list the consumers that each step would reach, without releasing anything')
     .addHelpText(
       'after',
       `
-After the last step it is for all. The content type stays as it was unless one is given.
-
---where and --service only narrow the choice: add --to 100% for all who match. "config propose --to" begins a release at a
-time or after approval.
+After the last step, the release is promoted to the stable version. The content type is unchanged unless you
+specify one.
+--where and --service only narrow the candidates: add --to 100% to reach all matching consumers. To start a
+release at a scheduled time or after approval, use "config propose --to".
 
 Examples:
   quorate config release prod/web/limits.json '{"limit": 5}'
@@ -46,7 +46,7 @@ Examples:
     )
     .action(async (name: DocumentName, value: string | undefined, options: ReleaseOptions, self: Command) => {
       if (options.delete && value !== undefined)
-        throw new CommandError('give either a value or --delete, not both', CommandExit.USAGE);
+        throw new CommandError('specify either a value or --delete, not both', CommandExit.USAGE);
       const content = options.delete ? undefined : await givenContent(name, value, options, terminal);
       await withClient(self, terminal, async (session) => {
         const { config } = session.client;
@@ -62,7 +62,7 @@ Examples:
     });
 }
 
-/** A cluster with members of 0.2.0 has releases, but no previews. */
+/** Members running 0.2.0 support releases but not previews. */
 function unlessUnsupported(error: unknown): undefined {
   const reason = reasonOf(error);
   if (reason !== 'UNIMPLEMENTED' && reason !== 'LEVEL_NOT_KNOWN') throw error;
@@ -76,12 +76,12 @@ function tellPreview(preview: ReleasePreview, session: Session, terminal: Termin
 function warnOfReach(silent: readonly string[], audience: number, { format }: Session, terminal: Terminal): void {
   if (silent.length > 0)
     terminal.complain(
-      `warning: no answer from ${silent.join(', ')}: more may get it, and meanwhile the guard acts only on refusals`,
+      `warning: no response from ${silent.join(', ')}: the release may reach more consumers, and until then canary analysis acts only on rejections`,
     );
   if (audience === 0 && !format)
     hint(
       terminal,
-      'no consumer fits: check the name, --where, --service and --by; "quorate config put" publishes to all at once',
+      'no consumer matches: check the document name, --where, --service and --by; "quorate config put" publishes to all consumers at once',
     );
 }
 
@@ -97,7 +97,7 @@ async function tell(
   if (!follow) return;
   const release = await ended();
   answer(release, () => releaseLine(release));
-  if (release.state !== 'FOR_ALL') throw new CommandError(`release ${release.id} is not for all`);
+  if (release.state !== 'FOR_ALL') throw new CommandError(`release ${release.id} was not promoted`);
 }
 
 function planText({
@@ -110,11 +110,11 @@ function planText({
   of,
 }: Omit<BegunRelease, 'ended'>): string {
   const name = `${namespace}/${first?.key}`;
-  const now = of > 0 ? `goes to ${chosen} of ${of} now` : 'waits for a consumer';
+  const now = of > 0 ? `goes to ${chosen} of ${of} now` : 'is waiting for a consumer';
   const later = steps.map(({ forMs = 0 }, i) => {
     const next = steps[i + 1];
     return `${byHand ? 'then' : `${span(forMs)} later`} to ${next ? share(next) : 'all'}`;
   });
-  const on = byHand ? `\nOn:   quorate config next ${name}` : '';
-  return `release ${id}: version ${first?.version} ${[now, ...later].join(', ')}${on}\nBack: quorate config back ${name}`;
+  const on = byHand ? `\nAdvance: quorate config advance ${name}` : '';
+  return `release ${id}: version ${first?.version} ${[now, ...later].join(', ')}${on}\nAbort:   quorate config abort ${name}`;
 }

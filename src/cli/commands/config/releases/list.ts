@@ -8,12 +8,14 @@ import { type Cell, table, time } from '../../../table.js';
 import type { Terminal } from '../../../terminal.js';
 
 export function releasesCommand(terminal: Terminal): Command {
-  return callCommand('releases', 'show releases and what their guards find, newest first')
+  return callCommand('releases', 'list canary releases and their analysis results, newest first')
     .addArgument(
-      new Argument('<namespace>', 'namespace, or namespace/key for those of one document').argParser(documentPrefix),
+      new Argument('<namespace>', 'namespace, or namespace/key for the releases of one document').argParser(
+        documentPrefix,
+      ),
     )
-    .option('--open', 'only those that have not ended')
-    .option('--limit <n>', 'at most so many', positive, 100)
+    .option('--open', 'list only releases in progress')
+    .option('--limit <n>', 'maximum number of releases', positive, 100)
     .addHelpText(
       'after',
       `
@@ -27,7 +29,7 @@ Examples:
         for await (const release of client.config.releases.list(namespace, { key, open }))
           if (releases.push(release) === limit) break;
         answer({ releases }, () =>
-          table(['RELEASE', 'DOCUMENT', 'VERSION', 'BEGAN', 'AUTHOR', 'STATE'], releases.flatMap(rowsOf)),
+          table(['RELEASE', 'DOCUMENT', 'VERSION', 'STARTED', 'AUTHOR', 'STATE'], releases.flatMap(rowsOf)),
         );
       }),
     );

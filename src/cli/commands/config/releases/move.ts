@@ -20,15 +20,15 @@ export function moveCommand(move: ReleaseMove): (terminal: Terminal) => Command 
   const [name, description] = commands[move];
   return (terminal) =>
     addAuthorOptions(callCommand(name, description))
-      .addArgument(new Argument('<document>', 'namespace/key of one of its documents').argParser(documentName))
-      .option('--if-step <n>', 'only if it is at this step', positive)
+      .addArgument(new Argument('<document>', 'namespace/key of any document in the release').argParser(documentName))
+      .option('--if-step <n>', 'apply only if the release is at this step', positive)
       .addHelpText('after', `\nExample:\n  quorate config ${name} prod/web/limits.json`)
       .action(({ namespace, key }: DocumentName, options: ChangeOptions & { ifStep?: number }, self: Command) =>
         withClient(self, terminal, async ({ client, ownName, answer }) => {
           const { releases } = client.config;
-          // Also one that has ended: the refusal then says how.
+          // Includes ended releases, so that the server's error can explain how the release ended.
           const { value: newest } = await releases.list(namespace, { key }).next();
-          if (!newest) throw new CommandError(`${namespace}/${key} is in no release`, CommandExit.NOT_FOUND);
+          if (!newest) throw new CommandError(`${namespace}/${key} is not part of any release`, CommandExit.NOT_FOUND);
           const moved = await releases.move(newest, move, {
             ...(await changeOptions(options, ownName)),
             ifStep: options.ifStep,

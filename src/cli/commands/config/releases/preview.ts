@@ -14,7 +14,7 @@ function stepLines({ step, chosen, of, consumers, unlisted }: StepPreview, index
   if (unlisted > 0) names.push(`${unlisted} not listed`);
   return [
     `step ${index + 1}, to ${share(step)}: ${chosen} of ${of} ${of === 1 ? 'process' : 'processes'}`,
-    ...(names.length > 0 ? names : ['adds nobody']).map((name) => `  ${escapeControls(name)}`),
+    ...(names.length > 0 ? names : ['no additional consumers']).map((name) => `  ${escapeControls(name)}`),
   ];
 }
 

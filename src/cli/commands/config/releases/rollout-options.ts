@@ -1,4 +1,4 @@
-/** Options that say how a release goes out. */
+/** Options that define the steps of a canary release. */
 
 import { type Command, InvalidArgumentError } from 'commander';
 import type { ReleaseStep, RolloutOptions } from '../../../../client/index.js';
@@ -20,20 +20,17 @@ export function addRolloutOptions(command: Command): Command {
   return command
     .option(
       '--to <share>',
-      'a step: at most so many consumers, or a share such as 25% (may be repeated; default: 1, 25%)',
+      'add a canary step: a maximum number of consumers, or a percentage such as 25% (repeatable; default: 1, 25%)',
       shares,
     )
-    .option('--for <duration>', 'good time after which the guard takes the next step (default: 5m)', duration)
-    .option('--service <list>', 'steps choose only among these: namespace/service', list)
+    .option('--for <duration>', 'how long a step must stay healthy before the release advances (default: 5m)', duration)
+    .option('--service <list>', 'choose consumers only from these services: namespace/service', list)
     .option(
       '--where <condition>',
-      'only among those with such a label, zone, version or instance (may be repeated)',
+      'choose only consumers with a matching label, zone, version or instance (repeatable)',
       conditions,
     )
-    .option(
-      '--by <label>',
-      'choose consumers with the same value of this label, or the same zone, version or instance, together',
-    )
+    .option('--by <label>', 'select consumers in groups that share this label, or the same zone, version or instance')
     .addOption(
       new RenamedOption(
         '--accept-rejections <n>',
@@ -75,13 +72,15 @@ function shares(text: string, previous: readonly ReleaseStep[] = []): ReleaseSte
     const [, digits, percent] = /^(\d{1,9}) ?(%?)$/.exec(part.trim()) ?? [];
     if (!digits)
       throw new InvalidArgumentError(
-        "Give a whole number of consumers, or a share such as 25%. To name them: --to 100% --where 'instance in (w1, w2)'.",
+        "Expected a whole number of consumers, or a percentage such as 25%. To select consumers by name: --to 100% --where 'instance in (w1, w2)'.",
       );
     return percent ? { percent: Number(digits) } : { count: Number(digits) };
   });
   const all = [...previous, ...steps];
   if (falls(all, 'count') || falls(all, 'percent'))
-    throw new InvalidArgumentError('A step includes those before it, so it cannot be smaller: --to 10% --to 50%.');
+    throw new InvalidArgumentError(
+      'Steps are cumulative, so a step cannot be smaller than the previous one: --to 10% --to 50%.',
+    );
   return all;
 }
 
