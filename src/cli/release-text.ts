@@ -22,7 +22,7 @@ export function releaseText(release: Release): string {
   const at = `step ${step} of ${steps.length}, to ${share(current)}`;
   if (state === 'FOR_ALL') return 'promoted';
   if (state === 'TAKEN_BACK')
-    return `${movedBy ? 'aborted' : 'rolled back'}${by} after ${span(release.movedAtMs - release.beganAtMs)}${why}`;
+    return `${release.byGuard ? 'rolled back' : 'aborted'}${by} after ${span(release.movedAtMs - release.beganAtMs)}${why}`;
   if (state === 'WAITING') return `paused${by} at ${at}${why}`;
   if (!judgement) return release.byHand ? `${at}, manual` : at;
   if (judgement.verdict === 'GOOD')

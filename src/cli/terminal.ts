@@ -4,7 +4,9 @@ import { userInfo } from 'node:os';
 import { firstEndSignal } from '../member/end-signals.js';
 
 export interface Terminal {
-  /** Writes to standard output. Commands get a terminal that escapes control characters in strings: see printable.ts. */
+  /**
+   * Writes to standard output. Commands get a terminal that escapes control characters in strings: see printable.ts.
+   */
   write(text: string | Uint8Array): void;
   /** Writes one line to standard error. */
   complain(line: string): void;

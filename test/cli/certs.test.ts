@@ -26,7 +26,7 @@ const joinFile = (name: string) => readJoinFile(path.join(directory, `${name}.jo
 test('the first member that is invited founds the cluster, the others ask those before', async () => {
   expect(await invite('n1')).toMatchObject({
     code: 3,
-    errors: expect.stringContaining('make one with "quorate certs ca"'),
+    errors: expect.stringContaining('create one with "quorate certs ca"'),
   });
   expect((await quorate('certs', 'ca', '--cluster', 'shop')).code).toBe(0);
   expect((await invite('n1')).output).toContain('founds cluster shop');
@@ -53,9 +53,9 @@ test('a CA is made once, and replaced in two steps', async () => {
   await quorate('certs', 'ca', '--cluster', 'shop');
   expect(await quorate('certs', 'ca')).toMatchObject({ code: 4, errors: expect.stringContaining('rotate-ca') });
   expect((await quorate('certs', 'rotate-ca', '--finish')).code).toBe(4);
-  expect((await quorate('certs', 'rotate-ca')).output).toContain('has both CAs');
+  expect((await quorate('certs', 'rotate-ca')).output).toContain('now contains both CAs');
   expect((await quorate('certs', 'rotate-ca')).code).toBe(4);
-  expect((await quorate('certs', 'rotate-ca', '--finish')).output).toContain('has only the new CA');
+  expect((await quorate('certs', 'rotate-ca', '--finish')).output).toContain('now contains only the new CA');
 });
 
 test('certificates are shown with what is wrong', async () => {
@@ -67,15 +67,18 @@ test('certificates are shown with what is wrong', async () => {
   expect(output).toMatch(/n1\.crt.*URI:spiffe:\/\/shop\/member\/n1, IP Address:10\.0\.0\.1, DNS:n1\.internal/);
   expect(output).toMatch(/client-billing\.crt.*spiffe:\/\/shop\/client\/billing/);
   await quorate('certs', 'member', 'n1', '10.0.0.1', '--days', '3');
-  expect(await quorate('certs', 'show')).toMatchObject({ code: 4, output: expect.stringContaining('make a new one') });
+  expect(await quorate('certs', 'show')).toMatchObject({
+    code: 4,
+    output: expect.stringContaining('issue a new certificate'),
+  });
   expect(await readFile(path.join(directory, 'certs', 'n1.key'), 'utf8')).toContain('PRIVATE KEY');
 });
 
 test.each([
-  [['certs', 'member', 'n 1', '10.0.0.1'], 'A name has letters'],
+  [['certs', 'member', 'n 1', '10.0.0.1'], 'A name may contain only letters'],
   [['certs', 'member', 'n1', '10.0.0.1:7101'], 'without a port'],
   [['invite', 'n1', 'https://n1'], 'without a port'],
-  [['certs', 'member', 'ca', '10.0.0.1'], 'would be overwritten'],
+  [['certs', 'member', 'ca', '10.0.0.1'], 'would overwrite'],
 ])('%j is refused', async (line, words) => {
   await quorate('certs', 'ca', '--cluster', 'shop');
   expect(await quorate(...line)).toMatchObject({ code: 2, errors: expect.stringContaining(words) });

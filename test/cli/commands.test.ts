@@ -261,7 +261,7 @@ describe('service', () => {
     await quorate(register);
     expect(await quorate('service drain t9d/drain/i1')).toMatchObject({
       code: 0,
-      output: 't9d/drain/i1: DRAINING; no consumer follows the service\n',
+      output: 't9d/drain/i1: DRAINING; no consumers are watching the service\n',
     });
     await quorate(register);
     const { registry } = cluster.client();
@@ -277,8 +277,10 @@ describe('service', () => {
     const stuck = registry.watch({ namespace: 't9d', services: ['drain'], subscriber: 'stuck' });
     await stuck.next();
     const late = await quorate('service drain t9d/drain/i1 --wait 300ms');
-    expect(late.output).toBe('t9d/drain/i1: DRAINING; 1 of 2 consumers have let go of it\n');
-    expect(late.errors).toBe('error: t9d/drain/i1: not everyone has let go within 300ms: waited in vain for stuck');
+    expect(late.output).toBe('t9d/drain/i1: DRAINING; 1 of 2 consumers acknowledged the drain\n');
+    expect(late.errors).toBe(
+      'error: t9d/drain/i1: not all consumers acknowledged the drain within 300ms: no acknowledgment from stuck',
+    );
     expect(late.code).toBe(1);
     stuck.close();
     view.close();
@@ -308,7 +310,7 @@ describe('service', () => {
     expect(await quorate('service health t9s/shop')).toMatchObject({ code: 0 });
     await quorate('service register t9s/shop 10.0.0.5:80 --id i1 --ttl 1m --status DRAINING --detach');
     expect((await quorate('service status t9s/shop/i1 UP')).output).toBe(
-      't9s/shop/i1: DRAINING, as its owner says; what an operator had set is over\n',
+      't9s/shop/i1: DRAINING, as reported by the instance; the status override is cleared\n',
     );
     expect(await quorate('service status t9s/shop/i1')).toMatchObject({ code: 2 });
     expect(await quorate('service status t9s/shop UP')).toMatchObject({ code: 2 });
@@ -452,12 +454,12 @@ describe('cluster and status', () => {
     const last = await quorate('cluster remove n1');
     expect(last).toMatchObject({ code: 4, errors: expect.stringContaining('the last voter cannot be removed') });
     const replaced = await quorate(`cluster replace n1 n7 ${at}`);
-    expect(replaced.output).toBe('n7 takes the place of n1 once it has caught up\n');
+    expect(replaced.output).toBe('n7 will replace n1 once it has caught up\n');
     expect((await quorate('cluster remove n7')).code).toBe(0);
   });
 
   it('upgrade: a new cluster has the highest level', async () => {
-    expect((await quorate('cluster upgrade')).output).toBe(`the cluster has level ${KNOWN_LEVEL}\n`);
+    expect((await quorate('cluster upgrade')).output).toBe(`the cluster is at feature level ${KNOWN_LEVEL}\n`);
     expect(await json('status')).toMatchObject({ members: [{ level: KNOWN_LEVEL, knownLevel: KNOWN_LEVEL }] });
   });
 

@@ -20,12 +20,12 @@ it('a withdrawal that undoes nothing fails', async () => {
   await config.put('prod/a', '2');
   expect(await quorate(`config withdraw ${id}`)).toMatchObject({
     code: 4,
-    errors: expect.stringContaining('nothing was undone'),
+    errors: expect.stringContaining('nothing was reverted'),
   });
 });
 
 it('a release to nobody and a schema without its star get a hint', async () => {
-  expect((await quorate('config release prod/a 1', person)).errors).toContain('no consumer fits');
+  expect((await quorate('config release prod/a 1', person)).errors).toContain('no consumer matches: check');
   expect((await quorate('config schema put prod/web -', { ...person, input: '{}' })).errors).toContain("'prod/web/*'");
 });
 
@@ -34,6 +34,6 @@ it('a secret is warned of that has open versions, or the line break of echo', as
   const seal = async (value: string) => (await command('config put prod/a --secret -', value)).errors;
   await command('config put prod/a oops');
   expect(await seal('x')).toContain('config forget prod/a --version 1');
-  expect(await seal('x\r\n')).toContain('line break');
+  expect(await seal('x\r\n')).toContain('trailing newline');
   expect(await seal('a key\nof two lines\n')).toBe('');
 });

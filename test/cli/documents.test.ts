@@ -161,7 +161,7 @@ describe('pull and push', () => {
       await pulled();
       save('conf/lost', 'only copy');
       save('conf/.quorate.json', JSON.stringify({ ...JSON.parse(read('conf/.quorate.json')), ...more }));
-      expect(await quorate('config pull conf --delete')).toMatchObject(failure(4, 'never had'));
+      expect(await quorate('config pull conf --delete')).toMatchObject(failure(4, 'does not have the history'));
       await quorate('config push conf --force');
       expect([await get('prod/lost'), (await quorate('config pull conf')).code]).toEqual(['only copy', 0]);
     },
@@ -230,7 +230,7 @@ describe('env', () => {
 
   it.each([
     ['db-url', 'both give DB_URL', 'x'],
-    ['zero', 'zero byte', 'abc\0'],
+    ['zero', 'NUL byte', 'abc\0'],
     ['long', '128 KiB', 'x'.repeat(2 ** 17)],
   ])('refuses %s: %s', async (key, text, value) => {
     await put('prod/db/url', 'x');

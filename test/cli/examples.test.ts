@@ -76,7 +76,7 @@ const beginning: Record<string, Way> = {
   ...inTurn('cluster wait', 'config put', 'config edit', 'config pull'),
   'config rollback': after('config put prod/db/url 3'),
   'config diff': after('config put prod/app.json {}'),
-  ...inTurn('config release', 'config hold', 'config next', 'config back'),
+  ...inTurn('config release', 'config hold', 'config advance', 'config abort'),
   'config finish': after('config release prod/web/limits.json {}'),
   'config proposal': ofProposal(),
   'config withdraw': ofProposal(),

@@ -21,8 +21,8 @@ describe('following a watch', () => {
     for await (const event of follow(events(), terminal, 10)) seen.push(event.revision);
     expect(seen).toEqual([1, 2]);
     expect(terminal.errors).toEqual([
-      'nothing comes from the cluster; the watch waits and goes on by itself, Ctrl-C ends it',
-      'the cluster answers again',
+      'no response from the cluster; the watch will resume automatically (Ctrl-C to stop)',
+      'the cluster is responding again',
     ]);
   });
 
@@ -34,7 +34,7 @@ describe('following a watch', () => {
     expect(await follow(events(), terminal).next()).toMatchObject({ done: true });
     expect(terminal.errors).toEqual([
       expect.stringContaining('lost contact with the leader'),
-      'the cluster answers again',
+      'the cluster is responding again',
     ]);
   });
 });

@@ -71,7 +71,7 @@ describe('hints', () => {
     ['config env prd', 'see "quorate config namespaces"'],
     ['config env prod/wbe', 'see "quorate config list prod"'],
     ['config env prod node -e 1', 'put -- before the program'],
-    ['config pull prod', 'quorate config pull FOLDER prod'],
+    ['config pull prod', 'quorate config pull DIRECTORY prod'],
   ])('lead on from "%s"', async (line, advice) => {
     await quorate('config put prod/a 1');
     expect((await quorate(line, { interactive: true })).errors).toContain(advice);
@@ -175,7 +175,7 @@ describe('doctor', () => {
     await quorate('certs ca');
     const { code, output } = await quorate('doctor --settings s.yml');
     expect(code).toBe(4);
-    for (const text of ['a sync takes', `${address()} is taken`, 'quorate certs member n1'])
+    for (const text of ['fsync takes', `${address()} is in use`, 'quorate certs member n1'])
       expect(output).toContain(text);
   });
 });
@@ -195,7 +195,7 @@ it('finds the console of a member that answers', async () => {
   const { output, errors } = await quorate(`ui --endpoints 127.0.0.1:${await freePorts(1)},${address()}`, {
     environment: { BROWSER: './none' },
   });
-  expect([output, errors]).toEqual([`http://${address()}/\n`, expect.stringContaining('no browser')]);
+  expect([output, errors]).toEqual([`http://${address()}/\n`, expect.stringContaining('could not start a browser')]);
 });
 
 it('gets a document without the large packages, and mends a cache that is cut off', async () => {

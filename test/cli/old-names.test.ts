@@ -86,7 +86,7 @@ describe('renamed flags', () => {
 
   it('are completed under both names', async () => {
     const words = (await outputOf('completion bash')).split(/[^\w-]+/);
-    expect(words).toEqual(expect.arrayContaining(flags.flatMap(([flag, oldFlag]) => [flag, oldFlag])));
+    expect(words).toEqual(expect.arrayContaining(flags.flatMap((row) => row.slice(0, 2))));
     expect(await outputOf('completion bash -- service set a/b --guard o')).toBe('on\noff\n');
   });
 

@@ -16,7 +16,7 @@ describe('a cluster that is not there', () => {
     const { code, errors } = await command('config', 'get', 'a/b', '--endpoints', '127.0.0.1:9', '--timeout', '2s');
     expect(code).toBe(5);
     expect(errors).toBe(
-      'error: no member answers at 127.0.0.1:9 (connect ECONNREFUSED 127.0.0.1:9): start the cluster, or name its members with --endpoints  (UNREACHABLE)',
+      'error: no member responds at 127.0.0.1:9 (connect ECONNREFUSED 127.0.0.1:9): start the cluster, or specify its members with --endpoints  (UNREACHABLE)',
     );
   });
 });
@@ -29,7 +29,7 @@ describe('usage errors', () => {
     [['config', 'get', 'a/b', '--frob'], "unknown option '--frob'"],
     [['config', 'get', 'a/b', '--version', 'x'], 'whole number'],
     [['config', 'get', 'a/b', 'c'], 'too many arguments'],
-    [['config', 'put', 'a/b'], 'give the value'],
+    [['config', 'put', 'a/b'], 'missing value'],
     [['config', 'put', 'a/b', 'v', '--file', 'f'], 'not both'],
     [['config', 'put', 'a/b', '--file', '/no/such/file'], '/no/such/file cannot be read'],
     [['config', 'rollback', 'a/b'], "required option '--to <version>'"],
@@ -76,7 +76,7 @@ describe('help', () => {
   it('explains the exit codes', async () => {
     const { code, output } = await command('--help');
     expect(code).toBe(0);
-    expect(output).toMatch(/^ +4 {2}a condition did not hold/m);
+    expect(output).toMatch(/^ +4 {2}a precondition failed/m);
     expect(output).toContain('quorate config put prod/db/url');
     expect((await command('exit-codes')).output).toMatch(/^ +3 {2}/m);
     expect((await command('help', 'exit-codes')).output).toMatch(/^ +3 {2}/m);

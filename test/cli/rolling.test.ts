@@ -70,8 +70,8 @@ describe('a rolling restart', () => {
 
   it.each<[string, Answers | Error]>([
     ['the member is still the same process', [{}]],
-    ['it has not come back', ['away']],
-    ['n4 does not answer', [restarted, 'away']],
+    ['the member did not come back', ['away']],
+    ['n4 does not respond', [restarted, 'away']],
     ['n4 is catching up', [{ ...restarted, appliedIndex: 8 }]],
     ['n4 is recovering', [{ ...restarted, recovering: true }]],
     ['n4 does not follow n1', [{ ...restarted, leaderId: 0 }]],
@@ -103,6 +103,6 @@ describe('its program', () => {
 
   it('fails by its exit code, or by not being there', async () => {
     await expect(runLine(['sh', '-c', 'exit 3'])).rejects.toThrow('sh ended with 3');
-    await expect(runLine(['./none'])).rejects.toThrow('there is no program ./none');
+    await expect(runLine(['./none'])).rejects.toThrow('program not found: ./none');
   });
 });

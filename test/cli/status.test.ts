@@ -57,8 +57,8 @@ it('is noted from 80 % on how much of the memory the data take, until an alarm s
   const notes = [70, 85, 120].map((share) => spaceNote([filled(share * 1024 * 1024), member('n3', 'n1')]));
   expect(notes).toEqual([
     [],
-    ['The data take 85 % of the memory that n2 has for them (100 MiB). At 100 % nothing new is taken.'],
-    [expect.stringContaining('Large records bring the data to 120 % of the quota of n2')],
+    ['Data size is at 85% of the memory quota of n2 (100 MiB). At 100%, new data is rejected.'],
+    [expect.stringContaining('Large records bring the data size to 120% of the memory quota of n2')],
   ]);
   const alarm = { kind: 'nospace', member: 'n2', memberId: 2, sinceMs: 0, message: 'full' };
   expect(spaceNote([filled(100 * 1024 * 1024, [alarm])])).toEqual([]);
@@ -149,10 +149,10 @@ describe('the note on the level', () => {
     expect(levelNote([member('n1', 'n1'), member('n2', 'n1'), down('n3')])).toEqual([]);
     expect(levelNote([knowing('n1', 1), knowing('n2', 1)])).toEqual([]);
     expect(levelNote([knowing('n1', 2), knowing('n2', 1), down('n3')])).toEqual([
-      'The cluster has level 1; n1 knows level 2. Update the other members, then run "quorate cluster upgrade".',
+      'The cluster is at feature level 1; n1 supports level 2. Upgrade the other members, then run "quorate cluster upgrade".',
     ]);
     expect(levelNote([knowing('n1', 2), knowing('n2', 2)])).toEqual([
-      'The cluster has level 1; n1, n2 know level 2. "quorate cluster upgrade" raises it; else it rises by itself a day after the last update. Until then you can go back.',
+      'The cluster is at feature level 1; n1, n2 support level 2. Run "quorate cluster upgrade" to raise it, or it is raised automatically one day after the last member was upgraded. Until then you can downgrade.',
     ]);
   });
 });

@@ -79,13 +79,13 @@ describe('a command that asks each member', () => {
     expect(await quorate(line, 'wrong')).toMatchObject(ending(6, 'LOGIN_FAILED'));
     expect(logins).toHaveBeenCalledTimes(1);
     const { output, errors } = await quorate(line, 'right');
-    expect(output + errors).toMatch(/n1 +leader|the audit is off at n1/);
+    expect(output + errors).toMatch(/n1 +leader|audit logging is disabled on n1/);
     expect(logins).toHaveBeenCalledTimes(2);
   });
 });
 
 it('tells what to do about a secret as an argument, and a token whose name is taken', async () => {
-  expect(await quorate('whoami --token abc')).toMatchObject(ending(2, 'secrets come from files'));
+  expect(await quorate('whoami --token abc')).toMatchObject(ending(2, 'secrets are read from files'));
   await done('user add ci --no-password');
   await done('token create a --for ci');
   expect(await quorate('token create a --for ci')).toMatchObject(ending(4, 'another name'));
@@ -100,7 +100,7 @@ describe('auth enable', () => {
     for (const each of [api, other]) await done(`config put prod/a 1 --endpoints ${addressOf(each)}`);
     const report = await done('auth enable --dry-run').finally(() => other.stop());
     expect(report).toMatch(
-      /\(UTC\)\n.*ConfigService\/History +2 .*\n127.0.0.1 +quorate +\S+ConfigService\/Put +2 .*\nn1 counts only since/,
+      /\(UTC\)\n.*ConfigService\/History +2 .*\n127.0.0.1 +quorate +\S+ConfigService\/Put +2 .*\nn1 has counted requests only since/,
     );
     expect(report).toContain('n3 did not answer');
     expect(report).toContain('(role anonymous): metrics');
@@ -160,7 +160,9 @@ describe('with users on', () => {
     expect(statSync(file).mode & 0o777).toBe(0o600);
     await done(`config put prod/a 1 --token-file ${file}`);
     expect(await json('config get prod/a')).toMatchObject({ author: 'ci' });
-    expect(await quorate(`token create lost --out ${folder}/no/file`)).toMatchObject(ending(1, 'taken back'));
+    expect(await quorate(`token create lost --out ${folder}/no/file`)).toMatchObject(
+      ending(1, 'the token was revoked'),
+    );
     expect(await quorate(`token create lost --out ${folder}`)).toMatchObject({ code: 2 });
     expect((await json('token list')).tokens).toMatchObject([{ name: 'deploy', grants: ['config write prod/*'] }]);
     await done('token revoke deploy --for ci');

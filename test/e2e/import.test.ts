@@ -99,14 +99,16 @@ describe.skipIf(missing !== undefined)('import', { timeout: 120_000 }, () => {
     const { code, output, errors } = await run('--prefix', 'd/');
     expect(code).toBe(1);
     expect(JSON.parse(output)).toMatchObject({ same: false, missing: 1, different: 1, examples: ['"d/1"', '"d/2"'] });
-    expect(errors).toMatch(/^error: the sides differ: of 3 keys the cluster lacks 1 and has 1 with another value/);
+    expect(errors).toMatch(
+      /^error: the sides differ: of 3 keys, 1 are missing in the cluster and 1 have a different value/,
+    );
   });
 
   it('leaves out what is under the reserved root, with a line', async () => {
     await put(source, '/quorate/config/x/y', 'theirs');
     const { code, output } = await quorate(cluster, 'import', '--from-etcd', etcd.endpoints.join(), '--timeout', '60s');
     expect(code).toBe(0);
-    expect(output).toContain("left out: 1 keys under /quorate/, which are for the cluster's own\n");
+    expect(output).toContain('skipped: 1 keys under /quorate/, which is reserved for the cluster\n');
     expect(output).toMatch(/checked: \d+ keys are equal/);
     expect(await get(target, '/quorate/config/x/y')).toBeUndefined();
     expect((await run('--prefix', '/quorate/x')).code).toBe(2);
@@ -118,7 +120,7 @@ describe.skipIf(missing !== undefined)('import', { timeout: 120_000 }, () => {
       ...['import', '--from-etcd', etcd.endpoints.join(), '--prefix', 'e/', '--follow', '--timeout', '60s'],
     );
     try {
-      await until('it follows', () => following.output.includes('following'), 60_000);
+      await until('it follows', () => following.output.includes('replicating changes'), 60_000);
       await grant(source, '777', 2);
       await put(source, 'e/lives', 'short', '777');
       await put(source, 'e/1', 'one');
@@ -142,7 +144,7 @@ describe.skipIf(missing !== undefined)('import', { timeout: 120_000 }, () => {
   it('ends with one sentence where nothing answers', async () => {
     const { code, errors } = await quorate(cluster, 'import', '--from-etcd', '127.0.0.1:9', '--timeout', '1s');
     expect(code).toBe(5);
-    expect(errors).toBe('error: the etcd does not answer at 127.0.0.1:9 (connect ECONNREFUSED 127.0.0.1:9)\n');
+    expect(errors).toBe('error: etcd does not respond at 127.0.0.1:9 (connect ECONNREFUSED 127.0.0.1:9)\n');
     expect((await quorate(cluster, 'import', '--from-etcd', cluster.endpoints.join())).code).toBe(2);
   });
 });

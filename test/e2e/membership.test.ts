@@ -165,7 +165,7 @@ describe('members', { timeout: 60_000 }, () => {
     const from = cluster.output('n4').length;
     cluster.boot('n4');
     const sentence = await lastWordsOf(cluster, 'n4', ExitCode.DATA, from);
-    expect(sentence).toContain('n4 is a voter of the cluster, but its data directory is empty');
+    expect(sentence).toContain('n4 is a voter, but its data directory is empty');
     expect(sentence).toContain('quorate cluster replace n4 n4 --client');
   });
 });

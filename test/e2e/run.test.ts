@@ -98,7 +98,7 @@ describe('quorate run', () => {
     run.signal('SIGTERM');
     const { code, output, errors } = await run.ended();
     expect(code).toBe(7);
-    expect(errors).toContain(': drained: the one consumer has let go of it\n');
+    expect(errors).toContain(': drained: the only consumer acknowledged the drain\n');
     consumer.close();
     await until('it is gone', () => states.at(-1)?.status === 'gone');
     await end();
@@ -174,12 +174,12 @@ describe('quorate run', () => {
   });
 
   it.each([
-    [['--service', 's', '--port', '1', '--', '/no/such/program'], 127, 'error: there is no program /no/such/program\n'],
-    [['--service', 's', '--port', '1', '--', import.meta.filename], 126, / may not be run\n$/],
+    [['--service', 's', '--port', '1', '--', '/no/such/program'], 127, 'error: program not found: /no/such/program\n'],
+    [['--service', 's', '--port', '1', '--', import.meta.filename], 126, / is not executable\n$/],
     [
       ['--service', 's', '--port', '1', '--start-within', '300ms', '--', 'sleep', '60'],
       1,
-      /^error: the program does not work after 300ms and was stopped: tcp check on port 1 of 127\.0\.0\.1: connection refused\n$/,
+      /^error: the program was not ready after 300ms and was stopped: tcp check on port 1 of 127\.0\.0\.1: connection refused\n$/,
     ],
     [['--service', 's', '--port', '0', '--', 'sleep', '60'], 2, /port/],
   ])('%j ends with %d', async (line, code, errors) => {

@@ -68,7 +68,7 @@ it('the text of a secret is nowhere, also after a change of the master key', asy
   await quorate(`snapshot save ${file('before.snapshot')}`);
 
   await quorate('secrets keygen k2');
-  expect(await quorate('secrets use k2')).toMatch(/k1 .* may go.*\nk2 .* in use/);
+  expect(await quorate('secrets use k2')).toMatch(/k1 .* removable.*\nk2 .* in use/);
   const [, k1 = '', k2 = ''] = readFileSync(file('secrets.keys'), 'utf8').split('\n');
   writeFileSync(file('secrets.keys'), k2);
   for (const address of cluster.endpoints) {

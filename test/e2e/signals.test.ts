@@ -148,7 +148,7 @@ describe.skipIf(noNamespaces)('as process 1', () => {
       program,
     );
     await run.says('program is up');
-    expect(run.output).toMatch(/start the container with an init \(docker run --init\)/);
+    expect(run.output).toMatch(/start the container with an init process \(docker run --init\)/);
     await expectStop(run, 7);
   });
 });

@@ -85,12 +85,12 @@ describe('a wrong step', { timeout: 120_000 }, () => {
   it('a join file used twice: neither a second member nor a second cluster comes of it', async () => {
     const joins = await invite(follower, '--members', cluster.member(leader).client);
     expect(await refusal(ExitCode.SETTINGS, '--join-file', joins, '--data', 'again')).toMatch(
-      /is running at \S+ already, and a name or join file is for one member: give this one its own/,
+      /is already running at \S+, and each member needs its own name and join file/,
     );
     const founds = await invite(follower, '--found');
     await cluster.kill(follower);
     expect(await refusal(ExitCode.DATA, '--join-file', founds, '--data', 'again')).toMatch(
-      /has founded its cluster already: .* Put the directory back; if it is lost, run "quorate cluster replace/,
+      /has already bootstrapped its cluster: .* Restore the directory\. If it is lost, run "quorate cluster replace/,
     );
   });
 

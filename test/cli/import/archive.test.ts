@@ -27,7 +27,7 @@ describe('an export of Apollo', () => {
     });
     const { output } = await quorate('import --from-apollo export.zip');
     expect(output).toContain(`replaces prod/base/T.db.${format} whole`);
-    expect(output).toContain(`it has no items; its programs read prod/base/T.db.${format}`);
+    expect(output).toContain(`it has no items; its applications read prod/base/T.db.${format}`);
     expect(output).not.toContain('layer');
     expect(stored(`idle/T.db.${format}`)).toBeUndefined();
   });
@@ -48,7 +48,7 @@ describe('an export of Apollo', () => {
       'ann/shop/PRO/shop+default+old.json': '[{"key":"content","value":"mine"}]',
     });
     const { output, errors } = await quorate("import --from-apollo export.zip --rename '^pro/=prod/'");
-    expect(errors).toMatch(/^left out: metadata.*\n {2}ann\/shop\/app.metadata\n/);
+    expect(errors).toMatch(/^skipped: metadata.*\n {2}ann\/shop\/app.metadata\n/);
     expect(output).toContain('make prod/base/T.db.properties its layer');
     expect(output).toMatch(/skip +prod\/shop\/eu\/application.properties {2}\(it has no items\)/);
     expect(output).toContain('4 documents published');
@@ -108,7 +108,7 @@ describe('an export of Nacos', () => {
 
   it('lists a document that the metadata names and the archive lacks', async () => {
     exported({ '.metadata.yml': 'metadata:\n- {group: G, dataId: a}\n- {group: G, dataId: lost}\n', 'G/a': '1' });
-    expect((await quorate(nacos)).output).toMatch(/skip +prod\/G\/lost .*the archive has no such file/);
+    expect((await quorate(nacos)).output).toMatch(/skip +prod\/G\/lost .*missing from the archive/);
   });
 
   it('converts entries with --encoding, and leaves those in UTF-8', async () => {
@@ -139,7 +139,7 @@ describe('an export of Nacos', () => {
     const { machine } = api().replica;
     await quorate('config put prod/G/d7 ours');
     const before = machine.revision;
-    expect(await quorate(nacos)).toMatchObject(failure(4, 'the cluster differs in 1 document'));
+    expect(await quorate(nacos)).toMatchObject(failure(4, 'the cluster has different values for 1 document'));
     expect((await quorate(`${nacos} --force`)).output).toContain('129 documents published');
     expect((await quorate(nacos)).output).toContain('\n0 documents published');
     // One more revision sets the merge rules.
@@ -168,24 +168,24 @@ describe('an export of Nacos', () => {
   it('warns of options that do nothing and of text in GBK, and names a folder as such', async () => {
     exported({ 'G/a': Buffer.from('c9ccb5ea', 'hex') });
     expect((await quorate(`${nacos} --rename G=H --rename H=I --rename ^PROD=x --skip a`)).errors.split('\n')).toEqual([
-      'warning: --rename ^PROD=x changes no name, such as prod/I/a',
-      'warning: --skip a matches no whole name, such as prod/I/a',
-      expect.stringContaining('warning: prod/I/a is not UTF-8, and is kept as it is; it could be GBK, '),
+      'warning: --rename ^PROD=x has no effect on names such as prod/I/a',
+      'warning: --skip a matches no document; it must match an entire name, such as prod/I/a',
+      expect.stringContaining('warning: prod/I/a is not UTF-8 and is imported unchanged; it could be GBK, '),
     ]);
-    expect(await quorate('import --from-apollo .')).toMatchObject(failure(2, 'it is a folder'));
+    expect(await quorate('import --from-apollo .')).toMatchObject(failure(2, 'it is a directory'));
   });
 
   it('lists all names that cannot stay', async () => {
     exported({ 'G/a:b': '1', 'G/a-b': '2', 'G/配置': '3' });
     expect((await quorate(nacos)).errors).toMatch(/^prod\/G\/配置: .*\n.*--rename or --skip the 1/);
-    expect(await quorate(`${nacos} --rename :=-`)).toMatchObject(failure(2, 'get this name'));
+    expect(await quorate(`${nacos} --rename :=-`)).toMatchObject(failure(2, 'map to this name'));
     expect((await quorate(`${nacos} --rename :=_ --skip '*配*'`)).output).toContain('2 documents published');
   });
 
   it('does not publish in the open what was encrypted or is called secret', async () => {
     exported({ 'G/cipher-aes-db': 'x', 'G/password': 'y' });
     expect((await quorate(`${nacos} --dry-run --secret '*/pass*'`)).output.match(/\(secret\)/g)).toHaveLength(2);
-    expect(await quorate(`${nacos} --secret password`)).toMatchObject(failure(2, 'matches no whole name'));
+    expect(await quorate(`${nacos} --secret password`)).toMatchObject(failure(2, 'matches no document'));
     expect((await quorate(nacos)).errors).toContain('master key');
     expect(stored('G/cipher-aes-db')).toBeUndefined();
     expect((await quorate(`${nacos} --no-secret`)).code).toBe(0);
@@ -199,10 +199,10 @@ it('says what is wrong with an archive or the options', async () => {
     [zipOf(good, { crc: 1 }), nacos, 'G/a is damaged'],
     [zipOf(good, { size: 2 }), nacos, 'too many bytes'],
     [zipOf(good, { size: 2 ** 31 }), nacos, 'unpacks to more than 256 MiB'],
-    [zipOf({}), nacos, 'has no documents'],
-    [zipOf(good), 'import --from-apollo export.zip', 'is this an export of Apollo?'],
+    [zipOf({}), nacos, 'contains no documents'],
+    [zipOf(good), 'import --from-apollo export.zip', 'is this an Apollo export?'],
     [zipOf(good), 'import --from-nacos export.zip', '--namespace prod'],
-    [zipOf(good), 'import export.zip', 'say whose export it is'],
+    [zipOf(good), 'import export.zip', 'specify the source of the export'],
     [zipOf(good), 'import all.jsonl --dry-run', '--dry-run is only for'],
   ] as const) {
     save('export.zip', bytes);

@@ -91,7 +91,7 @@ async function importing(...options: string[]) {
 /** Starts to follow. The returned function presses Ctrl-C and returns the exit code. */
 async function following() {
   const running = start('--follow');
-  await until('it follows', () => terminal.output.includes('following'));
+  await until('it follows', () => terminal.output.includes('replicating changes'));
   return () => {
     terminal.press();
     return running;

@@ -5,7 +5,7 @@ import { FakeTerminal } from '../fake-terminal.js';
 const nowhere = '127.0.0.1:1';
 
 it.each([
-  ['', 'name a source'],
+  ['', 'specify a source'],
   ['a.jsonl --keep-extra', '--keep-extra is only for'],
   [`a.jsonl --from-etcd ${nowhere}`, 'either a file or --from-etcd'],
   ['--from-nacos a.zip --namespace prod --keep-extra', '--keep-extra is only for'],

@@ -101,7 +101,7 @@ test('in a cluster with users nobody gets more than they had', async () => {
 test('who may only write keys copies those', async () => {
   terminal.environment.QUORATE_TOKEN = here.enable().with('key readwrite *').secret;
   expect([await asRoot(), has('a')]).toEqual([0, true]);
-  expect(said()).toContain('left out: users and roles');
+  expect(said()).toContain('skipped: users and roles');
 });
 
 test.each(['--no-users', '--prefix=a'])('%s brings no users', async (option) => {
@@ -118,7 +118,7 @@ test('the password comes from a file or the terminal, never from an argument', a
   expect(await fromEtcd('--etcd-user', `root:${password}`)).toBe(2);
   logInHere();
   expect(await fromEtcd()).toBe(6);
-  expect(terminal.errors.at(-1)).toMatch(/the etcd does not allow it .* --etcd-user/);
+  expect(terminal.errors.at(-1)).toMatch(/etcd denied access .* --etcd-user/);
 });
 
 test('while it follows, it logs in anew on both sides', async () => {

@@ -49,8 +49,8 @@ test('everything that is exported is imported, and prints alike again', async ()
   const first = await quorate(source, 'export');
   expect(first.code).toBe(0);
   expect(first.errors.split('\n')).toEqual([
-    expect.stringMatching(/^exported: 251 keys, 151 documents, at revision \d+; left out: 1 keys that hang on leases$/),
-    'left out: keys attached to leases',
+    expect.stringMatching(/^exported: 251 keys, 151 documents, at revision \d+; omitted: 1 keys attached to leases$/),
+    'omitted: keys attached to leases',
     '  "leased"',
     'left out: other versions of documents (3)',
   ]);
@@ -86,7 +86,7 @@ test('what the cluster refuses is told, and the rest is written', async () => {
   expect(code).toBe(1);
   expect(output).toMatch(/^written: 1 lines/);
   expect(errors).toMatch(
-    /refused: "\/quorate\/x": .+\nrefused: app\/none: .+\nerror: the cluster refused 2 of 3 lines$/,
+    /rejected: "\/quorate\/x": .+\nrejected: app\/none: .+\nerror: the cluster rejected 2 of 3 lines$/,
   );
   expect((await quorate(target, 'export --prefix fine')).output).toBe('{"key":"fine","value":"2"}\n');
 });
@@ -130,7 +130,7 @@ test('an export lists what it cannot carry, within its scope', async () => {
 test('a line that is none ends it, with its number', async () => {
   const { code, errors } = await quorate(target, 'import -', '{"key":"z","value":"1"}\nnonsense\n');
   expect(code).toBe(2);
-  expect(errors).toMatch(/line 2 is not JSON .*; the lines before it are written/);
+  expect(errors).toMatch(/line 2 is not JSON .*; the preceding lines were written/);
   expect((await quorate(target, 'export --prefix z')).output).toBe('{"key":"z","value":"1"}\n');
 });
 

@@ -30,19 +30,19 @@ describe('a line', () => {
 
   test.each([
     ['nonsense', 'is not JSON'],
-    ['[1]', 'is no JSON object'],
-    ['null', 'is no JSON object'],
+    ['[1]', 'is not a JSON object'],
+    ['null', 'is not a JSON object'],
     ['{"value":"1"}', 'either a key or a document'],
     ['{"key":"a","document":"a/b","value":"1"}', 'either a key or a document'],
     ['{"key":"a"}', 'either a value or "delete": true'],
     ['{"key":"a","value":"1","delete":true}', 'either a value or "delete": true'],
     ['{"key":"a","key64":"YQ==","value":"1"}', 'both key and key64'],
-    ['{"key":1,"value":"1"}', 'a key that is no string'],
+    ['{"key":1,"value":"1"}', 'a key that is not a string'],
     ['{"key64":"?","value":"1"}', 'a key64 that is not base64'],
     ['{"key":"a","value":"1","lease":"7"}', 'an unknown field "lease"'],
     ['{"key":"a","value":"1","contentType":"x"}', 'raw keys do not have'],
     ['{"document":"a","value":"1"}', 'not "namespace/key"'],
-    ['{"document":"a/b","value":"1","contentType":1}', 'a contentType that is no string'],
+    ['{"document":"a/b","value":"1","contentType":1}', 'a contentType that is not a string'],
     ['{"key":"a","delete":1}', 'neither true nor false'],
   ])('is refused with what is wrong: %s', (text, sentence) => {
     expect(() => parseLine(text)).toThrow(sentence);

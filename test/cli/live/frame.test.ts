@@ -55,7 +55,7 @@ describe('a picture of instances', () => {
     expect(shown(boardOf(failing, instance('w1'))).map((line) => line.trimEnd())).toEqual([
       'prod/web: 2 instances, 1 usable (1 FAILING), revision 7',
       '',
-      'INSTANCE  STATUS  HEALTH   SINCE  ADDRESS      ZONE  VERSION  WEIGHT  WHY',
+      'INSTANCE  STATUS  HEALTH   SINCE  ADDRESS      ZONE  VERSION  WEIGHT  REASON',
       'w1        UP      PASSING     1m  10.0.0.5:80  eu-1  1.2         100  -',
       'w2        UP      FAILING     5s  10.0.0.5:80  eu-1  1.2         100  http check of /ready on port 80: answers 503',
     ]);
@@ -67,7 +67,7 @@ describe('a picture of instances', () => {
     const text = lines.join('\n');
     expect(text).toContain('w2');
     if (columns >= 25) expect(text).toMatch(/w2 +UP +FAILING/);
-    if (columns === 80) expect(text).toMatch(/ADDRESS .*WHY.*\n.*\n.*10\.0\.0\.5:80 .*http check of \/…?r?e?a?/);
+    if (columns === 80) expect(text).toMatch(/ADDRESS .*REASON.*\n.*\n.*10\.0\.0\.5:80 .*http check of \/…?r?e?a?/);
   });
 
   test('keeps within the rows, and counts what it leaves out', () => {
@@ -83,7 +83,7 @@ describe('a picture of instances', () => {
   test('names services when there may be several, and leaves out columns that say nothing', () => {
     const [, , title, row] = shown(boardOf(instance('w1', { zone: '', version: '' })), { withService: true });
     expect(title).toMatch(/^SERVICE {2}INSTANCE/);
-    expect(title).not.toMatch(/ZONE|VERSION|WHY/);
+    expect(title).not.toMatch(/ZONE|VERSION|REASON/);
     expect(row).toMatch(/^web {6}w1/);
   });
 
@@ -94,12 +94,12 @@ describe('a picture of instances', () => {
 
   test('says when nothing comes any more', () => {
     const board = boardOf(instance('w1'));
-    expect(shown(board, { now: 4_000 }).join()).not.toContain('nothing comes');
+    expect(shown(board, { now: 4_000 }).join()).not.toContain('no response');
     const silent = shown(board, { now: 8_000 });
-    expect(silent[1]).toContain('nothing comes from the cluster since 8s');
+    expect(silent[1]).toContain('no response from the cluster for 8s');
     board.take({ kind: 'progress', revision: 9, leaderContactAgeMs: 0 }, 8_500);
     expect(shown(board, { now: 9_000 })[0]).toContain('revision 9');
-    expect(shown(board, { now: 9_000 }).join()).not.toContain('nothing comes');
+    expect(shown(board, { now: 9_000 }).join()).not.toContain('no response');
   });
 
   test('colours states, and lets changes stand out for a moment', () => {

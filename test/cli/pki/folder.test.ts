@@ -84,12 +84,14 @@ test('what is wrong with a certificate is said', async () => {
     return inspect(file, folder.trusted).problems;
   };
   expect(await problemsOf()).toEqual([]);
-  expect(await problemsOf(20)).toEqual([expect.stringMatching(/^expires on \d{4}-\d\d-\d\d: make a new one$/)]);
-  expect(await problemsOf(-1)).toEqual([expect.stringMatching(/^has expired on/)]);
+  expect(await problemsOf(20)).toEqual([
+    expect.stringMatching(/^expires on \d{4}-\d\d-\d\d: issue a new certificate$/),
+  ]);
+  expect(await problemsOf(-1)).toEqual([expect.stringMatching(/^expired on/)]);
   const other = new CertificateFolder(path.join(directory, 'other'));
   await other.found('shop');
   await other.beginChange();
   expect(await problemsOf(undefined, other.authority)).toEqual([
-    'is not signed by a CA that ca.crt trusts: make a new one',
+    'is not signed by a CA in ca.crt: issue a new certificate',
   ]);
 });

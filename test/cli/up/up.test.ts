@@ -83,7 +83,7 @@ describe('quorate up', () => {
     const second = up(cluster.settingsPath);
     expect(await second.exitCode()).toBe(69);
     expect(second.stdout).toBe('');
-    expect(second.stderr).toMatch(/^error: the client address \S+ of n1 is taken by another process: .*\n$/);
+    expect(second.stderr).toMatch(/^error: the client address \S+ of n1 is in use by another process: .*\n$/);
   });
 
   it('says where the settings are wrong, and exits with 78', async () => {

@@ -31,7 +31,7 @@ test('a whole directory is told to be whole', async () => {
   const { code, output } = await quorate('data', 'check', directory);
   expect(code).toBe(0);
   expect(output).toMatch(/^member +n1$/m);
-  expect(output).toMatch(/all is whole: a member can start with it\n$/);
+  expect(output).toMatch(/the data is intact: a member can start with it\n$/);
   const json = JSON.parse((await quorate('data', 'check', directory, '--json')).output);
   expect(json).toMatchObject({ whole: true, member: 'n1', clusterId: 77, problems: [] });
   expect(json).toMatchObject({ log: { first: 1, last: 3, missing: 0 }, state: { revision: 4, keys: 3 } });
@@ -45,7 +45,7 @@ test('a damaged one of an only member leads to the rescue, which leads on to the
   const { code, output, errors } = await quorate('data', 'check', directory);
   expect(code).toBe(ExitCode.DATA);
   expect(output).toMatch(/^- the newest writes: .* bytes of it were synced$/m);
-  expect(errors).toContain(`save what can be read with "quorate data rescue ${directory} FILE"`);
+  expect(errors).toContain(`save the readable data with "quorate data rescue ${directory} FILE"`);
   const file = path.join(path.dirname(directory), 'rescued.snapshot');
   const saved = await quorate('data', 'rescue', directory, file);
   expect(saved.code).toBe(0);

@@ -293,7 +293,7 @@ it('keeps the old rules for a release that began before the upgrade', async () =
   await Promise.all(['a', 'b'].map((each) => start({ name: each, zone: each })));
   const words = ['config', 'release', name, '2', '--to', '1', '--by', 'zone'];
   expect((await quorate(...words, '--dry-run')).code).not.toBe(0);
-  expect((await quorate(...words)).output).toContain('waits for a consumer');
+  expect((await quorate(...words)).output).toContain('is waiting for a consumer');
   replica.level = since.canaryAccuracy;
   await judgeTimes(3);
   expect(await canaries()).toEqual([]);

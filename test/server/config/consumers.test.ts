@@ -206,7 +206,7 @@ describe('the command', () => {
     expect(await quorate('config put prod/a x --wait 1m')).toMatchObject({
       code: 1,
       output: 'prod/a: version 2\n0 of 1 consumer up to date, 1 refused\n',
-      errors: 'error: it is published, but e1 has refused it (no number)',
+      errors: 'error: the change was published, but e1 rejected it (no number)',
     });
     expect((await quorate('config who prod/a')).output).toMatch(/e1 +n\d +1 +refused: no number/);
     expect((await quorate('config rollback prod/a --to 1 --wait 1m')).code).toBe(0);

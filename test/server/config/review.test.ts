@@ -122,7 +122,7 @@ it('the release of a secret under a schema stays sealed while it is proposed, am
     (await config.proposals.get(id, { reveal: true })).changes[0]?.document;
   expect([(await seenBy(bob))?.withheld, (await seenBy(root))?.json()]).toEqual([true, put]);
   expect((await root.command(`config proposal ${id}`)).output).toContain('(secret)');
-  expect((await bob.command(`config approve ${id}`)).output).toContain('has begun release');
+  expect((await bob.command(`config approve ${id}`)).output).toContain('started release');
   await ann.command(`config finish ${password}`);
   expect((await root.config.get(password))?.json()).toEqual(put);
   const logged = root.replica.submitted.flatMap((command) => (command.kind === 'propose' ? command.changes : []));

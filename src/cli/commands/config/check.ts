@@ -9,7 +9,7 @@ import { mergedText, warnOfSpringDifferences } from './layering.js';
 
 export function checkCommand(terminal: Terminal): Command {
   const command = callCommand('check', 'validate a value against layers and schemas without publishing it');
-  return addContentOptions(command.argument('<document>', 'namespace/key', documentName))
+  return addContentOptions(command.argument('<document>', 'document name (namespace/key)', documentName))
     .addHelpText(
       'after',
       `

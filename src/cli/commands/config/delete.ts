@@ -9,7 +9,7 @@ import { concludeWait, waitOption } from './uptake-text.js';
 
 export function deleteCommand(terminal: Terminal): Command {
   const command = callCommand('delete', 'delete a document; its history is kept').addArgument(
-    new Argument('<document>', 'namespace/key').argParser(documentName),
+    new Argument('<document>', 'document name (namespace/key)').argParser(documentName),
   );
   return addProposingOptions(addChangeOptions(command))
     .addOption(waitOption())

@@ -21,7 +21,7 @@ type Side = ConfigDocument | undefined;
 
 export function diffCommand(terminal: Terminal): Command {
   return callCommand('diff', 'compare two versions of a document, line by line')
-    .addArgument(new Argument('<document>', 'namespace/key').argParser(documentName))
+    .addArgument(new Argument('<document>', 'document name (namespace/key)').argParser(documentName))
     .option('--from <version>', 'old version (default: the version before --to)', positive)
     .option('--to <version>', 'new version (default: the latest version)', positive)
     .addHelpText(

@@ -34,7 +34,7 @@ interface Draft {
 
 export function editCommand(terminal: Terminal): Command {
   const command = callCommand('edit', 'edit or create a document in your editor')
-    .argument('<document>', 'namespace/key', documentName)
+    .argument('<document>', 'document name (namespace/key)', documentName)
     .option('--content-type <type>', 'media type, such as application/json (default: the existing type)');
   return addProposingOptions(addPublishOptions(command))
     .addHelpText(

@@ -6,7 +6,7 @@ import type { Terminal } from '../../terminal.js';
 
 export function forgetCommand(terminal: Terminal): Command {
   return callCommand('redact', 'erase the value of an old version, such as a secret that was published in plain text')
-    .argument('<document>', 'namespace/key', documentName)
+    .argument('<document>', 'document name (namespace/key)', documentName)
     .requiredOption('--version <n>', 'version to redact; it must not be in use', positive)
     .addHelpText(
       'after',

@@ -17,7 +17,7 @@ interface HistoryOptions {
 
 export function historyCommand(terminal: Terminal): Command {
   return callCommand('history', 'show the version history of a document, newest first')
-    .addArgument(new Argument('<document>', 'namespace/key').argParser(documentName))
+    .addArgument(new Argument('<document>', 'document name (namespace/key)').argParser(documentName))
     .option('--limit <n>', 'maximum number of versions, up to 100 (default: all retained versions)', positive)
     .option('--before <version>', 'show only versions older than this one', positive)
     .option('--values', 'include the values')

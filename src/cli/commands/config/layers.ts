@@ -19,7 +19,7 @@ interface LayersOptions extends ChangeOptions, TermOptions {
 
 export function layersCommand(terminal: Terminal): Command {
   const command = callCommand('layers', 'show or set the layers that a document inherits from')
-    .argument('<document>', 'namespace/key', documentName)
+    .argument('<document>', 'document name (namespace/key)', documentName)
     .argument(
       '[layers...]',
       'namespace/key of each layer, lowest priority first',

@@ -14,7 +14,7 @@ interface PutOptions extends ContentOptions, ChangeOptions, TermOptions {}
 
 export function putCommand(terminal: Terminal): Command {
   const command = callCommand('put', 'create or update a document').addArgument(
-    new Argument('<document>', 'namespace/key').argParser(documentName),
+    new Argument('<document>', 'document name (namespace/key)').argParser(documentName),
   );
   return addProposingOptions(addChangeOptions(addContentOptions(command)))
     .addOption(waitOption())

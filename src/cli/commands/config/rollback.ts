@@ -9,7 +9,7 @@ import { concludeWait, waitOption } from './uptake-text.js';
 
 export function rollbackCommand(terminal: Terminal): Command {
   const command = callCommand('rollback', 'roll back a document by republishing an older version')
-    .addArgument(new Argument('<document>', 'namespace/key').argParser(documentName))
+    .addArgument(new Argument('<document>', 'document name (namespace/key)').argParser(documentName))
     .requiredOption('--to <version>', 'version to restore', positive);
   return addChangeOptions(command)
     .addOption(waitOption())

@@ -74,7 +74,8 @@ export function strictOption(): Option {
 }
 
 /**
- * Reports problems on stderr. Parsers quote from the value, so their details are shown only at a terminal, and never for a secret.
+ * Reports problems on stderr. Parsers quote from the value, so their details are shown only at a terminal, and never
+ * for a secret.
  * @throws CommandError if there is a problem and `strict` is set
  */
 export async function checkValues(

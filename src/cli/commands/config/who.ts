@@ -9,7 +9,7 @@ import { requireAll, uptakeText, waitOption } from './uptake-text.js';
 
 export function whoCommand(terminal: Terminal): Command {
   return callCommand('consumers', 'list the consumers of a document and the version that each one has')
-    .addArgument(new Argument('<document>', 'namespace/key').argParser(documentName))
+    .addArgument(new Argument('<document>', 'document name (namespace/key)').argParser(documentName))
     .addOption(waitOption())
     .addHelpText(
       'after',

@@ -40,7 +40,7 @@ Examples:
 }
 
 function keyName(text: string): string {
-  if (!masterKeyName.test(text)) throw new InvalidArgumentError(`A key name must have ${masterKeyNameRule}.`);
+  if (!masterKeyName.test(text)) throw new InvalidArgumentError(`A key name may have ${masterKeyNameRule}.`);
   return text;
 }
 

@@ -6,7 +6,7 @@ import type { Terminal } from '../../terminal.js';
 
 export function deregisterCommand(terminal: Terminal): Command {
   return callCommand('deregister', 'deregister an instance immediately')
-    .addArgument(new Argument('<instance>', 'namespace/service/id').argParser(instanceName))
+    .addArgument(new Argument('<instance>', 'instance name (namespace/service/id)').argParser(instanceName))
     .addHelpText(
       'after',
       `

@@ -15,7 +15,7 @@ interface Options {
 
 export function drainCommand(terminal: Terminal): Command {
   return callCommand('drain', 'drain an instance: wait until consumers stop sending it new requests')
-    .addArgument(new Argument('<instance>', 'namespace/service/id').argParser(instanceName))
+    .addArgument(new Argument('<instance>', 'instance name (namespace/service/id)').argParser(instanceName))
     .addOption(
       new Option('--wait <duration>', 'how long to wait for the consumers').argParser(duration).default(30_000, '30s'),
     )

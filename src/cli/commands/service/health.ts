@@ -11,7 +11,7 @@ import type { Terminal } from '../../terminal.js';
 
 export function healthCommand(terminal: Terminal): Command {
   return callCommand('health', "show the health check results of a service's instances")
-    .addArgument(new Argument('<service>', 'namespace/service').argParser(serviceName))
+    .addArgument(new Argument('<service>', 'service name (namespace/service)').argParser(serviceName))
     .addHelpText(
       'after',
       `

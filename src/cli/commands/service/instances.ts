@@ -9,7 +9,7 @@ import { addSelectorOptions, type SelectorOptions, selectorOf } from './selector
 
 export function instancesCommand(terminal: Terminal): Command {
   const command = callCommand('instances', 'list the instances of a service').addArgument(
-    new Argument('<service>', 'namespace/service').argParser(serviceName),
+    new Argument('<service>', 'service name (namespace/service)').argParser(serviceName),
   );
   return addSelectorOptions(command)
     .addHelpText(

@@ -21,7 +21,7 @@ interface RegisterOptions extends InstanceOptions {
 
 export function registerCommand(terminal: Terminal): Command {
   const basics = callCommand('register', 'register an instance and keep it registered until Ctrl-C')
-    .addArgument(new Argument('<service>', 'namespace/service').argParser(serviceName))
+    .addArgument(new Argument('<service>', 'service name (namespace/service)').argParser(serviceName))
     .addArgument(new Argument('<address>', 'host:port to advertise to consumers').argParser(address))
     .option('--id <id>', 'instance ID (default: derived from the host and port)')
     .addOption(

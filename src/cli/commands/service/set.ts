@@ -31,7 +31,7 @@ export function setCommand(terminal: Terminal): Command {
   const preservation = (flags: string, oldFlag: string, description: string) =>
     new RenamedOption(flags, oldFlag, description).helpGroup('Self-preservation:');
   const command = callCommand('set', "configure a service's load balancing, health checks and self-preservation")
-    .addArgument(new Argument('<service>', 'namespace/service').argParser(serviceName))
+    .addArgument(new Argument('<service>', 'service name (namespace/service)').argParser(serviceName))
     .option('--policy <policy>', `default load-balancing policy for consumers: ${policies.join(', ')}`, policy)
     .addOption(
       preservation(

@@ -17,7 +17,11 @@ interface Options {
 
 export function statusCommand(terminal: Terminal): Command {
   return callCommand('status', "show a service's status and settings, or override the status of an instance")
-    .addArgument(new Argument('<name>', 'namespace/service, or namespace/service/id').argParser(serviceOrInstance))
+    .addArgument(
+      new Argument('<name>', 'service (namespace/service) or instance (namespace/service/id)').argParser(
+        serviceOrInstance,
+      ),
+    )
     .addArgument(
       new Argument('[status]', 'new status of the instance: UP, DRAINING, DOWN or STARTING').argParser(status),
     )

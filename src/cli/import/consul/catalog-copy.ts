@@ -1,4 +1,6 @@
-/** Copies Consul's nodes, services and check results, and compares both sides. The cluster runs no checks for a copy. */
+/**
+ * Copies Consul's nodes, services and check results, and compares both sides. The cluster runs no checks for a copy.
+ */
 import * as z from 'zod';
 import { findSameInstance, hostsOf, type Placement } from '../../../core/model/same-instance.js';
 import { CommandError } from '../../exit-codes.js';

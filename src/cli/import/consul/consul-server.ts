@@ -21,7 +21,9 @@ export interface ConsulResponse {
   readonly index: number;
   /** True if the server reported that ACLs removed some results. */
   readonly filtered: boolean;
-  /** True if the ACL endpoint of a Quorate cluster reported that authentication is enabled and the caller is anonymous. */
+  /**
+   * True if the ACL endpoint of a Quorate cluster reported that authentication is enabled and the caller is anonymous.
+   */
   readonly anonymous: boolean;
   readonly text: string;
 }

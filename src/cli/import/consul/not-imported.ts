@@ -5,7 +5,9 @@ import type { ConsulServer } from './consul-server.js';
 import type { Findings } from './findings.js';
 import { listOf, text } from './json.js';
 
-/** Consul has no endpoint that lists the entries of all kinds. Older versions reject the kinds that they do not know. */
+/**
+ * Consul has no endpoint that lists the entries of all kinds. Older versions reject the kinds that they do not know.
+ */
 const configKinds = [
   'api-gateway',
   'control-plane-request-limit',

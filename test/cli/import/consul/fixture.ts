@@ -65,7 +65,7 @@ export class ImportFixture {
       return running;
     };
     onTestFinished(async () => void (await stop()));
-    await until('the import follows', () => terminal.output.includes('following Consul'));
+    await until('the import follows', () => terminal.output.includes('replicating changes from Consul'));
     return stop;
   }
 

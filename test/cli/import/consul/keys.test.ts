@@ -195,5 +195,5 @@ it('warns and goes on if the state file cannot be written', async () => {
   const state = path.join(test.directory, 'missing/state.json');
   const result = await test.command(['--from-consul', consul.address, '--state', state]);
   expect(result).toEqual(equal);
-  expect(result.text).toContain('cannot be written');
+  expect(result.text).toContain('cannot write');
 });

@@ -21,7 +21,7 @@ interface Options extends ContentOptions, TermOptions, StepOptions, ChangeOption
 export function proposeCommand(terminal: Terminal): Command {
   const command = callCommand('propose', 'propose a change for review, schedule it for later, or both').argument(
     '[document]',
-    'namespace/key',
+    'document name (namespace/key)',
     documentName,
   );
   addContentOptions(command)

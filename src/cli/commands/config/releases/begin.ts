@@ -23,7 +23,7 @@ export function releaseCommand(terminal: Terminal): Command {
   const command = callCommand(
     'release',
     'start a canary release: roll out a change in steps, with automatic rollback if consumers fail',
-  ).addArgument(new Argument('<document>', 'namespace/key').argParser(documentName));
+  ).addArgument(new Argument('<document>', 'document name (namespace/key)').argParser(documentName));
   addContentOptions(command).addOption(
     new Option('--delete', 'release the deletion of the document').conflicts(['file', 'contentType']),
   );
