@@ -102,7 +102,7 @@ async function following() {
 function intercept(step: (path: string, request: object, response: object) => unknown) {
   vi.spyOn(EtcdServer.prototype, 'call').mockImplementation(async function (this: EtcdServer, method, request, signal) {
     const response = await call.call(this, method, request, signal);
-    if (this.role === 'the etcd') await step(method.path, request, response);
+    if (this.role === 'etcd') await step(method.path, request, response);
     return response;
   });
 }
@@ -319,7 +319,7 @@ describe.each(sources)('from $name', { timeout: 60_000 }, ({ startSource }) => {
   });
 
   test('a scan returns every key, and the keys that the server counts grow linearly', async () => {
-    const server = new EtcdServer('the etcd', { endpoints: [there.address], tls: undefined }, 15_000);
+    const server = new EtcdServer('etcd', { endpoints: [there.address], tls: undefined }, 15_000);
     const keys = Array.from({ length: 20_000 }, (_, i) =>
       i % 10 === 0 ? Buffer.of(0xff, 0xff, i >> 8, i & 0xff) : Buffer.from(`/p/${i}`),
     );
@@ -371,7 +371,7 @@ describe('from a source that changes its identity or hides keys', () => {
     const token = users.with('key read a*').secret;
     const limited = new EtcdServer('the test', { endpoints: [there.address], tls: undefined, token }, 15_000);
     vi.spyOn(EtcdServer.prototype, 'call').mockImplementation(function (this: EtcdServer, ...request) {
-      return call.apply(this.role === 'the etcd' ? limited : this, request);
+      return call.apply(this.role === 'etcd' ? limited : this, request);
     });
     expect([await start(), terminal.output]).toEqual([6, '']);
     expect(await importing('--prefix', 'a')).toMatchObject({ code: 0, puts: 1 });
