@@ -29,8 +29,8 @@ test('the first member that is invited founds the cluster, the others ask those 
     errors: expect.stringContaining('create one with "quorate certs ca"'),
   });
   expect((await quorate('certs', 'ca', '--cluster', 'shop')).code).toBe(0);
-  expect((await invite('n1')).output).toContain('founds cluster shop');
-  expect((await invite('n2')).output).toContain('joins by 10.0.0.1:7101');
+  expect((await invite('n1')).output).toContain('bootstraps cluster shop');
+  expect((await invite('n2')).output).toContain('joins through 10.0.0.1:7101');
   expect(joinFile('n1')).toMatchObject({
     cluster: 'shop',
     client: '10.0.0.1:7101',

@@ -295,11 +295,11 @@ describe('service', () => {
       guard: { off: true, percent: 50 },
       version: 1,
     });
-    expect((await quorate('service status t9s/shop')).output).toContain('instances  1: 1 UP; 1 PASSING\n');
+    expect((await quorate('service status t9s/shop')).output).toContain('instances          1: 1 UP; 1 PASSING\n');
     expect(await quorate('service health t9s/shop')).toMatchObject({ code: 0 });
     await quorate('service status t9s/shop/i1 DOWN --reason repair');
     const down = await quorate('service health t9s/shop --json');
-    expect(down).toMatchObject({ code: 4, errors: 'error: no instance of t9s/shop can be called' });
+    expect(down).toMatchObject({ code: 4, errors: 'error: no instance of t9s/shop can receive traffic' });
     expect(JSON.parse(down.output)).toMatchObject({
       usable: 0,
       instances: [{ status: 'DOWN', statusReason: 'repair' }],

@@ -33,7 +33,7 @@ it('a secret is warned of that has open versions, or the line break of echo', as
   const { command } = await startMember();
   const seal = async (value: string) => (await command('config put prod/a --secret -', value)).errors;
   await command('config put prod/a oops');
-  expect(await seal('x')).toContain('config forget prod/a --version 1');
+  expect(await seal('x')).toContain('config redact prod/a --version 1');
   expect(await seal('x\r\n')).toContain('trailing newline');
   expect(await seal('a key\nof two lines\n')).toBe('');
 });

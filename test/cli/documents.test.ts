@@ -85,7 +85,7 @@ describe('pull and push', () => {
       nul: '%nul',
     };
     for (const key of [...Object.keys(files), 'x'.repeat(300)]) await put(`prod/${key}`, key);
-    expect(await quorate('config pull all')).toMatchObject(failure(0, 'xxx is left out'));
+    expect(await quorate('config pull all')).toMatchObject(failure(0, 'xxx: it cannot be stored as a file'));
     expect(readdirSync('.')).toEqual(['all']);
     for (const file of Object.values(files)) save(`all/prod/${file}`, `${read(`all/prod/${file}`)}!`);
     expect((await quorate('config push all --delete')).output).toContain('9 changes published');
@@ -100,7 +100,7 @@ describe('pull and push', () => {
     symlinkSync('../outside/url', 'conf/a');
     for (const name of ['.git/config', 'a~', '#a#', '.a.swp', 'a.orig', 'Thumbs.db']) save(`conf/${name}`, 'x');
     expect(await quorate('config push conf --delete')).toMatchObject({
-      ...failure(0, 'a link'),
+      ...failure(0, 'a symlink'),
       output: '0 changes published\n',
     });
     await put('prod/db/new', '1');
@@ -177,11 +177,11 @@ describe('pull and push', () => {
 
   it('refuse another prefix, another cluster and a damaged record', async () => {
     await pulled();
-    expect(await quorate('config push conf test')).toMatchObject(failure(4, 'holds prod/ of cluster shop'));
+    expect(await quorate('config push conf test')).toMatchObject(failure(4, 'contains prod/ of cluster shop'));
     Object.assign(api().replica, { clusterId: 99 });
     expect((await quorate('config push conf')).code).toBe(4);
     save('conf/.quorate.json', '<<<<');
-    expect(await quorate('config pull conf')).toMatchObject(failure(2, 'damaged'));
+    expect(await quorate('config pull conf')).toMatchObject(failure(2, 'corrupt'));
   });
 });
 
@@ -192,7 +192,7 @@ describe('edit', () => {
   }
 
   function kept(errors: string): string {
-    const file = /kept in (.+)/.exec(errors)?.[1] ?? '';
+    const file = /saved in (.+)/.exec(errors)?.[1] ?? '';
     const text = read(file);
     rmSync(path.dirname(file), { recursive: true });
     return text;
@@ -213,7 +213,9 @@ describe('edit', () => {
   });
 
   it('stops when the editor fails', async () => {
-    expect(await edit('prod/a', '', { environment: { EDITOR: 'false' } })).toMatchObject(failure(1, 'ended with 1'));
+    expect(await edit('prod/a', '', { environment: { EDITOR: 'false' } })).toMatchObject(
+      failure(1, 'exited with code 1'),
+    );
   });
 });
 
@@ -229,7 +231,7 @@ describe('env', () => {
   });
 
   it.each([
-    ['db-url', 'both give DB_URL', 'x'],
+    ['db-url', 'both map to DB_URL', 'x'],
     ['zero', 'NUL byte', 'abc\0'],
     ['long', '128 KiB', 'x'.repeat(2 ** 17)],
   ])('refuses %s: %s', async (key, text, value) => {

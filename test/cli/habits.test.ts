@@ -151,7 +151,7 @@ describe('doctor', () => {
     ['files', { openFilesLimit: 1024 }, 'ulimit'],
     ['memory', { memoryLimitBytes: 1 }, 'more memory'],
     ['ports', { leaderId: 0 }, 'peer ports'],
-    ['versions', { serverVersion: '0.1.0' }, 'update'],
+    ['versions', { serverVersion: '0.1.0' }, 'upgrade'],
     ['certificates', { certificateEndMs: Date.now() + 86_400_000 }, 'quorate certs member n1'],
     ['clock', {}, 'NTP'],
   ])('says what to do about %s', async (check, wrong, advice) => {
@@ -181,7 +181,7 @@ describe('doctor', () => {
 });
 
 it('watches the members in the order of their names', async () => {
-  expect(await output('status --watch', { interrupted: () => AbortSignal.abort() })).toMatch(/UTC, n1 leads\nNAME/);
+  expect(await output('status --watch', { interrupted: () => AbortSignal.abort() })).toMatch(/UTC, leader: n1\nNAME/);
   const views = ['n10', undefined, 'n2'].map((name) => ({ name, address: '', status: undefined }));
   expect(inOrder(views).map(({ name }) => name)).toEqual(['n2', 'n10', undefined]);
 });

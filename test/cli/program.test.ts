@@ -31,7 +31,7 @@ describe('usage errors', () => {
     [['config', 'get', 'a/b', 'c'], 'too many arguments'],
     [['config', 'put', 'a/b'], 'missing value'],
     [['config', 'put', 'a/b', 'v', '--file', 'f'], 'not both'],
-    [['config', 'put', 'a/b', '--file', '/no/such/file'], '/no/such/file cannot be read'],
+    [['config', 'put', 'a/b', '--file', '/no/such/file'], 'cannot read /no/such/file'],
     [['config', 'rollback', 'a/b'], "required option '--to <version>'"],
     [['service', 'register', 'a/b', 'host'], 'host:port'],
     [['service', 'instances', 'a/b', '--status', 'LOST'], 'UP, DRAINING, DOWN or STARTING'],

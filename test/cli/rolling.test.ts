@@ -75,7 +75,7 @@ describe('a rolling restart', () => {
     ['n4 is catching up', [{ ...restarted, appliedIndex: 8 }]],
     ['n4 is recovering', [{ ...restarted, recovering: true }]],
     ['n4 does not follow n1', [{ ...restarted, leaderId: 0 }]],
-    ['ssh ended with 255', new Error('ssh ended with 255')],
+    ['ssh exited with 255', new Error('ssh ended with 255')],
   ])('stops, and says how to go on: %s', async (why, after) => {
     const cluster = new Played();
     await expect(cluster.roll(after)).rejects.toThrow(new RegExp(`^stopped at n4: .*${why}.* --only n4,n2,n3,n1$`));
@@ -94,7 +94,7 @@ describe('its program', () => {
   it('is told which member is meant', () => {
     const member = { ...memberOf(1), clientAddress: '[::1]:7101' };
     expect(lineFor(['ssh', '{host}', 'restart q@{name}'], member)).toEqual(['ssh', '::1', 'restart q@n1']);
-    expect(() => checkLines(['systemctl', 'restart', 'quorate'], members)).toThrow('with {name} or {host}');
+    expect(() => checkLines(['systemctl', 'restart', 'quorate'], members)).toThrow('include {name} or {host}');
   });
 
   it.each(['-v', 'a b', 'a;b'])('is not given the name %s', (name) => {
@@ -102,7 +102,7 @@ describe('its program', () => {
   });
 
   it('fails by its exit code, or by not being there', async () => {
-    await expect(runLine(['sh', '-c', 'exit 3'])).rejects.toThrow('sh ended with 3');
+    await expect(runLine(['sh', '-c', 'exit 3'])).rejects.toThrow('sh exited with 3');
     await expect(runLine(['./none'])).rejects.toThrow('program not found: ./none');
   });
 });

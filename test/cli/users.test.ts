@@ -102,7 +102,7 @@ describe('auth enable', () => {
     expect(report).toMatch(
       /\(UTC\)\n.*ConfigService\/History +2 .*\n127.0.0.1 +quorate +\S+ConfigService\/Put +2 .*\nn1 has counted requests only since/,
     );
-    expect(report).toContain('n3 did not answer');
+    expect(report).toContain('n3 did not respond');
     expect(report).toContain('(role anonymous): metrics');
     expect(api.replica.machine.auth.enabled).toBe(false);
   });
@@ -111,7 +111,7 @@ describe('auth enable', () => {
     expect(await quorate('auth enable')).toMatchObject(ending(2, '--yes'));
     expect(await quorate('auth enable --yes')).toMatchObject(ending(2, '--new-password-file'));
     expect(await quorate('auth enable', '')).toMatchObject(ending(1, 'nothing was changed'));
-    expect(await quorate('auth enable', 'y', 'a', 'b')).toMatchObject(ending(2, 'differ'));
+    expect(await quorate('auth enable', 'y', 'a', 'b')).toMatchObject(ending(2, 'do not match'));
     await done('auth enable', 'y', 'a', 'a');
     expect(await json('auth status')).toEqual({ enabled: true });
     expect(await quorate('auth enable')).toMatchObject(ending(4, 'already'));
@@ -168,7 +168,7 @@ describe('with users on', () => {
     await done('token revoke deploy --for ci');
     expect(await quorate(`whoami --token-file ${file}`)).toMatchObject(ending(6, 'INVALID_TOKEN'));
     token = await done('token create own');
-    expect(await done('whoami')).toContain('root, by token');
+    expect(await done('whoami')).toContain('root, authenticated by token');
   });
 
   it.each([

@@ -26,7 +26,7 @@ describe('an export of Apollo', () => {
       [`ann/idle/PROD/idle+default+T.db.${format}`]: items(),
     });
     const { output } = await quorate('import --from-apollo export.zip');
-    expect(output).toContain(`replaces prod/base/T.db.${format} whole`);
+    expect(output).toContain(`replaces prod/base/T.db.${format} entirely`);
     expect(output).toContain(`it has no items; its applications read prod/base/T.db.${format}`);
     expect(output).not.toContain('layer');
     expect(stored(`idle/T.db.${format}`)).toBeUndefined();
@@ -49,7 +49,7 @@ describe('an export of Apollo', () => {
     });
     const { output, errors } = await quorate("import --from-apollo export.zip --rename '^pro/=prod/'");
     expect(errors).toMatch(/^skipped: metadata.*\n {2}ann\/shop\/app.metadata\n/);
-    expect(output).toContain('make prod/base/T.db.properties its layer');
+    expect(output).toContain('add prod/base/T.db.properties as its layer');
     expect(output).toMatch(/skip +prod\/shop\/eu\/application.properties {2}\(it has no items\)/);
     expect(output).toContain('4 documents published');
     expect(stored('shop/application.properties')).toEqual([
@@ -98,7 +98,7 @@ describe('an export of Nacos', () => {
     exported({ '.metadata.yml': `metadata:\n${entries.join('')}`, 'G/a': '1', 'G/b': '2', 'G/c': '3' });
     const { output, errors } = await quorate(nacos);
     expect(output).toContain('not imported: app name shop; description: 订单');
-    expect(errors).toBe('warning: the description of prod/G/c is cut to 1024 characters');
+    expect(errors).toBe('warning: the description of prod/G/c was truncated to 1024 characters');
     expect(['a', 'b', 'c'].map((id) => api().replica.machine.config('prod', `G/${id}`)?.comment)).toEqual([
       '订单 (imported from export.zip)',
       'imported from export.zip',
@@ -196,7 +196,7 @@ it('says what is wrong with an archive or the options', async () => {
   const good = { 'G/a': 'some text' };
   for (const [bytes, line, sentence] of [
     [zipOf(good).subarray(0, 60), nacos, 'cannot be read as a zip file'],
-    [zipOf(good, { crc: 1 }), nacos, 'G/a is damaged'],
+    [zipOf(good, { crc: 1 }), nacos, 'G/a is corrupt'],
     [zipOf(good, { size: 2 }), nacos, 'too many bytes'],
     [zipOf(good, { size: 2 ** 31 }), nacos, 'unpacks to more than 256 MiB'],
     [zipOf({}), nacos, 'contains no documents'],

@@ -92,7 +92,7 @@ test('in a cluster with users nobody gets more than they had', async () => {
     'left alone: role "app"',
     'left alone: user "ann"',
     'without the roles "app", "root"',
-    'left out: user "a',
+    'skipped: user "a',
   ])
     expect(said()).toContain(part);
   expect(said()).not.toContain('\u001b');

@@ -51,7 +51,7 @@ test('nodes keep data, ACLs, versions, times and counters, and a second run chan
   const options = ['--zookeeper-auth-file', `${directory}/auth`];
   expect(await importing(options)).toEqual({
     code: 0,
-    said: expect.stringContaining('4 nodes\nleft out: 1 ephemeral'),
+    said: expect.stringContaining('4 nodes\nskipped: 1 ephemeral'),
   });
   for (const path of ['/', '/app', '/app/é']) expect(await seenBy(here, path)).toEqual(await seenBy(there, path));
   expect((await here.must('create', '/other/n', { mode: Mode.sequential })).path).toBe('/other/n0000000001');
@@ -75,7 +75,7 @@ test('what cannot be imported is named', async () => {
   expect((await importing(['--follow'])).code).toBe(CommandExit.USAGE);
   expect((await importing(['--prefix', '/none'])).code).toBe(CommandExit.NOT_FOUND);
   source.replica.apply(put('/large', 'x'.repeat(1 << 20)));
-  expect(await importing()).toEqual({ code: 1, said: expect.stringContaining('past a limit: "/large"') });
+  expect(await importing()).toEqual({ code: 1, said: expect.stringContaining('exceed a limit: "/large"') });
 });
 
 test('a node that was deleted at the source between two runs is a difference, and is not deleted', async () => {

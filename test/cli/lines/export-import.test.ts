@@ -52,7 +52,7 @@ test('everything that is exported is imported, and prints alike again', async ()
     expect.stringMatching(/^exported: 251 keys, 151 documents, at revision \d+; omitted: 1 keys attached to leases$/),
     'omitted: keys attached to leases',
     '  "leased"',
-    'left out: other versions of documents (3)',
+    'omitted: other versions of documents (3)',
   ]);
   expect(first.output.split('\n')).toHaveLength(251 + 151 + 1);
   expect(first.output).toContain('{"document":"app/doc/1","value":"newer","contentType":"text/plain"}\n');
@@ -93,7 +93,7 @@ test('what the cluster refuses is told, and the rest is written', async () => {
 
 test('every rejected line is listed', async () => {
   const input = Array.from({ length: 8 }, (_, i) => `{"key":"/quorate/${i}","value":"1"}\n`).join('');
-  expect((await quorate(target, 'import -', input)).errors.match(/^refused: /gm)).toHaveLength(8);
+  expect((await quorate(target, 'import -', input)).errors.match(/^rejected: /gm)).toHaveLength(8);
 });
 
 test('an export lists what it cannot carry, within its scope', async () => {
@@ -113,17 +113,17 @@ test('an export lists what it cannot carry, within its scope', async () => {
   const leftOut = async (line: string) => (await quorate(source, line)).errors.split('\n').slice(1);
   expect(await leftOut('export')).toEqual(
     expect.arrayContaining([
-      "left out: Consul's flags and lock indexes of keys (1)",
-      'left out: namespace settings (1)',
-      'left out: service instances (1)',
-      'left out: Consul sessions (1)',
-      'left out: users and their tokens (1)',
-      'left out: roles (1)',
+      "omitted: Consul's flags and lock indexes of keys (1)",
+      'omitted: namespace settings (1)',
+      'omitted: service instances (1)',
+      'omitted: Consul sessions (1)',
+      'omitted: users and their tokens (1)',
+      'omitted: roles (1)',
       expect.stringContaining('znodes'),
     ]),
   );
-  expect(await leftOut('export --prefix flag')).toEqual(["left out: Consul's flags and lock indexes of keys (1)"]);
-  expect(await leftOut('export --documents strict/')).toEqual(['left out: namespace settings (1)']);
+  expect(await leftOut('export --prefix flag')).toEqual(["omitted: Consul's flags and lock indexes of keys (1)"]);
+  expect(await leftOut('export --documents strict/')).toEqual(['omitted: namespace settings (1)']);
   expect(await leftOut('export --documents spring/')).toEqual([]);
 });
 

@@ -38,7 +38,7 @@ describe('quorate up', () => {
     const victim = cluster.others(leader)[0] ?? '';
     process.kill(first.members.get(victim) ?? 0, 'SIGKILL');
     await until('the death is reported', () => first.stderr.includes(`${victim} has stopped (SIGKILL)`));
-    expect(first.stderr).toContain('2 of 3 members go on');
+    expect(first.stderr).toContain('2 of 3 members are still running');
     await client.config.put('prod/db/url', 'postgres://two');
 
     const ids = [...first.members.values()];

@@ -215,7 +215,7 @@ it('the command merges the members by time, names the silent one, and fails on a
     return { code: await run(line.split(' '), terminal), output: terminal.output, errors: terminal.errors.join('\n') };
   };
   const listed = await quorate('audit --who user1 --what prod/web/* --since 2d --limit 3 --json');
-  expect(listed).toMatchObject({ code: 5, errors: expect.stringContaining('n3 did not answer') });
+  expect(listed).toMatchObject({ code: 5, errors: expect.stringContaining('n3 did not respond') });
   expect(JSON.parse(listed.output)).toMatchObject({
     entries: [1, 2, 3].map((at) => ({ name: `prod/web/${at}` })),
     more: true,

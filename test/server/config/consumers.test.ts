@@ -205,10 +205,10 @@ describe('the command', () => {
     await bound(chosen);
     expect(await quorate('config put prod/a x --wait 1m')).toMatchObject({
       code: 1,
-      output: 'prod/a: version 2\n0 of 1 consumer up to date, 1 refused\n',
+      output: 'prod/a: version 2\n0 of 1 consumer up to date, 1 rejected\n',
       errors: 'error: the change was published, but e1 rejected it (no number)',
     });
-    expect((await quorate('config who prod/a')).output).toMatch(/e1 +n\d +1 +refused: no number/);
+    expect((await quorate('config who prod/a')).output).toMatch(/e1 +n\d +1 +rejected: no number/);
     expect((await quorate('config rollback prod/a --to 1 --wait 1m')).code).toBe(0);
     expect((await quorate('config who other/misspelt')).code).toBe(3);
   });

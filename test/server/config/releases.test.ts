@@ -54,7 +54,7 @@ it('goes to one, to a share and to all by itself', async () => {
   }
   await having(4);
   expect(audited).toEqual(['config next', 'config finish']);
-  const story = /version 2 goes to 1 of 4 now, 60 s later to 60 %, 60 s later to all\n.*\nrelease \d+: for all/;
+  const story = /version 2 goes to 1 of 4 now, 60 s later to 60 %, 60 s later to all\n.*\nrelease \d+: promoted/;
   expect(await command).toEqual({ code: 0, output: expect.stringMatching(story) });
 });
 
@@ -88,7 +88,7 @@ it('is taken back when who has it fails, and comes again only when told', async 
   await having(0);
   expect(audited).toEqual(['config back']);
   expect((await quorate('config', 'history', name)).output).toContain(
-    'taken back after 20 s: 1 of 1 that had it FAILING, 0 of 3 others (prod/web/w2: NOT_SERVING)',
+    'rolled back after 20 s: 1 of 1 that had it FAILING, 0 of 3 others (prod/web/w2: NOT_SERVING)',
   );
   await expect(config.rollback(name, 2)).rejects.toMatchObject({ reason: 'TAKEN_BACK' });
   expect(await quorate('config', 'rollback', name, '--to', '2', '--again')).toMatchObject({ code: 0 });

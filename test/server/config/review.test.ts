@@ -37,7 +37,7 @@ it('the last approval publishes; those of authors, tokens and second accounts do
   expect(await approveAs(ann)).toContain('is an author');
   expect(await approveAs(root)).toContain('only people approve');
   expect(await approveAs(root.userWith('config write prod', 'config approve dev'))).toMatch(/^PERMISSION_DENIED/);
-  expect((await bob.command(`config approve ${id}`)).output).toContain('waits for 1 approval');
+  expect((await bob.command(`config approve ${id}`)).output).toContain('is waiting for 1 approval');
   const twin = root.userWith('config approve prod');
   await root.client.auth.setPerson(twin.name, bob.name);
   expect(await approveAs(twin)).toContain('has approved');

@@ -47,7 +47,9 @@ describe('a change at a time', () => {
     await clocksSay(2);
     const why = 'prod/limit has version 2 now, the proposal was made for 1';
     expect(await config.proposals.get(id)).toMatchObject({ state: 'OUTDATED', why });
-    expect((await quorate(`config propose --renew ${id}`)).output).toMatch(/-2\n.*\+9\n.*waits for its time/s);
+    expect((await quorate(`config propose --renew ${id}`)).output).toMatch(
+      /-2\n.*\+9\n.*is waiting for its scheduled time/s,
+    );
     await clocksSay(2);
     expect(await json()).toBe(9);
   });
@@ -80,7 +82,7 @@ describe('a change at a time', () => {
     for (const file of ['new/a', 'new/b']) save(file, '5');
     expect((await quorate('config push new dev --at +1h')).output).toContain('dev/a and 1 more');
     const edited = await quorate('config edit dev/c --at +1h', { environment: { EDITOR: 'cp new/a' } });
-    expect(edited.output).toContain('waits for its time');
+    expect(edited.output).toContain('is waiting for its scheduled time');
     await quorate(`config delete ${name} --at +1h`);
     expect([await json('dev/b'), await json()]).toEqual([undefined, 1]);
     await clocksSay(2);
