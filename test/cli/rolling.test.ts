@@ -75,7 +75,7 @@ describe('a rolling restart', () => {
     ['n4 is catching up', [{ ...restarted, appliedIndex: 8 }]],
     ['n4 is recovering', [{ ...restarted, recovering: true }]],
     ['n4 does not follow n1', [{ ...restarted, leaderId: 0 }]],
-    ['ssh exited with 255', new Error('ssh ended with 255')],
+    ['ssh exited with 255', new Error('ssh exited with 255')],
   ])('stops, and says how to go on: %s', async (why, after) => {
     const cluster = new Played();
     await expect(cluster.roll(after)).rejects.toThrow(new RegExp(`^stopped at n4: .*${why}.* --only n4,n2,n3,n1$`));
