@@ -4,19 +4,19 @@ import { limits } from '../base/limits.js';
 import { portError } from '../base/port-error.js';
 import type { Connections, Slot } from '../net/connections/connections.js';
 
-/** Bytes of all connections since the start. */
+/** Total bytes across all connections since startup. */
 export type Traffic = Readonly<Record<'received' | 'sent', number>>;
 
-/** The client port. Hands every connection on as soon as it is accepted. */
+/** Listens on the client port and passes each connection on as soon as it is accepted. */
 export class Listener {
   private readonly server: Server;
-  /** With what is counted of each. */
+  /** The open sockets, with the bytes already counted for each. */
   private readonly sockets = new Map<Socket, Traffic>();
   private readonly counted = { received: 0, sent: 0 };
-  /** Only this machine can connect. Known once it is open. */
+  /** True if the listener is bound to a loopback address. Valid after open(). */
   onLoopback = false;
 
-  /** @param address host:port, an IPv6 host in brackets; port 0 lets the system choose */
+  /** @param address host:port, with an IPv6 host in brackets; port 0 picks a free port */
   constructor(
     private readonly address: string,
     private readonly all: Connections,
@@ -28,13 +28,13 @@ export class Listener {
         this.count(socket);
         this.sockets.delete(socket);
       });
-      // A connection that breaks also tells its reader; unheard, the event would end the process.
+      // The socket's reader handles failures. Without a listener, the 'error' event would crash the process.
       socket.on('error', () => {});
       onConnection(socket, all.enter(socket));
     });
   }
 
-  /** The port that is bound. */
+  /** The bound port. */
   get port(): number {
     return (this.server.address() as AddressInfo).port;
   }
@@ -48,7 +48,7 @@ export class Listener {
     return { ...this.counted };
   }
 
-  /** @throws FatalError PORT when the address cannot be bound */
+  /** @throws FatalError PORT if the address cannot be bound */
   open(name = 'client'): Promise<void> {
     const { host, port } = splitAddress(this.address);
     return new Promise((resolve, reject) => {
@@ -56,7 +56,7 @@ export class Listener {
       this.server.once('error', onError);
       this.server.listen({ host, port, backlog: limits.waitingConnections }, () => {
         this.server.off('error', onError);
-        // Such as too many open files: the one connection is lost, the port stays.
+        // An accept error, such as EMFILE, loses one connection but leaves the port open.
         this.server.on('error', (error) => this.all.onPortError(error));
         this.onLoopback = isLoopback((this.server.address() as AddressInfo).address);
         resolve();
@@ -64,12 +64,12 @@ export class Listener {
     });
   }
 
-  /** Accepts nothing more; connections that are open stay open. */
+  /** Stops accepting connections. Open connections are not affected. */
   close(): void {
     if (this.server.listening) this.server.close();
   }
 
-  /** Cuts all connections. */
+  /** Stops accepting connections and destroys the open ones. */
   destroy(): void {
     this.close();
     for (const socket of this.sockets.keys()) socket.destroy();
@@ -78,7 +78,7 @@ export class Listener {
   private count(socket: Socket): void {
     const before = this.sockets.get(socket);
     if (!before) return;
-    // A connection that is cut takes back what it had not sent yet, and counters must not fall.
+    // bytesWritten drops unsent data when a socket is destroyed, but counters must never decrease.
     const now = { received: socket.bytesRead, sent: Math.max(before.sent, socket.bytesWritten) };
     this.counted.received += now.received - before.received;
     this.counted.sent += now.sent - before.sent;

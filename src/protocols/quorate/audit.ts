@@ -34,7 +34,7 @@ export function serveAudit(table: Handlers, audit: Audit): void {
 
 export function ifMayReadAudit(call: Access, step: () => void): void {
   call.require(need.audit);
-  // No barrier that could fail: a member that is cut off still tells what it has seen.
+  // No read barrier, which could fail: a partitioned member must still serve its local audit log.
   call.after(call.authenticator.catchUp(), () => {
     const denial = call.caller.denialOf(call.caller.needs);
     if (denial) throw denial;

@@ -1,4 +1,4 @@
-/** Requests that change users, roles and tokens, checked and made commands. */
+/** Validates requests that change users, roles and tokens, and converts them to commands. */
 
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -23,7 +23,8 @@ export function onChange(request: ChangeAuthRequest, call: ChangeCall): void {
   const own = setPassword ?? addToken ?? revokeToken;
   const user = own?.user || holder?.user.name || '';
   const needs = own && !holder?.token && user === holder?.user.name ? [] : [need.admin];
-  // Who has lost the right by this very request, as by turning users on, gets the first answer again; nothing is hashed for that.
+  // A request can remove its own caller's permission, for example by enabling authentication. A retry of such a request
+  // gets the original response, without hashing the password again.
   const isRepeat =
     call.machine.remembers(requestId, call.caller.principal) && call.caller.denialOf(needs) !== undefined;
   if (!isRepeat) call.require(...needs);
@@ -42,7 +43,7 @@ function withHash(change: AuthChange, passwordHash: string | undefined): AuthCha
   return change.action === 'addUser' || change.action === 'setPassword' ? { ...change, passwordHash } : change;
 }
 
-/** @param user whose password or token it is */
+/** @param user the owner of the password or token */
 function changeOf(request: ChangeAuthRequest, user: string): AuthChange {
   const { enable, addUser, deleteUser, grantRole, revokeRole, addRole, deleteRole, addGrants, revokeGrants } = request;
   if (enable) {
@@ -81,7 +82,7 @@ function changeOf(request: ChangeAuthRequest, user: string): AuthChange {
 
 function rolesOf(roles: readonly string[]): readonly string[] {
   if (roles.length > limits.rolesPerUser)
-    throw new QuorateError('AUTH_LIMIT', `a user has at most ${limits.rolesPerUser} roles`);
+    throw new QuorateError('AUTH_LIMIT', `a user can have at most ${limits.rolesPerUser} roles`);
   return roles.map((role) => checkAuthName(role, 'role'));
 }
 
@@ -91,14 +92,14 @@ function roleGrantsOf({ name, grants }: AuthRole): RoleGrants {
 
 function grantsOf(texts: readonly string[]): readonly Grant[] {
   if (texts.join('').length > limits.roleGrantBytes)
-    throw new QuorateError('AUTH_LIMIT', `grants have at most ${limits.roleGrantBytes} characters together`);
+    throw new QuorateError('AUTH_LIMIT', `grants must not exceed ${limits.roleGrantBytes} characters in total`);
   return texts.map(parseGrant);
 }
 
 function tokenOf({ name, sha256, grants, ttlMs }: NewToken, user: string): AuthChange {
-  // Not shown: it may be the secret itself.
+  // Do not echo the value: the caller may have sent the token secret by mistake.
   if (!/^[0-9a-f]{64}$/.test(sha256))
-    throw new QuorateError('INVALID_FIELD', 'sha256 must be 64 hex digits in lower case', { field: 'sha256' });
+    throw new QuorateError('INVALID_FIELD', 'sha256 must be 64 lowercase hex digits', { field: 'sha256' });
   checkSpan(ttlMs, 'ttl_ms', 1, limits.maxTokenMs);
   const expiresAtMs = Date.now() + (ttlMs || limits.tokenMs);
   return { action: 'addToken', user, name: checkAuthName(name, 'name'), sha256, grants: grantsOf(grants), expiresAtMs };

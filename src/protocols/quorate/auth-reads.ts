@@ -1,4 +1,4 @@
-/** What is told of users, roles and tokens: never a hash. */
+/** RPCs that read users, roles and tokens. Responses never include password or token hashes. */
 import { QuorateError } from '../../base/errors.js';
 import { ANONYMOUS } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -22,7 +22,7 @@ import type {
 } from '../../wire/proto/gen/quorate.js';
 
 export function onWhoAmI(_request: WhoAmIRequest, call: UnaryCall<WhoAmIResponseIn>): void {
-  // Who shows something that is not good is told so.
+  // A caller with invalid credentials gets an error instead of being reported as anonymous.
   call.require(...(call.caller.principal === ANONYMOUS ? [] : [need.status]));
   call.readAt(undefined, ({ auth, revision }) => {
     const { user, token } = auth.holderOf(call.caller.principal) ?? {};
@@ -75,7 +75,7 @@ export function onList({ kind, name, pageToken }: ListAuthRequest, call: UnaryCa
   });
 }
 
-/** By name, after the one that the page before ended with. */
+/** Paginates by name, starting after the last name of the previous page. */
 class Page {
   next = '';
 

@@ -24,12 +24,13 @@ export function serveUsers(table: Handlers, anonymous: AnonymousCallers): void {
   });
 }
 
-/** Also while users are off, so that programs can be given their names first. */
+/** Login also works while authentication is disabled, so that clients can be given credentials before it is enabled. */
 export function onLogin({ user: name, password }: LoginRequest, call: UnaryCall<LoginResponseIn>): void {
   call.require();
   const isAsked = (): boolean => call.machine.auth.enabled || call.machine.auth.users.get(name) !== undefined;
   const login = (): void => {
-    if (!isAsked()) throw new QuorateError('USERS_OFF', 'users are off in this cluster: call without a name');
+    if (!isAsked())
+      throw new QuorateError('USERS_OFF', 'authentication is not enabled in this cluster; connect without credentials');
     call.after(call.caller.login(name, password), ({ token, untilMs }) =>
       call.reply({ header: headerOf(call.replica, call.revision), session: token, expiresAtMs: untilMs }),
     );

@@ -1,4 +1,7 @@
-/** Messages of bulk writes on their way into the log: read once, checked, and copied as they are where nothing is to be added. */
+/**
+ * Converts bulk write requests to log commands. Each request is parsed and validated once, and operations that need no
+ * changes are copied without re-encoding.
+ */
 
 import { QuorateError } from '../../base/errors.js';
 import type { LeaseId } from '../../base/ids.js';
@@ -13,23 +16,24 @@ import { changeOf, contentOf } from './config/publish.js';
 
 export interface BulkPacket {
   readonly stream: string;
-  /** Numbers of the first and the last operation. */
+  /** Sequence numbers of the first and last operations. */
   readonly first: number;
   readonly last: number;
-  /** For Replica.submitPacked. */
+  /** The encoded command, for `Replica.submitPacked`. */
   readonly command: Buffer;
 }
 
-/** What the log is to have for a change of a document, or why nothing; undefined: the change as it is. */
+/** Returns the publication to log for a document change, an error to reject it, or undefined to log it unchanged. */
 export type Substitute = (change: ConfigChange, position: number) => Publication | QuorateError | undefined;
 
 /** @throws QuorateError if the caller may not attach a key to this lease */
 export type LeaseCheck = (lease: LeaseId) => void;
 
 /**
- * Reads a BulkWriteRequest. Operations that are refused are told so by the outcome of the command, as those are that the machine refuses.
- * @param publishedAtMs for the history of documents
- * @throws DecodeError, QuorateError INVALID_FIELD, TOO_MANY_CHANGES, REQUEST_TOO_LARGE: the message as a whole is wrong
+ * Parses a BulkWriteRequest. Invalid operations are reported in the command's outcome, like operations that the state
+ * machine rejects.
+ * @param publishedAtMs the timestamp to record in document history
+ * @throws DecodeError, QuorateError INVALID_FIELD, TOO_MANY_CHANGES, REQUEST_TOO_LARGE if the whole request is invalid
  */
 export function readPacket(
   request: Buffer,
@@ -44,9 +48,9 @@ export function readPacket(
 
 class PacketReader {
   private readonly fields: BulkFields;
-  /** Encoded operations in order: slices of the request, and what was made anew. */
+  /** Encoded operations in order: slices of the request buffer, and re-encoded operations. */
   private readonly pieces: Buffer[] = [];
-  /** Operations from here to there can be copied as they are. */
+  /** Byte range of the current run of operations that can be copied unchanged. */
   private from = 0;
   private to = 0;
   private count = 0;
@@ -97,10 +101,10 @@ class PacketReader {
     this.endSlice();
     const { count, pieces } = this;
     checkStream(stream);
-    if (first < 1) throw invalidField('first', `${first} must be 1 or more`);
+    if (first < 1) throw invalidField('first', `must be at least 1 (got ${first})`);
     if (acknowledged < 0 || acknowledged >= first)
-      throw invalidField('acknowledged', `${acknowledged} must be below first`);
-    if (count === 0) throw invalidField('operations', 'is empty');
+      throw invalidField('acknowledged', `must be non-negative and less than first (got ${acknowledged})`);
+    if (count === 0) throw invalidField('operations', 'must not be empty');
     checkLabel(author, 'author');
     checkComment(comment);
     this.checkSize();
@@ -108,7 +112,7 @@ class PacketReader {
     return { stream, first, last: first + count - 1, command: packBulk(head, count, pieces) };
   }
 
-  /** Takes the operation in that was read from these bytes. */
+  /** Adds the operation that was just parsed from this byte range. */
   private add(start: number, end: number): void {
     // checkSize() rejects the packet, and a million empty operations would each cost an error first.
     if (++this.count > limits.bulkOperations) return;
@@ -132,7 +136,10 @@ class PacketReader {
     this.from = this.to = 0;
   }
 
-  /** The operation with what it lacks, or as one that is refused; undefined: it is complete as it is. */
+  /**
+   * Re-encodes the operation with derived fields added, or as a rejection. Returns undefined if the original bytes can
+   * be used.
+   */
   private madeAnew(bytes: number): Buffer | undefined {
     const { action, keyStart, keyEnd, lease, refusedStart } = this.fields;
     const plain = action === bulkActions.put || action === bulkActions.delete;
@@ -142,7 +149,7 @@ class PacketReader {
       if (bytes > limits.bulkBytes)
         throw new QuorateError(
           'REQUEST_TOO_LARGE',
-          `an operation of ${bytes} bytes must have at most ${limits.bulkBytes}`,
+          `operation size is ${bytes} bytes; the limit is ${limits.bulkBytes}`,
         );
       return plain ? this.raw() : this.change();
     } catch (error) {
@@ -153,7 +160,7 @@ class PacketReader {
 
   private raw(): Buffer {
     const { action, keyStart, keyEnd, valueStart, valueEnd, lease } = this.fields;
-    if (keyStart === keyEnd) throw new QuorateError('INVALID_KEY', 'a raw key is not empty', { field: 'key' });
+    if (keyStart === keyEnd) throw new QuorateError('INVALID_KEY', 'key must not be empty', { field: 'key' });
     if (lease !== '') {
       checkLease(lease);
       this.checkLeaseUse?.(lease as LeaseId);
@@ -167,7 +174,7 @@ class PacketReader {
   private change(): Buffer {
     const { action, keyStart, keyEnd, valueStart, valueEnd, namespace, contentType, ifVersion } = this.fields;
     if (action !== bulkActions.publish && action !== bulkActions.unpublish)
-      throw invalidField('action', `${action} is no action`);
+      throw invalidField('action', `${action} is not a valid action`);
     const value = this.request.subarray(valueStart, valueEnd);
     const content = action === bulkActions.publish ? contentOf(value, contentType, '') : 'delete';
     const key = this.request.toString('utf8', keyStart, keyEnd);
@@ -181,13 +188,13 @@ class PacketReader {
     if (this.count > limits.bulkOperations)
       throw new QuorateError(
         'TOO_MANY_CHANGES',
-        `operations of ${this.count} entries must have at most ${limits.bulkOperations}`,
+        `request has ${this.count} operations; the limit is ${limits.bulkOperations}`,
         { field: 'operations' },
       );
     if (this.bytes > limits.bulkBytes)
       throw new QuorateError(
         'REQUEST_TOO_LARGE',
-        `operations of ${this.bytes} bytes in all must have at most ${limits.bulkBytes}`,
+        `operations total ${this.bytes} bytes; the limit is ${limits.bulkBytes}`,
         { field: 'operations' },
       );
   }

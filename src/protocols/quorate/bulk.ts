@@ -21,7 +21,7 @@ import { type BulkRefusalIn, BulkWriteResponse, bulkService } from '../../wire/p
 import type { Message } from '../../wire/proto/schema.js';
 import { type BulkPacket, readPacket, type Substitute } from './bulk-packet.js';
 
-/** Requests are read by hand, from their bytes. */
+/** Skips protobuf decoding: `readPacket` parses the raw request bytes. */
 const asBytes: Message<object, Buffer> = {
   name: bulkService.write.request.name,
   encode: bulkService.write.request.encode,
@@ -32,16 +32,16 @@ export function serveBulk(table: Handlers): void {
   table.bidi({ ...bulkService.write, request: asBytes }, (call) => new BulkConversation(call));
 }
 
-/** One stream. Packets are committed in the order in which they came, so their outcomes come in it, too. */
+/** One bulk write stream. Packets commit in arrival order, so their outcomes arrive in the same order. */
 class BulkConversation implements Conversation<Buffer> {
-  /** Of packets without an outcome, oldest first. */
+  /** Packets in flight, oldest first. */
   private readonly waiting: Waiting[] = [];
   private halfClosed = false;
   private over = false;
   private paused = false;
-  /** The documents of a packet are being checked; no other is taken meanwhile. */
+  /** True while a packet's documents are being validated. No other packet is accepted meanwhile. */
   private preparing = false;
-  /** The caller reads its answers. */
+  /** False while the client is not reading responses (backpressure). */
   private room = true;
 
   constructor(private readonly call: StreamingCall) {
@@ -97,7 +97,7 @@ class BulkConversation implements Conversation<Buffer> {
     if (this.waiting.length === 0 && !this.preparing) this.end();
   }
 
-  /** What is on its way is given up: the client sends it again elsewhere. */
+  /** Abandons the packets in flight. The client resends them to another member. */
   cancel(): void {
     this.over = true;
     for (const waiting of this.waiting) waiting.cancel();
@@ -110,7 +110,7 @@ class BulkConversation implements Conversation<Buffer> {
       this.call.fail(new QuorateError(result.reason, result.message, result.metadata));
       return;
     }
-    assert(result.kind === 'bulk', `a bulk command has no ${result.kind} result`);
+    assert(result.kind === 'bulk', `unexpected ${result.kind} result for a bulk command`);
     const header = headerOf(this.call.replica, result.revision);
     const refusals = result.refusals.map((refused) => refusalOf(first, refused));
     this.room = this.call.write(BulkWriteResponse.encode({ header, upTo: last, refusals }));
@@ -124,7 +124,7 @@ class BulkConversation implements Conversation<Buffer> {
     this.call.end();
   }
 
-  /** Reads no further while too much is under way, or the answers are not read. */
+  /** Backpressure: pauses input while too many packets are in flight or the client is not reading responses. */
   private holdInput(): void {
     const hold = !this.room || this.waiting.length >= limits.bulkPackets;
     if (hold === this.paused || this.over) return;

@@ -101,7 +101,7 @@ async function statusOf(call: Access, hashed: SharedWork<StateHash> | undefined)
   };
 }
 
-/** What `quorate doctor` judges. */
+/** Host and certificate details for `quorate doctor` to check. */
 function surroundings(replica: Replica, credentials: Credentials | undefined): StatusResponseIn {
   const { sync } = replica.load().stages;
   const files = openFilesLimit();
@@ -169,11 +169,11 @@ export function onTransferLeadership(
   );
 }
 
-/** Undefined for no name: the replica chooses. */
+/** Returns undefined for an empty name, which lets the replica choose the new leader. */
 function memberId(replica: Member, name: string): MemberId | undefined {
   if (name === '') return undefined;
   const member = replica.members.find((candidate) => candidate.name === name);
-  if (!member) throw new QuorateError('MEMBER_NOT_FOUND', `the cluster has no member ${shown(name)}`, { member: name });
+  if (!member) throw new QuorateError('MEMBER_NOT_FOUND', `member ${shown(name)} not found`, { member: name });
   return member.id;
 }
 

@@ -1,4 +1,4 @@
-/** Drains of instances, and what subscribers say about how far they act by their watches. */
+/** Instance draining, and the acknowledgments by which subscribers report the watch revision they have applied. */
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -22,10 +22,10 @@ import type {
 } from '../../wire/proto/gen/quorate.js';
 import { checkSetter } from './status-setter.js';
 
-/** How far the subscribers of a service are with a revision. */
+/** Progress of a service's subscribers in acknowledging a revision. */
 export interface DrainProgress {
   readonly revision: Revision;
-  /** Nobody has to be waited for any more. */
+  /** True if there are no subscribers left to wait for. */
   readonly done: boolean;
   readonly subscribers: number;
   readonly acknowledged: number;
@@ -43,7 +43,7 @@ export function onDrain(request: DrainRequest, call: UnaryCall<DrainResponseIn>)
   }));
 }
 
-/** Marks the instance DRAINING, then waits for the subscribers. */
+/** Sets the instance's status override to DRAINING, then waits for subscribers to acknowledge the change. */
 export function drain<Answer>(
   request: DrainRequest,
   call: Call<Answer>,
@@ -72,7 +72,7 @@ export function drain<Answer>(
   );
 }
 
-/** Answers when all have acknowledged the revision, the time is up, or the caller's is. */
+/** Responds once all subscribers have acknowledged the revision, or when the wait or the caller's deadline expires. */
 export function awaitSubscribers<Answer>(
   call: Call<Answer>,
   query: Parameters<Member['awaitSubscribers']>[0],
@@ -85,7 +85,8 @@ export function awaitSubscribers<Answer>(
     replica.awaitSubscribers(query, deadline, (error, known) => {
       if (!known) return call.fail(error);
       const silent = known.silent.map((id) => replica.members.find((member) => member.id === id)?.name ?? String(id));
-      // A member that has been away for long stays silent and is not waited for: then the answer comes early.
+      // The drain does not wait for a member that has been unreachable for a long time. That member is still listed as
+      // unresponsive, but the result arrives before the deadline.
       const done = known.acknowledged === known.subscribers && (silent.length === 0 || performance.now() < deadline);
       call.reply(answer({ ...known, revision: query.revision, done, missing: [...known.missing], silent }));
     }),
@@ -95,7 +96,9 @@ export function awaitSubscribers<Answer>(
 function checkWait(waitMs: number): number {
   if (waitMs >= 0 && waitMs <= limits.maxDrainWaitMs) return waitMs === 0 ? limits.drainWaitMs : waitMs;
   const field = 'wait_ms';
-  throw new QuorateError('INVALID_FIELD', `${field} ${waitMs} must be 0 to ${limits.maxDrainWaitMs}`, { field });
+  throw new QuorateError('INVALID_FIELD', `${field} must be between 0 and ${limits.maxDrainWaitMs} (got ${waitMs})`, {
+    field,
+  });
 }
 
 export function onAcknowledge(request: AcknowledgeRequest, call: UnaryCall<AcknowledgeResponseIn>): void {

@@ -1,4 +1,4 @@
-/** The methods of `quorate.v1.ClusterService` that list and delete invalid records. */
+/** The `quorate.v1.ClusterService` RPCs that list and delete invalid records. */
 import { keyBytes, keyOfText } from '../../base/ids.js';
 import { need } from '../../core/model/grant.js';
 import { headerOf } from '../../server/call/header.js';

@@ -32,7 +32,10 @@ export function nativeKeepAlive(
   };
 }
 
-/** The lease of whoever has registered the instance last, also if it has ended and the guard holds the instance; undefined: it is not registered. */
+/**
+ * Returns the lease of the instance's latest registration, even if that lease has expired and self-preservation retains
+ * the instance. Returns undefined if the instance is not registered.
+ */
 function ownerOf(machine: Machine, { namespace, service, id }: InstanceRef): LeaseId | undefined {
   const key = instanceKey(namespace, service, id);
   const lease = machine.leaseOf(key);

@@ -1,4 +1,4 @@
-/** The part of `quorate.v1.ClusterService` that changes who the members are. */
+/** The membership RPCs of `quorate.v1.ClusterService`. */
 import { QuorateError } from '../../base/errors.js';
 import type { MemberId } from '../../base/ids.js';
 import { need } from '../../core/model/grant.js';
@@ -54,7 +54,7 @@ async function add(
   const promote = !stayLearner || replaces !== undefined;
   const asked = { name, clientAddress, peerAddress };
   const id = await call.changeMembership({ kind: 'add', ...asked, promote, replaces });
-  // It may be a voter by now, or be about to be removed again.
+  // By now the new member may already be a voter, or may have been removed again.
   const added = replica.members.find((member) => member.id === id) ?? { id, ...asked, learner: true };
   return { header: headerOf(replica, call.revision), member: memberView(added) };
 }
@@ -73,12 +73,12 @@ function onRemoveMember(request: RemoveMemberRequest, call: UnaryCall<RemoveMemb
   call.settle(call.changeMembership({ kind: 'remove', id }).then(() => ({ header: headerOf(replica, call.revision) })));
 }
 
-/** Two may have one name while one replaces the other: `learner` tells which is meant. */
+/** Finds a member by name. During a replacement two members can share a name; `learner` selects between them. */
 function memberOf(replica: Member, name: string, learner: boolean): MemberInfo {
-  // One that was never started has no name, and no name means nobody.
+  // A member that has never started has an empty name, which must not match an empty name in the request.
   const found = name === '' ? [] : replica.members.filter((member) => member.name === name);
   const member = found.find((each) => (each.learner ?? false) === learner) ?? found[0];
-  if (!member) throw new QuorateError('MEMBER_NOT_FOUND', `the cluster has no member ${shown(name)}`, { member: name });
+  if (!member) throw new QuorateError('MEMBER_NOT_FOUND', `member ${shown(name)} not found`, { member: name });
   return member;
 }
 

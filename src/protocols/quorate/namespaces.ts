@@ -1,4 +1,4 @@
-/** A namespace has no record of its own: it exists while something is in it. */
+/** Namespaces are implicit: one exists as long as it contains a document or an instance. */
 
 import type { Key } from '../../base/ids.js';
 import { CONFIG_ROOT } from '../../core/model/config-keys.js';

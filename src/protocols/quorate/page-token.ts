@@ -4,7 +4,7 @@ import type { Revision } from '../../base/ids.js';
 import { Consistency } from '../../wire/proto/gen/quorate/v1/Consistency.js';
 import type { ReadOptions } from '../../wire/proto/gen/quorate.js';
 
-/** Where a page ended: the next one begins after `key`, in the state of `revision`. */
+/** A pagination cursor: the next page starts after `key` and is read at `revision`. */
 export interface PagePosition {
   readonly revision: Revision;
   readonly key: string;
@@ -14,18 +14,19 @@ const digestLength = 16;
 const pattern = /^1 ([0-9a-f]{16}) ([1-9]\d{0,15}) (\S+)$/;
 
 /**
- * The opaque text for a position. It carries a digest, so that a token of another list, or one that was changed, is refused instead of
- * skipping documents.
- * @param list what is listed: all that the request says of it
+ * Encodes a cursor as an opaque token. The token includes a digest, so a modified token or a token from another list is
+ * rejected instead of silently skipping documents.
+ * @param list identifies the list by all request parameters that select its contents
  */
 export function pageToken(list: string, { revision, key }: PagePosition): string {
   return Buffer.from(`1 ${digestOf(list, revision, key)} ${revision} ${key}`).toString('base64url');
 }
 
 /**
- * @param prefix of all keys of the list. Anybody can compute the digest, and a position before the prefix would show what the caller may not read.
- * @param same what lists have in common whose tokens fit, for people
- * @throws QuorateError INVALID_PAGE_TOKEN for anything that pageToken did not make for the same list
+ * @param prefix the prefix of every key in the list. The digest can be forged, and a cursor before the prefix would
+ * expose keys that the caller may not read.
+ * @param same names the request parameters that must match, for the error message
+ * @throws QuorateError INVALID_PAGE_TOKEN if `pageToken` did not create the token for this list
  */
 export function parsePageToken(
   list: string,
@@ -38,7 +39,7 @@ export function parsePageToken(
   if (!key?.startsWith(prefix) || digest !== digestOf(list, revision, key))
     throw new QuorateError(
       'INVALID_PAGE_TOKEN',
-      `page_token is not the next_page_token of a list with the same ${same}`,
+      `page_token is not a next_page_token returned by a list request with the same ${same}`,
       {
         field: 'page_token',
       },
@@ -50,7 +51,7 @@ function digestOf(list: string, revision: Revision, key: string): string {
   return hash('sha256', `${list}\n${revision}\n${key}`).slice(0, digestLength);
 }
 
-/** A later page shows an old state: any member that has come as far can answer. */
+/** Later pages are read at the first page's revision, so any member that has applied that revision can serve them. */
 export function readOfPage(after: PagePosition | undefined, first: ReadOptions | null): ReadOptions | null {
   return after ? { consistency: Consistency.SERIALIZABLE, minRevision: after.revision } : first;
 }

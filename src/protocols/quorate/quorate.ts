@@ -1,4 +1,4 @@
-/** Quorate's own API (proto/quorate/v1), over gRPC and as JSON under /api/v1. */
+/** Quorate's native API (proto/quorate/v1), served over gRPC and as JSON under /api/v1. */
 import type { GrpcServer } from '../../net/grpc/server.js';
 import type { PortTls } from '../../net/tls/port-security.js';
 import type { Calls } from '../../server/call/calls.js';

@@ -30,7 +30,7 @@ export function onListInstances(request: ListInstancesRequest, call: UnaryCall<L
   const pageSize = checkLimit(request.pageSize, 'page_size', Number.POSITIVE_INFINITY, limits.pageItems);
   const paged = request.pageSize > 0;
   if (!paged && request.pageToken !== '')
-    throw new QuorateError('INVALID_FIELD', 'page_size is missing: a page_token asks for a page', {
+    throw new QuorateError('INVALID_FIELD', 'page_size is required when page_token is set', {
       field: 'page_size',
     });
   const list = `instances ${namespace}/${service} ${selectorText(selector)}`;

@@ -1,4 +1,6 @@
-/** What a watch of instances shows, with the checksum of it in every message. */
+/**
+ * The view for a watch of service instances. Every message carries a checksum of the instances the client should have.
+ */
 import { present } from '../../base/assert.js';
 import type { Key, Revision } from '../../base/ids.js';
 import { instanceShare, withoutShare, withShare } from '../../base/instance-checksum.js';
@@ -26,18 +28,18 @@ interface Content {
 
 interface Item {
   readonly version: KeyVersion;
-  /** Undefined where only the names were asked for. */
+  /** Undefined if only keys were read. */
   readonly instance: Instance | undefined;
 }
 
 export class RegistryView implements WatchView<Item, Content> {
   readonly selection: string;
-  /** Without a selector the client holds what exists; with one, `shown` says what. */
+  /** True with a selector, where `shown` tracks the client's instances. Without a selector the client has them all. */
   readonly remembers: boolean;
   readonly nothing: Content = { updated: [], removed: [] };
-  /** What each instance that the client holds adds to the checksum. */
+  /** The checksum contribution of each instance that the client has. */
   private readonly shown = new Map<Key, number>();
-  /** Of what the client holds. */
+  /** Checksum of the instances that the client has. */
   private checksum = 0;
 
   constructor(
@@ -104,7 +106,7 @@ export class RegistryView implements WatchView<Item, Content> {
   }
 
   encodeSnapshot(header: ResponseHeaderIn, items: readonly Item[], resync: boolean, more: boolean): Buffer {
-    const instances = items.map(({ instance }) => present(instance, 'a snapshot is read with its instances'));
+    const instances = items.map(({ instance }) => present(instance, 'snapshot items include their instances'));
     const checksum = more ? undefined : this.checksum;
     return WatchRegistryResponse.encode({ header, snapshot: { instances, resync, more }, checksum });
   }
@@ -128,7 +130,7 @@ export class RegistryView implements WatchView<Item, Content> {
     this.checksum = withShare(this.checksum, share);
   }
 
-  /** Whether the client held it. */
+  /** Removes an instance from the checksum. Returns true if the client had it. */
   private hide(key: Key): boolean {
     const share = this.shown.get(key);
     if (share === undefined) return false;
@@ -142,10 +144,10 @@ function shareOf(key: Key, revision: Revision): number {
   return instanceShare(instancePath(key), revision);
 }
 
-/** By how much changes move the checksum of all instances that they are among: found once for all streams that get the same array. */
+/** Caches the checksum delta of each array of changes, so it is computed once for all streams that share the array. */
 const differences = new WeakMap<readonly Change[], number>();
 
-/** Undefined: nobody knows any more which version it was that was replaced, because it is compacted. */
+/** Returns the checksum delta, or undefined if a replaced version has been compacted and its revision is unknown. */
 function differenceBy(changes: readonly Change[]): number | undefined {
   const known = differences.get(changes);
   if (known !== undefined) return known;
@@ -193,7 +195,7 @@ class InstanceReader implements StateReader<Item> {
   }
 }
 
-/** For those who select everything: what an instance says need not be read then. */
+/** Reads keys only. Used for watches without a selector, which need no instance data to compute the checksum. */
 class NameReader implements StateReader<Item> {
   private readonly pages: KeyPages;
 
@@ -210,7 +212,7 @@ class NameReader implements StateReader<Item> {
   }
 }
 
-/** Instances of the last few changes, so that each is decoded once for all streams. */
+/** Cache of recently changed instances, so that each is decoded once for all streams. */
 const recent = new Map<KeyVersion, Instance>();
 const recentInstances = 256;
 

@@ -5,11 +5,11 @@ import { checkStatus, healthName } from '../../core/model/instance-status.js';
 import { checkLabel, checkMetadata } from '../../core/model/validate.js';
 import type { Instance, InstanceSelector } from '../../wire/proto/gen/quorate.js';
 
-/** Whether an instance is selected. */
+/** Returns true if the instance matches. */
 export type InstanceFilter = (instance: Instance) => boolean;
 
 /**
- * The filter that a selector describes: all conditions given must hold, nothing given selects everything.
+ * Compiles a selector to a filter. All conditions must match; an empty selector matches every instance.
  * @throws QuorateError INVALID_FIELD
  */
 export function instanceFilter(selector: InstanceSelector | null): InstanceFilter {
@@ -28,7 +28,7 @@ export function instanceFilter(selector: InstanceSelector | null): InstanceFilte
     expressions.every((fulfilled) => fulfilled(instance.metadata));
 }
 
-/** Equal texts only for selectors that select the same; '' for one that selects everything. */
+/** Returns a canonical string for a selector: equal strings imply equivalent selectors. An empty selector yields ''. */
 export function selectorText(selector: InstanceSelector | null): string {
   if (!selector) return '';
   const { statuses, zones, versions, healths, expressions } = selector;
@@ -57,7 +57,7 @@ function checkLabels(labels: readonly string[], field: string, most: number): vo
 
 function checkCount(list: readonly unknown[], field: string, most: number): void {
   if (list.length > most)
-    throw new QuorateError('INVALID_FIELD', `${field} of ${list.length} entries must have at most ${most}`, { field });
+    throw new QuorateError('INVALID_FIELD', `${field} has ${list.length} entries; the limit is ${most}`, { field });
 }
 
 function checkHealth(health: number): void {

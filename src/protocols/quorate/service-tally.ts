@@ -1,6 +1,6 @@
 /**
- * How many instances of a service are how. Consumers ask for it every half a minute, and to count thousands takes long: so the numbers of services that were
- * asked for are kept up to date as changes are applied, until nobody has asked for a while.
+ * Per-service instance counts by status and health. Consumers request them every 30 seconds and counting thousands of
+ * instances is slow, so the counts of recently requested services are updated incrementally until they go idle.
  */
 import type { Key, Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -16,20 +16,20 @@ import { Health } from '../../wire/proto/gen/quorate/v1/Health.js';
 const suspect = healthName(Health.SUSPECT);
 
 interface Condition {
-  /** Names; undefined: one without. */
+  /** Status and health names. Undefined if the enum value has no name. */
   readonly status: string | undefined;
   readonly health: string | undefined;
   readonly healthChangedAtMs: number;
 }
 
 export class Tally {
-  /** Instances by status and by health; names without any are absent. */
+  /** Instance counts by status and by health. Zero counts are omitted. */
   readonly statuses: Record<string, number> = {};
   readonly healths: Record<string, number> = {};
   private readonly conditions = new Map<Key, Condition>();
   private guardingSince: number | undefined = 0;
 
-  /** Takes in the newest version of an instance. */
+  /** Records the latest version of an instance. */
   add(version: KeyVersion): void {
     const { key, deleted } = version;
     const before = this.conditions.get(key);
@@ -44,7 +44,7 @@ export class Tally {
     this.count(condition, 1);
   }
 
-  /** Since when the guard holds instances as suspect; 0: it does not. */
+  /** The time since which self-preservation has kept instances as SUSPECT, or 0 if it is not active. */
   get guardingSinceMs(): number {
     if (this.guardingSince !== undefined) return this.guardingSince;
     let since = Number.POSITIVE_INFINITY;
@@ -98,7 +98,10 @@ export class ServiceTallies {
 
   constructor(private readonly replica: Pick<Replica, 'hub' | 'machine'>) {}
 
-  /** @param prefix of the keys of the instances. Undefined: they must be counted, as of now */
+  /**
+   * Returns the up-to-date counts, or undefined if the caller must count the instances.
+   * @param prefix the key prefix of the service's instances
+   */
   current(prefix: Key): Tally | undefined {
     const followed = this.followed.get(prefix);
     if (!followed) return undefined;
@@ -107,7 +110,7 @@ export class ServiceTallies {
     return watcher?.live && watcher.deliveredRevision >= this.replica.machine.revision ? tally : undefined;
   }
 
-  /** Keeps what was counted as of a revision. */
+  /** Caches counts taken at `revision` and keeps them up to date with a watch. */
   follow(prefix: Key, revision: Revision, tally: Tally): void {
     for (const [other, followed] of this.followed) if (followed.isForgotten) this.end(other);
     if (this.followed.has(prefix)) return;

@@ -1,4 +1,4 @@
-/** Settings of services, and how services are. */
+/** RPCs for service settings and instance counts. */
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
 import { current } from '../../core/machine/kv/range-query.js';
@@ -80,7 +80,7 @@ export function editableSettings(call: Access, machine: Machine, namespace: stri
   return { ...settings, checks: checksWithSecrets(current(machine, settingsKey(namespace, name))) };
 }
 
-/** The settings of a service as this member has them now, defaults filled in. */
+/** Returns a service's settings from this member's local state, with defaults applied. */
 export function serviceSettings(machine: Machine, namespace: string, name: string): ServiceSettings {
   return settingsFromVersion(namespace, name, current(machine, settingsKey(namespace, name)));
 }

@@ -5,7 +5,7 @@ import { ImageSender } from '../../server/grpc/image-sender.js';
 import type { Image } from '../../storage/store.js';
 import { type ResponseHeaderIn, SnapshotResponse } from '../../wire/proto/gen/quorate.js';
 
-/** Streams the member's image, chunk by chunk as the caller reads them, and its hash at the end. */
+/** Streams a snapshot of the member's state in chunks, with backpressure. The last message carries its hash. */
 export function streamSnapshot(call: StreamingCall): Running {
   return new SnapshotSender(call).start();
 }

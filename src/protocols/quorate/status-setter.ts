@@ -2,7 +2,10 @@ import { QuorateError } from '../../base/errors.js';
 import type { SetStatusCommand } from '../../core/machine/commands/set-status.js';
 import { checkLabel, checkLease } from '../../core/model/validate.js';
 
-/** Who sets a status: the owner by his lease, an operator by his name, or somebody who says neither. @throws QuorateError INVALID_FIELD */
+/**
+ * Identifies who sets a status: the instance's owner (by lease), an operator (by name), or neither.
+ * @throws QuorateError INVALID_FIELD
+ */
 export function checkSetter(request: {
   readonly lease: string;
   readonly operatorName: string;
@@ -11,7 +14,11 @@ export function checkSetter(request: {
   const field = 'operator_name';
   if (operatorName === '') return lease === '' ? {} : { lease: checkLease(lease) };
   if (lease !== '')
-    throw new QuorateError('INVALID_FIELD', `${field} and lease are for two: an operator has no lease`, { field });
+    throw new QuorateError(
+      'INVALID_FIELD',
+      `${field} and lease are mutually exclusive: operators set ${field}, the instance's owner sets lease`,
+      { field },
+    );
   checkLabel(operatorName, field);
   return { operatorName };
 }

@@ -1,4 +1,4 @@
-/** Watches as those of subscribers: listed for people, and waited for by drains. */
+/** Registers watches as subscribers, so that operators can list them and drains can wait for them. */
 
 import type { Revision } from '../../base/ids.js';
 import { checkSubscriber } from '../../core/model/validate.js';
@@ -8,7 +8,10 @@ import type { StreamingCall } from '../../server/call/streaming-call.js';
 import { concerns } from '../../server/config/canary/given.js';
 import type { WatchStream } from './watch-stream.js';
 
-/** Starts a watch. @param name empty: it gave none */
+/**
+ * Starts a watch and registers its subscriber.
+ * @param name the subscriber's name, or empty if the client sent none
+ */
 export function subscribe<Item, Content>(
   call: StreamingCall,
   name: string,
@@ -39,7 +42,9 @@ export function subscribe<Item, Content>(
   };
 }
 
-/** The guard must know of a consumer that a release may have brought down. */
+/**
+ * Canary analysis must learn about a consumer that disconnects during a release, since the release may have crashed it.
+ */
 function mattersToRelease(call: StreamingCall, subject: Subject): boolean {
   if (subject.kind !== 'documents' || !subject.consumer) return false;
   return call.machine.releases.open(subject.namespace).some((release) => concerns(release, subject));

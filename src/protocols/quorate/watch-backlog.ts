@@ -3,10 +3,10 @@ import type { Change } from '../../core/machine/types.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import type { News } from './watch-view.js';
 
-/** What a version costs besides key and value, roughly. */
+/** Approximate per-version overhead in addition to the key and value. */
 const overheadBytes = 64;
 
-/** What a slow client missed: of each key only the newest change. */
+/** Conflates the changes that a slow client has missed, keeping only the latest change per key. */
 export class Backlog {
   private readonly news = new Map<Key, News>();
   private bytes = 0;
@@ -20,17 +20,17 @@ export class Backlog {
     return this.news.size;
   }
 
-  /** More than one revision went into it. */
+  /** True if the backlog merges more than one revision. */
   get conflated(): boolean {
     return this.revisions > 1;
   }
 
-  /** The newest revision that went into it. */
+  /** The newest revision in the backlog. */
   get lastRevision(): Revision | undefined {
     return this.last;
   }
 
-  /** Whether it stays within maxBytes with these; an empty one takes any. */
+  /** Returns true if adding these changes keeps the backlog within maxBytes. An empty backlog accepts any size. */
   fits(changes: readonly Change[], maxBytes: number): boolean {
     if (this.news.size === 0) return true;
     let bytes = this.bytes;
@@ -62,7 +62,7 @@ export class Backlog {
     this.last = revision;
   }
 
-  /** Hands out everything in the order of the changes, and is empty then. */
+  /** Returns all entries in change order and empties the backlog. */
   take(): News[] {
     const taken = [...this.news.values()];
     this.news.clear();
@@ -72,12 +72,12 @@ export class Backlog {
   }
 }
 
-/** The changes of one revision. */
+/** Converts the changes of one revision to key updates. */
 export function newsOf(changes: readonly Change[]): News[] {
   return changes.map(({ current }) => ({ current, existed: existedBefore(current) }));
 }
 
-/** Only an existing key is deleted, and only the first version after creation has the number 1. */
+/** A key existed before this version if the version is a deletion or its version number is above 1. */
 export function existedBefore(version: KeyVersion): boolean {
   return version.deleted || version.version > 1;
 }

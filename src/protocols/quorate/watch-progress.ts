@@ -1,21 +1,24 @@
 import { limits } from '../../base/limits.js';
 
-/** A stream that is told when it has been silent for long. */
+/** A stream that is notified when it has sent nothing for a while. */
 export interface Quiet {
   onQuiet(): void;
 }
 
 const looksPerPeriod = 8;
-/** Longest that one look may hold the event loop. */
+/** Maximum time that one sweep may block the event loop. */
 const lookMs = 5;
 
-/** Finds the streams that were silent for limits.watchProgressMs: one timer for all, and none while there are no streams. */
+/**
+ * Finds streams that have been idle for limits.watchProgressMs. All streams share one timer, which runs only while
+ * there are streams.
+ */
 export class ProgressClock {
-  /** Since when each is silent, longest first. */
+  /** The time of each stream's last message, oldest first. */
   private readonly silentSince = new Map<Quiet, number>();
   private timer: NodeJS.Timeout | undefined;
 
-  /** The stream has just said something, or begins. */
+  /** Call when a stream starts or sends a message. */
   heard(stream: Quiet): void {
     this.silentSince.delete(stream);
     this.silentSince.set(stream, performance.now());
@@ -43,5 +46,5 @@ export class ProgressClock {
   }
 }
 
-/** Of this process. */
+/** Shared by all watch streams in the process. */
 export const progressClock = new ProgressClock();

@@ -1,4 +1,4 @@
-/** The watch of `quorate.v1.RegistryService`. */
+/** The Watch RPC of `quorate.v1.RegistryService`. */
 
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -15,7 +15,7 @@ import { subscribe } from './subscribe.js';
 import { WatchStream } from './watch-stream.js';
 
 /**
- * Follows the instances of one, many or all services of a namespace until the stream ends.
+ * Watches the instances of one, several or all services in a namespace until the stream ends.
  * @throws QuorateError INVALID_NAME, INVALID_FIELD
  */
 export function watchRegistry(request: WatchRegistryRequest, call: StreamingCall): Running {
@@ -24,7 +24,7 @@ export function watchRegistry(request: WatchRegistryRequest, call: StreamingCall
   if (request.services.length > limits.servicesPerWatch)
     throw new QuorateError(
       'INVALID_FIELD',
-      `services of ${request.services.length} entries must have at most ${limits.servicesPerWatch}`,
+      `services has ${request.services.length} entries; the limit is ${limits.servicesPerWatch}`,
       { field: 'services' },
     );
   for (const service of request.services) checkServiceName(service, 'services');

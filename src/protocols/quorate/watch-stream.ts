@@ -1,4 +1,7 @@
-/** A watch stream of the native API: snapshot or resume, then changes, resync, progress and conflation. */
+/**
+ * A watch stream of the native API. Starts with a snapshot or resumes from a revision, then sends changes. Also handles
+ * resync, progress notifications and conflation.
+ */
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -13,25 +16,31 @@ import { Backlog, newsOf } from './watch-backlog.js';
 import { progressClock, type Quiet } from './watch-progress.js';
 import type { StateReader, WatchView } from './watch-view.js';
 
-/** Encoded messages by the array of changes that the hub shares between watchers of equal ranges, then by selection. */
+/**
+ * Cache of encoded messages, keyed by the changes array (which the hub shares among watchers of equal ranges) and then
+ * by selection.
+ */
 const encoded = new WeakMap<readonly Change[], Map<string, Buffer | undefined>>();
 
-/** The estimated heap of each watched range: in the view, in the required permissions and in the hub's index. */
+/** Estimated heap usage per watched range, across the view, the required permissions and the hub's index. */
 const rangeBytes = 768;
 
 export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, WatchPosition {
   news = 0;
   private ended = false;
-  /** The stream's queue is full: nothing is written until it has drained. */
+  /** True while the stream's send queue is full. Nothing is written until it drains. */
   private full = false;
   private hasRoom: () => void = () => {};
   private waiting: Waiting | undefined;
   private watcher: Watcher | undefined;
-  /** It has been live since it began or last had to start over: only then it may be conflated, for who resumes is owed every change. */
+  /**
+   * True once the watch has caught up after its start or last resync. Conflation is allowed only then, because a
+   * resuming client must receive every change.
+   */
   private arrived = false;
-  /** When the consumer fell behind, in performance.now() milliseconds; undefined: it keeps up. */
+  /** When the client fell behind, in performance.now() milliseconds. Undefined while it keeps up. */
   private behindSince: number | undefined;
-  /** Collects what a slow consumer is to get instead of every change; undefined: it gets every change. */
+  /** Conflated changes for a slow client. Undefined while the client receives every change. */
   private backlog: Backlog | undefined;
 
   constructor(
@@ -42,7 +51,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     call.onDrain(() => this.guarded(() => this.onDrain()));
   }
 
-  /** @param after resume after this revision; undefined: begin with a snapshot */
+  /** @param after the revision to resume after, or undefined to start with a snapshot */
   start(after: Revision | undefined): this {
     if (after !== undefined && after <= this.call.revision) {
       this.run(() => this.resume(after));
@@ -57,7 +66,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     return this;
   }
 
-  /** While changes are collected they count as not sent. */
+  /** The revision up to which changes have been sent. Returns 0 while the backlog holds unsent changes. */
   get told(): number {
     return this.backlog && this.backlog.size > 0 ? 0 : (this.watcher?.deliveredRevision ?? 0);
   }
@@ -74,7 +83,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     this.hasRoom();
   }
 
-  // ---- from the hub ----
+  // ---- watch hub callbacks ----
 
   onChanges(revision: Revision, stored: readonly Change[]): boolean {
     if (this.ended) return true;
@@ -103,20 +112,20 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     this.run(() => this.sendState(true));
   }
 
-  // ---- from the clock ----
+  // ---- progress clock callback ----
 
   onQuiet(): void {
     const { watcher } = this;
-    // What is collected or not yet taken by the consumer was not told, so there is nothing to say about progress.
+    // Do not report progress while changes are still in the backlog or the send queue.
     if (this.full || !watcher || (this.backlog && this.backlog.size > 0)) return;
     const age = Math.max(0, Math.round(this.call.replica.status().leaderContactAgeMs));
     const header = headerOf(this.call.replica, watcher.deliveredRevision);
     this.guarded(() => this.write(this.view.encodeProgress(header, { leaderContactAgeMs: age })));
   }
 
-  // ---- beginnings ----
+  // ---- start, resume and resync ----
 
-  /** This member has applied everything that was acknowledged before the watch began. */
+  /** Called once this member has applied every write that was acknowledged before the watch started. */
   private async onUpToDate(after: Revision | undefined): Promise<void> {
     if (after === undefined) return this.sendState(false);
     const { revision } = this.call;
@@ -124,7 +133,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     this.end(
       new QuorateError(
         'REVISION_IN_FUTURE',
-        `after_revision ${after} is in the future, the current one is ${revision}`,
+        `after_revision ${after} is in the future; the current revision is ${revision}`,
         {
           revision: String(after),
           current: String(revision),
@@ -149,7 +158,10 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     this.follow(after);
   }
 
-  /** Sends the full state as a snapshot, then follows. If a compaction overtakes it, the client gets another one from the start. */
+  /**
+   * Sends a snapshot of the full state, then watches for changes. Restarts the snapshot if its revision is compacted
+   * meanwhile.
+   */
   private async sendState(resync: boolean): Promise<void> {
     this.watcher = undefined;
     this.backlog = undefined;
@@ -166,7 +178,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     }
   }
 
-  /** False: a compaction overtook it. */
+  /** Returns false if the revision was compacted before the snapshot was complete. */
   private async sendParts(reader: StateReader<Item>, revision: Revision, resync: boolean): Promise<boolean> {
     let part: Item[] = [];
     let bytes = 0;
@@ -190,7 +202,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     return true;
   }
 
-  /** Undefined: the revision is compacted. */
+  /** Returns undefined if the revision has been compacted. */
   private read(reader: StateReader<Item>): readonly Item[] | undefined {
     try {
       return reader.read(this.call.machine);
@@ -228,17 +240,18 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     return message;
   }
 
-  /** Adds to the backlog. It is sent before it grows too large: the revision before this one is where it ends then. */
+  /** Adds changes to the backlog. If they would not fit, first sends the backlog up to the previous revision. */
   private collect(backlog: Backlog, revision: Revision, changes: readonly Change[]): void {
     if (!backlog.fits(changes, limits.watchMessageBytes)) this.sendBacklog(backlog, (revision - 1) as Revision);
     if (this.view.pass(changes)) backlog.add(revision, changes);
     else this.startOver();
   }
 
-  /** @param upTo everything up to here is in it, or was told before */
+  /** @param upTo every change up to this revision is in the backlog or was already sent */
   private sendBacklog(backlog: Backlog, upTo: Revision): void {
     const { conflated, lastRevision } = backlog;
-    // Who selects is not woken for what is not selected; the others are told of what came and went.
+    // If the conflated changes cancel out, send an empty message, unless the watch has a selector: such a client must
+    // not be woken for changes it did not select.
     const nothing = conflated && !this.view.remembers ? this.view.nothing : undefined;
     const content = this.view.contentOf(backlog.take()) ?? nothing;
     const revision = conflated ? upTo : (lastRevision ?? upTo);
@@ -246,7 +259,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
       this.tell(revision, this.view.encodeChanges(headerOf(this.call.replica, revision), content, conflated));
   }
 
-  /** The watcher is live: what was collected goes out, and from now on every change does. */
+  /** Called when the watcher has caught up. Flushes the backlog and stops conflating. */
   private keepUp(): void {
     const { backlog, watcher } = this;
     if (this.ended || !watcher) return;
@@ -283,7 +296,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     this.behindSince ??= performance.now();
   }
 
-  /** Resolves when something may be written, or the stream has ended. */
+  /** Resolves when the stream is writable or has ended. */
   private async room(): Promise<void> {
     if (!this.full || this.ended) return;
     await new Promise<void>((resolve) => {
@@ -301,7 +314,9 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     if (!this.ended) void step().catch((thrown: unknown) => this.failed(thrown));
   }
 
-  /** The hub would only end the watch of a sink that throws; the client is owed a status. */
+  /**
+   * Turns an exception into an error status for the client. The hub would only cancel the watch of a sink that throws.
+   */
   private guarded(step: () => void): void {
     try {
       step();

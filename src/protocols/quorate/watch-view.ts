@@ -1,4 +1,6 @@
-/** What differs between the watches of the two services; the stream itself is common. */
+/**
+ * The interface for the parts that differ between config watches and registry watches. WatchStream is common to both.
+ */
 import type { Key, Revision } from '../../base/ids.js';
 import type { Machine } from '../../core/machine/machine.js';
 import type { Change } from '../../core/machine/types.js';
@@ -6,55 +8,70 @@ import type { KeyVersion } from '../../core/model/key-version.js';
 import type { KeyRange } from '../../replica/watch/types.js';
 import type { ProgressIn, ResponseHeaderIn } from '../../wire/proto/gen/quorate.js';
 
-/** The newest change to a key over one or several revisions. */
+/** The latest change to a key across one or more revisions. */
 export interface News {
   readonly current: KeyVersion;
-  /** The key existed before the first of these revisions. */
+  /** True if the key existed before the first of those revisions. */
   readonly existed: boolean;
 }
 
-/** Reads the selected state at one revision, piece by piece. */
+/** Reads the selected state at one revision, in batches. */
 export interface StateReader<Item> {
   readonly done: boolean;
-  /** Some more items, a bounded piece of work. @throws QuorateError REVISION_COMPACTED */
+  /**
+   * Reads the next batch of items, doing a bounded amount of work.
+   * @throws QuorateError REVISION_COMPACTED
+   */
   read(machine: Machine): readonly Item[];
 }
 
 /**
  * @typeParam Item an element of the snapshot
- * @typeParam Content what one message of changes says
+ * @typeParam Content the payload of one changes message
  */
 export interface WatchView<Item, Content> {
-  /** What the hub is asked for; may be more than what is selected. */
+  /** The key ranges to watch in the hub. They may cover more than the selection. */
   readonly ranges: readonly KeyRange[];
-  /** Streams with equal selections get equal messages. */
+  /** Cache key for encoded messages: streams with the same selection receive identical messages. */
   readonly selection: string;
-  /** Remembers what the client holds: contentOf must see every change then. */
+  /** True if the view tracks the client's state. `contentOf` must then be called for every change. */
   readonly remembers: boolean;
   stateAt(revision: Revision): StateReader<Item>;
-  /** What must be remembered of the state at the revision that a client resumes after; undefined: nothing. */
+  /**
+   * Reads the state that a client resuming after this revision already has. Returns undefined if the view does not need
+   * it.
+   */
   heldAt(revision: Revision): StateReader<Item> | undefined;
-  /** About how many bytes it takes in a message. */
+  /** Returns the item's approximate encoded size in bytes. */
   sizeOf(item: Item): number;
-  /** False: the client needs the full state instead of what came after this revision. */
+  /** Returns false if the client cannot resume after this revision and needs a full snapshot. */
   canResume?(after: Revision): boolean;
-  /** What the changes of a revision come to for this client; streams that get the same array share its encoding. Undefined: it needs the full state. */
+  /**
+   * Maps a revision's changes to the changes that this client should see. Streams that get the same array share its
+   * encoding. Returns undefined if the client needs a full snapshot.
+   */
   translate?(revision: Revision, changes: readonly Change[]): readonly Change[] | undefined;
-  /** All changes of one revision pass through here before anything is said about them. False: it cannot go on, the client needs the full state. */
+  /**
+   * Called with all changes of a revision before any of them is sent. Returns false if the client needs a full
+   * snapshot.
+   */
   pass(changes: readonly Change[]): boolean;
-  /** The client holds nothing (from the next snapshot on). */
+  /** Clears the tracked client state before a new snapshot. */
   forget(): void;
-  /** The client holds these. */
+  /** Records that the client has these items. */
   remember(items: readonly Item[]): void;
-  /** Changes with an equal name replace each other when a slow client gets only the newest; undefined: not selected. */
+  /**
+   * Returns the conflation key: for a slow client, a change replaces earlier changes with the same key. Returns
+   * undefined if the change is not selected.
+   */
   nameOf(version: KeyVersion): Key | undefined;
-  /** What a message says in which nothing is left of what was conflated, such as an instance that came and went. */
+  /** The empty payload, sent when conflated changes cancel out, such as an instance that was added and then removed. */
   readonly nothing: Content;
-  /** What the client is to be told; undefined: nothing. */
+  /** Returns the payload for these updates, or undefined if there is nothing to send. */
   contentOf(news: Iterable<News>): Content | undefined;
-  /** It depends on who the caller is: its encoding is not shared. */
+  /** Returns true if the payload depends on the caller's permissions, so its encoding must not be shared. */
   isPersonal?(content: Content): boolean;
-  /** The caller may by now have what was withheld: the client needs the full state. */
+  /** Returns true if the caller has gained access to values that were withheld, and therefore needs a full snapshot. */
   seesMore?(): boolean;
   encodeSnapshot(header: ResponseHeaderIn, items: readonly Item[], resync: boolean, more: boolean): Buffer;
   encodeChanges(header: ResponseHeaderIn, content: Content, conflated: boolean): Buffer;

@@ -1,4 +1,7 @@
-/** What the audit says of commands and needs. Fields are picked one by one, so that no value, hash or secret gets in. */
+/**
+ * Maps commands and required permissions to audit actions. Fields are copied explicitly, so that no value, hash or
+ * secret reaches the audit log. The action and detail strings are part of the audit record format.
+ */
 
 import { unreachable } from '../../base/assert.js';
 import { keyOfText, type LeaseId, type MemberId } from '../../base/ids.js';
@@ -15,7 +18,10 @@ import type { ZnodeOperation } from '../../core/model/znode.js';
 import type { MemberChange, MemberInfo } from '../../replica/types.js';
 import type { Action } from './entry.js';
 
-/** @param result undefined: it was not applied, or nobody knows; then all that it might have done */
+/**
+ * @param result undefined if the command was not applied or its outcome is unknown; every action it might have
+ * performed is then returned
+ */
 export function actionsOf(command: SingleCommand, result?: Result): readonly Action[] {
   switch (command.kind) {
     case 'put':
@@ -94,7 +100,7 @@ export function actionOfNeed(need: Need): Action {
   return 'verb' in need ? onNames(`${need.kind} ${need.verb}`, need) : { action: need.kind };
 }
 
-/** @param need as the metadata of a denial have it */
+/** @param need a required permission, as written in the metadata of a permission error */
 export function actionOfNeedText(need: string): Action {
   const [, action = 'call', name] = /^(\w+(?: \w+)?)(?: (.+))?$/.exec(need) ?? [];
   return { action, name };
@@ -121,7 +127,7 @@ const znodeActions: Partial<Record<ZnodeOperation['kind'], string>> = {
   setAcl: 'key acl',
 };
 
-/** @param key of a sequential node, with its number */
+/** @param key for a sequential znode, the path including its sequence number */
 export function onZnode({ kind, path }: ZnodeOperation, key = path): readonly Action[] {
   const action = znodeActions[kind];
   return action === undefined ? [] : [onNames(action, { key })];
@@ -159,7 +165,10 @@ function ofOperation(operation: Operation, result?: Result): readonly Action[] {
   return operation.kind === 'range' ? [] : actionsOf(operation, result);
 }
 
-/** Reserved keys tell people nothing, and may hold the id of a session: the needs stand for them. A txn that has not succeeded is made anew. */
+/**
+ * Reserved keys mean nothing to operators and may contain a session ID, so the required permissions are logged instead.
+ * A transaction whose comparisons failed is not logged, because it will be retried.
+ */
 function ofRecords({ success, registry, needs = [] }: TxnCommand, result: Result | undefined): readonly Action[] {
   if ((success.length === 0 && !registry?.instances.length) || (result?.kind === 'txn' && !result.succeeded)) return [];
   const ofKeys = success.flatMap((each) =>

@@ -16,7 +16,7 @@ import { type VerifiedFile, verifyNext } from './verify.js';
 import { AuditWriter } from './writer.js';
 
 export interface AuditSettings extends FileSettings {
-  /** `auto`: while users are on. */
+  /** `auto` records only while authentication is enabled. */
   readonly mode: 'auto' | 'always' | 'off';
   readonly reads: boolean;
 }
@@ -27,7 +27,7 @@ const minuteMs = 60_000;
 const commitAtStopMs = 500;
 const closeMs = 1_000;
 
-/** The audit of one member: what its callers have changed, and what they were refused (docs/operations/audit.md). */
+/** One member's audit log of writes and denied requests (docs/operations/audit.md). */
 export class Audit {
   readonly lines: LineBuffer;
   readonly refusals = new Refusals((text) => this.lines.add(text));
@@ -59,12 +59,14 @@ export class Audit {
     return new Actor(this.replica.memberName, who);
   }
 
-  /** For what is no call of the client port, such as a question to DNS. Nothing happens while the audit is off. */
+  /**
+   * Records an action that did not arrive on the client port, such as a DNS query. Does nothing while auditing is off.
+   */
   note(who: Who, what: Action, outcome: AuditOutcome, revision?: number): void {
     if (this.isOn) this.record(this.actor(who), what, outcome, revision);
   }
 
-  /** For who has asked isOn when the action began. */
+  /** Records an action unconditionally. The caller must have checked `isOn` when the action started. */
   record(actor: Actor, what: Action, outcome: AuditOutcome, revision?: number): void {
     if (outcome === 'ok' || outcome === 'unknown') this.lines.add(entryText(actor, what, outcome, revision));
     else this.refusals.add(actor, what, outcome);
@@ -89,7 +91,7 @@ export class Audit {
 
   start(): void {
     if (this.settings.mode === 'off') return;
-    // Without a leader yet, the first minute does it.
+    // If there is no leader yet, the timer below retries after a minute.
     void this.boundary.round(committing, () => this.heads.commit().catch(rethrowBugs));
     this.timer = setInterval(() => {
       this.boundary.retry('summarizing denied requests', () => this.refusals.endMinute());
@@ -97,7 +99,7 @@ export class Audit {
     }, minuteMs).unref();
   }
 
-  /** When all members are stopped together, no quorum is left by the time of stop(). */
+  /** Commits the heads early: if all members stop together, quorum is lost by the time stop() runs. */
   async beforeStop(): Promise<void> {
     this.refusals.flush();
     await within(commitAtStopMs, this.commit());
@@ -109,7 +111,7 @@ export class Audit {
     const closed = this.lines.afterLines(() => this.writer.close());
     await within(
       closeMs,
-      closed.catch((error: unknown) => this.log.warn({ why: String(error) }, 'the audit file is not closed')),
+      closed.catch((error: unknown) => this.log.warn({ why: String(error) }, 'failed to close the audit log file')),
     );
     await within(commitAtStopMs, this.commit());
   }
@@ -124,26 +126,26 @@ export class Audit {
     if (error instanceof QuorateError && error.reason === 'MEMBER_STOPPING') return;
     this.log.warn(
       { why: String(error) },
-      'the head of the audit is not committed; its newest lines are not protected yet',
+      'failed to commit the audit log hash; the newest entries are not yet tamper-evident',
     );
   };
 
   private async read<T>(step: () => Promise<T>): Promise<T> {
     if (this.readers.size >= limits.auditReaders)
-      throw new QuorateError('OVERLOADED', 'too many callers read the audit');
+      throw new QuorateError('OVERLOADED', 'too many concurrent audit log reads');
     this.refusals.flush();
     return this.readers.run(step).catch((error: NodeJS.ErrnoException) => {
-      throw error.syscall ? new QuorateError('AUDIT_UNREADABLE', `the audit cannot be read: ${error.message}`) : error;
+      throw error.syscall ? new QuorateError('AUDIT_UNREADABLE', `cannot read the audit log: ${error.message}`) : error;
     });
   }
 }
 
-/** A lost quorum or a failing disk is to be expected. Anything else is a bug. */
+/** Quorum loss and disk errors are expected. Any other error is a bug. */
 function rethrowBugs(error: unknown): void {
   if (!(error instanceof QuorateError || (error instanceof Error && 'syscall' in error))) throw error;
 }
 
-/** Neither a stuck disk nor a lost quorum holds up a stop. */
+/** Waits at most `ms`, so that a hung disk or a lost quorum cannot block shutdown. */
 function within(ms: number, work: Promise<void>): Promise<void> {
   return Promise.race([work, pause(ms, undefined, { ref: false })]);
 }

@@ -1,4 +1,7 @@
-/** The chain of hashes in a file. A block of lines ends with a seal: the SHA-256 of the seal before it (hex; nothing for the first) and of its lines. */
+/**
+ * The hash chain of an audit file. Each block of lines ends with a seal: the SHA-256 of the previous seal (in hex;
+ * empty for the first block) followed by the block's lines.
+ */
 import { createHash, type Hash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 
@@ -13,27 +16,30 @@ export function sealLine(hash: string): string {
 const sealPattern = /^\{"seal":"([0-9a-f]{64})"\}\n$/;
 const sealBytes = sealLine('0'.repeat(64)).length;
 export const NEWLINE = 0x0a;
-/** Read at a time; other work has its turn in between. No line of ours is as long. */
+/** Bytes per read; the event loop runs between reads. Longer than any line that the writer produces. */
 export const chunkBytes = 128 * 1_024;
 
 export interface Block {
   readonly firstLine: number;
-  /** Of the file, up to the end of the block. */
+  /** Line and byte counts from the start of the file to the end of the block. */
   readonly lines: number;
   readonly bytes: number;
-  /** What its seal says; undefined: the file ends without one. */
+  /** The hash in the block's seal, or undefined if the file ends without a seal. */
   readonly hash: string | undefined;
   readonly fits: boolean;
-  /** As a power cut leaves them where nothing was synced. */
+  /** True if the block contains zero bytes, which a power failure leaves in unsynced data. */
   readonly hasZeros: boolean;
 }
 
-/** Each block is checked against the seal before it as that stands in the file, so a change shows in its own block and not in all later ones. */
+/**
+ * Yields the blocks of a file. Each is verified against the previous seal as stored, so tampering invalidates only the
+ * affected block and not all later ones.
+ */
 export async function* blocksOf(file: string): AsyncGenerator<Block> {
   let sum = blockHash('');
   let [firstLine, lines, bytes, sealedBytes] = [1, 0, 0, 0];
   let hasZeros = false;
-  /** Of a line that goes on in the next chunk: its bytes if it may be a seal. */
+  /** The start of a line that continues in the next chunk, kept only if the line could be a seal. */
   let rest: Buffer = Buffer.alloc(0);
   let isInLongLine = false;
   const take = (part: Buffer): void => {

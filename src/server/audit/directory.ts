@@ -1,9 +1,9 @@
-/** The files of a member's audit. Each is named by the time at which it was begun, so names sort by age and never come again. */
+/** A member's audit files. Each is named after its creation time, so names sort by age and are never reused. */
 import { readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 
 export interface FileSettings {
-  /** Of this member alone. */
+  /** Used by this member only. */
   readonly directory: string;
   readonly fileBytes: number;
   readonly files: number;
@@ -11,12 +11,12 @@ export interface FileSettings {
 
 const namePattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z\.jsonl$/;
 
-/** NaN: it is no file of the audit. */
+/** Returns the creation time in a file name, or NaN if it is not the name of an audit file. */
 export function begunAtMs(name: string): number {
   return namePattern.test(name) ? Date.parse(name.replace(namePattern, '$1-$2-$3T$4:$5:$6Z')) : Number.NaN;
 }
 
-/** For `catch`: undefined if there is no such file. */
+/** A `catch` handler that returns undefined for ENOENT and rethrows other errors. */
 export function ifMissing(error: NodeJS.ErrnoException): undefined {
   if (error.code !== 'ENOENT') throw error;
   return undefined;
@@ -31,13 +31,13 @@ export class AuditDirectory {
     return path.join(this.settings.directory, name);
   }
 
-  /** Oldest first. */
+  /** Returns the audit file names, oldest first. */
   async names(): Promise<string[]> {
     const entries = (await readdir(this.settings.directory, { withFileTypes: true }).catch(ifMissing)) ?? [];
     return entries.flatMap((entry) => (entry.isFile() && begunAtMs(entry.name) > 0 ? [entry.name] : [])).sort();
   }
 
-  /** Later than all others, also if the clock was set back. */
+  /** Returns a name that sorts after all existing names, even if the clock has gone backward. */
   async nextName(): Promise<string> {
     const newest = begunAtMs((await this.names()).at(-1) ?? '') || 0;
     this.lastBegunMs = Math.max(Date.now(), newest + 1, this.lastBegunMs + 1);

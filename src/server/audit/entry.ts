@@ -1,11 +1,11 @@
-/** What a line of the audit says, and how it is written: as JSON in ASCII, from pieces that are made once. */
+/** The fields of an audit entry and their serialization as ASCII-only JSON, built from precomputed fragments. */
 import type { Reason } from '../../base/errors.js';
 
 export interface Who {
   readonly user?: string | undefined;
-  /** `invalid`: what was shown proves nothing. `local`: over the socket of the machine. */
+  /** How the caller authenticated. `invalid`: the credentials were rejected. `local`: over the host's local socket. */
   readonly via: 'password' | 'token' | 'certificate' | 'anonymous' | 'invalid' | 'local' | 'member';
-  /** Its name. */
+  /** The token's name. */
   readonly token?: string | undefined;
   readonly from?: string | undefined;
   readonly protocol?: string;
@@ -13,17 +13,17 @@ export interface Who {
 }
 
 export interface Action {
-  /** Words of ours, such as `key put`: they are written without escaping. */
+  /** A fixed string such as `key put`. It is written without escaping. */
   readonly action: string;
-  /** As in grants: see namesText. */
+  /** The resource name, in the syntax of grants (see namesText). */
   readonly name?: string | undefined;
   readonly detail?: string | undefined;
 }
 
-/** `unknown`: it was proposed, and this member has not seen what became of it. */
+/** `unknown` means that the command was proposed but this member never saw its outcome. */
 export type AuditOutcome = 'ok' | 'unknown' | Reason;
 
-/** Who acts, with the fields that all their lines share. */
+/** The caller behind an action, with the JSON fields common to all of its entries precomputed. */
 export class Actor {
   readonly fields: string;
 
@@ -35,7 +35,10 @@ export class Actor {
   }
 }
 
-/** A line without its time, which the log puts in front. @param count how often it has happened */
+/**
+ * Serializes an entry without its timestamp, which LineBuffer prepends.
+ * @param count the number of occurrences
+ */
 export function entryText(actor: Actor, what: Action, outcome: AuditOutcome, revision = 0, count = 1): string {
   let text = actor.fields + what.action;
   if (what.name !== undefined) text += `","name":"${escaped(what.name)}`;
@@ -49,7 +52,9 @@ const lastDigits = Array.from({ length: 1_000 }, (_, digits) => `${String(digits
 let lastThousands = 0;
 let firstDigits = '';
 
-/** Each revision is a number that V8 has not formatted before, which is slow. */
+/**
+ * Formats the end of an entry from cached digit strings. Every revision is a new number, which V8 is slow to format.
+ */
 function endAt(revision: number): string {
   const thousands = Math.floor(revision / 1_000);
   if (thousands === 0) return `${okAt}${revision}}\n`;
@@ -58,12 +63,12 @@ function endAt(revision: number): string {
   return firstDigits + lastDigits[revision % 1_000];
 }
 
-/** Unlike +, which makes a tree that every line would walk again. */
+/** Builds a flat string. `+` would build a rope that V8 traverses again for every entry. */
 function flat(...parts: string[]): string {
   return parts.join('');
 }
 
-/** How lines begin. A date is formatted once a second. */
+/** The timestamp prefix of an entry. The date is formatted at most once per second. */
 export class TimeField {
   private ms = 0;
   private second = 0;

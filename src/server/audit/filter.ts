@@ -1,4 +1,4 @@
-/** Which lines are asked for. Files may have been changed by anybody, so nothing about a line is taken for granted. */
+/** Parses and filters audit entries. The files may have been tampered with, so every field is validated. */
 import { QuorateError } from '../../base/errors.js';
 import type { Key } from '../../base/ids.js';
 import { upperBound } from '../../base/ranges.js';
@@ -6,7 +6,7 @@ import type { Names } from '../../core/model/grant.js';
 import { parseNames } from '../../core/model/grant-text.js';
 import type { AuditEntry, ListAuditRequest } from '../../wire/proto/gen/quorate.js';
 
-/** Undefined: it is a seal, or damaged. */
+/** Returns undefined if the line is a seal or is corrupt. */
 export function entryOf(line: string): AuditEntry | undefined {
   if (!line.startsWith('{"time":"')) return undefined;
   let fields: Readonly<Record<string, unknown>>;
@@ -41,7 +41,7 @@ export function filterOf({ who, what, refused, logins, sinceMs }: ListAuditReque
   if (what !== '' && !wanted)
     throw new QuorateError(
       'INVALID_FIELD',
-      'what must be a name, or a prefix and *; within it write %2A for *, %25 for % and %20 for a space',
+      'what must be a name, or a prefix followed by *; escape a literal * as %2A, % as %25 and a space as %20',
       { field: 'what' },
     );
   return ({ atMs, user, via, action, outcome, name }) =>
@@ -52,7 +52,7 @@ export function filterOf({ who, what, refused, logins, sinceMs }: ListAuditReque
     (!wanted || overlaps(wanted, name));
 }
 
-/** Who asks for a key is told of the delete of a range that it lay in. */
+/** Compares ranges, so that a query for a key also finds a range delete that covered the key. */
 function overlaps(wanted: Names, name: string): boolean {
   const { key, end } = (/[%* ]/.test(name) ? parseNames(name) : undefined) ?? { key: name as Key, end: undefined };
   return key < upperBound(wanted.key, wanted.end) && wanted.key < upperBound(key, end);

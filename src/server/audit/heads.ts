@@ -13,11 +13,14 @@ import type { LineBuffer } from './line-buffer.js';
 import { recoverFile } from './recover.js';
 import type { AuditWriter } from './writer.js';
 
-/** Has the cluster keep a head for each file of this member, where whoever can write to its disk does not reach. */
+/**
+ * Commits the head (latest hash and length) of each audit file to replicated state, out of reach of an attacker who can
+ * write to this member's disk.
+ */
 export class Heads {
   private readonly queue = new CommandQueue(true);
   private readonly serial = new Serial();
-  /** Of the files that earlier runs have left open; undefined: not looked at yet. */
+  /** Heads of the files that earlier runs left open. Undefined until recovery has run. */
   private recovered: readonly AuditHead[] | undefined;
 
   constructor(
@@ -27,15 +30,15 @@ export class Heads {
     private readonly lines: LineBuffer,
   ) {}
 
-  /** By file, oldest first. */
+  /** This member's committed heads by file name, oldest first. */
   get committed(): ReadonlyMap<string, AuditHead> {
     const own = this.replica.machine.auth.auditHeads.all(({ member }) => member === this.replica.memberId);
     return new Map(own.map(({ head }) => [head.file, head]));
   }
 
   /**
-   * Files before this one are due to go; empty: none. It goes by bytes, so the short files of restarts cost no history; and by heads, so files that somebody
-   * has put there excuse no removal.
+   * The oldest file to retain, or '' to retain all files. Retention is measured in bytes, so the short files left by
+   * restarts do not shorten the history. Sizes come from the heads, so planted files cannot force a deletion.
    */
   get oldestKept(): string {
     const { files, fileBytes } = this.directory.settings;
@@ -49,7 +52,10 @@ export class Heads {
     return '';
   }
 
-  /** Covers all lines so far, and removes old files. Lines are synced first, or a power cut would look like a cut tail. */
+  /**
+   * Commits heads that cover all entries so far, and deletes old files. Entries are synced first, or a power failure
+   * would look like truncation.
+   */
   commit(): Promise<void> {
     return this.serial.runShared(async () => {
       this.recovered ??= await this.recover();
@@ -87,7 +93,7 @@ export class Heads {
       if (!known || known.closed) continue;
       const head = await recoverFile(directory.pathOf(name), known);
       heads.push(head);
-      // With users off a line would begin a file, which the next start would tell of again.
+      // With authentication disabled, writing this entry would create a file that the next start would report again.
       if (head.lines === known.lines && !replica.machine.auth.enabled) continue;
       const detail = `it was left open; ${head.lines - known.lines} lines after line ${known.lines} are taken as found`;
       lines.addOwn({ action: 'audit recover', name, detail });

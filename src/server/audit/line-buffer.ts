@@ -5,17 +5,20 @@ import { Serial } from '../../base/serial.js';
 import { type Action, type Actor, entryText, TimeField } from './entry.js';
 import type { AuditWriter } from './writer.js';
 
-/** Text becomes bytes while it is young: the collector would copy its many small parts. */
+/** Text is flushed to a Buffer at this size, before the garbage collector has to copy its many small fragments. */
 const pieceBytes = 32 * 1_024;
 const blockBytes = 1_024 * 1_024;
 
-/** Gathers lines into blocks for the writer. Nobody waits for the disk: what it does not take is dropped, counted, and told of in a later line. */
+/**
+ * Batches audit entries into blocks for the writer. Requests never wait for the disk: entries that cannot be written
+ * are dropped, counted, and reported in a later entry.
+ */
 export class LineBuffer {
-  /** Lines since the start. */
+  /** Entries written and dropped since startup. */
   written = 0;
   lost = 0;
   private readonly time = new TimeField();
-  /** A disk that is stuck holds one thread of Node's pool, and not those that LevelDB needs. */
+  /** Serializes disk access, so that a hung disk blocks one libuv pool thread and leaves the rest for LevelDB. */
   private readonly disk = new Serial();
   private readonly complaints: Complaints;
   private text = '';
@@ -37,7 +40,7 @@ export class LineBuffer {
   /** @param entry see entryText */
   add(entry: string): void {
     if (this.bytes >= limits.auditBufferBytes) {
-      this.lose(1, 'the disk does not keep up');
+      this.lose(1, 'the disk cannot keep up');
       return;
     }
     this.text += this.time.at(Date.now()) + entry;
@@ -47,17 +50,17 @@ export class LineBuffer {
     if (this.bytes >= blockBytes) void this.flush();
   }
 
-  /** What the member says of its audit. */
+  /** Adds an entry by the member itself about the audit log. */
   addOwn(what: Action): void {
     this.add(entryText(this.self, what, 'ok'));
   }
 
-  /** Until all lines so far are written or lost. */
+  /** Resolves once all entries so far have been written or dropped. */
   flush(): Promise<void> {
     return this.disk.runShared(() => this.write());
   }
 
-  /** Runs a step of the writer after all lines so far, and beside no other. */
+  /** Runs a writer operation exclusively, after all entries so far have been flushed. */
   afterLines<T>(step: () => Promise<T>): Promise<T> {
     void this.flush();
     return this.disk.run(step);
@@ -94,6 +97,10 @@ export class LineBuffer {
   private lose(lines: number, why: string): void {
     if (this.lost === this.lostTold) this.lostSinceMs = Date.now() - limits.auditBlockMs;
     this.lost += lines;
-    this.complaints.tell('lost', { why, lost: this.lost }, 'lines of the audit are lost; the member goes on');
+    this.complaints.tell(
+      'lost',
+      { why, lost: this.lost },
+      'dropped audit log entries; the member continues to serve requests',
+    );
   }
 }

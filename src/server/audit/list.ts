@@ -1,4 +1,4 @@
-/** Reads a member's audit from its end, a page at a time. */
+/** Reads a member's audit log in pages, newest entries first. */
 import { open } from 'node:fs/promises';
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -9,7 +9,7 @@ import { entryOf, filterOf } from './filter.js';
 
 export interface Page {
   readonly entries: AuditEntry[];
-  /** For each entry the token of a page that begins with it. */
+  /** For each entry, the token of a page that starts with that entry. */
   readonly tokens: string[];
   readonly nextPageToken: string;
 }
@@ -53,11 +53,11 @@ function placeOf(token: string): { readonly file: string; readonly end: number }
   if (token === '') return undefined;
   const [, file = '', end] = /^(.{1,40}):(\d{1,15})$/.exec(token) ?? [];
   if (!(begunAtMs(file) > 0))
-    throw new QuorateError('INVALID_PAGE_TOKEN', 'page_token is none that this call has given');
+    throw new QuorateError('INVALID_PAGE_TOKEN', 'page_token is not a next_page_token returned by this list request');
   return { file, end: Number(end) };
 }
 
-/** Whole lines, a chunk at a time; none if rotation has just removed the file. */
+/** Yields chunks of complete lines from the end of a file. Yields nothing if rotation has just deleted the file. */
 async function* backwards(
   file: string,
   before = Number.POSITIVE_INFINITY,

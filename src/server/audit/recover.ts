@@ -3,8 +3,8 @@ import type { AuditHead } from '../../core/model/audit-head.js';
 import { blocksOf } from './chain.js';
 
 /**
- * Closes a file that an earlier run has left open. Its head moves on over the blocks that follow from the committed one, and what a crash has torn after them
- * is cut off. Any other damage stays as it is, for verify to find.
+ * Closes a file that an earlier run left open. Advances the head over the valid blocks that follow the committed one,
+ * and truncates a torn write after them. Any other damage is left for verification to find.
  */
 export async function recoverFile(file: string, committed: AuditHead): Promise<AuditHead> {
   let head = { ...committed, closed: true };

@@ -6,20 +6,21 @@ interface Folded {
   readonly actor: Actor;
   readonly what: Action;
   readonly outcome: AuditOutcome;
-  /** Not written yet. */
+  /** Occurrences not yet written. */
   count: number;
 }
 
-/** A token bucket of lines. */
+/** A token bucket that limits audit entries. */
 interface Budget {
   lines: number;
-  /** Lines of this minute that count for one address, once `lines` is spent. */
+  /** Number of per-address summary entries started this minute, after `lines` ran out. */
   addresses: number;
 }
 
 /**
- * Anybody can be refused as often as they like, so refusals must not turn the history out of the files. Repeats are counted, and so is all that exceeds a budget.
- * Each user has one, and so has DNS, whose senders can be forged; all other strangers share one.
+ * Rate-limits audit entries for denied requests, so that a flood of them cannot rotate real history out of the files.
+ * Repeats, and denials beyond the budget, are only counted. Each user has a budget. DNS has its own because source
+ * addresses can be spoofed. All other unauthenticated callers share one.
  */
 export class Refusals {
   private readonly folded = new Map<string, Folded>();
@@ -49,7 +50,7 @@ export class Refusals {
     this.folded.set(keyOf(address), { actor: many, what: { action: 'various' }, outcome, count: 1 });
   }
 
-  /** Writes what was counted. */
+  /** Writes the accumulated counts. */
   flush(): void {
     for (const each of this.folded.values()) {
       if (each.count > 0) this.write(entryText(each.actor, each.what, each.outcome, 0, each.count));

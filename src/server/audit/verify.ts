@@ -1,4 +1,4 @@
-/** Compares a member's files with their seals, and with the heads that the cluster keeps. */
+/** Verifies a member's audit files against their seals and the heads committed to the cluster. */
 import { limits } from '../../base/limits.js';
 import type { AuditHead } from '../../core/model/audit-head.js';
 import { type Block, blocksOf } from './chain.js';
@@ -20,9 +20,9 @@ export interface VerifiedFile {
 }
 
 /**
- * Verifies the first file whose name is after `after`; undefined: there is none.
- * @param names on the disk, from before the heads were committed: a file that was begun since has none
- * @param sinceMs files are left out whose successor was begun before
+ * Verifies the first file whose name sorts after `after`. Returns undefined if there is none.
+ * @param names the files on disk, listed before the heads were committed, because a newer file has no head yet
+ * @param sinceMs skips files whose successor was created before this time
  */
 export async function verifyNext(
   directory: AuditDirectory,
@@ -57,7 +57,7 @@ async function findingsIn(file: string, head: AuditHead): Promise<readonly Findi
   let isPast = head.hash === '';
   let last: Block | undefined;
   for await (const block of blocksOf(file)) {
-    // The member is still writing there.
+    // The member is still appending past the committed head.
     if (isPast && !head.closed) break;
     if (isPast) add('added', block.firstLine, block.lines);
     else if (!block.fits && block.hash !== undefined) add('changed', block.firstLine, block.lines);

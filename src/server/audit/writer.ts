@@ -12,11 +12,11 @@ interface OpenFile {
 }
 
 /**
- * Seals blocks and appends them, one call at a time. It writes only to files that it has begun itself, so its heads come from memory and never vouch for what
- * somebody else has put on the disk.
+ * Seals blocks and appends them. Calls must not overlap. It writes only to files that it created, so heads are computed
+ * in memory and never vouch for data that someone else put on disk.
  */
 export class AuditWriter {
-  /** The files that it has begun, as far as each is synced. */
+  /** The synced head of each file that this writer created. */
   readonly synced = new Map<string, AuditHead>();
   private file: OpenFile | undefined;
 
@@ -25,7 +25,7 @@ export class AuditWriter {
     private readonly onBegun: () => void,
   ) {}
 
-  /** Writes all or nothing. */
+  /** Appends one block atomically: a failed write is truncated away. */
   async append(pieces: readonly Buffer[], lines: number): Promise<void> {
     await this.closeIfDone();
     const file = this.file ?? (await this.begin());
@@ -35,7 +35,7 @@ export class AuditWriter {
     const bytes = block.reduce((sum, piece) => sum + piece.length, 0);
     try {
       const { bytesWritten } = await handle.writev(block, head.bytes);
-      if (bytesWritten < bytes) throw new Error('the disk took only a part of a write');
+      if (bytesWritten < bytes) throw new Error('short write to the audit log file');
     } catch (error) {
       await handle.truncate(head.bytes);
       throw error;
@@ -65,7 +65,10 @@ export class AuditWriter {
     this.synced.set(head.file, head);
   }
 
-  /** It is full, or somebody has removed, replaced or cut it: then further lines would go nowhere. */
+  /**
+   * Closes the file if it is full, or if it was deleted, replaced or truncated, in which case further entries would be
+   * lost.
+   */
   private async closeIfDone(): Promise<void> {
     if (!this.file) return;
     const { head, inode } = this.file;

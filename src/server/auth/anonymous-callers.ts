@@ -2,33 +2,33 @@ import { limits } from '../../base/limits.js';
 
 export interface AnonymousCaller {
   readonly address: string;
-  /** The path of a method or route, without what the caller has chosen; or `dns`. */
+  /** The RPC path or route pattern without caller-supplied parameters, or `dns`. */
   readonly call: string;
   count: number;
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   lastAtMs: number;
 }
 
 const dayMs = 86_400_000;
-/** Stands for the addresses that the table has no room for. */
+/** Placeholder for all addresses that do not fit in the table. */
 export const OTHERS = 'others';
 
-/** Who has called this member without a name: what would stop working if users were turned on. */
+/** Tracks unauthenticated callers of this member, to show which clients would break if authentication were enabled. */
 export class AnonymousCallers {
   private readonly byCall = new Map<string, Map<string, AnonymousCaller>>();
   private size = 0;
   private nowMs = Date.now();
-  /** Since when it counts. */
+  /** The time when counting started. */
   private readonly startedAtMs = this.nowMs;
 
-  /** @param calls 0: one that was counted goes on */
+  /** @param calls the number of new requests; 0 only refreshes the timestamp, for a stream that is still open */
   count(address: string, call: string, calls = 1): void {
     const row = this.byCall.get(call)?.get(address) ?? this.add(address, call);
     row.count += calls;
     row.lastAtMs = this.nowMs;
   }
 
-  /** Now and then, so that no call has to look at the clock. Who has not called for a day is forgotten. */
+  /** Called periodically, so that requests need not read the clock. Evicts callers that have been idle for a day. */
   tick(nowMs: number): void {
     this.nowMs = nowMs;
     for (const rows of this.byCall.values())

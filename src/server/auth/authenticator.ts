@@ -1,4 +1,4 @@
-/** Who is calling: by password, session, token or certificate. */
+/** Authenticates callers by password, session, token or client certificate. */
 
 import { timingSafeEqual } from 'node:crypto';
 import { AssertionFailure } from '../../base/assert.js';
@@ -32,15 +32,18 @@ export class Authenticator {
     return this.replica.machine.auth;
   }
 
-  /** Who has sent these very headers before, if nothing has changed since: gRPC makes one object of those that are sent with the same bytes. */
+  /**
+   * Fast path: returns the principal last authenticated with this headers object, if nothing has changed since. The
+   * gRPC server reuses one object for byte-identical headers.
+   */
   recall({ proven }: Origin, headers: object, nowMs: number): Principal | undefined {
     const holds = proven?.headers === headers && proven.revision === this.auth.revision;
     return holds && proven.untilMs > nowMs ? proven.principal : undefined;
   }
 
   /**
-   * @param credential `Basic …`, `Bearer …`, or a token or session alone; undefined: the certificate counts
-   * @returns a promise where a password has to be checked; see Passwords.check for how that fails
+   * @param credential `Basic …`, `Bearer …`, or a bare token or session; if undefined, the client certificate is used
+   * @returns the principal, or a promise if a password must be verified (see Passwords.check for its errors)
    */
   identify(origin: Origin, headers: object, credential: string | undefined): Principal | Promise<Principal> {
     const { auth } = this;
@@ -54,7 +57,7 @@ export class Authenticator {
       proven.revision = auth.revision;
       return proven.principal;
     }
-    // Or guesses on this connection would be compared with it, and not have to wait.
+    // Clear the cached credential, or guesses on this connection could be compared against it without being throttled.
     origin.proven = undefined;
     const { revision } = auth;
     const remember = (session: Session): Principal => {
@@ -70,20 +73,30 @@ export class Authenticator {
     return session && session.untilMs > Date.now() ? remember(session) : UNKNOWN_CALLER;
   }
 
-  /** Gives a session for a password. @throws QuorateError see Passwords.check */
+  /**
+   * Verifies a password and returns a new session.
+   * @throws QuorateError see Passwords.check
+   */
   async login(attempt: Attempt): Promise<Session & { readonly token: string }> {
     const session = sessionOf(await this.passwords.check(attempt));
     return { ...session, token: signSession(session, this.auth.signingKey ?? (await this.makeSigningKey())) };
   }
 
-  /** Every user may change their password at will, so a login waits behind one such hash at most. @throws QuorateError OVERLOADED */
+  /**
+   * Hashes new passwords one at a time. Any user can change their own password, and this way a login waits behind at
+   * most one such hash.
+   * @throws QuorateError OVERLOADED
+   */
   hashNewPassword(password: string): Promise<string> {
     if (this.newPasswords.size >= limits.waitingPasswords)
-      throw new QuorateError('OVERLOADED', 'too many passwords are set at once');
+      throw new QuorateError('OVERLOADED', 'too many concurrent password changes');
     return this.newPasswords.run(() => this.hasher.hash(password));
   }
 
-  /** What another member has just acknowledged may be on its way here. One that is cut off goes by what it has. */
+  /**
+   * Waits briefly for this member to apply writes that another member has just acknowledged. A partitioned member times
+   * out and uses its local state.
+   */
   catchUp(): Promise<void> {
     return new Promise((resolve) => {
       this.replica.readBarrier(performance.now() + limits.rightsCatchUpMs, () => resolve());
@@ -102,14 +115,14 @@ export class Authenticator {
     return token ? { principal: token.id, untilMs: token.expiresAtMs } : readSession(secret, this.auth.signingKey);
   }
 
-  /** A cluster that was restored from a snapshot has none. */
+  /** Creates the session signing key. A cluster restored from a backup has none. */
   private makeSigningKey(): Promise<string> {
     const change = { action: 'setSigningKey', signingKey: newSigningKey() } as const;
     return new Promise((resolve, reject) => {
       const done = (error: QuorateError | undefined): void => {
         const { signingKey } = this.auth;
         if (signingKey !== undefined) resolve(signingKey);
-        else reject(error ?? new AssertionFailure('a key that was set is there'));
+        else reject(error ?? new AssertionFailure('the signing key exists after it was set'));
       };
       const deadline = performance.now() + limits.defaultDeadlineMs;
       this.replica.submit({ kind: 'changeAuth', change }, '', deadline, done, undefined, MEMBER);
@@ -121,7 +134,7 @@ function sessionOf(principal: Principal): Session {
   return { principal, untilMs: Date.now() + limits.sessionMs };
 }
 
-/** RFC 7617. Undefined: it is of another scheme. */
+/** Parses Basic credentials (RFC 7617). Returns undefined for any other scheme. */
 export function basicOf(credential: string, address: string): Attempt | undefined {
   const encoded = /^Basic +(.*)/i.exec(credential)?.[1];
   if (encoded === undefined) return undefined;

@@ -1,23 +1,23 @@
 import { RecentMap } from '../../base/recent-map.js';
 
-/** Wrong passwords that cost no time: for a name from one address; and from one address, or for one name, in all. */
+/** Failed logins allowed without delay: per user and address pair, and in total per address or per user. */
 const freeOfPair = 5;
 const freeInAll = 20;
-/** The wait doubles with each further one. */
+/** The delay doubles with each further failure. */
 const firstWaitMs = 1_000;
 const longestWaitMs = 30_000;
 const forgetMs = 600_000;
 const remembered = 10_000;
 
 /**
- * Who guesses passwords has to wait. A name that has logged in from an address is held up there only by its own mistakes, so that nobody locks others out by
- * guessing.
+ * Throttles password guessing. Once a user has logged in from an address, only failures for that same user and address
+ * delay them, so an attacker elsewhere cannot lock them out.
  */
 export class LoginThrottle {
   private readonly failures = new RecentMap<string, { readonly count: number; readonly atMs: number }>(remembered);
   private readonly trusted = new RecentMap<string, true>(remembered);
 
-  /** Until a password of theirs is looked at again; 0: now. */
+  /** Returns the time until the next attempt is allowed, or 0 if it is allowed now. */
   waitMs(address: string, name: string, now: number): number {
     const [pair, ...wider] = countersOf(address, name);
     const others = this.trusted.has(pair) ? [] : wider.map((counter) => this.until(counter, freeInAll));
@@ -32,7 +32,9 @@ export class LoginThrottle {
     }
   }
 
-  /** What was counted stays: a program that logs in often would wipe out the guesses of its neighbour. */
+  /**
+   * Does not reset the failure counts: a client that logs in often would erase the guesses made from the same address.
+   */
   onRight(address: string, name: string): void {
     this.trusted.set(countersOf(address, name)[0], true);
   }

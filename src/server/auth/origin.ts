@@ -2,20 +2,20 @@ import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { Session } from './sessions.js';
 
-/** What is known of the other end of a connection. */
+/** The identity of a connection's remote end. */
 export interface Origin {
-  /** Without a port. */
+  /** The IP address, without a port. */
   readonly address: string;
-  /** The common name of a certificate that the CA has signed. */
+  /** The common name of the client certificate, if the CA signed it. */
   readonly certificateName: string | undefined;
-  /** What it has shown last, if that was good: most connections show the same with every call. */
+  /** The last valid credential on this connection. Most clients send the same one with every request. */
   proven: Proof | undefined;
 }
 
 export interface Proof extends Session {
   readonly credential: string;
   readonly signingKey: string | undefined;
-  /** The headers that it came with, and the revision of users, when it was last found good. */
+  /** The headers object and the auth revision at the credential's last successful check. */
   headers: object;
   revision: number;
 }
@@ -31,14 +31,14 @@ export function originOf(socket: Socket): Origin {
   return origin;
 }
 
-/** IPv4 as such, also when it came to a socket of IPv6. */
+/** Converts an IPv4-mapped IPv6 address to plain IPv4. */
 export function plainAddress(address = ''): string {
   return address.replace(/^::ffff:/, '');
 }
 
 function commonNameOf(socket: Socket): string | undefined {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
-  // A list where there are several.
+  // CN is an array if the subject has several common names.
   const name: unknown = socket.getPeerCertificate()?.subject?.CN;
   return typeof name === 'string' ? name : undefined;
 }

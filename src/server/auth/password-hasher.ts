@@ -2,25 +2,25 @@ import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 
-/** 32 MiB and about a tenth of a second. Each hash says its own, so this can rise. */
+/** Uses 32 MiB and takes about 100 ms. Each hash records its own cost, so this default can be raised. */
 export const defaultCost = 15;
 const saltBytes = 16;
-/** The thread takes some 10 MiB, and most members hash a few times a day. */
+/** The worker thread is stopped when idle: it uses about 10 MiB, and most members hash only a few times a day. */
 const idleMs = 120_000;
 
-/** As text, since it is too small for a file that the bundle would have to find. */
+/** The worker's source is inlined, so that the bundle does not have to locate a separate file. */
 const program = `
   const { scryptSync } = require('node:crypto');
   const { parentPort } = require('node:worker_threads');
-  // Calls come first. Only on Linux is a priority the thread's own (setpriority(2)).
+  // Yield CPU to request handling. Priorities are per thread only on Linux (setpriority(2)).
   if (process.platform === 'linux') try { require('node:os').setPriority(10); } catch {}
   parentPort.on('message', ({ password, salt, N }) =>
     parentPort.postMessage(scryptSync(password, salt, 32, { N, r: 8, p: 1, maxmem: 2048 * N })));
 `;
 
-/** scrypt on a thread of its own, one at a time: in Node's thread pool it would hold up LevelDB's syncs. */
+/** Runs scrypt serially on a dedicated worker thread. In the libuv thread pool it would delay LevelDB's fsyncs. */
 export class PasswordHasher {
-  /** Since the start. */
+  /** Hashes computed since startup. */
   hashes = 0;
   private worker: Worker | undefined;
   private idle: NodeJS.Timeout | undefined;
@@ -29,14 +29,14 @@ export class PasswordHasher {
   /** @param cost log2 of scrypt's N; only tests set it */
   constructor(private readonly cost = defaultCost) {}
 
-  /** `scrypt$COST$SALT$HASH` */
+  /** Returns `scrypt$COST$SALT$HASH`. */
   async hash(password: string): Promise<string> {
     const salt = randomBytes(saltBytes).toString('base64url');
     const hash = await this.derive(password, salt, this.cost);
     return ['scrypt', this.cost, salt, hash.toString('base64url')].join('$');
   }
 
-  /** @param stored undefined: there is none, which takes as long to find out */
+  /** @param stored undefined if the user has no password; verification then fails but takes just as long */
   async verify(password: string, stored: string | undefined): Promise<boolean> {
     const [, cost = this.cost, salt = '', hash = ''] = stored?.split('$') ?? [];
     const expected = Buffer.from(hash, 'base64url');
@@ -45,7 +45,7 @@ export class PasswordHasher {
   }
 
   private derive(password: string, salt: string, cost: number): Promise<Buffer> {
-    // The same letters, however a keyboard composes them.
+    // Normalize, so that the password matches however the keyboard composes accented characters.
     const derived = this.last.then(() => this.ask({ password: password.normalize('NFC'), salt, N: 2 ** cost }));
     this.last = derived.catch(() => this.rest());
     return derived;

@@ -15,23 +15,23 @@ export interface Attempt {
 }
 
 export interface KnownUsers {
-  /** As this member has it now. */
+  /** Looks up a user in this member's local state. */
   user(name: string): User | undefined;
-  /** Until this member has what was acknowledged before, or has tried for long enough. */
+  /** Resolves once this member has applied all previously acknowledged writes, or after a timeout. */
   catchUp(): Promise<void>;
 }
 
-/** So long a caller is held who has to wait, before it is told so: one that asks again at once does that slowly. */
+/** A throttled caller gets its error only after this delay, which slows down clients that retry immediately. */
 const holdMs = 1_000;
 
-/** Tells right passwords from wrong ones, and hashes as few as it can. */
+/** Verifies passwords while computing as few scrypt hashes as possible. */
 export class Passwords {
   private readonly throttle = new LoginThrottle();
-  /** Keyed hashes of those that were right: some clients send theirs with every call. */
+  /** HMACs of recently verified passwords. Some clients send their password with every request. */
   private readonly proven = new RecentMap<string, { readonly id: Principal; readonly untilMs: number }>(limits.users);
   private readonly secret = randomBytes(32);
   private last: Promise<unknown> = Promise.resolve();
-  /** Names, in the order of their turns. */
+  /** User names of the queued attempts, in order. */
   private readonly waiting: string[] = [];
 
   constructor(
@@ -46,15 +46,17 @@ export class Passwords {
     if (waitMs > 0) await pause(Math.min(waitMs + 1, holdMs), undefined, { ref: false });
     const known = this.withoutHashing(attempt);
     const { name } = attempt;
-    // It must not overtake guesses that are not counted yet, or a thousand could be tried at once.
+    // A cached password must not overtake queued guesses that are not yet counted, or a thousand could be tried at
+    // once.
     if (known !== undefined && !this.waiting.includes(name)) return this.letIn(attempt, known);
     if (this.waiting.length >= limits.waitingLogins) {
-      // That it is not remembered tells as much as a hash would.
+      // Count a failure: a cache miss reveals that the guess is wrong, just as hashing it would.
       if (!this.waiting.includes(name)) this.throttle.onWrong(attempt.address, name, performance.now());
-      throw new QuorateError('OVERLOADED', 'too many callers log in at once');
+      throw new QuorateError('OVERLOADED', 'too many concurrent logins');
     }
     this.waiting.push(name);
-    // Who waits behind the same password, or behind the fifth wrong one, needs no hash.
+    // No hash is needed for an attempt queued behind the same correct password, or behind the failure that triggers
+    // throttling.
     const checked = Promise.all([this.last, this.users.catchUp()]).then(
       () => this.withoutHashing(attempt) ?? this.byHashing(attempt),
     );
@@ -99,13 +101,13 @@ export class Passwords {
   }
 }
 
-const wrong = new QuorateError('LOGIN_FAILED', 'the name or the password is wrong');
+const wrong = new QuorateError('LOGIN_FAILED', 'invalid user name or password');
 
-/** By seconds. Made once: to make an error costs more than all else of a refusal. */
+/** Errors cached by delay in seconds. Creating an Error costs more than the rest of a rejection. */
 const delays: QuorateError[] = [];
 
 function delayed(seconds: number): QuorateError {
-  delays[seconds] ??= new QuorateError('LOGIN_DELAYED', `too many wrong passwords: try again in ${seconds} s`, {
+  delays[seconds] ??= new QuorateError('LOGIN_DELAYED', `too many failed login attempts; try again in ${seconds} s`, {
     retryAfterMs: String(seconds * 1_000),
   });
   return delays[seconds];

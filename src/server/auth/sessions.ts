@@ -1,10 +1,12 @@
-/** What a login gives: `qs_PRINCIPAL.END.SIGNATURE`. Every member can check it, and none has to keep it. */
+/**
+ * Stateless session tokens of the form `qs_PRINCIPAL.EXPIRY.SIGNATURE`. Any member can verify one without storing it.
+ */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Principal } from '../../base/ids.js';
 
 export interface Session {
   readonly principal: Principal;
-  /** Milliseconds since 1970. */
+  /** Expiry as Unix time in milliseconds. */
   readonly untilMs: number;
 }
 
@@ -17,7 +19,7 @@ export function signSession({ principal, untilMs }: Session, key: string): strin
   return `${said}.${createHmac('sha256', key).update(said).digest('base64url')}`;
 }
 
-/** Undefined: it is none, or not signed with this key. */
+/** Returns undefined if the text is not a session token or was not signed with this key. */
 export function readSession(text: string, key: string | undefined): Session | undefined {
   const said = /^qs_(\d{1,15})\.(\d{1,15})\./.exec(text);
   if (!said || key === undefined) return undefined;

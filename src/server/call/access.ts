@@ -27,15 +27,16 @@ type ThroughTheCall =
   | 'transferLeadership'
   | 'raiseLevel';
 
-/** What a call may know and ask of its member, except for what the member holds and what the audit must hear of. */
+/** The part of Replica that handlers may use directly. State access and audited operations must go through Access. */
 export type Member = Omit<Replica, ThroughTheCall> & { readonly hub: Pick<WatchHub, 'size'> };
 
-/** The estimated heap of a call that waits for long, with one watch of the hub. */
+/** Estimated heap usage of a long-lived request with one watch. */
 const longLivedBytes = 2_048;
 
 /**
- * What a call reads, watches and writes, whatever protocol it came by and however many messages it has. Past it go only what serves many callers at once
- * (keep-alives in one command, counts of a service, the hash of the state), and DNS, which knows no callers.
+ * A request's access to reads, watches and writes, for every protocol and for both unary and streaming calls. It is
+ * bypassed only by work shared among callers (batched keep-alives, service counts, the state hash) and by DNS, which
+ * has no caller identity.
  */
 export abstract class Access implements Suspendable {
   readonly caller: Caller;
@@ -44,9 +45,9 @@ export abstract class Access implements Suspendable {
   constructor(
     protected readonly calls: Calls,
     protected readonly transport: ServerCall,
-    /** Of the method or route, without any part that the caller chooses. */
+    /** The RPC path or route pattern, without caller-supplied parameters. */
     readonly path: string,
-    /** The longest wait for the cluster. */
+    /** Maximum time to wait for the cluster. */
     private readonly maxWaitMs: number,
     token?: string,
   ) {
@@ -84,7 +85,7 @@ export abstract class Access implements Suspendable {
     return this.calls.version;
   }
 
-  /** The caller speaks TLS, and would go on so elsewhere. */
+  /** True if the client connected over TLS, and so would also use TLS with other members. */
   get isEncrypted(): boolean {
     return this.transport.isEncrypted;
   }
@@ -93,25 +94,28 @@ export abstract class Access implements Suspendable {
     return this.transport.metadata;
   }
 
-  /** What the member holds now, which may be old: who must see the newest waits for readBarrier first. Do not keep it across turns. */
+  /**
+   * This member's local state, which may be stale. Wait for `readBarrier` first for a linearizable read. Do not hold
+   * the reference across event loop turns.
+   */
   get machine(): Machine {
     return this.calls.replica.machine;
   }
 
-  /** Of what the member holds now. */
+  /** The revision of this member's local state. */
   get revision(): Revision {
     return this.machine.revision;
   }
 
-  /** Where the commands of its connection wait. */
+  /** The command queue of the request's connection. */
   abstract get queue(): CommandQueue;
 
-  /** Until when the caller can be answered, in performance.now() milliseconds. */
+  /** The deadline for responding, in performance.now() milliseconds. */
   get waitUntil(): number {
     return endOfWait(this.transport.deadline, this.maxWaitMs);
   }
 
-  /** The same if it is to wait so many milliseconds at most. */
+  /** Like `waitUntil`, but at most `ms` milliseconds from now. */
   waitAtMost(ms: number): number {
     return endOfWait(this.transport.deadline, ms, ms);
   }
@@ -122,7 +126,7 @@ export abstract class Access implements Suspendable {
     this.retainedBytes += bytes;
   }
 
-  /** Without an argument, releases everything. */
+  /** Releases retained heap; by default all of it. */
   release(bytes = this.retainedBytes): void {
     const released = Math.min(bytes, this.retainedBytes);
     if (released === 0) return;
@@ -130,7 +134,10 @@ export abstract class Access implements Suspendable {
     this.calls.budgets.calls.accountOf(this.transport.socket).release(released);
   }
 
-  /** Charges the call itself, as it may stay open for long. @throws QuorateError OVERLOADED */
+  /**
+   * Charges a long-lived request's own heap usage to the memory budget.
+   * @throws QuorateError OVERLOADED
+   */
   protected retainCall(): void {
     this.retain(longLivedBytes + (this.transport.unaccountedBytes ?? 0));
   }

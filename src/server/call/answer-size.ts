@@ -1,16 +1,17 @@
 import { QuorateError } from '../../base/errors.js';
 
 /**
- * Refuses an answer that clients would refuse, with a status that says less; before all of it is read or written, if it can be.
- * @param bytes that it has at least
- * @param most bytes of a message
+ * Rejects a response that exceeds the clients' message size limit; the client's own error would be less helpful. Call
+ * it as early as possible, before the whole response is read or encoded.
+ * @param bytes a lower bound on the response size
+ * @param maxBytes the maximum message size
  * @throws QuorateError ANSWER_TOO_LARGE
  */
 export function checkAnswerSize(bytes: number, most: number): void {
   if (bytes <= most) return;
   throw new QuorateError(
     'ANSWER_TOO_LARGE',
-    `the answer has at least ${bytes} bytes, more than the ${most} of a message: ask for less at a time`,
+    `the response is at least ${bytes} bytes, which exceeds the message size limit of ${most}; request less data at a time`,
     { bytes: String(bytes) },
   );
 }

@@ -4,16 +4,16 @@ import type { OutcomeCallback, Waiting } from '../../replica/types.js';
 
 export interface WriteListener {
   onWritten(command: Command | Uint8Array, outcome: Outcome, wasOn: boolean): void;
-  /** @param error undefined: the caller has left */
+  /** @param error undefined if the client disconnected */
   onNoOutcome(command: Command | Uint8Array, error: unknown, wasOn: boolean): void;
 }
 
-/** A command on its way. The audit hears what becomes of it before the caller does, also if that one does not wait. */
+/** A command in flight. Its outcome is audited before the caller is notified, even if the caller has disconnected. */
 export class AuditedWrite implements Waiting {
   private waiting: Waiting | undefined;
   private isOpen = true;
 
-  /** @param wasOn the audit, when the command was submitted */
+  /** @param wasOn whether auditing was enabled when the command was submitted */
   constructor(
     private readonly audit: WriteListener,
     private readonly command: Command | Uint8Array,
@@ -21,7 +21,7 @@ export class AuditedWrite implements Waiting {
     private readonly done: OutcomeCallback,
   ) {}
 
-  /** To be submitted with the command. */
+  /** The callback to submit with the command. */
   readonly onOutcome: OutcomeCallback = (error, outcome) => {
     this.isOpen = false;
     if (outcome) this.audit.onWritten(this.command, outcome, this.wasOn);

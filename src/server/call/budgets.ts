@@ -2,16 +2,16 @@ import { BufferBudget } from '../../base/buffer-budget.js';
 import type { CallerLimits } from '../../base/caller-limits.js';
 import { CallMemory } from '../../net/connections/call-memory.js';
 
-/** A request that is still incomplete after this long may be evicted for another. */
+/** A request that is still incomplete after this long may be evicted to make room for another. */
 const stalledRequestMs = 1_000;
-/** The same for a response of which the caller has read nothing. */
+/** A response that the client has not read from for this long may be evicted to make room for another. */
 const stalledResponseMs = 5_000;
 
-/** The memory that callers of all protocols share. */
+/** Memory budgets shared by the clients of all protocols. */
 export class Budgets {
   readonly requests: BufferBudget;
   readonly responses: BufferBudget;
-  /** Apart from responses: a message cannot be rejected, so the only remedy is to drop its stream. */
+  /** Separate from `responses`, because a stream message cannot be rejected: the only remedy is to close the stream. */
   readonly streams: BufferBudget;
   readonly calls: CallMemory;
 
@@ -25,7 +25,7 @@ export class Budgets {
     this.calls = new CallMemory(limits.watchMemoryBytes);
   }
 
-  /** Call it periodically: buffers that were added in one burst only count as stalled later. */
+  /** Call periodically: buffers added in one burst count as stalled only later. */
   evictStalled(): void {
     this.responses.makeRoom();
     this.streams.makeRoom();

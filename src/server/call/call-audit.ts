@@ -1,4 +1,4 @@
-/** What one call tells the audit. */
+/** Writes the audit entries for one request. */
 
 import { isDenial, isProvisional, QuorateError, type Reason } from '../../base/errors.js';
 import { ANONYMOUS, type LeaseId, type Principal } from '../../base/ids.js';
@@ -20,15 +20,15 @@ import type { Calls } from './calls.js';
 import { protocolOf } from './protocol-of.js';
 import type { Failure } from './status.js';
 
-/** Of the last caller on each connection, by path. */
+/** Caches the Actor of each connection's most recent caller, by request path. */
 const actors = new WeakMap<Origin, { readonly principal: Principal; readonly byPath: Map<string, Actor> }>();
 
 export class CallAudit implements WriteListener {
-  /** That was kept out of the log: it is what the denial is about. */
+  /** The command that was denied before it reached the Raft log. The denial is audited against its actions. */
   refused: Command | undefined;
   private readonly actor: Actor;
   private isRead = true;
-  /** The denial that ends the call has its line. */
+  /** True once the denial that ends the request has been audited. */
   private isDenied = false;
 
   constructor(
@@ -56,7 +56,7 @@ export class CallAudit implements WriteListener {
     this.calls.audit.record(this.actor, what, outcome, revision);
   }
 
-  /** Records what becomes of a command. */
+  /** Audits the outcome of a command. */
   follow(command: Command | Uint8Array, done: OutcomeCallback): AuditedWrite {
     this.isRead = false;
     return new AuditedWrite(this, command, this.calls.audit.isOn, done);
@@ -70,7 +70,10 @@ export class CallAudit implements WriteListener {
     if (wasOn || this.calls.audit.isOn || turnsUsersOn(command)) this.onFailure(unpacked(command), outcomeOf(error));
   }
 
-  /** The same for what is done without a command. @param what gets undefined if it has failed */
+  /**
+   * Audits the outcome of an operation that is not a command.
+   * @param what builds the audit action; receives undefined if the operation failed
+   */
   followPromise<T>(promise: Promise<T>, what: (value: T | undefined) => Action): void {
     this.isRead = false;
     promise.then(
@@ -79,7 +82,7 @@ export class CallAudit implements WriteListener {
     );
   }
 
-  /** @param name is left out unless there is such a user: people type passwords there */
+  /** @param name logged only if that user exists, because people sometimes type their password as the user name */
   onLogin(name: string, outcome: 'ok' | Reason): void {
     const user = this.calls.replica.machine.auth.users.get(name)?.name;
     const { user: _user, token: _token, ...where } = this.actor.who;
@@ -96,7 +99,7 @@ export class CallAudit implements WriteListener {
     this.record(onLease('lease renew', lease), 'PERMISSION_DENIED');
   }
 
-  /** The call is answered, or its stream begins. */
+  /** Called when the response is sent or the stream starts. */
   onAnswer(needs: readonly Need[], failure?: Reason): void {
     if (this.isRead) this.onRead(needs, failure);
     this.isRead = false;
@@ -107,7 +110,7 @@ export class CallAudit implements WriteListener {
     for (const need of needs) this.record(actionOfNeed(need), failure ?? 'ok', this.calls.replica.machine.revision);
   }
 
-  /** The call ends with a denial. */
+  /** Called when the request ends with a denial. */
   onDenied(denial: Failure, needs: readonly Need[]): void {
     if (this.isDenied) return;
     this.isDenied = true;
@@ -133,7 +136,10 @@ export class CallAudit implements WriteListener {
     } else for (const what of actionsOf(command, result)) this.record(what, 'ok', revision);
   }
 
-  /** The result has the last revision, from which the others are counted back. A delete may have made none, so those before it may be said too high. */
+  /**
+   * Derives each operation's revision by counting back from the result's final revision. A delete may not have created
+   * a revision, so the revisions logged for earlier operations may be too high.
+   */
   private onBulk({ operations }: BulkCommand, result: BulkResult): void {
     const reasons = new Map(result.refusals.map(({ position, error }) => [position, error.reason]));
     const counts = operations.map(({ kind }, at) => kind !== 'deleteRange' && !reasons.has(at));
@@ -145,7 +151,9 @@ export class CallAudit implements WriteListener {
     });
   }
 
-  /** Of failures only those by an ACL: the others are how recipes work, like a txn whose compare fails. */
+  /**
+   * Only ACL failures are audited. Other failures are a normal part of ZooKeeper recipes, like a failed txn comparison.
+   */
   private onZnodes({ transactions }: ZnodeWriteCommand, outcomes: readonly ZnodeOutcome[]): void {
     for (const [at, { code, position, written, revision }] of outcomes.entries()) {
       const actions = transactions[at]?.map((operation, i) => onZnode(operation, written[i]?.path)) ?? [];
@@ -154,13 +162,14 @@ export class CallAudit implements WriteListener {
     }
   }
 
-  /** @returns whether there was anything to say */
+  /** @returns true if any entry was recorded */
   private onFailure(command: Command, outcome: AuditOutcome): boolean {
     const { audit, replica } = this.calls;
     let isSaid = false;
     for (const each of partsOf(command)) {
       if (each.kind === 'leaseKeepAlive' && outcome === 'unknown') continue;
-      // Or one could fill the files without any right, by hanging up.
+      // Rate-limit unauthorized commands even if their outcome is unknown. Otherwise a client with no permissions could
+      // fill the audit files by disconnecting.
       const isRefused = outcome !== 'unknown' || replica.machine.denialOf(each, this.principal, Date.now());
       if (isRefused && !audit.isOn) continue;
       for (const what of actionsOf(each)) {
@@ -177,7 +186,10 @@ export function turnsUsersOn(command: Command | Uint8Array): boolean {
   return 'kind' in command && command.kind === 'changeAuth' && command.change.action === 'enable';
 }
 
-/** Not before it is needed: the collector would copy the operations of all packets that are under way. */
+/**
+ * Decodes a packed command only when needed, so that the garbage collector does not copy the operations of every packet
+ * in flight.
+ */
 function unpacked(command: Command | Uint8Array): Command {
   return command instanceof Uint8Array ? decodeCommand(command).command : command;
 }
@@ -186,7 +198,7 @@ function partsOf(command: Command): readonly SingleCommand[] {
   return command.kind === 'bulk' ? command.operations.filter((operation) => operation.kind !== 'error') : [command];
 }
 
-/** After these it may have been done all the same. */
+/** Errors after which the write may still have been applied. */
 const inDoubt: readonly Reason[] = ['NO_QUORUM', 'OUTCOME_UNKNOWN', 'MEMBER_STOPPING'];
 
 function outcomeOf(thrown: unknown): AuditOutcome {

@@ -1,23 +1,23 @@
-/** How many calls of each gRPC method have begun, and how they have ended. Unless calls are timed, one costs two additions. */
+/** Counts started and completed calls per gRPC method. Unless timing is enabled, a call costs two increments. */
 import { Histogram } from '../../base/histogram.js';
 import { UNAUTHENTICATED } from '../../net/grpc/status.js';
 import type { Method } from '../../wire/proto/schema.js';
 
 type Counted = Pick<Method<object, object, object, object>, 'path' | 'requestStream' | 'responseStream'>;
 
-/** A call that has begun. */
+/** A call that has started. */
 export interface CountedCall {
   onEnd(code: number): void;
 }
 
 export class MethodCounts implements CountedCall {
   started = 0;
-  /** By status code. */
+  /** Completed calls by status code. */
   readonly ended = new Array<number>(UNAUTHENTICATED + 1).fill(0);
 
   constructor(
     readonly method: Counted,
-    /** Undefined: calls are not timed. */
+    /** The latency histogram, or undefined if timing is disabled. */
     readonly times: Histogram | undefined,
   ) {}
 
@@ -57,7 +57,7 @@ export class CallCounts {
     return counts;
   }
 
-  /** Of the methods that anybody has called. */
+  /** Returns the counts of the methods that have been called at least once. */
   used(): MethodCounts[] {
     return [...this.byPath.values()].filter(({ started }) => started > 0);
   }

@@ -18,19 +18,22 @@ import type { Failure } from './status.js';
 export type ResultKind = Exclude<Result['kind'], 'error'>;
 export type ResultOf<Kind extends ResultKind> = Extract<Result, { readonly kind: Kind }>;
 
-/** For readAt: what this member holds, however old. */
+/** Pass to `readAt` to read this member's local state, however stale. */
 export const asItIs = revisionOf(0);
 
 /**
- * One call that gets one answer, whatever protocol it came by: answered exactly once, by reply or fail, whoever comes first; afterwards nothing happens any
- * more. Its commands wait in the queue of its connection. The protocol says how answers and failures are written.
+ * A request with a single response, in any protocol. The first call to `reply` or `fail` completes it, and later calls
+ * are ignored. Its commands wait in its connection's queue. Subclasses encode responses and errors.
  */
 export abstract class Call<Answer> extends Access implements OpenCall, OverListener {
-  /** One that waits for news, maybe for long, ends at once when the member stops, as streams do. */
+  /** Set for long polls, which end immediately when the member shuts down, as streams do. */
   endsAtStop = false;
-  /** One that waits for other callers, as for a lock: it has the grace of a stop, and ends when its rights do. */
+  /**
+   * Set for requests that wait on other clients, such as for a lock. They get the shutdown grace period, and end if
+   * their permissions are revoked.
+   */
   waitsForOthers = false;
-  /** Runs when grants have changed, unless that has ended the call. */
+  /** Called after permissions change, unless the change ended the request. */
   onRightsChanged: (() => void) | undefined;
   place = 0;
   private finished = false;
@@ -39,11 +42,13 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
   private hasWritten = false;
   private answerReservation: Reservation | undefined;
 
-  /** Hands the answer over, and calls finish() once nothing more can throw. What it throws is the answer instead. */
+  /**
+   * Sends the response, and must call finish() once nothing else can throw. An exception becomes the error response.
+   */
   protected abstract send(answer: Answer): void;
   protected abstract sendFailure(failure: Failure): void;
 
-  /** The caller is gone, or has its answer: long work for it may end. */
+  /** True once the response was sent or the client disconnected. Long-running work for the request can stop. */
   get over(): boolean {
     return this.finished;
   }
@@ -52,7 +57,10 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
     return this.calls.queues.of(this.transport.socket);
   }
 
-  /** Runs what answers the call, unless the member stops or may not answer; what it throws is the answer. */
+  /**
+   * Authenticates the caller and runs the handler, unless the member is shutting down or has diverged. An exception
+   * becomes the error response.
+   */
   serve(answer: () => void): void {
     this.attempt(() => {
       this.calls.checkServing(this.path);
@@ -68,22 +76,32 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
     );
   }
 
-  /** For what changes something without a command, such as the members: the step runs if the caller may by the newest rights. */
+  /**
+   * Runs `step` after checking a permission against the latest state. For changes that bypass the state machine's own
+   * check, such as membership changes.
+   */
   ifAllowed(need: Need, step: () => void): void {
     this.require(need);
-    // A follower may not know yet that users are on, and the leader does what it passes on.
+    // A follower may not know yet that authentication is enabled, and the leader trusts the requests that followers
+    // forward.
     if (this.machine.auth.enabled || this.replica.status().role !== 'leader') this.readAt(undefined, step);
     else step();
   }
 
-  /** Only who may wait for long is sent away: a write that is on its way gets the machine's answer. */
+  /**
+   * Ends long-waiting requests whose permissions were revoked. A write in flight is left for the state machine to
+   * authorize.
+   */
   checkRights(): void {
     const denial = this.endsAtStop || this.waitsForOthers ? this.caller.denialOf() : undefined;
     if (denial) this.stop(denial);
     if (!this.finished) this.onRightsChanged?.();
   }
 
-  /** Replicates a command and calls `done` with its result, the store's revision after it, and what there is now; what `done` throws is the answer. */
+  /**
+   * Replicates a command, then calls `done` with its result, the resulting revision and the current state. An exception
+   * in `done` becomes the error response.
+   */
   apply<Kind extends ResultKind>(
     command: Command,
     requestId: string,
@@ -109,14 +127,16 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
     this.wait(this.replicate(command, requestId, this.waitUntil, onOutcome));
   }
 
-  /** For the leases of a record txn that older members cannot grant themselves. */
+  /** Creates the leases of a record transaction separately, for feature levels at which the transaction cannot. */
   get leaseCommands(): LeaseCommands {
     return leaseCommands(this.calls.replica, this.queue, this.caller.principal);
   }
 
   /**
-   * Calls `read` once this member's state is as fresh as is asked for, if the caller still may; what it throws is the answer.
-   * @param minRevision that this member must have reached, or asItIs; undefined for a linearizable read
+   * Calls `read` once this member's state is fresh enough, after checking permissions again. An exception becomes the
+   * error response.
+   * @param minRevision the revision that this member must have applied, or `staleRead`; undefined for a linearizable
+   * read
    */
   readAt(minRevision: Revision | undefined, read: (machine: Machine) => void): void {
     const { replica } = this.calls;
@@ -138,9 +158,10 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
   }
 
   /**
-   * Calls `step` until it returns true, giving way to other work when that takes long, and no longer than the caller waits. What a step throws is
-   * the answer. Permissions are checked again before each later step, which can see data written after they were revoked.
-   * @param step gets the machine anew each time: installing an image replaces it
+   * Calls `step` until it returns true or the request ends, yielding to the event loop as needed. An exception becomes
+   * the error response. Permissions are checked again before each later step, because it could see data written after
+   * they were revoked.
+   * @param step receives the current state machine each time, since installing a Raft snapshot replaces it
    */
   inTurns(step: (machine: Machine) => boolean): void {
     if (step(this.machine)) return;
@@ -156,12 +177,12 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
     });
   }
 
-  /** Answers with what the promise gives. */
+  /** Responds with the promise's result. */
   settle(promise: Promise<Answer>): void {
     this.after(promise, (answer) => this.reply(answer));
   }
 
-  /** The call waits for this now: it is cancelled when the caller is gone. */
+  /** Registers the operation that the request is waiting for, so that it is canceled if the client disconnects. */
   wait(waiting: Waiting): void {
     if (this.finished) return;
     if (!this.waiting) {
@@ -177,7 +198,7 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
     }
   }
 
-  /** @throws QuorateError OVERLOADED if the caller has no room for another call that waits */
+  /** @throws QuorateError OVERLOADED if the connection's memory budget has no room for another long-lived request */
   beginLongWait(): void {
     if (this.isRetained || this.finished) return;
     this.retainCall();
@@ -185,10 +206,10 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
   }
 
   /**
-   * Charges an answer that is being put together to `limits.responseBuffers`. Only the answers of others can get it rejected, so one answer may be larger
-   * than the whole limit.
-   * @param bytes all that it has so far
-   * @throws QuorateError OVERLOADED; ANSWER_TOO_LARGE after a write, which the caller must not retry
+   * Charges a response under construction to `limits.responseBuffers`. Only memory used by other responses can cause a
+   * rejection, so a single response may exceed the limit.
+   * @param bytes the total size so far
+   * @throws QuorateError OVERLOADED, or ANSWER_TOO_LARGE after a write, so that the client does not retry it
    */
   reserveAnswer(bytes: number): void {
     if (bytes <= smallBufferBytes || this.finished) return;
@@ -216,7 +237,7 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
     });
   }
 
-  /** @param thrown anything: see Calls.errorOf */
+  /** @param thrown any thrown value; see Calls.errorOf */
   fail(thrown: unknown): void {
     const error = this.calls.errorOf(thrown, this.path);
     if (!this.finished) this.failWith(error);
@@ -228,7 +249,7 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
     this.failWith(error);
   }
 
-  /** Nothing more is answered. */
+  /** Marks the request complete and releases its resources. */
   protected finish(): void {
     this.finished = true;
     this.release();
@@ -246,7 +267,10 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
     this.attempt(() => this.caller.admit(this, step, true));
   }
 
-  /** While the call waited, the member may have learned that users are on, and not yet what the caller was given. */
+  /**
+   * While the request waited, this member may have learned that authentication is enabled, but not yet the caller's
+   * grants.
+   */
   private readWithoutBarrier(read: (machine: Machine) => void): void {
     if (this.caller.denialOf()) this.after(this.authenticator.catchUp(), () => this.readNow(read));
     else this.readNow(read);
@@ -280,12 +304,12 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
       this.caller.noteFailure(failure);
       this.sendFailure(failure);
     });
-    // Otherwise the caller would wait for a response forever.
+    // If the error could not be sent, close the connection, or the client would wait forever.
     if (!isSent) this.transport.socket.destroy();
   }
 }
 
-/** For a call that is open and has nothing to cancel. */
+/** Placeholder for an open request that has nothing to cancel. */
 const nothing: Waiting = { cancel() {} };
 
 export function resultOf<Kind extends ResultKind>({ result }: Outcome, kind: Kind): ResultOf<Kind> {

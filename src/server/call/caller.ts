@@ -21,12 +21,12 @@ import type { Calls } from './calls.js';
 import { leasesUsedBy, memberChecksLeaseOwners, mustRejectLease } from './foreign-leases.js';
 import type { Failure } from './status.js';
 
-/** Marks a request whose command, or each of whose parts, states its own required permissions. */
+/** Marks a request whose permissions are determined by its command, or by each of its parts. */
 const byCommand: readonly Need[] = [];
-/** Required if the handler states nothing. */
+/** The permission required by default, if the handler declares none. */
 const adminOnly: readonly Need[] = [need.admin];
 
-/** The request that is being admitted. */
+/** A request that can be suspended while its caller is authenticated. */
 export interface Suspendable {
   /** Runs the step when the promise is fulfilled, unless the request is over by then. An exception in the step ends the request. */
   after<T>(promise: Promise<T>, step: (value: T) => void): void;
@@ -35,33 +35,36 @@ export interface Suspendable {
 /**
  * Authenticates, authorizes and audits one request.
  *
- * A handler states its required permissions **before it does anything else**, by require() or by the command that it replicates. If
- * they are denied, the member catches up and runs the handler once more, because the grant or token may just have been created at
- * another member. The permissions are checked again after each read barrier, and for streams whenever grants change.
+ * A handler must declare its required permissions **before it does anything else**, with require() or through the
+ * command that it replicates. If they are denied, the member catches up and runs the handler once more, because the
+ * grant or token may have just been created on another member. Permissions are checked again after each read barrier,
+ * and for streams whenever grants change.
  */
 export class Caller {
   principal = ANONYMOUS;
   readonly origin: Origin;
   private required: readonly Need[] | undefined;
-  /** `required` without duplicates and without `provisional`; undefined until it is needed. */
+  /** `required` without duplicates and without `provisional`. Computed lazily. */
   private exact: readonly Need[] | undefined;
   private provisional: Need | undefined;
   private toList: Need | undefined;
-  /** The last check that passed: most reads have the same permissions after their barrier. */
+  /** Caches the last successful permission check: most reads repeat the same check after their read barrier. */
   private allowed: readonly Need[] | undefined;
   private allowedBy: Rights | undefined;
   private loginFailure: QuorateError | undefined;
-  /** The handler is on the stack, so an exception becomes the response. */
+  /** True while the handler runs synchronously, when an exception becomes the error response. */
   private isStarting = false;
   private isSecondStart = false;
-  /** As at the start: the user or token may be gone when the audit entry is written. */
+  /**
+   * The caller's user and token, captured at the start because they may be deleted before the audit entry is written.
+   */
   private holder: Holder | undefined;
   private audited: CallAudit | undefined;
-  /** The revision of the user table in which the caller was looked up. */
+  /** The auth revision at which the caller was identified. */
   private identifiedAt = 0;
 
   /**
-   * @param path of the method or route, without any part that the caller chooses
+   * @param path the RPC path or route pattern, without caller-supplied parameters
    * @param token takes precedence over the credentials in the headers
    */
   constructor(
@@ -106,7 +109,7 @@ export class Caller {
     return this.holder?.user.name;
   }
 
-  /** The same for all of a user's passwords and tokens. */
+  /** The user's ID, which is the same whichever password or token the user authenticates with. */
   get userId(): Principal | undefined {
     return this.holder?.user.id;
   }
@@ -115,7 +118,10 @@ export class Caller {
     return this.principal === ANONYMOUS || this.principal === UNKNOWN_CALLER;
   }
 
-  /** The caller has credentials that this member did not know and may know by now. A lagging member may not even have known that authentication is enabled. */
+  /**
+   * True if the caller sent credentials that this member did not recognize, and the auth state has changed since. A
+   * lagging member may not even have known that authentication is enabled.
+   */
   get mayBeKnownNow(): boolean {
     const { auth } = this;
     if (auth.revision === this.identifiedAt || !auth.enabled || !this.isAnonymous || this.loginFailure) return false;
@@ -165,21 +171,27 @@ export class Caller {
     return this.auth.enabled ? (this.lookUpRights() ?? Rights.none) : Rights.all;
   }
 
-  /** The permissions that were required so far, each once, however often a txn was planned. */
+  /** The distinct permissions required so far. Retrying a transaction adds no duplicates. */
   get needs(): readonly Need[] {
     if (!this.required || this.required.length < 2) return this.required ?? adminOnly;
     this.exact ??= distinct(this.required, this.provisional);
     return this.exact;
   }
 
-  /** Without arguments, the request is public. @throws QuorateError see denialOf */
+  /**
+   * Requires these permissions. An empty list makes the request public.
+   * @throws QuorateError see denialOf
+   */
   require(needs: readonly Need[]): void {
     this.exact = this.required ? undefined : needs;
     this.required = this.required ? [...this.required, ...needs] : needs;
     this.check(needs);
   }
 
-  /** Rejects strangers before any record is read. The permissions that are required later must imply this one, and replace it. */
+  /**
+   * Rejects unauthorized callers before any record is read. The permissions required later must imply this one, and
+   * replace it.
+   */
   requireAtLeast(provisional: Need): void {
     this.provisional = provisional;
     this.require([provisional]);
@@ -191,7 +203,10 @@ export class Caller {
     this.require([toList]);
   }
 
-  /** For a stream that anyone may open, and whose parts are checked with denialOf. The member first catches up if it does not know the caller. */
+  /**
+   * For a stream that anyone may open and whose parts are authorized with `denialOf`. The member first catches up if it
+   * does not recognize the caller.
+   */
   requireByParts(): void {
     this.required ??= byCommand;
     if (!this.isSecondStart) this.check([need.status]);
@@ -225,7 +240,10 @@ export class Caller {
     else if (this.calls.audit.settings.reads) this.audit?.onAnswer(this.needs);
   }
 
-  /** The state machine decides when it applies the command. This check only keeps commands that it would reject out of the log. */
+  /**
+   * Keeps commands that would be denied out of the Raft log. The state machine makes the authoritative check when it
+   * applies a command.
+   */
   checkCommand(command: Command, requestId: string): void {
     this.required ??= byCommand;
     const { machine } = this;
@@ -258,26 +276,32 @@ export class Caller {
     return this.auth.rightsOf(this.principal, this.wallMs);
   }
 
-  /** Only tokens expire, and reading the clock costs more than the rest of a check. */
+  /**
+   * The current time, but only for tokens: nothing else expires here, and reading the clock costs more than the rest of
+   * a permission check.
+   */
   private get wallMs(): number {
     return this.holder?.token ? Date.now() : 0;
   }
 
   // ---- audit ----
 
-  /** Undefined while the audit log is off. */
+  /** The request's audit recorder, or undefined while auditing is off. */
   get audit(): CallAudit | undefined {
     return this.calls.audit.isOn ? this.openAudit() : undefined;
   }
 
-  /** Once there are users or roles, the audit log may be on by the time that a write is applied. */
+  /**
+   * Returns the audit recorder for a write. Once users or roles exist, auditing may be enabled by the time the write is
+   * applied.
+   */
   auditOfWrite(enablesAuth = false): CallAudit | undefined {
     const { users, roles } = this.auth;
     const mayComeOn = (enablesAuth || users.size + roles.size > 0) && this.calls.audit.settings.mode !== 'off';
     return mayComeOn ? this.openAudit() : this.audit;
   }
 
-  /** Audits a denial that does not end the request, such as that of one watch of a stream. */
+  /** Audits a denial that does not end the request, such as one denied watch on a multiplexed stream. */
   noteDenial(denial: Failure): void {
     this.audit?.onDenial(denial, this.required ?? []);
   }

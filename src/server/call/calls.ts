@@ -14,27 +14,30 @@ import { CommandQueues } from './command-queues.js';
 import { LongWork } from './long-work.js';
 import { OpenCalls } from './open-calls.js';
 
-/** How often it is looked whether a token has ended. */
+/** Interval between checks for expired tokens. */
 const tickMs = 500;
-/** A stream without a name is still a caller, however long ago it began. */
+/**
+ * Interval at which open unauthenticated streams are recorded again, so that they stay in the list of anonymous
+ * callers.
+ */
 const recountMs = 60_000;
 
-/** What all calls of one client port share. */
+/** State shared by all requests on one client port. */
 export class Calls {
-  /** New calls are refused. */
+  /** True once shutdown has started. New requests are rejected. */
   stopping = false;
-  /** Since the start. */
+  /** Reads served since startup. */
   reads = 0;
   readonly open = new OpenCalls();
   readonly queues = new CommandQueues();
   readonly longWork = new LongWork();
   readonly anonymous = new AnonymousCallers();
-  /** For code that handles a request outside any call. */
+  /** The fault boundary for code that handles a request outside a Call. */
   readonly requests: Boundary;
   private readonly authorization: Boundary;
   readonly budgets: Budgets;
   private timer: NodeJS.Timeout | undefined;
-  /** The time, near enough for the end of sessions. */
+  /** A coarse clock, accurate enough for session expiry. */
   tickedAtMs = Date.now();
 
   constructor(
@@ -53,7 +56,7 @@ export class Calls {
     this.authorization = replica.faults.boundary('authorization', log);
   }
 
-  /** From now on streams follow the rights of their callers. */
+  /** Starts rechecking open requests when permissions change or tokens expire. */
   start(): void {
     this.replica.rightsListeners.add(this.checkRights);
     this.timer = setInterval(() => this.tick(), tickMs).unref();
@@ -65,7 +68,7 @@ export class Calls {
     clearInterval(this.timer);
   }
 
-  /** Fails closed: a call whose permissions cannot be checked ends. */
+  /** Fails closed: a request is ended if its permissions cannot be checked. */
   private readonly checkRights = (): void => {
     for (const call of this.open.all())
       if (!this.authorization.guard(call.path, () => call.checkRights()))
@@ -95,26 +98,29 @@ export class Calls {
   }
 
   /**
-   * @param path of the call, which is answered whatever this member holds if it is about members and not about what they hold
+   * @param path the request path; a diverged member still serves cluster management requests, but not data
    * @throws QuorateError MEMBER_STOPPING, MEMBER_DIFFERS
    */
   checkServing(path: string): void {
-    // A member is measured for as long as it runs.
+    // Metrics are served for as long as the process runs.
     if (path === '/metrics') return;
     if (this.stopping) throw stoppingError();
     if (this.replica.differsFromMajority && !aboutMembers.test(path)) throw differsError();
   }
 
-  /** Ends the open streams; calls that wait for one answer go on. */
+  /** Ends open streams and long polls. Other unary requests continue. */
   stopStreams(error: QuorateError): void {
     for (const call of this.open.all()) if (call.endsAtStop) call.stop(error);
   }
 
-  /** The error to answer with for anything that a handler threw. What is no QuorateError is our bug: it is logged, and the process goes on. */
+  /**
+   * Converts anything that a handler threw to the error to return. Unexpected exceptions are bugs: they are logged and
+   * the process continues.
+   */
   errorOf(thrown: unknown, path: string): QuorateError {
     if (thrown instanceof QuorateError) return thrown;
     if (thrown instanceof DecodeError)
-      return new QuorateError('INVALID_FIELD', `the request cannot be decoded: ${thrown.message}`);
+      return new QuorateError('INVALID_FIELD', `cannot decode the request: ${thrown.message}`);
     if (thrown instanceof FatalError) {
       this.onFatal(thrown);
       return stoppingError();
@@ -124,25 +130,28 @@ export class Calls {
   }
 }
 
-/** Calls about the members, and the logins that they need; not snapshots, which would save the wrong state. */
+/**
+ * Requests that a diverged member still serves: cluster management, audit and login. Backups are excluded because they
+ * would save the diverged data.
+ */
 const aboutMembers =
   /^\/(?:quorate\.v1\.(?:Cluster|Audit)Service|etcdserverpb\.(?:Cluster|Maintenance))\/(?!Snapshot$)|^\/quorate\.v1\.AuthService\/Login$|^\/etcdserverpb\.Auth\/Authenticate$|^\/api\/v1\/(?:cluster|session|audit)\b/;
 
 /**
- * What this member would answer is not what the cluster holds, and the others, who are a majority, can answer. Where there is no majority nobody knows who is
- * right, and all go on: to refuse would stop everybody.
+ * The error of a member whose data differs from the majority's, which can serve the request instead. If no majority
+ * agrees, all members keep serving: the correct state is unknown, and rejecting requests would stop the whole cluster.
  */
 export function differsError(): QuorateError {
   return new QuorateError(
     'MEMBER_DIFFERS',
-    'this member holds something else than the majority (quorate status says what to do); another member of the cluster will answer',
+    'this member\'s data has diverged from the majority; use another member, and run "quorate status" for repair steps',
   );
 }
 
 export function internalError(): QuorateError {
-  return new QuorateError('BUG', 'the member failed to handle this call; its log says why');
+  return new QuorateError('BUG', "internal error; see the member's log for details");
 }
 
 export function stoppingError(): QuorateError {
-  return new QuorateError('MEMBER_STOPPING', 'this member is stopping; another member of the cluster will answer');
+  return new QuorateError('MEMBER_STOPPING', 'this member is shutting down; use another member');
 }

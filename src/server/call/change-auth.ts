@@ -1,4 +1,4 @@
-/** How protocols change users, roles and tokens. */
+/** Shared helpers with which all protocols change users, roles and tokens. */
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
@@ -21,7 +21,10 @@ export function changeAuth<Answer>(
   );
 }
 
-/** To a member that does not know a verb it allows nothing, so that one would refuse the writes that the others apply. */
+/**
+ * The feature level that each verb requires. A member that does not know a verb would deny writes that other members
+ * apply.
+ */
 const levelOfVerb: Readonly<Record<VerbOf<'config'>, number>> = {
   read: since.users,
   write: since.users,
@@ -39,7 +42,10 @@ function levelFor(change: AuthChange): number {
   return Math.max(since.users, ...used.map(([, level]) => level));
 }
 
-/** Hashing is costly: require first what the caller needs. @param password undefined: there is none, nor a hash */
+/**
+ * Hashes a password, then runs `step`. Hashing is expensive, so check the caller's permissions first.
+ * @param password if undefined, `step` receives no hash
+ */
 export function withPasswordHash<Answer>(
   call: Call<Answer>,
   password: string | undefined,

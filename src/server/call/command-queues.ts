@@ -1,12 +1,12 @@
 import type { Socket } from 'node:net';
 import { CommandQueue } from '../../replica/writes/command-queue.js';
 
-/** Where the writes of each connection wait. */
+/** Per-connection queues of pending writes. */
 export class CommandQueues {
   private readonly calls = new WeakMap<object, CommandQueue>();
   private readonly streams = new WeakMap<object, CommandQueue>();
 
-  /** Those of calls. */
+  /** Returns the queue for a connection's unary requests. */
   of(socket: Socket): CommandQueue {
     let queue = this.calls.get(socket);
     if (!queue) {
@@ -16,7 +16,10 @@ export class CommandQueues {
     return queue;
   }
 
-  /** Those of streams, which are held up when they have sent enough, and have nobody who would send them again one by one. */
+  /**
+   * Returns the queue for a connection's streams. Streams are limited by backpressure, and their clients cannot retry
+   * individual commands.
+   */
   ofStreams(socket: Socket): CommandQueue {
     let queue = this.streams.get(socket);
     if (!queue) {

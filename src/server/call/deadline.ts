@@ -1,12 +1,17 @@
 import { limits } from '../../base/limits.js';
 
-/** How long before the caller's deadline a call is answered with NO_QUORUM, so that the caller still hears it: the smaller of the two. */
+/**
+ * A request fails with NO_QUORUM shortly before the client's deadline, so that the error still arrives in time. The
+ * margin is the smaller of this duration and this share of the remaining time.
+ */
 const marginMs = 100;
 const marginShare = 0.1;
 
 /**
- * Until when a call may wait, in performance.now() milliseconds: a little before the caller's own deadline (`deadline`, milliseconds of the wall clock).
- * Without one, so many milliseconds from now; in no case longer than mostMs.
+ * Returns how long a request may wait, as a performance.now() time shortly before the client's deadline.
+ * @param deadline the client's deadline in wall-clock milliseconds, or Infinity
+ * @param maxMs the maximum wait in any case
+ * @param defaultMs the wait if the client set no deadline
  */
 export function waitUntil(
   deadline: number,

@@ -4,14 +4,14 @@ import type { CallStatus } from '../../net/grpc/status.js';
 import type { Access } from './access.js';
 import { type Failure, statusOf } from './status.js';
 
-/** How an API family answers, where the families differ. */
+/** The error mapping and limits that differ between API families. */
 export interface Dialect {
   statusOf(failure: Failure): CallStatus;
-  /** What this call says instead, if anything. */
+  /** Returns a protocol-specific error to send instead of this failure, or undefined to keep it. */
   refusalFor?(failure: Failure, call: Pick<Access, 'path' | 'replica'>): QuorateError | undefined;
-  /** Longest answer to a unary call. */
+  /** Maximum size of a unary response. */
   readonly answerBytes: number;
-  /** Longest that a call waits for the cluster, milliseconds: for one without a deadline, or with a later one. */
+  /** Maximum time in milliseconds that a request waits for the cluster, even if its deadline is later or absent. */
   readonly waitMs: number;
 }
 

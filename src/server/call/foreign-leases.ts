@@ -1,4 +1,4 @@
-/** Protects other users' leases in a cluster below the feature level at which the state machine does so. */
+/** Checks lease ownership on the member, for feature levels at which the state machine does not check it. */
 import type { LeaseId, Principal } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import type { Command } from '../../core/machine/commands/all.js';

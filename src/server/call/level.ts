@@ -1,7 +1,7 @@
 import { QuorateError } from '../../base/errors.js';
 import { asItIs, type Call } from './call.js';
 
-/** A new cluster finds out in its first seconds what all members know. */
+/** A new cluster takes a few seconds to determine the feature level that all members support. */
 const patienceMs = 5_000;
 const pollMs = 50;
 
@@ -12,7 +12,7 @@ export function levelNotKnown(): QuorateError {
   );
 }
 
-/** Runs the step once the cluster has the level; what it throws is the answer. */
+/** Runs `step` once the cluster has reached the feature level. An exception becomes the error response. */
 export function atLevel<Answer>(
   call: Call<Answer>,
   level: number,

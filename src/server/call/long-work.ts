@@ -1,16 +1,19 @@
-/** Works for one caller; returns whether it is done. Takes a millisecond or so. */
+/** Does about a millisecond of work for one request. Returns true when the work is done. */
 export type Step = () => boolean;
 
-/** How long all long work together may hold a turn of the event loop: half of what a turn may take, 10 ms, so that heartbeats are in time. */
+/**
+ * Time budget per event loop turn for all long-running work. It is under half of the 10 ms that a turn may take, so
+ * that heartbeats are sent on time.
+ */
 const sliceMs = 4;
 
-/** What takes many steps is done in turns of the event loop, between which all else goes on, and by turns among the callers. */
+/** Time-slices long-running work across event loop turns, round-robin among requests. */
 export class LongWork {
   private readonly steps: Step[] = [];
-  /** This turn of the event loop has had its share. */
+  /** True once the current event loop turn has used its time slice. */
   private hasWorked = false;
 
-  /** Calls `step` until it returns true, now and later. It must not throw. */
+  /** Calls `step` until it returns true, starting immediately if possible. `step` must not throw. */
   add(step: Step): void {
     this.steps.push(step);
     if (!this.hasWorked) this.work();

@@ -5,42 +5,42 @@ import { CANCELLED, OK } from '../../net/grpc/status.js';
 import type { CountedCall, MethodCounts } from './call-counts.js';
 import { type Dialect, nativeDialect } from './dialect.js';
 
-/** The answering half of a stream, for messages that are already encoded. Bounded: who writes to it minds what write returns. */
+/** The response side of a stream, for pre-encoded messages. Writers must honor the backpressure signaled by `write`. */
 export interface MessageStream {
   /**
-   * Queues one encoded message. False: the message is queued, but the queue is full (limits.watchQueueBytes), so write nothing more until onDrain's
-   * callback; or the stream has ended and the message is dropped.
+   * Queues one encoded message. Returns false if the queue is now full (limits.watchQueueBytes); wait for the `onDrain`
+   * callback before writing again. Also returns false, and drops the message, if the stream has ended.
    */
   write(message: Buffer): boolean;
-  /** Sets what is called each time that a full queue has room again. */
+  /** Sets the callback to run whenever a full queue has drained. */
   onDrain(callback: () => void): void;
-  /** Ends the stream after what is queued: without an error with status OK. Later calls do nothing. */
+  /** Ends the stream after the queued messages, with status OK if there is no error. Later calls do nothing. */
   end(error?: QuorateError): void;
 }
 
-/** Something that runs for a stream. cancel() may be called at any time, also after the stream has ended. */
+/** The handler that serves a stream. cancel() may be called at any time, even after the stream has ended. */
 export interface Running {
   cancel(): void;
-  /** For a stream whose parts need different rights: these may have changed. */
+  /** Called when permissions may have changed. For streams whose parts require different permissions. */
   checkRights?(): void;
 }
 
 /** The server's side of a bidirectional stream. */
 export interface Conversation<Req> extends Running {
   onMessage(request: Req): void;
-  /** The caller sends nothing more. */
+  /** Called when the client has finished sending. */
   onHalfClose(): void;
 }
 
-/** Reading from the caller can be held up. */
+/** The request side of a stream, which can be paused for backpressure. */
 export interface Input {
   pause(): void;
   resume(): void;
-  /** The call is over. */
+  /** Called when the RPC has ended. */
   close?(): void;
 }
 
-/** A MessageStream over a call of gRPC. */
+/** A MessageStream backed by a gRPC call. */
 export class GrpcMessageStream implements MessageStream {
   private readonly counted: CountedCall | undefined;
   private full = false;
@@ -75,7 +75,7 @@ export class GrpcMessageStream implements MessageStream {
     this.call.end(status);
   }
 
-  /** The call is over (cancelled, or its status is sent): nothing more is written. */
+  /** Called when the RPC was canceled or its status was sent. Later writes are dropped. */
   close(): void {
     if (!this.ended) this.counted?.onEnd(CANCELLED);
     this.ended = true;

@@ -1,23 +1,25 @@
 import type { QuorateError } from '../../base/errors.js';
 import type { Caller } from './caller.js';
 
-/** A call that is not answered yet, or a stream that is open. */
+/** A request in flight or an open stream. */
 export interface OpenCall {
   readonly caller: Pick<Caller, 'origin' | 'isAnonymous'>;
   readonly path: string;
   readonly endsAtStop: boolean;
-  /** Where it is among the open ones; for OpenCalls. */
+  /** The request's index in OpenCalls. */
   place: number;
-  /** Rights may have changed, or a token may have ended. */
+  /** Called when permissions may have changed or a token may have expired. */
   checkRights(): void;
-  /** Ends it now with this error. */
+  /** Ends the request immediately with this error. */
   stop(error: QuorateError): void;
 }
 
-/** All that are open, in no order. A Set would keep alive the calls that were in it: see StreamTable. */
+/** An unordered collection of open requests. A Set would keep deleted requests reachable; see StreamTable. */
 export class OpenCalls {
   size = 0;
-  /** Never shorter: an array that grows again leaves behind one that still holds calls. */
+  /**
+   * The array never shrinks: growing it again would leave behind an old backing store that still references requests.
+   */
   private readonly calls: (OpenCall | undefined)[] = [];
 
   add(call: OpenCall): void {
@@ -25,7 +27,7 @@ export class OpenCalls {
     this.calls[this.size++] = call;
   }
 
-  /** Does nothing when it is not among them. */
+  /** Does nothing if the request is not in the collection. */
   delete(call: OpenCall): void {
     if (this.calls[call.place] !== call) return;
     const last = this.calls[--this.size];
@@ -35,7 +37,7 @@ export class OpenCalls {
     this.calls[call.place] = last;
   }
 
-  /** As they are now: calls may end while one goes through them. */
+  /** Returns a copy, because requests may end during iteration. */
   all(): OpenCall[] {
     return this.calls.filter((call) => call !== undefined);
   }

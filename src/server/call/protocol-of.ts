@@ -8,7 +8,7 @@ const protocols: readonly (readonly [path: RegExp, name: string])[] = [
   [/^dns$/, 'dns'],
 ];
 
-/** For people, by the path of a call. */
+/** Returns the human-readable protocol name for a request path. */
 export function protocolOf(path: string): string {
   return protocols.find(([pattern]) => pattern.test(path))?.[1] ?? 'http';
 }

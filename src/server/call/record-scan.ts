@@ -16,12 +16,15 @@ import { type InTurns, keysBelow, walkKeys } from '../paging/walk.js';
 import { type Calls, stoppingError } from './calls.js';
 import type { RecordTxn } from './record-txn.js';
 
-/** What a protocol knows about its records. */
+/** A protocol's validation rules for its stored records. */
 export interface RecordRules {
   readonly prefixes: readonly string[];
   /** Returns why the record is invalid, or undefined if it is valid. Never throws. */
   problemOf(version: KeyVersion): string | undefined;
-  /** Whether an invalid record cannot work. Otherwise readers convert or ignore the invalid field. Never throws. */
+  /**
+   * Returns true if an invalid record cannot be used at all. Otherwise readers convert or ignore the invalid field.
+   * Never throws.
+   */
   isUnusable(version: KeyVersion): boolean;
   /** Deletes the record and the records that belong to it. */
   remove(txn: RecordTxn, key: Key): void;
@@ -33,9 +36,9 @@ export interface InvalidRecord {
   readonly unusable: boolean;
 }
 
-/** How often the invalid records are checked for having been replaced or deleted. */
+/** Interval between checks of whether invalid records have been replaced or deleted. */
 const recheckMs = 1_000;
-/** Each may be a read from disk. */
+/** Records checked per step. Each may require a disk read. */
 const recordsPerStep = 50;
 
 export class RecordScan {
@@ -150,7 +153,7 @@ export class RecordScan {
       this.invalid.delete(key);
       return;
     }
-    if (!this.invalid.has(key)) this.log.warn({ key, problem }, 'a stored record is invalid');
+    if (!this.invalid.has(key)) this.log.warn({ key, problem }, 'found an invalid stored record');
     this.invalid.set(key, { key, problem, unusable: this.rules.isUnusable(version), revision: version.modRevision });
   }
 
@@ -176,7 +179,7 @@ export class RecordScan {
     this.alarmSince = hasUnusable ? (this.alarmSince ?? Date.now()) : undefined;
     const { alarmSince: since } = this;
     const message =
-      'the cluster holds unusable records that an older version stored. An administrator can list them with "quorate doctor", then register them again correctly or delete them with "quorate cluster invalid-records --delete"';
+      'the cluster contains unusable records stored by an older version. An administrator can list them with "quorate doctor", then register them again correctly or delete them with "quorate cluster invalid-records --delete"';
     const member = this.calls.replica.memberId;
     this.alarms?.set('record', since === undefined ? [] : [{ kind: 'record', member, since, message }]);
   }

@@ -1,6 +1,7 @@
 /**
- * How a protocol changes records of its own: it reads them as this member has them, and says what they are to be; the txn then takes effect only if all that was
- * read is still so, else it is made anew (software transactional memory, as in etcd's clientv3/concurrency). So the machine needs no rules for each protocol.
+ * Optimistic transactions with which a protocol updates its own records. A transaction reads local state and buffers
+ * its writes. It commits only if everything it read is unchanged, and is retried otherwise (software transactional
+ * memory, as in etcd's clientv3/concurrency). The state machine therefore needs no protocol-specific rules.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -35,25 +36,25 @@ import { leaseCommands, sendWithLeases } from '../registry/txn-fallback.js';
 import type { Call } from './call.js';
 import { atLevel, levelNotKnown } from './level.js';
 
-/** So often a txn is made anew when others change the same records in the same moment. */
+/** Maximum attempts for a transaction that conflicts with concurrent writes. */
 const mostTries = 100;
-/** A call starts no further attempt after this long. On a busy member, all attempts together could take minutes. */
+/** A request starts no further attempt after this long. On a busy member, all attempts together could take minutes. */
 const retryForMs = 15_000;
 
 interface CleanUp {
-  /** The most records that it writes. */
+  /** The maximum number of records that the step writes. */
   readonly records: number;
   readonly step: (txn: RecordTxn) => void;
 }
 
-/** What a txn has read and is to write. Each key is written once. */
+/** The read set and the buffered writes of a transaction. Each key is written at most once. */
 export class RecordTxn {
   private readonly compares = new Map<string, Compare>();
   private readonly writes = new Map<Key, Operation>();
   /** The keys that were put with each lease. A later write may have replaced one. */
   private readonly attached = new Map<LeaseId, Set<Key>>();
   private readonly instances = new Map<Key, InstanceWrite>();
-  /** By the name of the node. */
+  /** Keyed by node name. */
   private readonly nodeFaults = new Map<string, NodeFault>();
   private readonly grants = new Map<LeaseId, number>();
   private readonly renewals = new Set<LeaseId>();
@@ -67,7 +68,10 @@ export class RecordTxn {
     private readonly newLeaseId = randomLeaseId,
   ) {}
 
-  /** As this txn leaves it so far; its revision is not known yet where this txn has written it. Undefined: there is no such key. */
+  /**
+   * Reads a key, including this transaction's own writes, whose revision is only an estimate. Returns undefined if the
+   * key does not exist.
+   */
   get(key: Key): KeyVersion | undefined {
     const instance = this.instances.get(key);
     const written = instance ? this.asOperation(instance) : this.writes.get(key);
@@ -81,12 +85,15 @@ export class RecordTxn {
     return { key, value, lease, createRevision, modRevision, sub: 0, version: version + 1, deleted: false };
   }
 
-  /** Nothing was put into the range since it was read. */
+  /** Makes the transaction fail if a key in the range is written before it commits. */
   unchanged(range: KeyRange): void {
     this.expect(range, 'less', this.machine.revision + 1);
   }
 
-  /** The records of a range as this txn leaves them so far. The txn takes effect only if none is put meanwhile. */
+  /**
+   * Lists a range, including this transaction's own writes. The transaction fails if a key in the range is written
+   * before it commits.
+   */
   list(range: { readonly key: Key; readonly end: Key }): readonly KeyVersion[] {
     this.unchanged(range);
     const { key, end } = range;
@@ -100,13 +107,13 @@ export class RecordTxn {
     ];
   }
 
-  /** The keys that are attached to a lease as this txn leaves them so far. */
+  /** Returns the keys attached to a lease, including this transaction's own writes. */
   keysOn(lease: LeaseId): readonly Key[] {
     const keys = new Set([...(this.machine.lease(lease)?.keys ?? []), ...(this.attached.get(lease) ?? [])]);
     return lease === NO_LEASE ? [] : [...keys].filter((key) => this.get(key)?.lease === lease);
   }
 
-  /** @param lease that must exist, or that this txn grants */
+  /** @param lease an existing lease, or one that this transaction creates */
   put(key: Key, value: string | Uint8Array, lease: LeaseId = NO_LEASE): void {
     this.writes.set(key, putOf(key, typeof value === 'string' ? Buffer.from(value) : value, lease));
     if (lease !== NO_LEASE) this.attached.set(lease, (this.attached.get(lease) ?? new Set<Key>()).add(key));
@@ -116,7 +123,7 @@ export class RecordTxn {
     this.writes.set(key, deleteOf(key));
   }
 
-  /** No key of it may be put in the same txn. */
+  /** The same transaction must not put any key in the range. */
   deleteRange({ key, end }: KeyRange): void {
     this.writes.set(`${key}\0${end}` as Key, { kind: 'deleteRange', key, end, prevKv: false });
   }
@@ -125,12 +132,15 @@ export class RecordTxn {
   register(key: Key, json: Uint8Array): void {
     this.get(key);
     this.get(markKey(key));
-    // The registration is applied first and copies the mark, so the mark has to stay.
+    // The registration is applied first and copies the status override, so the override record must stay.
     this.writes.delete(markKey(key));
     this.instances.set(key, { action: 'register', key, json, atMs: 0 });
   }
 
-  /** Changes an instance's `address`, or the check results in its `agent`. @param instance as read, with the change */
+  /**
+   * Changes an instance's `address`, or the check results in its `agent` field.
+   * @param instance the instance as read, with the change applied
+   */
   update(key: Key, instance: JsonObject, atMs: number): void {
     const pending = this.instances.get(key);
     if (pending?.action !== 'register')
@@ -146,11 +156,11 @@ export class RecordTxn {
     this.instances.set(key, { action: 'deregister', key, json: new Uint8Array(0), atMs: 0 });
   }
 
-  /** Makes all instances of a node fail or recover. */
+  /** Marks all instances on a node as failing or recovered. */
   setNodeFault(node: string, fault: NodeFault): void {
     this.nodeFaults.set(node, fault);
     if (this.machine.level >= since.registryTxn) return;
-    // Older members cannot do this themselves, so the txn has to read every instance.
+    // Below this feature level the state machine cannot do it, so the transaction must read every instance.
     for (const { value } of this.list(prefixRange(fault.index))) {
       const version = this.get(keyOf(asBuffer(value)));
       const changed = version && withNodeFault(parseObject(version.value) ?? {}, fault.reason);
@@ -174,16 +184,17 @@ export class RecordTxn {
     if (lease !== NO_LEASE) this.releases.add(lease);
   }
 
-  /** After `command`: the revision of a key that the txn has read and does not write; otherwise undefined. */
+  /** Call after `command`. Returns the revision of a key that the transaction read but does not write, or undefined. */
   unchangedSince(key: Key): number | undefined {
     const target = this.compares.get(`${key}\0${undefined}`)?.target;
     return target?.kind !== 'modRevision' || this.writes.has(key) || this.instances.has(key) ? undefined : target.value;
   }
 
   /**
-   * Removes records that depend on what this txn changes, of which there may be any number. If the steps do not all fit, they are applied first, in batches,
-   * and the txn is then planned again. A step must remove at least one record, and the next plan must not repeat it.
-   * @param records the most that the step writes
+   * Removes any number of records that depend on this transaction's changes. If the steps do not all fit in one
+   * command, they are applied first, in batches, and the transaction is then planned again. A step must remove at least
+   * one record, and the next plan must not repeat it.
+   * @param records the maximum number of records that the step writes
    */
   cleanUp(records: number, step: (txn: RecordTxn) => void): void {
     this.cleanUps.push({ records, step });
@@ -191,7 +202,10 @@ export class RecordTxn {
     if (!this.hasPostponed) step(this);
   }
 
-  /** The txn to apply before this one is planned again, if any. It too takes effect only if all that this one has read is unchanged. */
+  /**
+   * Returns the cleanup batch to apply before this transaction is planned again, if any. The batch also commits only if
+   * everything that this transaction read is unchanged.
+   */
   firstBatch(): RecordTxn | undefined {
     if (!this.hasPostponed || this.abandoned) return undefined;
     const batch = new RecordTxn(this.machine, this.newLeaseId);
@@ -203,17 +217,17 @@ export class RecordTxn {
     return batch;
   }
 
-  /** Half of the limit is left for the rest of the plan. */
+  /** Reserves half of the record limit for the rest of the transaction. */
   private hasRoomFor(records: number): boolean {
     return this.writes.size + records <= maxRecordsAt(this.machine.level) / 2;
   }
 
-  /** Nothing is to be written after all. */
+  /** Discards the transaction's writes. */
   abandon(): void {
     this.abandoned = true;
   }
 
-  /** @param writes false: only whether all is as it was read */
+  /** @param writes if false, the command only validates the read set */
   command(writes: boolean): TxnCommand {
     const { success, registry } = writes && !this.abandoned ? this.changes() : { success: [], registry: undefined };
     return { kind: 'txn', compares: [...this.compares.values()], success, failure: [], ownsRecords: true, registry };
@@ -239,7 +253,10 @@ export class RecordTxn {
     return { success, registry: Object.values(registry).some(({ length }) => length > 0) ? registry : undefined };
   }
 
-  /** The machine leaves out the instances that the txn writes itself when it applies the fault of a node. */
+  /**
+   * When the state machine applies a node fault, it skips the instances that the same transaction writes, so apply it
+   * here.
+   */
   private withFaultOfNode(write: InstanceWrite): InstanceWrite {
     const instance = this.nodeFaults.size > 0 ? parseObject(write.json) : undefined;
     const fault =
@@ -269,18 +286,19 @@ function deleteOf(key: Key): Operation {
   return { kind: 'deleteRange', key, end: undefined, prevKv: false };
 }
 
-/** If the ID is taken, which is very unlikely, the txn is rejected. */
+/** In the very unlikely case that the ID is already in use, the transaction is rejected. */
 function randomLeaseId(): LeaseId {
   return (randomBytes(8).readBigUInt64BE() >> 1n).toString(16) as LeaseId;
 }
 
-/** Sends a txn; `settled` hears whether it took effect. */
+/** Submits a transaction and calls `settled` with whether it committed. */
 export type Send = (txn: TxnCommand, settled: (succeeded: boolean, revision: Revision) => void) => void;
 
 /**
- * Makes a txn until it takes effect.
- * @param plan what is to be done; what it throws is thrown by the last step, once it is sure that what it has read was so
- * @param done gets what the plan has returned
+ * Plans and submits a transaction, retrying on conflict.
+ * @param plan reads and writes through the transaction; if it throws, the error is rethrown once its reads have been
+ * validated
+ * @param done receives the plan's return value
  */
 export function transactBy<T>(
   machine: () => Machine,
@@ -311,7 +329,7 @@ export function transactBy<T>(
   });
 }
 
-/** For the member itself. */
+/** Runs a transaction on the member's own behalf, outside any request. */
 export function transactAlone<T>(
   replica: Pick<Replica, 'machine' | 'submit'>,
   queue: CommandQueue,
@@ -351,7 +369,10 @@ export function transactAlone<T>(
   );
 }
 
-/** For a call: what `plan` and `done` throw is its answer. What the call has required, in `plan` too, is checked again when the txn is applied. */
+/**
+ * Runs a transaction for a request. An exception in `plan` or `done` becomes the error response. The request's required
+ * permissions, including those added in `plan`, are checked again when the transaction is applied.
+ */
 export function transact<T, Answer>(
   call: Call<Answer>,
   plan: (txn: RecordTxn) => T,
@@ -360,7 +381,8 @@ export function transact<T, Answer>(
   const giveUpAt = performance.now() + retryForMs;
   const send: Send = (txn, settled) => {
     if (performance.now() > giveUpAt) throw contended();
-    // The log of a cluster without users, roles and audit is spared them: should users come on meanwhile, the txn is refused.
+    // Without users, roles or auditing, the required permissions are omitted to keep the Raft log small. If
+    // authentication is enabled in the meantime, the transaction is rejected.
     const { users, roles } = call.machine.auth;
     const needs = users.size + roles.size > 0 || call.caller.audit ? call.caller.needs : undefined;
     sendWithLeases(call.leaseCommands, { ...txn, needs }, (sent) =>
@@ -371,5 +393,5 @@ export function transact<T, Answer>(
 }
 
 function contended(): QuorateError {
-  return new QuorateError('OVERLOADED', 'too many callers change the same records; ask again');
+  return new QuorateError('OVERLOADED', 'too many concurrent updates to the same records; try again');
 }

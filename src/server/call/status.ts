@@ -1,26 +1,29 @@
-/** Errors on the wire: gRPC code and sentence, and in the rich status details `google.rpc.ErrorInfo` with the stable reason, and `RetryInfo`. */
+/**
+ * Encodes errors for gRPC: a status code and message, plus `google.rpc.ErrorInfo` (with the stable reason) and
+ * `RetryInfo` in the rich error details.
+ */
 import { type Reason, reasons } from '../../base/errors.js';
 import type { CallStatus } from '../../net/grpc/status.js';
 import { ErrorInfo, RetryInfo, Status } from '../../wire/proto/gen/rpc.js';
 
-/** Where the reasons of this product are defined. */
+/** The `ErrorInfo.domain` of Quorate's error reasons. */
 export const errorDomain = 'quorate';
 const detailsKey = 'grpc-status-details-bin';
 const errorInfoType = `type.googleapis.com/${ErrorInfo.name}`;
 const retryInfoType = `type.googleapis.com/${RetryInfo.name}`;
 
-/** What an error says, whether it is a QuorateError or the machine's ErrorResult. */
+/** The fields common to QuorateError and the state machine's ErrorResult. */
 export interface Failure {
   readonly reason: Reason;
   readonly message: string;
   readonly metadata: Readonly<Record<string, string>>;
 }
 
-/** When many callers are refused at once, most of them with the same failure. */
+/** One-entry cache: under load shedding, many requests are rejected with the same failure object. */
 let lastFailure: Failure | undefined;
 let lastStatus: CallStatus | undefined;
 
-/** gRPC status of a failure; the code comes from the one table in base/errors.ts. */
+/** Returns the gRPC status for a failure. The `reasons` table maps each reason to its code. */
 export function statusOf(failure: Failure): CallStatus {
   if (failure === lastFailure && lastStatus) return lastStatus;
   lastStatus = makeStatus(failure);

@@ -12,19 +12,19 @@ import type { Step } from './long-work.js';
 import type { Input, MessageStream, Running } from './message-stream.js';
 import type { OpenCall } from './open-calls.js';
 
-/** A MessageStream that can be told that its call is over: then it writes nothing more. */
+/** A MessageStream that can be closed when its RPC ends, after which writes are dropped. */
 export interface ClosableStream extends MessageStream {
   close(): void;
 }
 
-/** A call of which messages come or go in any number, from its first message to its status. */
+/** A streaming RPC, from its first message to its final status. */
 export class StreamingCall extends Access implements MessageStream, Input, OpenCall, OverListener {
   readonly endsAtStop = true;
   place = 0;
   private running: Running | undefined;
   private closed = false;
   private stopped = false;
-  /** Input waits for so many promises, and for the handler. */
+  /** Number of pending promises that keep input paused. The handler can also pause input, through `paused`. */
   private holds = 0;
   private paused = false;
 
@@ -39,7 +39,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     super(calls, transport, path, dialect.waitMs);
   }
 
-  /** Starts what serves the call; what it throws is the call's status. */
+  /** Starts the stream's handler. An exception becomes the RPC's error status. */
   run(start: () => Running): void {
     this.calls.open.add(this);
     this.transport.onOver(this);
@@ -53,7 +53,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     });
   }
 
-  /** No message is taken meanwhile. */
+  /** Runs `step` when the promise resolves. Input is paused until then. */
   after<T>(promise: Promise<T>, step: (value: T) => void): void {
     if (this.holds++ === 0) this.input.pause();
     promise.then((value) => {
@@ -62,18 +62,18 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     }, this.fail);
   }
 
-  /** Ends the stream unless the caller may still do what it has required. */
+  /** Ends the stream if the caller no longer has the required permissions. */
   checkRights(): void {
     if (!this.running || this.stopped) return;
     this.attempt(() => {
-      // What it has shown may be good: it is to come again, not to give up.
+      // The credentials may be valid by now, so return a retryable error instead of a denial.
       if (this.caller.mayBeKnownNow && this.caller.denialOf()) throw behind();
       this.caller.check();
       this.running?.checkRights?.();
     });
   }
 
-  /** Runs a step of the call; what it throws ends the call. */
+  /** Runs a step of the handler. An exception ends the stream. */
   attempt(step: () => void): void {
     if (this.closed) return;
     try {
@@ -83,7 +83,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     }
   }
 
-  /** Calls `step` until it returns true, in turns with other long work; what it throws ends the call. */
+  /** Calls `step` until it returns true, time-sliced with other long-running work. An exception ends the stream. */
   inTurns(step: Step): void {
     this.calls.longWork.add(() => {
       let over = true;
@@ -94,13 +94,13 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     });
   }
 
-  /** Ends the call with what was thrown in a callback: see Calls.errorOf. */
+  /** Ends the stream with an exception from a callback. See Calls.errorOf. */
   readonly fail = (thrown: unknown): void => {
     const error = this.calls.errorOf(thrown, this.path);
     if (!this.closed) this.stop(error);
   };
 
-  /** onOver() follows when the status is sent. */
+  /** Ends the stream with an error. onOver() is called once the status has been sent. */
   stop(error: QuorateError): void {
     this.stopped = true;
     const hasEnded = this.calls.requests.guard(this.path, () => {
@@ -145,7 +145,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     if (this.holds === 0) this.input.resume();
   }
 
-  // ---- what the member holds ----
+  // ---- replicated state ----
 
   get queue(): CommandQueue {
     return this.calls.queues.ofStreams(this.transport.socket);

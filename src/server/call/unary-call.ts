@@ -16,7 +16,7 @@ import type { Dialect } from './dialect.js';
 import { headerOf } from './header.js';
 import type { Failure } from './status.js';
 
-/** A call that is answered with a message. */
+/** A unary RPC with a protobuf response. */
 export class UnaryCall<Res extends object> extends Call<Res> {
   private readonly counted: CountedCall | undefined;
 
@@ -32,7 +32,7 @@ export class UnaryCall<Res extends object> extends Call<Res> {
     this.counted = counts?.onStart();
   }
 
-  /** Replicates a command and answers with what `answer` makes of its result. */
+  /** Replicates a command and responds with the result of `toResponse`. */
   submit<Kind extends ResultKind>(
     command: Command,
     requestId: string,
@@ -44,12 +44,12 @@ export class UnaryCall<Res extends object> extends Call<Res> {
     );
   }
 
-  /** Calls `read` once this member's state is as fresh as the options ask for; what it throws is the answer. */
+  /** Calls `read` once this member's state meets the requested consistency. An exception becomes the error response. */
   read(options: ReadOptions | null, read: (machine: Machine) => void): void {
     this.readAt(checkReadOptions(options), read);
   }
 
-  /** Answers with bytes that are such a response. */
+  /** Sends a response that is already encoded. */
   replyEncoded(bytes: Buffer): void {
     if (this.over) return;
     try {
@@ -85,7 +85,8 @@ export class UnaryCall<Res extends object> extends Call<Res> {
 }
 
 /**
- * What a read asks for: undefined for a linearizable one (the default), else the revision that the member must have reached, 0 for none.
+ * Returns undefined for a linearizable read (the default). Otherwise returns the minimum revision that the member must
+ * have applied, or 0 for any.
  * @throws QuorateError INVALID_FIELD
  */
 function checkReadOptions(options: ReadOptions | null): Revision | undefined {

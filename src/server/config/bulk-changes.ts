@@ -1,6 +1,7 @@
 /**
- * Documents in bulk writes are checked and sealed as others are, and each is refused by itself. One job checks a whole packet: a job for each would take longer than
- * the client waits before it sends the packet elsewhere, again and again.
+ * Validates and encrypts the documents in bulk writes, rejecting each one individually. One worker job validates a
+ * whole packet. One job per document would outlast the client's timeout, and the client would keep resending the packet
+ * to other members.
  */
 import { Code, QuorateError } from '../../base/errors.js';
 import { fullName } from '../../core/model/config-keys.js';
@@ -11,7 +12,7 @@ import type { RequestedChange } from './publish-request.js';
 import { markSecrets, seal } from './seal.js';
 import type { Candidate } from './worker/jobs.js';
 
-/** The keys are positions in the packet. */
+/** Both maps are keyed by the operation's position in the packet. */
 export async function prepareOperations(
   call: Access,
   changes: ReadonlyMap<number, ConfigChange>,
@@ -48,7 +49,7 @@ function admit(call: Access, change: ConfigChange): RequestedChange {
   return markSecrets(call, [typed])[0] ?? typed;
 }
 
-/** A job that is too costly refuses all of its documents. */
+/** If the job exceeds its resource limits, all of its documents are rejected. */
 async function check(call: Access, changes: ReadonlyMap<number, RequestedChange>): Promise<Map<number, QuorateError>> {
   const job = new ContentJob(call);
   const ruled = [...changes].flatMap(([position, { content, ...name }]) =>
@@ -68,18 +69,18 @@ async function check(call: Access, changes: ReadonlyMap<number, RequestedChange>
   }
 }
 
-/** A merge needs the outcome of the operations before it, which are still on their way. */
+/** Bulk writes cannot merge layers: a merge depends on earlier operations that are still in flight. */
 function refusalOfLayers({ machine }: Access, change: ConfigChange): QuorateError | undefined {
   if (machine.rules.mergedAt(change) === 0) return undefined;
   const document = fullName(change);
   return new QuorateError(
     'LAYERS_INVALID',
-    `${document} is or has a layer, and bulk writes do not merge: publish it by itself`,
+    `${document} is a layer or has layers, which bulk writes do not support; publish it separately`,
     { document },
   );
 }
 
-/** What may pass ends the call instead, and the client sends the packet again. */
+/** Rethrows transient errors, which end the stream so that the client resends the packet. */
 function asRefusal(error: unknown): QuorateError {
   if (error instanceof QuorateError && error.reason !== 'OVERLOADED' && error.code !== Code.UNAVAILABLE) return error;
   throw error;

@@ -11,18 +11,18 @@ import type { Access } from '../call/access.js';
 import type { RequestedContent } from './publish-request.js';
 import type { JobDocument, JobInput, JobKind, JobOutput, JobSchema } from './worker/jobs.js';
 
-/** The part of a call that merging and checking need. Background tasks have no call, and supply their own. */
+/** The part of a request that merging and validation need. Background tasks have no request and supply their own. */
 export type Preparer = Pick<Access, 'machine' | 'rights' | 'waitUntil'> & {
   readonly caller: Pick<Access['caller'], 'denialOf'>;
 };
 
-/** Gathers what one job of the content thread needs, up to a limit, and runs it. */
+/** Collects the input for one job of the content worker, enforces its size limit, and runs the job. */
 export class ContentJob {
   bytes = 0;
-  /** An estimate of the merged text, which counts towards the time limit. */
+  /** Estimated size of the merged text, which extends the job's time limit. */
   resultBytes = 0;
   private readonly schemas = new Map<string, JobSchema>();
-  /** The documents that the caller may not read, by name. */
+  /** Names of the documents that the caller may not read. */
   private readonly unreadable = new Set<string>();
 
   constructor(private readonly call: Preparer) {}
@@ -34,7 +34,7 @@ export class ContentJob {
     const isReadable = this.call.rights.allows(need.document('read', namespace, key));
     if (!isReadable) this.unreadable.add(fullName(name));
     const confidential = content.secret || isSecret(content) || !isReadable;
-    // Of a view, the whole buffer would be sent to the thread.
+    // Copy the value: posting a view would send its whole underlying buffer to the worker.
     return {
       name: fullName(name),
       key,
@@ -45,7 +45,7 @@ export class ContentJob {
     };
   }
 
-  /** Undefined: not even its form is checked. */
+  /** Returns the schemas that apply to a document, or undefined if not even its syntax is checked. */
   schemasOf(name: DocumentName): JobSchema[] | undefined {
     const { rules } = this.call.machine;
     if (rules.checkedSince(name) === 0) return undefined;
@@ -56,7 +56,10 @@ export class ContentJob {
     const name = `${namespace}/${pattern}`;
     const known = this.schemas.get(name);
     if (known) return known;
-    const { value } = present(current(this.call.machine, schemaKey(namespace, pattern)), 'a schema has its record');
+    const { value } = present(
+      current(this.call.machine, schemaKey(namespace, pattern)),
+      'every schema has a stored record',
+    );
     this.count(value.length);
     const schema = { name, text: asBuffer(value).toString() };
     this.schemas.set(name, schema);
@@ -70,12 +73,15 @@ export class ContentJob {
     });
   }
 
-  /** The job keeps a confidential document out of its messages, but quotes its schema, which needs the same permission to read. */
+  /**
+   * Redacts schema errors about documents that the caller may not read. The worker omits their content but quotes their
+   * schema, which requires the same read permission.
+   */
   private redacted(error: unknown): unknown {
     if (!(error instanceof QuorateError) || error.reason !== 'SCHEMA_MISMATCH') return error;
     const { document = '', schema = '' } = error.metadata;
     if (!this.unreadable.has(document)) return error;
-    const message = `${document} would no longer fit its schema ${schema}; the details require permission to read it`;
+    const message = `${document} would no longer match its schema ${schema}; details require read permission on the document`;
     return new QuorateError('SCHEMA_MISMATCH', message, { document, schema, path: '' });
   }
 
@@ -84,12 +90,15 @@ export class ContentJob {
     if (this.bytes > limits.contentJobBytes)
       throw new QuorateError(
         'CHECK_TOO_COSTLY',
-        `the documents, layers and schemas that this needs have more than ${limits.contentJobBytes} bytes`,
+        `the documents, layers and schemas needed to validate this request exceed ${limits.contentJobBytes} bytes`,
       );
   }
 }
 
-/** Whether a stored secret fits a schema tells something of it, and enough schemas tell all. */
+/**
+ * Requires permission to read a stored secret before validating it. Each validation result leaks information, and
+ * enough schemas would reveal the whole value.
+ */
 export function checkMayValidate(call: Preparer, { namespace, key }: DocumentName, content: RequestedContent): void {
   const denial = isSecret(content) && call.caller.denialOf([need.document('secrets', namespace, key)]);
   if (denial) throw denial;

@@ -1,4 +1,7 @@
-/** Users' documents and schemas are parsed on a thread of their own, one job at a time: what is slow or huge there holds up no other call. */
+/**
+ * Parses user documents and schemas on a worker thread, one job at a time, so that slow or huge input cannot block
+ * other requests.
+ */
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { QuorateError } from '../../base/errors.js';
@@ -7,7 +10,7 @@ import { packageFile } from '../../base/package.js';
 import { Serial } from '../../base/serial.js';
 import type { Answer, JobInput, JobKind, JobOutput, Question } from './worker/jobs.js';
 
-/** Most members publish a few times a day, and need not keep the thread's memory. */
+/** The thread is stopped when idle to free its memory: most members publish only a few times a day. */
 const idleMs = 120_000;
 
 class ContentWorker {
@@ -17,9 +20,9 @@ class ContentWorker {
   private idle: NodeJS.Timeout | undefined;
 
   /**
-   * @param bytes that the question holds while it waits
-   * @param until after this time, by performance.now(), nobody waits for the answer
-   * @param resultBytes an estimate of the merged text that the job will write and check
+   * @param bytes the memory that the job holds while it is queued
+   * @param until the deadline, by performance.now(), after which nobody waits for the result
+   * @param resultBytes estimated size of the merged text that the job will write and validate
    */
   async run<Kind extends JobKind>(
     kind: Kind,
@@ -56,7 +59,7 @@ class ContentWorker {
       if ((error as NodeJS.ErrnoException).code !== 'ERR_WORKER_OUT_OF_MEMORY') throw error;
       throw new QuorateError(
         'CHECK_TOO_COSTLY',
-        `checking this takes more than ${limits.contentHeapMiB} MiB: publish less at once`,
+        `validation needs more than ${limits.contentHeapMiB} MiB of memory; publish less at once`,
       );
     }
   }
@@ -67,15 +70,15 @@ class ContentWorker {
   }
 }
 
-/** In whole seconds, as the error message states it. */
+/** Rounded down to whole seconds, because the error message reports seconds. */
 function timeoutFor(bytes: number): number {
   const extraMs = 1_000 * Math.floor((limits.contentJobMsPerMiB * bytes) / 2 ** 20 / 1_000);
   return Math.min(limits.contentJobMs + extraMs, limits.contentJobMaxMs);
 }
 
 function overloaded(): QuorateError {
-  return new QuorateError('OVERLOADED', 'too many documents wait to be checked by this member; ask again');
+  return new QuorateError('OVERLOADED', 'too many documents are queued for validation on this member; try again');
 }
 
-/** Its thread starts with the first job. */
+/** The worker thread starts with the first job. */
 export const contentWorker = new ContentWorker();

@@ -17,7 +17,7 @@ export interface HistoryRetentionOptions {
   readonly audit: Pick<Audit, 'note'>;
   readonly log: Log;
   readonly askClocks: AskClocks;
-  /** Undefined: nothing is purged. */
+  /** If undefined, nothing is purged. */
   readonly retentionMs: number | undefined;
 }
 
@@ -39,7 +39,7 @@ export class HistoryRetention {
     return replica.machine.level >= since.stableHistory && performance.now() >= this.dueAt;
   }
 
-  /** Never rejects. Whatever fails is retried in a later round. */
+  /** Never rejects. Failures are retried in a later round. */
   async round(): Promise<void> {
     const { retentionMs } = this.options;
     if (retentionMs === undefined) return;
@@ -51,7 +51,7 @@ export class HistoryRetention {
     this.dueAt = performance.now() + pauseMs;
   }
 
-  /** Returns true if more documents are waiting. */
+  /** Returns true if more documents remain to be purged. */
   private async purgeExpired(retentionMs: number): Promise<boolean> {
     const { replica, askClocks, log } = this.options;
     // A purge cannot be undone, so one wrong clock must not cause it.
@@ -64,7 +64,7 @@ export class HistoryRetention {
       return more;
     } catch (error) {
       if (!(error instanceof QuorateError)) throw error;
-      log.warn({ reason: error.reason }, `could not purge deleted documents; will retry: ${error.message}`);
+      log.warn({ reason: error.reason }, `failed to purge deleted documents; will retry: ${error.message}`);
       return false;
     }
   }

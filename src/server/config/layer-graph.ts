@@ -1,4 +1,4 @@
-/** What builds on what once some changes are published. */
+/** The dependency graph between documents and their layers, as it will be after a set of changes is published. */
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import type { Machine } from '../../core/machine/machine.js';
@@ -7,7 +7,7 @@ import type { RequestedChange } from './publish-request.js';
 
 export class LayerGraph {
   private readonly changes: ReadonlyMap<string, RequestedChange>;
-  /** The changed documents that build on a layer, by its name. */
+  /** The changed documents that depend on each layer, keyed by layer name. */
   private readonly changedDependents = new Map<string, DocumentName[]>();
   private readonly depths = new Map<string, number>();
 
@@ -30,7 +30,10 @@ export class LayerGraph {
     return content?.layers ?? this.rules.layersOf(name) ?? [];
   }
 
-  /** 0 for a document without layers. @throws QuorateError LAYER_CYCLE, LAYERS_INVALID */
+  /**
+   * Returns the layer nesting depth, which is 0 for a document without layers.
+   * @throws QuorateError LAYER_CYCLE, LAYERS_INVALID
+   */
   depthOf(document: DocumentName, trail: readonly string[] = []): number {
     const name = fullName(document);
     if (trail.includes(name)) throw cycle(name, trail.slice(trail.indexOf(name) + 1));
@@ -38,13 +41,13 @@ export class LayerGraph {
       this.depths.get(name) ??
       Math.max(0, ...this.layersOf(document).map((layer) => 1 + this.depthOf(layer, [...trail, name])));
     if (depth > limits.layerDepth)
-      throw invalid(document, `would build on layers of layers more than ${limits.layerDepth} deep`);
+      throw invalid(document, `would have layers nested more than ${limits.layerDepth} deep`);
     this.depths.set(name, depth);
     return depth;
   }
 
   /**
-   * Those that are not changed themselves and must be merged anew.
+   * Returns the unchanged documents that must be merged again because one of their layers changes.
    * @throws QuorateError LAYER_CYCLE, LAYERS_INVALID, TOO_MANY_CHANGES
    */
   derived(): DocumentName[] {
@@ -52,14 +55,14 @@ export class LayerGraph {
     for (const change of changes) {
       this.depthOf(change);
       const [user] = change.content === 'delete' ? this.dependentsOf(change) : [];
-      if (user) throw invalid(change, `is a layer of ${fullName(user)}: take it out there first`);
+      if (user) throw invalid(change, `is a layer of ${fullName(user)}; remove it from that document's layers first`);
     }
     this.checkRoom(changes.flatMap(({ content }) => (content === 'delete' ? [] : (content.layers ?? []))));
     const all = reached(changes, this.dependentsOf);
     if (all.length > limits.changesPerPublish)
       throw new QuorateError(
         'TOO_MANY_CHANGES',
-        `with the documents that build on them these are ${all.length} changes, and ${limits.changesPerPublish} are the most: publish in parts`,
+        `publishing would change ${all.length} documents including dependents; the limit is ${limits.changesPerPublish}, so publish in smaller batches`,
       );
     return all.slice(changes.length);
   }
@@ -69,7 +72,10 @@ export class LayerGraph {
     ...(this.changedDependents.get(fullName(name)) ?? []),
   ];
 
-  /** Who writes back what they have read would freeze every default. */
+  /**
+   * Requires an explicit `part` for a layered document. Writing back the merged value by mistake would turn every
+   * inherited default into an override.
+   */
   private checkPart(change: RequestedChange): void {
     const { content } = change;
     if (content === 'delete') return;
@@ -77,14 +83,14 @@ export class LayerGraph {
     if (content.part === undefined && this.rules.layersOf(change))
       throw new QuorateError(
         'PART_NEEDED',
-        `${document} has layers: publish its own part (--part own), or end the layering (--part whole)`,
+        `${document} has layers; publish its overrides (--part own), or replace the whole document and remove its layers (--part whole)`,
         { document },
       );
     if (content.part === 'own' && this.layersOf(change).length === 0)
-      throw invalid(change, 'has no layers, and so no own part: name its layers');
+      throw invalid(change, 'has no layers to override; specify its layers');
   }
 
-  /** A layer with more dependents could never be published again. */
+  /** Limits the dependents of a layer. With more, a change to the layer could never be published. */
   private checkRoom(layers: readonly DocumentName[]): void {
     for (const layer of reached(layers, (each) => this.layersOf(each)))
       if (reached([layer], this.dependentsOf).length > limits.changesPerPublish)
@@ -92,7 +98,7 @@ export class LayerGraph {
   }
 }
 
-/** The first ones, and then all that they lead to. */
+/** Returns the starting documents followed by all documents reachable from them. */
 function reached(
   first: readonly DocumentName[],
   next: (name: DocumentName) => readonly DocumentName[],
@@ -103,8 +109,10 @@ function reached(
 }
 
 function cycle(document: string, between: readonly string[]): QuorateError {
-  const circle = [...between, document].join(', which builds on ');
-  return new QuorateError('LAYER_CYCLE', `${document} builds on ${circle}: take one of them out`, { document });
+  const circle = [...between, document].join(', which depends on ');
+  return new QuorateError('LAYER_CYCLE', `layer cycle: ${document} depends on ${circle}; remove one of these layers`, {
+    document,
+  });
 }
 
 function invalid(name: DocumentName, problem: string): QuorateError {

@@ -1,9 +1,9 @@
 import type { Replica } from '../../replica/types.js';
 
-/** Returns the wall clock of each member that answers, by name. */
+/** Returns the wall-clock time of each member that responds, keyed by member name. */
 export type AskClocks = () => Promise<ReadonlyMap<string, number>>;
 
-/** The latest time that the clocks of more than half of the voters have reached. Returns undefined if too few answer. */
+/** Returns the latest time that the clocks of a majority of voters have reached, or undefined if too few respond. */
 export async function majorityTime(
   replica: Pick<Replica, 'members'>,
   askClocks: AskClocks,

@@ -1,4 +1,7 @@
-/** Merges layered documents, also those that build on what changes, and holds the results to their schemas. */
+/**
+ * Merges layered documents, including the dependents of changed layers, and validates the results against their
+ * schemas.
+ */
 
 import { hash } from 'node:crypto';
 import { present } from '../../base/assert.js';
@@ -23,11 +26,11 @@ export interface Merged {
 
 export interface Checked {
   readonly changes: readonly RequestedChange[];
-  /** As far as the caller may read them. */
+  /** Merge details, limited to the documents that the caller may read. */
   readonly merged: Merged[];
 }
 
-/** All of the state is read before the first wait, and so at one revision. */
+/** All state is read before the first `await`, and therefore at a single revision. */
 export async function mergeAndCheck(call: Preparer, requested: readonly RequestedChange[]): Promise<Checked> {
   const { machine } = call;
   for (const change of requested) checkRights(call, change);
@@ -43,7 +46,10 @@ export async function mergeAndCheck(call: Preparer, requested: readonly Requeste
   return { changes, merged: merged.filter(({ name }) => !plan.candidates.get(name)?.confidential) };
 }
 
-/** Beyond the right to write it: the result shows what its layers have. */
+/**
+ * Checks the permissions needed besides write. Adding a layer requires reading it, because the result reveals its
+ * content.
+ */
 function checkRights(call: Preparer, change: RequestedChange): void {
   const { content } = change;
   const { rules } = call.machine;
@@ -63,14 +69,14 @@ function derivedChange(machine: Machine, { namespace, key }: DocumentName): Requ
 function stored(machine: Machine, { namespace, key }: DocumentName): ConfigVersion {
   const found = machine.config(namespace, key);
   if (!found)
-    throw new QuorateError('CONFIG_NOT_FOUND', `there is no document ${namespace}/${key} to build on`, {
+    throw new QuorateError('CONFIG_NOT_FOUND', `layer ${namespace}/${key} not found`, {
       namespace,
       key,
     });
   return found;
 }
 
-/** Returns undefined for `patch`. */
+/** Returns the merge rules to use, or undefined for the default, `patch`. */
 function rulesOf(
   machine: Machine,
   { namespace, key }: DocumentName,
@@ -82,13 +88,13 @@ function rulesOf(
   return 'spring';
 }
 
-/** The job for some changes. */
+/** Builds the worker job for a set of changes. */
 class Plan {
   readonly job: ContentJob;
-  /** Each after its layers. */
+  /** In dependency order: each document comes after its layers. */
   readonly candidates = new Map<string, Candidate>();
   private readonly machine: Machine;
-  /** That each candidate has once the changes are published. */
+  /** The version that each candidate will have once the changes are published. */
   private readonly versions = new Map<string, number>();
   private readonly layers = new Map<string, Layer[]>();
 
@@ -102,7 +108,7 @@ class Plan {
   finished(change: RequestedChange, result: MergeResult | undefined): RequestedChange {
     if (!result) return change;
     const { value, own } = result;
-    const { contentType, merge } = present(this.candidates.get(fullName(change)), 'a result has its candidate');
+    const { contentType, merge } = present(this.candidates.get(fullName(change)), 'every result has a candidate');
     const source = { layers: this.layers.get(fullName(change)) ?? [], own, merge };
     return { ...change, content: { value, contentType, sha256: hash('sha256', value), source } };
   }
@@ -120,7 +126,7 @@ class Plan {
     this.versions.set(name, machine.documents.nextVersion(namespace, key));
     this.candidates.set(name, {
       ...job.document(change, content),
-      // An own part that names no type leaves the format of the result as it is.
+      // Overrides without a content type keep the merged document's current format.
       contentType: content.contentType || (isLayered ? (machine.config(namespace, key)?.contentType ?? '') : ''),
       layers: isLayered ? layers.map(fullName) : undefined,
       merge: isLayered ? rulesOf(machine, change, content) : undefined,

@@ -5,7 +5,10 @@ import type { Access } from '../call/access.js';
 import { ContentJob } from './content-job.js';
 import type { Lineage, Origin } from './worker/jobs.js';
 
-/** Found anew from the versions of the layers, so that nothing is stored for it. */
+/**
+ * Returns the layer that each value of a document came from. Recomputed from the layers' versions, so nothing is
+ * stored.
+ */
 export async function originsOf(call: Access, document: ConfigVersion): Promise<Origin[]> {
   const job = new ContentJob(call);
   const known = new Map<string, Lineage>();
@@ -32,6 +35,6 @@ export async function originsOf(call: Access, document: ConfigVersion): Promise<
 function kept({ machine }: Access, { namespace, key, version }: Layer): ConfigVersion {
   const found = machine.configVersion(namespace, key, version);
   if (found) return found;
-  const sentence = `version ${version} of the layer ${namespace}/${key} is not kept any more`;
+  const sentence = `version ${version} of layer ${namespace}/${key} is no longer retained`;
   throw new QuorateError('VERSION_NOT_FOUND', sentence, { namespace, key, version: String(version) });
 }

@@ -1,4 +1,4 @@
-/** Turns requested changes into those that the log stores: merged, checked and encrypted. */
+/** Converts requested changes to the form stored in the Raft log: merged, validated and encrypted. */
 import type { Revision } from '../../base/ids.js';
 import type { Machine } from '../../core/machine/machine.js';
 import { type ConfigChange, withKeptType } from '../../core/model/publication.js';
@@ -11,11 +11,14 @@ export interface Prepared {
   readonly changes: readonly ConfigChange[];
   /** See Publication.preparedAt. */
   readonly preparedAt?: Revision;
-  /** For the response; the log does not store it. */
+  /** Returned in the response only; not stored in the Raft log. */
   readonly merged?: Merged[];
 }
 
-/** Returns false if the change can be logged as it is. If a lagging member gets this wrong, the command is rejected as stale. */
+/**
+ * Returns false if the change can be logged as is. If a lagging member gets this wrong, the command is rejected as
+ * stale.
+ */
 export function needsPreparing(machine: Machine, change: RequestedChange): boolean {
   if (mayBeSecret(machine, change)) return true;
   const { rules } = machine;

@@ -1,6 +1,6 @@
 /**
- * The leader says when the time of a proposal has come, by the wall clocks of most voters. Not by its own: one wrong clock would publish. Nor by the cluster
- * clock, which stands still without writes or a quorum.
+ * The leader decides when a scheduled proposal is due, using the wall clocks of a majority of voters. Its own clock
+ * alone could be wrong and publish early. The cluster clock is unsuitable because it stops without writes or quorum.
  */
 
 import { QuorateError } from '../../base/errors.js';
@@ -26,22 +26,22 @@ export interface ProposalScheduleOptions {
   readonly log: Log;
   readonly askClocks: AskClocks;
   readonly alarms?: Pick<Alarms, 'set'>;
-  /** The simulator replaces the monotonic clock, and the merge, which runs in a thread. */
+  /** The simulator replaces the monotonic clock and the merge function, which normally runs in a worker thread. */
   readonly now?: () => number;
   readonly merge?: typeof mergeAndCheck;
 }
 
 const pauseMs = 250;
-/** While nothing is due; somebody may set the clocks. */
+/** Interval between clock queries while nothing is due, in case the clocks are adjusted. */
 const askEveryMs = 10_000;
 const duePerRound = 100;
-/** Between two attempts at an undo that is blocked. Each costs a merge and a log entry. */
+/** Delay between attempts at a blocked revert. Each attempt costs a merge and a log entry. */
 const retryMs = 2_000;
 
 export class ProposalSchedule {
   private reading = { wallMs: 0, takenAt: Number.NEGATIVE_INFINITY };
   private dueAt = 0;
-  /** When to retry each proposal whose undo is blocked, by id. */
+  /** The retry time of each proposal whose revert is blocked, by proposal ID. */
   private readonly blocked = new Map<number, number>();
   private alarmed = '';
   private readonly boundary: Boundary;
@@ -61,7 +61,7 @@ export class ProposalSchedule {
     return machine.proposals.hasTimed && leadsSinceMs !== undefined;
   }
 
-  /** Never rejects. Whatever fails is retried in a later round. */
+  /** Never rejects. Failures are retried in a later round. */
   async round(): Promise<void> {
     this.dueAt = Number.POSITIVE_INFINITY;
     await this.boundary.round('finding due proposals', async () => {
@@ -91,7 +91,7 @@ export class ProposalSchedule {
     const wallMs = await majorityTime(this.options.replica, this.options.askClocks);
     if (wallMs === undefined) return;
     this.reading = { wallMs, takenAt };
-    // One by one: each may write as much as a publication.
+    // Sequentially, because each proposal may write as much as a full publication.
     for (const id of this.dueIds(wallMs).slice(0, duePerRound)) {
       let isApplied = true;
       await this.boundary.round(`proposal ${id}`, async () => {
@@ -101,7 +101,10 @@ export class ProposalSchedule {
     }
   }
 
-  /** False: it may not have been applied. If the merge was stale, the proposal stays due for the next round. */
+  /**
+   * Submits the command that marks a proposal as due. Returns false if the outcome is unknown. If the merge was stale,
+   * the proposal stays due for the next round.
+   */
   private async announce(id: number, nowMs: number): Promise<boolean> {
     const { replica, merge } = this.options;
     const proposal = replica.machine.proposals.get(id);
@@ -113,7 +116,7 @@ export class ProposalSchedule {
       const remerged = await remerge(replica.machine, proposal, move, deadline, merge);
       command = { kind: 'proposalMove', ...move, id, names: proposal.changes.map(fullName), remerged };
     } catch (error) {
-      // The merge thread is busy.
+      // The content worker is busy; retry in the next round.
       if (error instanceof QuorateError) return true;
       throw error;
     }
@@ -130,17 +133,17 @@ export class ProposalSchedule {
     if (result.kind !== 'configPublish' || !proposal) return;
     const { id, state, why } = proposal;
     if (result.versions.length > 0) {
-      log.info({ proposal: id, state, revision }, `the time of proposal ${id} has come`);
+      log.info({ proposal: id, state, revision }, `applied the scheduled change of proposal ${id}`);
       for (const action of actionsOf(command)) audit.note({ via: 'member' }, action, 'ok', revision);
       return;
     }
     if (state === 'TEMPORARY' && why !== '') this.blocked.set(id, this.now() + retryMs);
     if (state === 'TEMPORARY' && why === before.why) return;
     const level = before.state === 'TEMPORARY' ? 'error' : 'warn';
-    log[level]({ proposal: id, state }, `the time of proposal ${id} has come, but ${why || 'it lacks approvals'}`);
+    log[level]({ proposal: id, state }, `proposal ${id} is due, but ${why || 'it does not have enough approvals'}`);
   }
 
-  /** Anyone who may see the cluster's status sees alarms, so this one names no documents. */
+  /** The alarm names no documents, because anyone who can read the cluster status sees alarms. */
   private updateAlarm(): void {
     const { replica, alarms } = this.options;
     for (const id of this.blocked.keys()) if (!replica.machine.proposals.isOpen(id)) this.blocked.delete(id);
@@ -149,7 +152,7 @@ export class ProposalSchedule {
     const message =
       id === undefined
         ? ''
-        : `the undo of temporary proposal ${id}${others} is overdue: "quorate config proposal ${id}" shows what blocks it`;
+        : `the revert of temporary proposal ${id}${others} is overdue; run "quorate config proposal ${id}" to see what blocks it`;
     if (message === this.alarmed) return;
     this.alarmed = message;
     alarms?.set(

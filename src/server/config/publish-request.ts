@@ -9,13 +9,19 @@ import type { DocumentName } from '../../core/model/config-keys.js';
 import type { ConfigChange, ConfigContent, Publication } from '../../core/model/publication.js';
 
 export interface RequestedContent extends ConfigContent {
-  /** It is sealed after the checks, and no message may quote from it. */
+  /** If true, the value is encrypted after validation, and error messages must not quote it. */
   readonly secret?: boolean | undefined;
-  /** Of a layered document: the value is its own part, or the whole, which ends the layering. */
+  /**
+   * For a layered document: `own` means the value holds its overrides; `whole` replaces the document and removes its
+   * layers.
+   */
   readonly part?: 'own' | 'whole' | undefined;
-  /** With `own`: what it builds on from now on, the lowest first. Undefined: the same as before. */
+  /** With `own`: the new list of layers, lowest first. Undefined keeps the current layers. */
   readonly layers?: readonly DocumentName[] | undefined;
-  /** With `own`: the merge rules from now on. Undefined keeps them, or takes those of the namespace for the first layers. */
+  /**
+   * With `own`: the new merge rules. Undefined keeps the current rules, or uses the namespace's for a newly layered
+   * document.
+   */
   readonly merge?: MergeRules | undefined;
 }
 
@@ -27,7 +33,10 @@ export interface PublishRequest extends Publication {
   readonly changes: readonly RequestedChange[];
 }
 
-/** Turns stored content into a new request. A layered document's own part is merged with its layers as they are now. */
+/**
+ * Converts stored content back to a request. A layered document's overrides will be merged with its layers' current
+ * versions.
+ */
 export function asRequested({ value, contentType, sha256, source }: ConfigContent): RequestedContent {
   if (!source) return { value, contentType, sha256, part: 'whole' };
   const own = Buffer.from(source.own);
@@ -41,16 +50,19 @@ export function asRequested({ value, contentType, sha256, source }: ConfigConten
   };
 }
 
-/** The feature level that merging needs. An older member would merge the dependents of a layer under the wrong rules. */
+/**
+ * Returns the feature level that the merge requires. An older member would merge a layer's dependents under the wrong
+ * rules.
+ */
 export function levelToMerge(changes: readonly RequestedChange[]): number {
   const usesSpring = changes.some(({ content }) => content !== 'delete' && content.merge === 'spring');
   return usesSpring ? since.springMerge : since.layers;
 }
 
-/** What protobuf adds to the texts and bytes of one change in a command, at most. */
+/** Upper bound on the protobuf overhead of one change in a command. */
 const changeOverheadBytes = 160;
 
-/** All of a publication travels and is stored as one command. */
+/** Enforces the command size limit: a publication is replicated and stored as a single command. */
 export function checkSize(changes: readonly ConfigChange[]): void {
   let bytes = limits.commentLength * 3 + limits.labelLength * 3;
   for (const { namespace, key, content } of changes) {
@@ -59,10 +71,12 @@ export function checkSize(changes: readonly ConfigChange[]): void {
     bytes += content.value.length + content.contentType.length * 3;
     if (content.source) bytes += Buffer.byteLength(JSON.stringify(content.source));
   }
-  const advice = changes.at(-1)?.derived ? 'that counts the documents which build on them' : 'publish in parts';
+  const advice = changes.at(-1)?.derived
+    ? 'this includes the documents that depend on the changed layers'
+    : 'publish in smaller batches';
   if (bytes > limits.commandBytes)
     throw new QuorateError(
       'REQUEST_TOO_LARGE',
-      `changes of about ${bytes} bytes in all must have at most ${limits.commandBytes}: ${advice}`,
+      `changes total about ${bytes} bytes; the limit is ${limits.commandBytes} (${advice})`,
     );
 }

@@ -1,6 +1,7 @@
 /**
- * Publishes documents. The member that took the request merges layers, checks schemas and encrypts secrets against its own state. If that state has changed by
- * the time the command is applied, the state machine rejects the command as stale, and the member retries.
+ * Publishes documents. The member that received the request merges layers, validates schemas and encrypts secrets
+ * against its local state. If that state has changed by the time the command is applied, the state machine rejects the
+ * command as stale and the member retries.
  */
 import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -18,7 +19,7 @@ import type { Merged } from './merge-and-check.js';
 import { needsPreparing, type Prepared, prepare } from './prepare.js';
 import { asRequested, levelToMerge, type RequestedChange } from './publish-request.js';
 
-/** A command with the changes as they were requested. */
+/** A command whose changes have not been prepared yet. */
 export type PublishCommand = ConfigPublishCommand | ConfigRollbackCommand | ReleaseBeginCommand | ProposeCommand;
 
 interface Applied {
@@ -28,12 +29,15 @@ interface Applied {
 }
 
 export interface Published extends Applied {
-  /** Includes the documents that build on a changed layer. Empty if the request was a duplicate. */
+  /** Includes the dependents of changed layers. Empty if the request was a duplicate. */
   readonly changes: readonly ConfigChange[];
   readonly merged?: Merged[] | undefined;
 }
 
-/** A command that needs no preparing is queued before this returns, so such writes keep their order on a connection. */
+/**
+ * A command that needs no preparation is queued before this returns, which preserves the order of writes on a
+ * connection.
+ */
 export async function publish<Answer>(
   call: Call<Answer>,
   command: PublishCommand,
@@ -49,7 +53,7 @@ export async function publish<Answer>(
     else {
       // Without the barrier, a schema that was just deleted could reject the request.
       await readBarrier(call);
-      // A duplicate gets the first response, even if it would be rejected by now.
+      // A duplicate request gets the original response, even if it would now be rejected.
       prepared = call.machine.remembers(requestId, call.caller.principal)
         ? { changes: [], preparedAt: call.revision }
         : await prepare(call, changesOf(command, call.machine));
@@ -60,8 +64,9 @@ export async function publish<Answer>(
 }
 
 /**
- * One attempt at a command that was built from the member's state. Resolves to undefined if the command was stale and should be built again.
- * @throws QuorateError if the state machine rejects it; PUBLICATION_STALE after the last attempt
+ * Makes one attempt to apply a command built from local state. Resolves to undefined if the command was stale and
+ * should be rebuilt.
+ * @throws QuorateError if the state machine rejects the command; PUBLICATION_STALE after the last attempt
  */
 export async function tryApply<Answer>(
   call: Call<Answer>,
@@ -86,7 +91,7 @@ function changesOf(command: PublishCommand, machine: Machine): readonly Requeste
 }
 
 function withPrepared(command: PublishCommand, { merged: _, ...publication }: Prepared): PublishCommand {
-  // Preparing can take seconds, and history shows the time of the write.
+  // Take the timestamp now: preparation can take seconds, and history should show the time of the write.
   const publishedAtMs = Date.now();
   if (command.kind !== 'configRollback') return { ...command, ...publication, publishedAtMs };
   const prepared = publication.preparedAt === undefined ? undefined : { ...publication, preconditions: [] };

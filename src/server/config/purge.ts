@@ -9,14 +9,14 @@ import type { OutcomeCallback } from '../../replica/types.js';
 
 export interface PurgeRequest {
   selects(name: DocumentName): boolean;
-  /** Only documents that were deleted by this wall-clock time. Undefined: all. */
+  /** Purge only documents deleted at or before this wall-clock time. Undefined purges all deleted documents. */
   readonly deletedByMs: number | undefined;
-  /** Only count. */
+  /** Count the documents without purging them. */
   readonly dryRun: boolean;
 }
 
 export interface PurgeHost {
-  /** Read again after each wait: installing a snapshot replaces it. */
+  /** Call again after each `await`: installing a Raft snapshot replaces the state machine. */
   machine(): Machine;
   submit(command: ConfigPurgeCommand, done: OutcomeCallback): void;
   isCancelled(): boolean;
@@ -25,7 +25,7 @@ export interface PurgeHost {
 export interface Purged {
   documents: number;
   versions: number;
-  /** It stopped at `limits.purgedDocumentsPerCall`. */
+  /** True if the purge stopped at `limits.purgedDocumentsPerCall`. */
   more: boolean;
 }
 
@@ -34,7 +34,7 @@ interface Found extends DocumentName {
   readonly kept: number;
 }
 
-/** Other work gets a turn after this much time. */
+/** The scan yields to the event loop after this long. */
 const turnMs = 5;
 
 export async function purge(host: PurgeHost, request: PurgeRequest): Promise<Purged> {

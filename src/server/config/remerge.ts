@@ -1,4 +1,4 @@
-/** Merges a proposal's layers again, for the command that publishes or undoes it. */
+/** Merges a proposal's layers again, for the command that publishes or reverts it. */
 import { Code, QuorateError } from '../../base/errors.js';
 import { mayPublish, type ProposalMove } from '../../core/machine/commands/proposal-move.js';
 import { changesToMerge, type Remerged } from '../../core/machine/config/remerging.js';
@@ -9,8 +9,8 @@ import { mergeAndCheck } from './merge-and-check.js';
 import { asRequested } from './publish-request.js';
 
 /**
- * Resolves to undefined if the move needs no merge.
- * @throws QuorateError only where trying again may help, such as OVERLOADED
+ * Resolves to undefined if the state change needs no merge.
+ * @throws QuorateError only for transient errors, such as OVERLOADED
  */
 export async function remerge(
   machine: Machine,
@@ -26,7 +26,8 @@ export async function remerge(
     content: content === 'delete' ? content : asRequested(content),
   }));
   const prepared = { preconditions: [], preparedAt: machine.revision };
-  // The author's permissions were checked when it was proposed. An obstacle is stored for all of the proposal's readers, so it may quote nothing.
+  // The author's permissions were checked when the proposal was created. A merge error is stored and shown to all
+  // readers of the proposal, so it must not quote any content.
   const preparer = { machine, waitUntil, rights: Rights.none, caller: { denialOf: () => undefined } };
   try {
     return { ...prepared, changes: (await merge(preparer, requested)).changes };

@@ -3,7 +3,7 @@ import type { Access } from '../call/access.js';
 import type { StoredContent } from '../secrets/keyring.js';
 
 /**
- * The value of a secret for a caller, by the rights that they have now; undefined: they may not have it.
+ * Decrypts a secret for the caller. Returns undefined if the caller's current permissions do not allow it.
  * @throws QuorateError MASTER_KEY_MISSING, SECRET_DAMAGED
  */
 export function reveal(call: Access, secret: StoredContent): Uint8Array | undefined {
@@ -14,7 +14,10 @@ export function reveal(call: Access, secret: StoredContent): Uint8Array | undefi
   return value;
 }
 
-/** For a stream: tells whether its caller may have more of a namespace's secrets than when it was last asked. */
+/**
+ * Returns a function that reports whether a stream's caller has gained access to more of a namespace's secrets since
+ * the function was last called.
+ */
 export function followGrants(call: Access, namespace: string): () => boolean {
   let { rights } = call;
   return () => {

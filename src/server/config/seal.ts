@@ -1,4 +1,4 @@
-/** The first and the last step of preparing a publication that has secrets. */
+/** The first and last steps of preparing a publication with secrets: marking them and encrypting them. */
 import { present } from '../../base/assert.js';
 import { QuorateError } from '../../base/errors.js';
 import type { SecretKeysCommand } from '../../core/machine/commands/secret-keys.js';
@@ -12,26 +12,33 @@ import type { Access } from '../call/access.js';
 import { type DataKey, newKey } from '../secrets/cipher.js';
 import type { RequestedChange } from './publish-request.js';
 
-/** Not only what this member knows as one: if it lags, the machine's refusal would come when the value is in the log already. */
+/**
+ * Errs on the safe side for any namespace with secrets. A lagging member may not know that a document is a secret, and
+ * the state machine would reject it only after the plaintext was in the Raft log.
+ */
 export function mayBeSecret({ secrets }: Machine, { namespace, content }: RequestedChange): boolean {
   return content !== 'delete' && (content.secret === true || secrets.areUsedIn(namespace));
 }
 
-/** Sets `secret` on what is to be sealed. Its value is in the open for the checks, also that of a rollback, which comes sealed. */
+/**
+ * Sets `secret` on the changes to encrypt. Their values are plaintext for validation, so a rollback's stored value is
+ * decrypted.
+ */
 export function markSecrets(call: Access, changes: readonly RequestedChange[]): RequestedChange[] {
   const marked = changes.map((change) => markSecret(call, change));
   checkNoLayers(call, marked);
   return marked;
 }
 
-/** A merge would copy the secret into a document that is none. */
+/** Secrets cannot be layered: a merge would copy the secret into an unencrypted document. */
 function checkNoLayers({ machine: { rules, secrets }, rights }: Access, changes: readonly RequestedChange[]): void {
   const marked = new Set(changes.filter(({ content }) => content !== 'delete' && content.secret).map(fullName));
   for (const change of changes) {
     const { content } = change;
     if (content === 'delete') continue;
     if (content.secret && (content.part === 'own' || rules.dependentsOf(change).length > 0)) throw noLayer(change);
-    // Adding any other layer is denied later, which must not reveal that it is a secret.
+    // Check only readable layers. An unreadable layer is denied later, and the error must not reveal that it is a
+    // secret.
     const readable = content.layers?.filter((each) => rights.allows(need.document('read', each.namespace, each.key)));
     const layer = readable?.find((each) => marked.has(fullName(each)) || secrets.has(each.namespace, each.key));
     if (layer) throw noLayer(layer);
@@ -39,7 +46,7 @@ function checkNoLayers({ machine: { rules, secrets }, rights }: Access, changes:
 }
 
 function noLayer(secret: DocumentName): QuorateError {
-  const sentence = `${fullName(secret)} cannot both be a secret and be or have a layer: give the secret a document of its own, and name that with "$secret"`;
+  const sentence = `${fullName(secret)} is a secret, so it cannot be a layer or have layers; store the secret in its own document and reference it with "$secret"`;
   return new QuorateError('INVALID_FIELD', sentence, { field: 'secret' });
 }
 
@@ -51,7 +58,7 @@ function markSecret({ machine, keyring }: Access, change: RequestedChange): Requ
   if (looksSealed(value))
     throw new QuorateError(
       'INVALID_FIELD',
-      `the value of ${fullName(change)} is sealed already: publish its plain text`,
+      `the value of ${fullName(change)} is already encrypted; publish the plaintext`,
       {
         field: 'value',
       },
@@ -84,7 +91,7 @@ export function nextDataKey(
   if (!master)
     throw new QuorateError(
       'NO_MASTER_KEY',
-      'secrets need a master key: run "quorate secrets keygen k1", give every member the file, then run "quorate secrets use k1"',
+      'secrets require a master key; run "quorate secrets keygen k1", copy the key file to every member, then run "quorate secrets use k1"',
     );
   const number = (secrets.newestDataKey(namespace)?.number ?? 0) + 1;
   return { kind: 'secretKeys', action: 'add', key: keyring.master(master).wrap({ namespace, number }, newKey()) };

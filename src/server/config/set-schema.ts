@@ -1,4 +1,7 @@
-/** A new schema is checked against all that it covers, and again against what has changed when the machine finds the command stale. */
+/**
+ * Validates a new schema against all the documents that it covers. If the state machine rejects the command as stale,
+ * the documents that changed in the meantime are validated again.
+ */
 
 import { QuorateError } from '../../base/errors.js';
 import { type Revision, revision as revisionOf } from '../../base/ids.js';
@@ -21,11 +24,13 @@ export interface NewSchema extends SchemaName {
 }
 
 interface Covered extends DocumentName, ConfigContent {
-  /** Of what is not for all yet: "release 41207". */
+  /** For content that is not the stable version yet, where it is pending, such as "release 41207". */
   readonly waitsIn?: string;
 }
 
-/** A job is full with either: other calls get their turns between jobs, here and in the thread. */
+/**
+ * A job ends at either limit, so that other requests get a turn between jobs, both on this thread and in the worker.
+ */
 const documentsPerJob = 100;
 const bytesPerJob = 128 * 1024;
 
@@ -36,7 +41,7 @@ export async function setSchema<Answer>(call: Call<Answer>, schema: NewSchema): 
   await readBarrier(call);
   for (let attempt = 1; ; attempt++) {
     const { revision } = call;
-    // A duplicate gets the first response, even if it would be rejected by now.
+    // A duplicate request gets the original response, even if it would now be rejected.
     const checksAll = !fromNowOn && !call.machine.remembers(requestId, call.caller.principal);
     await checkAll(call, schema, checksAll ? coveredContents(call, schema, checkedUpTo) : []);
     if (dryRun) return revision;
@@ -68,11 +73,11 @@ async function checkAll<Answer>(
     .slice(0, limits.misfitsListed)
     .map((each) => (each.length > 300 ? `${each.slice(0, 300)}…` : each));
   if (misfits.length > listed.length) listed.push('and more');
-  const sentence = `not all that ${schema.name} covers fits it; correct that, or say --from-now-on: ${listed.join('; ')}`;
+  const sentence = `existing documents do not match schema ${schema.name}; fix them or use --skip-existing: ${listed.join('; ')}`;
   throw new QuorateError('SCHEMA_MISMATCH', sentence, { schema: schema.name });
 }
 
-/** At least one, which reads the schema. */
+/** Always yields at least one job, so that the schema itself is validated. */
 function* inJobs(call: Access, contents: Iterable<Covered>): Generator<{ job: ContentJob; documents: JobDocument[] }> {
   let job = new ContentJob(call);
   let documents: JobDocument[] = [];
@@ -87,7 +92,10 @@ function* inJobs(call: Access, contents: Iterable<Covered>): Generator<{ job: Co
   yield { job, documents };
 }
 
-/** What is in force or will come into force without another check, and is newer than a revision. Each is read when its turn comes. */
+/**
+ * Lazily yields the covered content changed after a revision that is live, or that can go live without being validated
+ * again.
+ */
 function* coveredContents(call: Access, name: SchemaName, after: Revision): Generator<Covered> {
   yield* coveredDocuments(call, name, after);
   yield* coveredInReleases(call, name, after);
@@ -100,7 +108,7 @@ function* coveredDocuments(call: Access, name: SchemaName, after: Revision): Gen
   if (more)
     throw new QuorateError(
       'CHECK_TOO_COSTLY',
-      `${name.namespace}/${name.pattern} covers more than ${limit} documents: take a longer prefix, or say --from-now-on`,
+      `${name.namespace}/${name.pattern} covers more than ${limit} documents; use a longer prefix or --skip-existing`,
     );
   for (const key of keys) {
     const document = call.machine.lastChange({ key, end: undefined }) > after && parseConfigKey(key);
@@ -118,13 +126,15 @@ function* coveredInReleases(call: Access, { namespace, pattern }: SchemaName, af
   }
 }
 
-/** Of all namespaces: one for a layer has what builds on it. */
+/**
+ * Scans the proposals of all namespaces, because a proposal for a layer includes its dependents in other namespaces.
+ */
 function* coveredInProposals(call: Access, name: SchemaName, after: Revision): Generator<Covered> {
   for (const { id, isOpen, changedAt } of call.machine.proposals.heads()) {
     const proposal = isOpen && changedAt > after && call.machine.proposals.get(id);
     if (!proposal || call.machine.proposals.overtaken(proposal)) continue;
     for (const [position, { namespace, key, base, version }] of proposal.changes.entries()) {
-      // The stored content is out of date. It is merged and checked again when its time comes.
+      // Skip outdated content: it is merged and validated again when the proposal is due.
       if (call.machine.documents.versionForAll(namespace, key) !== (version || base)) continue;
       const content =
         namespace === name.namespace && covers(name.pattern, key) && call.machine.proposals.pending(proposal, position);

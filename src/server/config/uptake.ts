@@ -1,4 +1,4 @@
-/** How far the watches of documents are with what they should have. */
+/** Adoption: which document watches have applied the version that they should have. */
 import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Machine } from '../../core/machine/machine.js';
@@ -12,32 +12,35 @@ import { choose } from './canary/given.js';
 
 export interface UptakeQuery {
   readonly documents: readonly DocumentName[];
-  /** Who acts by this one is current. */
+  /** A watch is current once it has applied this revision. */
   readonly revision: number;
 }
 
 export interface WatchState extends ConsumerState {
   readonly subscription: Subscription<Documents>;
-  /** That it acts by. */
+  /** The revision that the client has applied. */
   readonly revision: number;
 }
 
 type Host = Pick<Replica, 'machine' | 'subscribers' | 'memberName'>;
 
-/** The last revision that may have changed what somebody is given of a document; 0: there never was one. */
+/**
+ * Returns the last revision that may have changed which version of a document any reader is served, or 0 if the
+ * document never existed.
+ */
 export function lastMove(machine: Machine, { namespace, key }: DocumentName): number {
   const movedAt = machine.releases.standing(namespace, key)?.release.movedAt;
   return movedAt ?? machine.configHistory(namespace, key, 0, 1)[0]?.revision ?? 0;
 }
 
-/** Of the watches that this member serves. */
+/** Returns the states of the matching watches on this member. */
 export function watchStates({ machine, subscribers, memberName }: Host, query: UptakeQuery): WatchState[] {
   const { documents } = query;
   const names = new Set(documents.map(fullName));
   const [only] = documents.length === 1 ? documents : [];
   const versionAt = only && versionFinder(machine, only);
   const secrets = new Set(documents.filter(({ namespace, key }) => machine.secrets.has(namespace, key)).map(fullName));
-  // A program's reason may quote the value.
+  // A consumer's rejection reason may quote the secret value.
   const reasonOf = (namespace: string, { key, reason }: HeldBack) =>
     secrets.has(fullName({ namespace, key })) ? '(secret)' : reason;
   const stateOf = (subscription: Subscription<Documents>): WatchState => {
@@ -55,7 +58,7 @@ export function watchStates({ machine, subscribers, memberName }: Host, query: U
       current: hasJudged && !held,
       version: had?.version ?? 0,
       release: had?.release ?? 0,
-      // Until then, what it holds back is an earlier version.
+      // Until the client has processed the revision, any rejection refers to an earlier version.
       refusal: hasJudged && held ? reasonOf(namespace, held) : '',
       tookMs: reports?.tookMs ?? 0,
     };
@@ -68,7 +71,7 @@ export function watchStates({ machine, subscribers, memberName }: Host, query: U
     .map(stateOf);
 }
 
-/** The last change of a document may be long compacted. */
+/** Clamps to the compacted revision, because the document's last change may have been compacted long ago. */
 function currentAt(machine: Machine, { revision }: UptakeQuery): number {
   return Math.max(revision, machine.compactedRevision);
 }
@@ -76,13 +79,13 @@ function currentAt(machine: Machine, { revision }: UptakeQuery): number {
 type Had = Pick<ConfigVersion, 'version' | 'release'>;
 type FindVersion = (consumer: Consumer | undefined) => Had | undefined;
 
-/** Reads each revision once, however many watches are at it. */
+/** Returns a lookup that reads each revision once, however many watches are at that revision. */
 function versionFinder(machine: Machine, { namespace, key }: DocumentName) {
   const known = new Map<number, FindVersion>();
   const read = (revision: Revision): FindVersion => {
     const standing = machine.releases.standing(namespace, key, revision);
     const [newest] = machine.configHistory(namespace, key, 0, 1);
-    // Of a deletion only the history knows.
+    // A deletion is recorded only in the history.
     const plain = newest && newest.revision <= revision ? newest : machine.config(namespace, key, revision);
     if (!standing) return () => plain;
     return (consumer) => (consumer ? choose(standing, consumer) : standing.base);

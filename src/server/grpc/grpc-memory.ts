@@ -3,7 +3,7 @@ import { requestBuffersFull, watchMemoryFull } from '../../base/limit-errors.js'
 import type { ConnectionMemory } from '../../net/grpc/memory.js';
 import type { Budgets } from '../call/budgets.js';
 
-/** Charges the calls of a gRPC connection to the member's budgets. */
+/** Charges a gRPC connection's memory use to the member's budgets. */
 export function grpcMemory({ requests, responses, streams, calls }: Budgets, socket: Socket): ConnectionMemory {
   const account = calls.accountOf(socket);
   return {

@@ -10,7 +10,7 @@ import { type Conversation, GrpcMessageStream, type Running } from '../call/mess
 import { StreamingCall } from '../call/streaming-call.js';
 import { UnaryCall } from '../call/unary-call.js';
 
-/** Where a service binds its handlers. */
+/** The interface through which a service registers its handlers. */
 export interface Handlers {
   unary<Req extends object, ReqOut extends object, Res extends object, ResOut extends object>(
     method: Method<Req, ReqOut, Res, ResOut>,
@@ -28,7 +28,7 @@ export interface Handlers {
   ): void;
 }
 
-/** See Call.ifAllowed. */
+/** Wraps a handler in a permission check. See Call.ifAllowed. */
 export function needing<Req, Res extends object>(
   need: Need,
   onCall: (request: Req, call: UnaryCall<Res>) => void,
@@ -36,7 +36,7 @@ export function needing<Req, Res extends object>(
   return (request, call) => call.ifAllowed(need, () => onCall(request, call));
 }
 
-/** Serves over gRPC. */
+/** Registers handlers on a gRPC server. */
 export class HandlerTable implements Handlers {
   constructor(
     private readonly server: Pick<GrpcServer, 'register'>,
@@ -104,7 +104,7 @@ export class HandlerTable implements Handlers {
   }
 }
 
-/** @param conversation gives undefined: it was refused, and the stream has ended */
+/** @param handler returns undefined if the RPC was rejected and the stream has ended */
 function requestsOf<ReqOut extends object>(
   call: StreamingCall,
   decode: (bytes: Buffer) => ReqOut,

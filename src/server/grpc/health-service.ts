@@ -4,23 +4,24 @@ import { load } from '../../base/load.js';
 import type { GrpcServer } from '../../net/grpc/server.js';
 import { addLater } from './later-services.js';
 
-/** How often the member's state is looked at for the health service. */
+/** Interval at which the health service polls the member's state. */
 const checkEveryMs = 200;
 
-/** What a member can answer. */
+/** The requests that a member can currently serve. */
 export type Serving = 'everything' | 'stale reads' | 'nothing';
 
 /**
- * `grpc.health.v1.Health`. A service is serving while it can do everything. The whole server ('') is also without a leader, as etcd is: clients that
- * check it would else drop all members at once, and lose their serializable reads.
+ * Implements `grpc.health.v1.Health`. A named service is SERVING only while the member is fully available. The server
+ * as a whole ('') stays SERVING without a leader, as in etcd. Otherwise health-checking clients would drop all members
+ * at once and lose serializable reads.
  */
 export class HealthService {
-  /** Undefined: nobody has asked yet. */
+  /** Undefined until the first health request loads the package. */
   private implementation: HealthImplementation | undefined;
   private serving: Serving = 'nothing';
   private timer: NodeJS.Timeout | undefined;
 
-  /** @param look asked now and then; must be cheap */
+  /** @param poll called periodically; must be cheap */
   constructor(
     private readonly services: readonly string[],
     private readonly look: () => Serving,
@@ -47,7 +48,7 @@ export class HealthService {
     this.timer.unref();
   }
 
-  /** Looks at the member's state now and tells those who watch the health service if it changed. */
+  /** Polls the member's state now and notifies health watchers if it has changed. */
   check(): void {
     const serving = this.look();
     if (serving === this.serving) return;

@@ -4,7 +4,7 @@ import type { Image } from '../../storage/store.js';
 import type { Running } from '../call/message-stream.js';
 import type { StreamingCall } from '../call/streaming-call.js';
 
-/** Streams a member's image, chunk by chunk as the caller reads them; the protocol says what the messages are. */
+/** Streams a snapshot of the member's state in chunks, with backpressure. Subclasses encode the protocol's messages. */
 export abstract class ImageSender implements Running {
   private cancelled = false;
   private resume: () => void = () => {};
@@ -13,10 +13,10 @@ export abstract class ImageSender implements Running {
     call.onDrain(() => this.resume());
   }
 
-  /** The image is open. */
+  /** Called once the snapshot is open. */
   protected abstract onOpen(): Promise<void>;
   protected abstract chunkMessage(chunk: Uint8Array): Buffer;
-  /** What follows the last chunk. */
+  /** Returns the messages to send after the last chunk. */
   protected abstract lastMessages(image: Image): Promise<readonly Buffer[]>;
 
   start(): this {
@@ -48,7 +48,10 @@ export abstract class ImageSender implements Running {
     }
   }
 
-  /** A backup must hold what was acknowledged before it. Without a majority it is made all the same: this member may be all that is left. */
+  /**
+   * Waits for a read barrier, so that the backup includes all acknowledged writes. Without quorum the backup is taken
+   * anyway, because this member may be the only one left.
+   */
   private catchUp(): Promise<void> {
     return new Promise((resolve) => {
       const waiting = this.call.readBarrier(this.call.waitAtMost(limits.snapshotBarrierMs), () => resolve());

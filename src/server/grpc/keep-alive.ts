@@ -11,26 +11,29 @@ import type { CallAudit } from '../call/call-audit.js';
 import { mustRejectLease } from '../call/foreign-leases.js';
 import type { Conversation, Input, MessageStream, Running } from '../call/message-stream.js';
 
-/** The messages of an API family. */
+/** An API family's keep-alive message format. */
 export interface KeepAliveMessages<Req> {
-  /** @throws QuorateError when it is none */
+  /** @throws QuorateError if the request has no valid lease ID */
   leaseOf(request: Req): LeaseId;
-  /** The encoded answer. `ttlMs` is 0 for a lease that does not exist, or that the caller may not renew. */
+  /** Encodes the response. `ttlMs` is 0 if the lease does not exist or the caller may not renew it. */
   answer(lease: LeaseId, ttlMs: number, revision: Revision, request: Req): Buffer;
-  /** What ends a stream whose caller may not renew a lease; undefined: it goes on, for its other leases. */
+  /**
+   * The error that ends a stream whose caller may not renew a lease. If undefined, the stream continues for its other
+   * leases.
+   */
   readonly denial?: QuorateError;
 }
 
-/** One keep-alive that is not answered yet. */
+/** A keep-alive request awaiting its response. */
 interface Renewal<Req = unknown> {
   readonly lease: LeaseId;
   readonly request: Req;
   readonly owner: Renewing<Req>;
-  /** Encoded; undefined while the command is under way. */
+  /** The encoded response, or undefined while the command is in flight. */
   answer: Buffer | undefined;
 }
 
-/** Who waits for the answer. */
+/** The stream or request that waits for a renewal. */
 interface Renewing<Req = unknown> {
   readonly principal: Principal;
   onRenewed(renewal: Renewal<Req>, ttlMs: number, revision: Revision): void;
@@ -38,20 +41,21 @@ interface Renewing<Req = unknown> {
 }
 
 /**
- * Puts keep-alives, from whatever streams, into one command: those of one turn of the event loop, and while many come those of a moment. A round through the
- * cluster costs the same for one as for hundreds, and nobody is in a hurry who has a third of a lease's time left.
+ * Batches keep-alives from all streams into one command per event loop turn, or per short interval under load. A Raft
+ * round costs the same for one lease as for hundreds, and the delay is harmless for a lease with a third of its TTL
+ * left.
  */
 export class KeepAliveBatcher {
   private waiting: Renewal[] = [];
-  /** Those that wait here or for their command. */
+  /** Number of renewals that are queued or in flight. */
   private pending = 0;
   private flushedAt = Number.NEGATIVE_INFINITY;
-  /** No client's writes come before them. */
+  /** A priority queue, so that client writes cannot delay renewals. */
   private readonly queue = new CommandQueue(true);
 
   constructor(private readonly replica: Replica) {}
 
-  /** Streams should not add more until one of theirs is answered. */
+  /** While true, a stream should not add another renewal until one of its own completes. */
   get isBacklogged(): boolean {
     return this.pending >= limits.pendingKeepAlives;
   }
@@ -68,7 +72,9 @@ export class KeepAliveBatcher {
     if (this.waiting.length === limits.keepAlivesPerCommand) this.flush();
   }
 
-  /** For a call that renews one lease. Resolves with false if there is none, or the caller may not. */
+  /**
+   * Renews one lease for a unary request. Resolves to false if the lease does not exist or the caller may not renew it.
+   */
   renew(lease: LeaseId, principal: Principal): Promise<boolean> {
     return new Promise((resolve, fail) => {
       const owner: Renewing = { principal, onRenewed: (_renewal, ttlMs) => resolve(ttlMs > 0), fail };
@@ -92,7 +98,7 @@ export class KeepAliveBatcher {
       this.replica.machine.level >= since.users && batch.some(({ owner }) => owner.principal !== ANONYMOUS);
     const principals = isNamed ? batch.map(({ owner }) => owner.principal) : undefined;
     const deadline = performance.now() + limits.keepAliveDeadlineMs;
-    // Not cancelled when a stream closes: the others of the batch wait too.
+    // Not canceled when a stream closes, because other streams share the batch.
     const onOutcome: OutcomeCallback = (error, outcome) => {
       this.pending -= batch.length;
       if (outcome?.result.kind === 'leaseKeepAlive') this.answer(batch, outcome, outcome.result.ttlsMs);
@@ -106,13 +112,13 @@ export class KeepAliveBatcher {
   }
 }
 
-/** One KeepAlive stream: answers come in the order of the requests, whatever batches they went in. */
+/** One KeepAlive stream. Responses are sent in request order, regardless of batching. */
 export class KeepAliveConversation<Req> implements Conversation<Req>, Renewing<Req> {
   private unanswered: Renewal<Req>[] = [];
   private halfClosed = false;
   private over = false;
   private paused = false;
-  /** The caller reads its answers. */
+  /** False while the client is not reading responses (backpressure). */
   private room = true;
 
   constructor(
@@ -120,7 +126,7 @@ export class KeepAliveConversation<Req> implements Conversation<Req>, Renewing<R
     private readonly batcher: KeepAliveBatcher,
     private readonly call: MessageStream &
       Input & { readonly caller: { readonly principal: Principal; readonly audit?: CallAudit | undefined } },
-    /** Runs for as long as the conversation. */
+    /** A task that is canceled when the stream ends. */
     private readonly companion?: Running,
   ) {
     call.onDrain(() => {
@@ -154,7 +160,7 @@ export class KeepAliveConversation<Req> implements Conversation<Req>, Renewing<R
     this.flush();
   }
 
-  /** Sends the answers that are due. */
+  /** Sends the responses that are ready, in order. */
   private flush(): void {
     if (this.over) return;
     let sent = 0;
@@ -184,7 +190,7 @@ export class KeepAliveConversation<Req> implements Conversation<Req>, Renewing<R
     this.call.end(error);
   }
 
-  /** Reads no further while too much is unanswered, or the answers are not read. */
+  /** Backpressure: pauses input while too many renewals are pending or the client is not reading responses. */
   private holdInput(): void {
     const hold = !this.room || this.unanswered.length >= (this.batcher.isBacklogged ? 1 : limits.keepAlivesPerStream);
     if (hold === this.paused) return;
@@ -195,7 +201,7 @@ export class KeepAliveConversation<Req> implements Conversation<Req>, Renewing<R
 }
 
 function refusal(outcome: Outcome | undefined): QuorateError {
-  const result = present(outcome, 'either an error or an outcome').result;
-  assert(result.kind === 'error', `a keep-alive has no ${result.kind} result`);
+  const result = present(outcome, 'a command has either an error or an outcome').result;
+  assert(result.kind === 'error', `unexpected ${result.kind} result for a keep-alive command`);
   return new QuorateError(result.reason, result.message, result.metadata);
 }

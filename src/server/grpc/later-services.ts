@@ -1,12 +1,12 @@
-/** Services that packages of gRPC bring, such as health. The packages are loaded when somebody calls: most members are never asked. */
+/** Lazily loads services provided by gRPC packages, such as health. Most members never receive a request for them. */
 import { assert } from '../../base/assert.js';
 import { type LibraryMethod, LibraryServices } from '../../net/grpc/library-services.js';
 import type { GrpcServer } from '../../net/grpc/server.js';
 
 /**
- * Registers the methods of a package.
- * @param methods kind of each by its path
- * @param add loads the package and adds its services; called once, with the first call
+ * Registers a package's methods without loading the package.
+ * @param methods the kind of each method, by path
+ * @param add loads the package and adds its services; called once, on the first request
  */
 export function addLater(
   server: GrpcServer,

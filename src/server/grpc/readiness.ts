@@ -1,16 +1,21 @@
 import { type Calls, differsError } from '../call/calls.js';
 import type { Serving } from './health-service.js';
 
-/** Whether this member should get requests, as its health endpoints report it. */
+/** Determines whether this member should receive requests, for its health endpoints. */
 export class Readiness {
-  /** Stale reads count only after the first leader, because scripts use health to wait for a member's start. */
+  /**
+   * Stale reads count as healthy only after the member has seen a leader, because scripts poll health to wait for
+   * startup.
+   */
   private wasReady = false;
 
   constructor(private readonly calls: Calls) {}
 
   readonly isReady = (): boolean => this.hasUsableState && this.calls.replica.status().leader !== undefined;
 
-  /** Called periodically. Also ends the streams of a member that has diverged, so that their clients move to another. */
+  /**
+   * Called periodically. Also ends the streams of a diverged member, so that their clients fail over to another member.
+   */
   readonly poll = (): Serving => {
     if (this.calls.replica.differsFromMajority) this.calls.stopStreams(differsError());
     const isReady = this.isReady();

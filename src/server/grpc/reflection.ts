@@ -1,4 +1,4 @@
-/** Server reflection (v1 and v1alpha): generic tools such as grpcurl learn the API from the running member. */
+/** gRPC server reflection (v1 and v1alpha), which lets tools such as grpcurl discover the API. */
 
 import path from 'node:path';
 import { load } from '../../base/load.js';
@@ -12,7 +12,7 @@ import { Reader } from '../../wire/proto/reader.js';
 import { type Message, protoDirectory, Schema } from '../../wire/proto/schema.js';
 
 const healthFile = 'grpc/health/v1/health.proto';
-/** What callers may know of, with all that it imports; the proto files of the inside stay inside. */
+/** The proto files exposed through reflection, along with their imports. Internal proto files are excluded. */
 export const publicFiles = [
   'quorate/v1/config.proto',
   'quorate/v1/registry.proto',
@@ -27,7 +27,7 @@ export const publicFiles = [
   'etcd/rpc.proto',
   'etcd/lock.proto',
   'etcd/election.proto',
-  // What errors carry.
+  // The error details type.
   'google/rpc/status.proto',
   healthFile,
   'grpc/reflection/v1/reflection.proto',
@@ -48,14 +48,14 @@ type Answer =
   | { readonly listServicesResponse: { readonly service: readonly { readonly name: string }[] } }
   | { readonly errorResponse: { readonly errorCode: number; readonly errorMessage: string } };
 
-/** Made when somebody asks: most members are never asked. */
+/** Created on first use: most members never receive a reflection request. */
 class Reflection {
   readonly request: Message<Question, Question>;
   readonly response: Message<Answer & { readonly originalRequest: Question }, object>;
   private readonly set = new DescriptorSet(publicFiles, pathOf);
 
   constructor() {
-    // Both versions say the same.
+    // v1 and v1alpha have identical messages.
     const schema = new Schema({ definitions, reader: Reader, zero: 0 });
     this.request = schema.message('grpc.reflection.v1.ServerReflectionRequest');
     this.response = schema.message('grpc.reflection.v1.ServerReflectionResponse');
@@ -73,7 +73,7 @@ class Reflection {
         `extension ${fileContainingExtension.extensionNumber} of ${fileContainingExtension.containingType}`,
       );
     if (allExtensionNumbersOfType === undefined)
-      return { errorResponse: { errorCode: INVALID_ARGUMENT, errorMessage: 'the request asks for nothing' } };
+      return { errorResponse: { errorCode: INVALID_ARGUMENT, errorMessage: 'the reflection request is empty' } };
     return this.set.isMessage(allExtensionNumbersOfType)
       ? { allExtensionNumbersResponse: { baseTypeName: allExtensionNumbersOfType } }
       : notFound(`message ${allExtensionNumbersOfType}`);
@@ -86,10 +86,10 @@ class Reflection {
 }
 
 function notFound(what: string): Answer {
-  return { errorResponse: { errorCode: NOT_FOUND, errorMessage: `there is no ${what}` } };
+  return { errorResponse: { errorCode: NOT_FOUND, errorMessage: `${what} not found` } };
 }
 
-/** Where a file is that others import under this name. */
+/** Resolves a proto import name to a file path. */
 export function pathOf(name: string): string {
   if (name !== healthFile) return path.join(protoDirectory, name);
   return (load('grpc-health-check') as typeof import('grpc-health-check')).protoPath;
@@ -98,7 +98,8 @@ export function pathOf(name: string): string {
 export function addReflection(server: GrpcServer): void {
   let made: Reflection | undefined;
   const onCall = (call: StreamCall): Requests => {
-    // A short question gets a long answer, so the next one waits until the caller has read that.
+    // Backpressure: a small request gets a large response, so the next request is read only after the client has read
+    // it.
     call.onSent(() => {
       if (call.waitingBytes === 0) call.resume();
     });

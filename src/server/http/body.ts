@@ -3,10 +3,13 @@ import type { BufferBudget } from '../../base/buffer-budget.js';
 import { ByteQueue } from '../../base/byte-queue.js';
 import { limits } from '../../base/limits.js';
 
-/** 'no room': see requestBuffersFull(). */
+/** For 'no room', see requestBuffersFull(). */
 export type BodyProblem = 'too large' | 'too slow' | 'no room';
 
-/** Smaller chunks are joined: each costs an object, and a caller can send one byte at a time. Larger ones are kept without a copy. */
+/**
+ * Chunks smaller than this are coalesced, because each costs an object and a client can send one byte at a time. Larger
+ * chunks are kept without copying.
+ */
 const minPartBytes = 8 * 1024;
 
 /** Reads a whole request body and calls `done` with it, or with the problem. `done` is not called if the caller disconnects first. */
@@ -37,7 +40,7 @@ export function readBody(
   };
   const fail = (problem: BodyProblem): void => {
     leave();
-    // What is left of it is read and thrown away, so that the caller gets to reading the answer.
+    // Discard the rest of the body, so that the client can finish sending and read the response.
     request.resume();
     done(problem, Buffer.alloc(0));
   };

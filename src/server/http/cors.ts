@@ -3,7 +3,7 @@ import { targetOf } from './target.js';
 
 const preflightSeconds = 600;
 
-/** Which web pages of other sites may call which paths, and read the answers. Never with cookies. */
+/** The CORS policy: which origins may call which paths and read the responses. Credentials are never allowed. */
 export class Cors {
   private readonly prefixesOfOrigins = new Map<string, readonly string[]>();
 
@@ -17,7 +17,7 @@ export class Cors {
   }
 }
 
-/** Lets the page of a request that is allowed read the answer. */
+/** Sets the CORS headers that let an allowed origin read the response. */
 export function shareAnswer({ headers }: IncomingMessage, response: ServerResponse): void {
   response.setHeader('access-control-allow-origin', headers.origin ?? '').setHeader('vary', 'origin');
 }

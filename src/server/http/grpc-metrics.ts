@@ -1,4 +1,4 @@
-/** Calls, under the names and labels that gRPC servers in Go have for them. */
+/** gRPC call metrics, with the same names and labels as Go gRPC servers. */
 import type { CallCounts, MethodCounts } from '../call/call-counts.js';
 import type { Labels, MetricsPage } from './metrics-page.js';
 
@@ -11,15 +11,19 @@ const codeNames = [
 export function addGrpcCalls(page: MetricsPage, counts: CallCounts): void {
   const methods = counts.used();
   const started = methods.map((each) => [labelsOf(each), each.started] as const);
-  page.counter('grpc_server_started_total', 'Calls that have begun.', started);
-  // Also the zeros: rate() does not see the step with which a series begins.
+  page.counter('grpc_server_started_total', 'Total number of RPCs started on the server.', started);
+  // Export zero counts too: rate() misses the first increment of a series that does not exist yet.
   const ended = methods.flatMap((each) =>
     codeNames.map((grpc_code, code) => [{ grpc_code, ...labelsOf(each) }, each.ended[code] ?? 0] as const),
   );
-  page.counter('grpc_server_handled_total', 'Calls that have ended, by their code.', ended);
+  page.counter('grpc_server_handled_total', 'Total number of RPCs completed on the server, by status code.', ended);
   if (!counts.areTimed) return;
   const times = methods.flatMap((each) => (each.times ? [[labelsOf(each), each.times] as const] : []));
-  page.histogram('grpc_server_handling_seconds', 'How long calls took, from the request to the status.', times);
+  page.histogram(
+    'grpc_server_handling_seconds',
+    'RPC latency in seconds, from receiving the request to sending the status.',
+    times,
+  );
 }
 
 function labelsOf({ method: { path, requestStream, responseStream } }: MethodCounts): Labels {

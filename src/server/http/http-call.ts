@@ -19,24 +19,26 @@ export interface HttpAnswer {
   readonly body?: string | Uint8Array | readonly Uint8Array[];
 }
 
-/** Turns a failure into a protocol's response. */
+/** Converts a failure to a protocol's error response. */
 export type FailureAnswer = (failure: Failure) => HttpAnswer;
 
-/** What differs between the protocols over HTTP/1.1. */
+/** The behavior that differs between HTTP/1.1 protocols. */
 export interface HttpDialect {
   readonly failureAnswer: FailureAnswer;
-  /** The longest wait for the cluster. */
+  /** Maximum time to wait for the cluster. */
   readonly waitMs?: number;
-  /** A token in one of the protocol's own places. It takes precedence over the Authorization header. */
+  /**
+   * Extracts a token from a protocol-specific header or parameter. It takes precedence over the Authorization header.
+   */
   tokenOf?(request: IncomingMessage, query: URLSearchParams): string | undefined;
-  /** A 401 does not ask for a password. */
+  /** If true, 401 responses have no WWW-Authenticate challenge. */
   readonly omitsChallenge?: boolean;
 }
 
-/** A call over HTTP/1.1 that is answered with a status, headers and a body. */
+/** An HTTP/1.1 request whose response has a status, headers and a body. */
 export class HttpCall extends Call<HttpAnswer> {
   readonly query: URLSearchParams;
-  /** Runs after the response was handed over. */
+  /** Called after the response has been passed to Node. */
   onSent: ((status: number) => void) | undefined;
 
   constructor(
@@ -44,7 +46,7 @@ export class HttpCall extends Call<HttpAnswer> {
     readonly request: IncomingMessage,
     private readonly response: ServerResponse,
     path: string,
-    /** The parameters in the path. */
+    /** The path parameters. */
     readonly values: Values,
     private readonly dialect: HttpDialect,
   ) {
@@ -54,14 +56,17 @@ export class HttpCall extends Call<HttpAnswer> {
     this.query = query;
   }
 
-  /** Like serve, once the body has arrived. @param tooLarge the error for a body of more than `maxBytes` */
+  /**
+   * Like `serve`, but first reads the request body.
+   * @param tooLarge creates the error for a body larger than `maxBytes`
+   */
   serveWithBody(maxBytes: number, tooLarge: () => QuorateError, handler: (body: Buffer) => void): void {
     const { requests } = this.calls.budgets;
     const onBody: Parameters<typeof readBody>[2] = (problem, body) => {
       if (problem === undefined) this.serve(() => handler(body));
       else if (problem === 'too large') this.fail(tooLarge());
       else if (problem === 'no room') this.fail(requestBuffersFull(requests.maxBytes));
-      else this.fail(new QuorateError('DEADLINE_EXCEEDED', 'the request did not arrive in time'));
+      else this.fail(new QuorateError('DEADLINE_EXCEEDED', 'timed out reading the request body'));
     };
     readBody(this.request, requests, onBody, maxBytes);
   }
@@ -75,7 +80,7 @@ export class HttpCall extends Call<HttpAnswer> {
     if (response.headersSent || response.destroyed) return;
     chargeResponse(this.calls.budgets.responses, response, length, shared);
     response.writeHead(status, headersOf(status, headers, length));
-    // In one call, so that head and body leave together.
+    // A single end() call sends the headers and the body together.
     if (typeof body === 'string') response.end(offHeap(body));
     else if (body instanceof Uint8Array) response.end(body);
     else {
@@ -87,7 +92,7 @@ export class HttpCall extends Call<HttpAnswer> {
 
   protected sendFailure(failure: Failure): void {
     const answer = this.dialect.failureAnswer(failure);
-    // Some clients show their password only when they are asked for it (RFC 9110 §11.6.1).
+    // Some clients send their password only after a challenge (RFC 9110 §11.6.1).
     const asked = answer.status === 401 &&
       !this.dialect.omitsChallenge && { 'www-authenticate': 'Basic realm="quorate", charset="UTF-8"' };
     this.send({ ...answer, headers: { ...answer.headers, ...asked } });
@@ -103,7 +108,7 @@ function headersOf(status: number, headers: HttpAnswer['headers'], length: numbe
   return status === 304 ? { ...headers } : { ...headers, 'content-length': length };
 }
 
-/** Binds handlers of one protocol to paths over HTTP/1.1. */
+/** Registers one protocol's handlers on HTTP/1.1 paths. */
 export class HttpHandlers {
   constructor(
     private readonly side: HttpSide,
@@ -111,7 +116,7 @@ export class HttpHandlers {
     private readonly failureAnswer: FailureAnswer,
   ) {}
 
-  /** Reads: HEAD asks for the same without its body. */
+  /** Registers a read handler, by default for both GET and HEAD. */
   get(path: string, onCall: (call: HttpCall) => void, methods: readonly ('GET' | 'HEAD')[] = ['GET', 'HEAD']): void {
     for (const method of methods)
       this.side.route(method, path, (request, response, values) => {

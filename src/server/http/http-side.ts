@@ -14,16 +14,21 @@ import { upgradingIf } from './upgrades.js';
 
 export type HttpMethod = 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE' | 'PATCH' | 'OPTIONS';
 /**
- * An exception, or a rejection of the promise that it returns, fails the request with status 500.
- * @param values what the path says, where it has values (Routes)
+ * An exception or a rejected promise fails the request with status 500.
+ * @param values the path parameters (see Routes)
  */
 export type HttpHandler = (request: IncomingMessage, response: ServerResponse, values: Values) => unknown;
-/** Takes over the connection. @param head what was read behind the request */
+/**
+ * Takes over the connection.
+ * @param head bytes already read after the request headers
+ */
 type WebSocketHandler = (request: IncomingMessage, head: Buffer) => Promise<void>;
 
 const tcpKeepAliveMs = 30_000;
 
-/** The HTTP/1.1 side of the client port: paths and what answers there. It gets its connections from the port and binds nothing itself. */
+/**
+ * The HTTP/1.1 server of the client port, with its routes. It does not listen itself; the port passes it connections.
+ */
 export class HttpSide {
   readonly cors = new Cors();
   private readonly server: Server;
@@ -33,25 +38,26 @@ export class HttpSide {
   private readonly connections = new WeakMap<Socket, SerialConnection>();
   private readonly queues = new WeakMap<Socket, RequestQueue>();
   private closing = false;
-  /** By prefix, what adds routes that are not there yet. */
+  /** Loaders of routes that are not registered yet, by path prefix. */
   private readonly later = new Map<string, () => Promise<void>>();
 
   constructor(
     readonly guard: PageGuard,
     private readonly calls: Pick<Calls, 'budgets' | 'requests'>,
   ) {
-    // A request that streams, such as a watch, ends when its caller wants: who reads a whole body has a bound of its own.
+    // No request timeout: a streaming request, such as a watch, lasts as long as the client wants. readBody has its own
+    // timeout.
     const options = { headersTimeout: limits.httpHeadMs, requestTimeout: 0, keepAliveTimeout: limits.httpIdleMs };
     this.server = createServer({ ...options, IncomingMessage: upgradingIf((request) => this.takesUpgrade(request)) });
     this.server.on('request', (request, response) => this.queues.get(request.socket)?.add(request, response));
     this.server.on('upgrade', (request, socket, head) => {
       if (!calls.requests.guard('a WebSocket upgrade', () => this.onUpgrade(request, head))) socket.destroy();
     });
-    // Starts what enforces headersTimeout, and what knows the connections that are idle: node does so when a server begins to listen.
+    // Node starts enforcing headersTimeout and tracking idle connections on the 'listening' event.
     this.server.emit('listening');
   }
 
-  /** @param path without a query; see Routes */
+  /** @param path a path pattern without a query string; see Routes */
   route(method: HttpMethod, path: string, handler: HttpHandler): void {
     this.routes.add(method, path, handler);
   }
@@ -60,12 +66,15 @@ export class HttpSide {
     this.webSockets.set(path, handler);
   }
 
-  /** Sets the answer to paths below a prefix that have no route. */
+  /** Sets the response for paths under a prefix that match no route. */
   routeUnknown(prefix: string, answer: (response: ServerResponse) => void): void {
     this.unknown.set(prefix, answer);
   }
 
-  /** Has the routes below a prefix added with the first request for one of them: a member that gets none does not load them. */
+  /**
+   * Registers the routes under a prefix lazily, on the first request, so that a member does not load code that it never
+   * uses.
+   */
   routeLater(prefix: string, add: () => Promise<void>): void {
     let added: Promise<void> | undefined;
     this.later.set(prefix, () => {
@@ -74,7 +83,7 @@ export class HttpSide {
     });
   }
 
-  /** Serves a connection from the first byte that was not read yet. */
+  /** Serves a connection, starting at its first unread byte. */
   accept(socket: Socket, slot: Slot): void {
     this.connections.set(socket, new SerialConnection(slot, () => void socket.destroy()));
     const queue = new RequestQueue(this.calls.budgets.calls.accountOf(socket), (request, response) =>
@@ -82,18 +91,18 @@ export class HttpSide {
     );
     this.queues.set(socket, queue);
     socket.once('close', () => queue.clear());
-    // The only sign that the caller of a quiet stream is gone without a word.
+    // TCP keep-alive is the only way to detect that the client of an idle stream has vanished.
     socket.setKeepAlive(true, tcpKeepAliveMs);
     this.server.emit('connection', socket);
   }
 
-  /** Cuts connections without a request; the others end with their answer. */
+  /** Closes idle connections. The others close after their current response. */
   close(): void {
     this.closing = true;
     this.server.close();
   }
 
-  /** The error boundary of a request. */
+  /** Runs a request's handler inside the fault boundary. */
   private attempt(response: ServerResponse, handle: () => unknown): void {
     const fail = (thrown: unknown): void => {
       this.calls.requests.report('an HTTP request', thrown);
@@ -128,7 +137,7 @@ export class HttpSide {
     return this.dispatch(request, response);
   }
 
-  /** One that is not taken is answered, or refused, as an ordinary request. */
+  /** An upgrade that is not accepted is handled as an ordinary request. */
   private takesUpgrade(request: IncomingMessage): boolean {
     return (
       request.headers.upgrade?.toLowerCase() === 'websocket' &&
@@ -139,7 +148,7 @@ export class HttpSide {
 
   private onUpgrade(request: IncomingMessage, head: Buffer): void {
     const { socket } = request;
-    // Node no longer listens; unheard, the event would end the process.
+    // Node removes its error listener on upgrade, and an unhandled 'error' event would crash the process.
     socket.on('error', () => {});
     const refuse = () => socket.end('HTTP/1.1 503 Service Unavailable\r\n\r\n', () => socket.destroy());
     if (this.connections.get(socket)?.begin() === false) refuse();
@@ -152,7 +161,12 @@ export class HttpSide {
       if (!path.startsWith(prefix)) continue;
       return add().then(
         () => this.dispatch(request, response),
-        () => sendText(response, 503, 'this member cannot load its own files, as after an update: restart it\n'),
+        () =>
+          sendText(
+            response,
+            503,
+            'this member cannot load its own program files, possibly because they were updated; restart it\n',
+          ),
       );
     }
     const found = this.routes.find(request.method ?? '', path);

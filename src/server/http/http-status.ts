@@ -1,4 +1,4 @@
-/** HTTP statuses by gRPC code, from OK on. */
+/** HTTP status codes, indexed by gRPC status code. */
 const statuses = [200, 408, 500, 400, 504, 404, 409, 403, 429, 412, 409, 400, 501, 500, 503, 500, 401];
 
 export function httpStatusOf(code: number): number {

@@ -4,7 +4,7 @@ import { TLSSocket } from 'node:tls';
 import type { Metadata, OverListener, ServerCall } from '../../net/grpc/call.js';
 import { headBytesOf } from './request-queue.js';
 
-/** Who sent a request over HTTP/1.1, as calls see their callers. */
+/** Adapts an HTTP/1.1 request to the ServerCall interface. */
 export class HttpTransport implements ServerCall {
   readonly metadata: Metadata;
   readonly deadline: number = Number.POSITIVE_INFINITY;

@@ -16,25 +16,25 @@ export class MetricsPage {
     this.sample(name, labels, value);
   }
 
-  /** One of each set of labels, which may be none. */
+  /** Adds a gauge with one sample per label set. The list may be empty. */
   gauges(name: string, help: string, values: readonly (readonly [Labels, number])[]): void {
     this.head(name, help, 'gauge');
     for (const [labels, value] of values) this.sample(name, labels, value);
   }
 
-  /** For a gauge whose name, which others chose, is that of a counter. */
+  /** For a gauge whose name, kept for compatibility with another system, looks like a counter's. */
   untyped(name: string, help: string, value: number): void {
     this.head(name, help, 'untyped');
     this.sample(name, {}, value);
   }
 
-  /** @param name ends with _total */
+  /** @param name must end with _total */
   counter(name: string, help: string, values: readonly (readonly [Labels, number])[]): void {
     this.head(name, help, 'counter');
     for (const [labels, value] of values) this.sample(name, labels, value);
   }
 
-  /** @param name in seconds */
+  /** @param name the metric name; values are exported in seconds */
   histogram(name: string, help: string, histograms: readonly (readonly [Labels, Histogram])[]): void {
     this.head(name, help, 'histogram');
     for (const [labels, histogram] of histograms) {
@@ -66,7 +66,7 @@ export class MetricsPage {
   }
 }
 
-/** To the microsecond. */
+/** Converts milliseconds to seconds, rounded to the microsecond. */
 export function seconds(ms: number): number {
   return Math.round(ms * 1_000) / 1e6;
 }

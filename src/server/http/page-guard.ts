@@ -1,6 +1,7 @@
 /**
- * Keeps out web pages that are none of ours. A browser sends what a page tells it to, also to addresses that only its own machine can reach: so a page from
- * anywhere could write to a cluster (cross-site request forgery), or read one on loopback under a name of its own that it points there (DNS rebinding).
+ * The origin check, which blocks requests from foreign web pages. A browser lets any page send requests, even to
+ * addresses that only its own host can reach. Without this check a page could write to a cluster (cross-site request
+ * forgery), or read from one on loopback by pointing its own domain there (DNS rebinding).
  */
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
@@ -8,19 +9,22 @@ import { type Target, targetOf } from './target.js';
 
 type Asked = Pick<IncomingMessage, 'url' | 'method' | 'headers'>;
 
-/** Nobody can have such a name in the public DNS, so no page can point it anywhere: one without a dot, RFC 6761 §6.3, and what containers call their host. */
+/**
+ * Host names that nobody can register in public DNS, so they cannot be used for DNS rebinding: single-label names,
+ * `.localhost` (RFC 6761 §6.3), and `.internal`, which containers use for their host.
+ */
 const unownable = /^[^.]+$|\.localhost$|\.internal$/;
 
 export class PageGuard {
   private readonly ownName: string;
   private readonly known: ReadonlySet<string>;
-  /** Nearly all requests name the same one. */
+  /** One-entry cache: nearly all requests have the same Host header. */
   private lastOwnHost: string | undefined;
 
   /**
-   * @param address of the member, "host:port"
-   * @param hosts other names under which it is reached, and whose pages may call it
-   * @param onLoopback whether only this machine can connect to the member
+   * @param address the member's address, "host:port"
+   * @param hosts other host names of the member; pages served from them may call it
+   * @param onLoopback returns true if the member listens only on a loopback address
    */
   constructor(
     address: string,
@@ -32,19 +36,23 @@ export class PageGuard {
   }
 
   /**
-   * Why a request is not answered, for whoever wrote the page; undefined: it may come in. Programs say nothing of what is looked at but the host.
-   * @param isShared CORS allows it
+   * Returns why a request is rejected, or undefined if it is allowed. Of the headers checked, non-browser clients send
+   * only Host.
+   * @param isCorsAllowed whether the CORS policy allows the request
    */
   refusalOf(request: Asked, isShared = false): string | undefined {
     const target = targetOf(request);
     if (target.host !== undefined && this.onLoopback() && !this.isOwn(target.host))
-      return `this member listens on a loopback address and does not know the host name "${nameOf(target.host)}": if it is reached under that name, add it to http.hosts in cluster.yml`;
+      return `host name "${nameOf(target.host)}" is not allowed on a member that listens on a loopback address; to allow it, add it to http.hosts in cluster.yml`;
     if (!isShared && this.isForeign(request, target))
-      return `a web page of another site (${request.headers.origin ?? 'unknown'}) may not use this cluster: if this one may, add its host to http.hosts in cluster.yml, or for etcd's API alone its origin to etcd.origins`;
+      return `cross-origin request from ${request.headers.origin ?? 'an unknown origin'} is not allowed; to allow it, add its host to http.hosts in cluster.yml, or add its origin to etcd.origins for the etcd API only`;
     return undefined;
   }
 
-  /** Of a request that was let in: a link on a page of another site has led to it. Without `Sec-Fetch-Site` so may an image or a frame there. */
+  /**
+   * Returns true if an allowed request came from a link on another site. Without `Sec-Fetch-Site`, an image or frame on
+   * that site also matches.
+   */
   isLinkedFromElsewhere(request: Asked): boolean {
     const { origin, referer, 'sec-fetch-site': site } = request.headers;
     return this.isForeign({ headers: { origin: origin ?? referer, 'sec-fetch-site': site } }, targetOf(request));
@@ -65,22 +73,22 @@ export class PageGuard {
     if (origin !== undefined) {
       const from = hostOf(origin);
       if (from !== undefined && this.known.has(nameOf(from))) return false;
-      // Browsers say `Sec-Fetch-Site` only to loopback addresses and over TLS.
+      // Browsers send `Sec-Fetch-Site` only to loopback addresses and over TLS.
       return site !== undefined || from === undefined || from !== hostOf(`http://${target.host}`);
     }
-    // A link somewhere that a person follows: its page does not see what comes, and GET changes nothing.
+    // Allow top-level navigation: the linking page cannot read the response, and GET changes nothing.
     const followed =
       method === 'GET' && headers['sec-fetch-mode'] === 'navigate' && headers['sec-fetch-dest'] === 'document';
     return site !== undefined && !followed;
   }
 }
 
-/** "host:port" of an origin; undefined for one that has none, such as `null`. */
+/** Returns an origin's "host:port", or undefined if it has none, such as the origin `null`. */
 function hostOf(origin: string): string | undefined {
   return URL.canParse(origin) ? new URL(origin).host || undefined : undefined;
 }
 
-/** Without port, brackets and the dot at the end. */
+/** Normalizes a host: lowercase, without port, brackets or trailing dot. */
 function nameOf(host: string): string {
   return host
     .toLowerCase()

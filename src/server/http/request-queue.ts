@@ -2,12 +2,12 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Fifo } from '../../base/fifo.js';
 import type { MemoryAccount } from '../../net/connections/call-memory.js';
 
-/** Node's objects for a request and its response, without the headers. */
+/** Estimated heap usage of Node's request and response objects, excluding headers. */
 const requestBytes = 2_048;
-/** A header is two strings, and an entry in each of Node's tables. */
+/** Per-string overhead of a header, which is two strings plus an entry in each of Node's header tables. */
 const headerBytes = 64;
 
-/** The estimated heap of a request's head. */
+/** Returns the estimated heap usage of a request's URL and headers. */
 export function headBytesOf({ url = '', rawHeaders }: IncomingMessage): number {
   return rawHeaders.reduce((sum, text) => sum + text.length + headerBytes, requestBytes + 2 * url.length);
 }
@@ -30,14 +30,14 @@ export class RequestQueue {
       this.start(request, response);
       return;
     }
-    // Node reads ahead of a body that nobody has asked for yet.
+    // Node buffers part of a body before any handler reads it.
     const bytes = headBytesOf(request) + (hasBody(request) ? request.readableHighWaterMark : 0);
-    // No error response could overtake those before it.
+    // Over budget, close the connection: an error response cannot be sent ahead of the earlier responses.
     if (this.account.tryTake(bytes, false)) this.waiting.push({ request, response, bytes });
     else request.socket.destroy();
   }
 
-  /** The connection is closed. */
+  /** Call when the connection has closed. */
   clear(): void {
     for (let next = this.waiting.shift(); next; next = this.waiting.shift()) this.account.release(next.bytes);
   }

@@ -1,4 +1,7 @@
-/** Whole answers over HTTP/1.1. An answer that comes too late, because another was sent or the caller is gone, is dropped. */
+/**
+ * Helpers for complete HTTP/1.1 responses. They do nothing if a response was already sent or the client has
+ * disconnected.
+ */
 
 import type { ServerResponse } from 'node:http';
 import { smallBufferBytes } from '../../base/buffer-budget.js';
@@ -11,7 +14,10 @@ export function sendJson(response: ServerResponse, status: number, json: string)
   send(response, status, 'application/json', json);
 }
 
-/** A string would stay on V8's heap until the caller has read it, where there is less room than in the budget for responses. */
+/**
+ * Converts a large string to a Buffer. A string stays on the V8 heap until the client has read it, and the heap has
+ * less room than the response budget.
+ */
 export function offHeap(text: string): string | Buffer {
   return text.length > smallBufferBytes ? Buffer.from(text) : text;
 }

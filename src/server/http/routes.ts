@@ -1,10 +1,10 @@
-/** What answers to which method and path. */
+/** Routes HTTP requests by method and path. */
 
 export type Values = Readonly<Record<string, string>>;
 
 export type Found<Handler> =
   | { readonly kind: 'handler'; readonly handler: Handler; readonly values: Values }
-  /** The path is there, for these methods. */
+  /** The path exists, but only for these methods. */
   | { readonly kind: 'otherMethods'; readonly methods: readonly string[] }
   | { readonly kind: 'nothing' };
 
@@ -19,11 +19,14 @@ interface Route<Handler> {
 const noValues: Values = {};
 
 export class Routes<Handler> {
-  /** Most paths have no values. */
+  /** Routes without path parameters, which are the majority. */
   private readonly fixed = new Map<string, Map<string, Handler>>();
   private readonly open: Route<Handler>[] = [];
 
-  /** @param path as it is, or with values: `/a/{one}` for one segment, `/a/{rest...}` at the end for all that are left, at least one */
+  /**
+   * @param path a literal path or a pattern: `/a/{one}` matches one segment, and a trailing `/a/{rest...}` matches one
+   * or more
+   */
   add(method: string, path: string, handler: Handler): void {
     if (!path.includes('{')) {
       const handlers = this.fixed.get(path) ?? new Map<string, Handler>();
@@ -36,7 +39,7 @@ export class Routes<Handler> {
     else this.open.push({ path, segments, handlers: new Map([[method, handler]]) });
   }
 
-  /** @param path as it was asked for, with its escapes */
+  /** @param path the request path, still percent-encoded */
   find(method: string, path: string): Found<Handler> {
     const fixed = this.fixed.get(path);
     if (fixed) return choose(fixed, method, noValues);
@@ -59,7 +62,7 @@ function segmentOf(text: string): Segment {
   return name === undefined ? text : { name, isRest: dots !== undefined };
 }
 
-/** Undefined: the path is another one. */
+/** Returns the path parameters, or undefined if the path does not match. */
 function valuesIn(segments: readonly Segment[], asked: readonly string[]): Values | undefined {
   const values: Record<string, string> = {};
   for (let at = 0; at < segments.length; at++) {
@@ -77,7 +80,7 @@ function valuesIn(segments: readonly Segment[], asked: readonly string[]): Value
   return segments.length === asked.length ? values : undefined;
 }
 
-/** Undefined: there is no such text. */
+/** Returns undefined if the percent-encoding is invalid. */
 function decoded(text: string): string | undefined {
   try {
     return decodeURIComponent(text);

@@ -1,15 +1,17 @@
-/** What a request over HTTP/1.1 is for. */
+/** Parses the target of an HTTP/1.1 request. */
 import type { IncomingMessage } from 'node:http';
 
 export interface Target {
   readonly path: string;
-  /** What follows the `?`. */
+  /** The query string, without the `?`. */
   readonly query: string;
-  /** The host that the caller means, with its port if it says one; undefined for callers of HTTP/1.0, who need not say. */
+  /** The requested host, with its port if given. Undefined for HTTP/1.0 clients, which may omit it. */
   readonly host: string | undefined;
 }
 
-/** How clients write it that take us for a proxy (RFC 9112 §3.2.2): every server has to understand it. */
+/**
+ * The absolute form, sent by clients that treat the server as a proxy. Every server must accept it (RFC 9112 §3.2.2).
+ */
 const absolute = /^https?:\/\/([^/?]*)/i;
 
 export function targetOf({ url, headers }: Pick<IncomingMessage, 'url' | 'headers'>): Target {
@@ -22,7 +24,7 @@ export function targetOf({ url, headers }: Pick<IncomingMessage, 'url' | 'header
   return {
     path: path === '' ? '/' : path,
     query: at < 0 ? '' : text.slice(at + 1),
-    // What the target says counts, whatever the header does.
+    // The authority in an absolute target takes precedence over the Host header.
     host: authority?.slice(authority.lastIndexOf('@') + 1) ?? headers.host,
   };
 }

@@ -3,7 +3,7 @@ import type { Failure } from '../call/status.js';
 import type { HttpAnswer } from './http-call.js';
 import { httpStatusOf } from './http-status.js';
 
-/** A failure as one line, for Prometheus. */
+/** Formats a failure as one line of plain text, for Prometheus. */
 export function textFailure({ reason, message }: Failure): HttpAnswer {
   return { status: statusOf(reason), headers: { 'content-type': 'text/plain; charset=utf-8' }, body: `${message}\n` };
 }

@@ -1,16 +1,19 @@
-/** Charges HTTP/1.1 responses to a budget until their callers have read them. An evicted response loses its connection. */
+/**
+ * Charges HTTP/1.1 responses to a memory budget until clients have read them. Evicting a response closes its
+ * connection.
+ */
 import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { type BufferBudget, smallBufferBytes } from '../../base/buffer-budget.js';
 
-/** Bodies that are being sent. Many callers may get the same one, which takes its memory once. */
+/** Bodies that are being sent. A body shared by many responses is charged only once. */
 const charged = new WeakSet<object>();
 
 export function isCharged(body: object): boolean {
   return charged.has(body);
 }
 
-/** @param shared the body, if other responses may have the same one */
+/** @param shared the body, if other responses may share it */
 export function chargeResponse(budget: BufferBudget, response: ServerResponse, bytes: number, shared?: object): void {
   if (bytes <= smallBufferBytes || response.destroyed || (shared && charged.has(shared))) return;
   const reservation = budget.reserve(() => response.destroy());
@@ -22,10 +25,13 @@ export function chargeResponse(budget: BufferBudget, response: ServerResponse, b
   reservation.resize(bytes);
 }
 
-/** The heap that Node takes for a write that waits, which is more than a small message itself. */
+/** Node's heap overhead per pending write, which exceeds the size of a small message. */
 const writeBytes = 1_024;
 
-/** For a streaming response. @returns what to call after each write */
+/**
+ * Charges a streaming response's unsent data.
+ * @returns a function to call after each write
+ */
 export function chargeStream(budget: BufferBudget, socket: Socket): () => void {
   const reservation = budget.reserve(() => socket.destroy());
   let writes = 0;
@@ -35,9 +41,9 @@ export function chargeStream(budget: BufferBudget, socket: Socket): () => void {
     socket.off('drain', release).off('close', release);
   };
   return () => {
-    // Without backpressure there would be no 'drain', and little is waiting.
+    // Without backpressure, little is buffered and no 'drain' event would release the charge.
     if (!socket.writableNeedDrain) return;
-    // Before other listeners, which write again.
+    // Prepend the listener, because other 'drain' listeners write again.
     if (reservation.bytes === 0) socket.prependListener('drain', release).on('close', release);
     reservation.resize(socket.writableLength + ++writes * writeBytes);
   };

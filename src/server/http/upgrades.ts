@@ -1,15 +1,16 @@
 import { IncomingMessage } from 'node:http';
 
 /**
- * A class of requests for a server that takes only some upgrades. Once it listens for any, Node 20 hands it all that ask for one, also `Upgrade: h2c`,
- * which Java's client sends with ordinary requests. Node goes by this property.
+ * Returns a request class for a server that accepts only some upgrades. Once a server has an 'upgrade' listener, Node
+ * 20 routes every upgrade request to it, including `Upgrade: h2c`, which Java's HTTP client sends with ordinary
+ * requests. Node decides by the `upgrade` property.
  */
 export function upgradingIf(isTaken: (request: IncomingMessage) => boolean): typeof IncomingMessage {
   return class extends IncomingMessage {
     private asksForUpgrade = false;
 
     get upgrade(): boolean {
-      // Node itself ends the connection of a CONNECT.
+      // Node closes the connection of a CONNECT request itself.
       return this.asksForUpgrade && (this.method === 'CONNECT' || isTaken(this));
     }
 

@@ -9,7 +9,7 @@ import { type Answers, encodeJson, type Inquiry, type Questions, type Topic } fr
 
 type Answerers = { readonly [T in Topic]: (question: Questions[T]) => Answers[T] | Promise<Answers[T]> };
 
-/** From now on this member answers the others, and itself. */
+/** Starts serving peer queries from other members and from this one. */
 export function answerInquiries(
   calls: Calls,
   checks: Pick<HealthChecks, 'lastProbes'> | undefined,
@@ -41,7 +41,7 @@ export function answerInquiries(
     try {
       return encodeJson(await answer(decodeJson<Inquiry>(data)));
     } catch (thrown) {
-      // A bug goes into the log. To the one who asks, a member that cannot answer is silent.
+      // errorOf logs unexpected exceptions. The querying member treats a null response as no response.
       calls.errorOf(thrown, 'an inquiry');
       return encodeJson(null);
     }

@@ -4,7 +4,7 @@ import { type Followers, followersOf, type PlanningCensus } from '../config/cana
 import { type Heard, Inquirer } from './inquirer.js';
 import { mayHaveClients } from './silence.js';
 
-/** Asks all members about their consumers. */
+/** Returns a consumer source that queries all members. */
 export function censusOf(replica: Pick<Replica, 'members' | 'inquiries'>): PlanningCensus {
   const isTooLong = (list: readonly unknown[]) => list.length > limits.censusConsumers;
   const joined = ({ answers, silent }: Heard<'candidates' | 'releaseWatches'>): Followers => {

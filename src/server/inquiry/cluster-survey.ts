@@ -5,23 +5,26 @@ import type { Answers } from './questions.js';
 
 export interface Survey {
   readonly cluster: Cluster;
-  /** Another one when a subscriber of any member has come, gone or moved on. */
+  /** Tags that change whenever a subscriber on any member connects, disconnects or makes progress. */
   readonly subscribersTags: Answers['status']['subscribersTags'];
 }
 
-/** However many ask, the members are asked once in this time. */
+/** Cache lifetime: the members are queried at most once per interval, however many callers there are. */
 const freshMs = 1_000;
-/** Reports are not made at the same instant: under load a member that keeps up may seem to lack some entries. */
+/**
+ * Lag tolerated before a member counts as behind. Reports are not simultaneous, so under load even a healthy member
+ * appears to trail.
+ */
 const toleratedEntries = 500;
 
-/** The state of all members, as this one finds it by asking them. */
+/** Collects the status of all members with a peer query. */
 export class ClusterSurvey {
   readonly maxTrailingEntries = toleratedEntries;
   private readonly inquirer: Inquirer<'status'>;
   private latest: Promise<Survey> | undefined;
   private staleAt = 0;
   private before: readonly Member[] = [];
-  /** The leader and the members when the latest began. */
+  /** The leader and membership when the cached survey started. A change invalidates the cache. */
   private era = '';
 
   constructor(
@@ -113,7 +116,8 @@ function quorumOf(members: readonly Member[], replica: Replica) {
   const majority = Math.floor(voters.length / 2) + 1;
   const spare = voters.filter(({ state, report }) => state !== 'silent' && !report?.recovering).length - majority;
   const leader = members.find(({ id, state }) => id === status.leader && state !== 'silent');
-  // A leader takes an election timeout to notice that it is alone. A follower may reach fewer members than its leader does.
+  // A leader takes an election timeout to notice that it has lost quorum. A follower may reach fewer members than its
+  // leader.
   const hasQuorum = leader !== undefined && (status.role !== 'leader' || spare >= 0);
   return { leader: leader?.name, hasQuorum, voters: voters.length, majority, canLose: Math.max(0, spare) };
 }

@@ -5,7 +5,10 @@ import { Inquirer } from './inquirer.js';
 
 const refreshMs = 5_000;
 
-/** Which members run Consul's health checks. A member that has Consul disabled must not be given a share of them, or nobody would run those. */
+/**
+ * Tracks which members run Consul health checks. A member with Consul disabled must not be assigned any, or they would
+ * never run.
+ */
 export class ConsulCheckers {
   private readonly inquirer: Inquirer<'status'>;
   private readonly disabledOn = new Set<string>();
@@ -17,7 +20,7 @@ export class ConsulCheckers {
     this.boundary = replica.faults.boundary('consul-checks');
   }
 
-  /** Answers from what the members last reported, and asks them again if that is old. */
+  /** Uses the members' last reports, and refreshes them in the background if they are stale. */
   readonly includes = (member: MemberId): boolean => {
     const now = performance.now();
     if (now - this.askedAt > refreshMs) {

@@ -6,12 +6,12 @@ import type { Replica } from '../../replica/types.js';
 import { type Answers, encodeJson, type Inquiry, type Questions, type Topic } from './questions.js';
 
 export interface Heard<T extends Topic> {
-  /** By the member's name. */
+  /** Keyed by member name. */
   readonly answers: ReadonlyMap<string, NonNullable<Answers[T]>>;
   readonly silent: string[];
 }
 
-/** Asks the members, this one too, about one topic. */
+/** Sends a peer query on one topic to all members, including this one. */
 export class Inquirer<T extends Topic> {
   private readonly rounds = new Map<string, { readonly work: SharedWork<Heard<T>>; callers: number }>();
 
@@ -21,7 +21,7 @@ export class Inquirer<T extends Topic> {
     private readonly waitMs: number = limits.inquiryMs,
   ) {}
 
-  /** Callers with the same question share a round, which is never older than their question. */
+  /** Callers with the same query share one round, which never starts before their call. */
   async askAll(question: Questions[T]): Promise<Heard<T>> {
     const key = JSON.stringify(question);
     const round = this.rounds.get(key) ?? { work: new SharedWork(() => this.askEach(() => question)), callers: 0 };
@@ -34,10 +34,10 @@ export class Inquirer<T extends Topic> {
     }
   }
 
-  /** @param questionFor undefined: that member is not asked */
+  /** @param queryFor returns the query for a member, or undefined to skip that member */
   async askEach(questionFor: (member: string) => Questions[T] | undefined): Promise<Heard<T>> {
     const asked = this.replica.members.flatMap(({ id, name }) => {
-      // One without a name has never run.
+      // A member without a name has never started.
       const question = name === '' ? undefined : questionFor(name);
       return question === undefined ? [] : [this.ask(id, question).then((answer) => ({ name, answer }))];
     });

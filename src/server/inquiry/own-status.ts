@@ -6,12 +6,12 @@ import type { Calls } from '../call/calls.js';
 import { ownSubscribersTag } from './own-subscribers.js';
 import type { Answers } from './questions.js';
 
-/** Syncs count as recent for between one and two of these. */
+/** The fsync latency is computed over the last one to two windows of this length. */
 const syncWindowMs = 30_000;
 
-/** What a member says of itself. */
+/** Builds this member's status report. */
 export class OwnStatus {
-  /** The histogram of syncs as it was at the start of this window, and of the one before. */
+  /** The fsync histogram buckets at the start of the current window and of the previous one. */
   private window = { atMs: 0, begin: [] as readonly number[], before: [] as readonly number[] };
   private syncMs: number | undefined;
 
@@ -67,7 +67,7 @@ export class OwnStatus {
     };
   }
 
-  /** Without recent syncs, what was found last. */
+  /** Returns the recent p99 fsync latency, or the last known value if there were no recent fsyncs. */
   private recentSyncMs(buckets: readonly number[]): number | undefined {
     const atMs = performance.now();
     if (atMs - this.window.atMs > syncWindowMs) this.window = { atMs, begin: buckets, before: this.window.begin };

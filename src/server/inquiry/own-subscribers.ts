@@ -1,4 +1,4 @@
-/** What a member says of the subscribers that it serves. */
+/** Reports on the subscribers connected to this member. */
 
 import { limits } from '../../base/limits.js';
 import type { Replica } from '../../replica/types.js';

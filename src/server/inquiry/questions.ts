@@ -1,4 +1,7 @@
-/** What members ask each other for callers and for releases, as JSON. The asking member has checked the caller's rights. A change here asks for a level. */
+/**
+ * The JSON peer queries that members send each other, for client requests and canary analysis. The querying member has
+ * already checked the caller's permissions. Changing these types requires a new feature level.
+ */
 
 import type { Key } from '../../base/ids.js';
 import type { MasterKeyId } from '../../core/model/secret.js';
@@ -13,12 +16,12 @@ import type { LastProbe } from '../registry/checks/running-check.js';
 
 export interface Questions {
   status: null;
-  /** `revision`: of the last change of the service or document. */
+  /** `revision` is the revision of the last change to the service or document. */
   subscribers: { kind: Subject['kind']; namespace: string; name: string; revision: number };
   subscriberCounts: null;
   uptake: UptakeQuery;
   places: PlacesQuery;
-  /** From level `canaryAccuracy` on, as is `step`. */
+  /** Requires feature level `canaryAccuracy`, as does `step` in `releaseWatches`. */
   candidates: PlacesQuery;
   releaseWatches: { namespace: string; id: number; step?: number | undefined };
   probes: Key;
@@ -31,22 +34,22 @@ export interface Answers {
   status: {
     report: Omit<MemberReport, 'atMs'>;
     alarms: Cluster['alarms'];
-    /** Another one when a subscriber has come, gone or moved on. */
+    /** Tags that change whenever a subscriber connects, disconnects or makes progress. */
     subscribersTags: Record<Subject['kind'], string>;
-    /** Members of 0.2.0 leave it out. */
+    /** Omitted by members of version 0.2.0. */
     consulDisabled?: boolean;
   };
   subscribers: Omit<Subscribers, 'silent'>;
-  /** By `namespace/service`, and `namespace/` for those that follow all its services. */
+  /** Counts keyed by `namespace/service`, or by `namespace/` for subscribers to all services of a namespace. */
   subscriberCounts: [string, number][];
   uptake: Uptake;
   places: Places;
   candidates: WatchRow[];
-  /** Null: it lags, and does not know the release. That counts as silence. */
+  /** Null if the member lags and does not know the release yet. That counts as no response. */
   releaseWatches: WatchRow[] | null;
   probes: (LastProbe | null)[];
   masterKeys: { keys: MasterKeyId[]; problem: string };
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   wallClock: number;
   audit: Page & { recording: boolean };
 }

@@ -4,24 +4,24 @@ import { rangeQuery } from '../../core/machine/kv/range-query.js';
 import type { Machine } from '../../core/machine/machine.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 
-/** A range of several keys. */
+/** A half-open key range. */
 export interface Span {
   readonly key: Key;
   readonly end: Key;
 }
 
-/** Goes through spans of the key space at one revision, page by page. */
+/** Pages through key ranges at one revision. */
 export class KeyPages {
   private span = 0;
   private start: Key;
 
-  /** @param spans in key order, at least one */
+  /** @param spans at least one range, in key order */
   constructor(
     private readonly spans: readonly Span[],
     private readonly revision: Revision,
     private readonly options: { readonly keysOnly: boolean; readonly pageKeys: number; readonly pageBytes: number },
   ) {
-    this.start = present(spans[0], 'a watch has a range').key;
+    this.start = present(spans[0], 'there is at least one key range').key;
   }
 
   get done(): boolean {

@@ -5,19 +5,19 @@ import type { Machine } from '../../core/machine/machine.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { KeyPages } from './key-pages.js';
 
-/** Who reads: a call. */
+/** The part of a request that a scan needs. */
 interface Reader {
   readonly revision: Revision;
   inTurns(step: (machine: Machine) => boolean): void;
 }
 
-/** Read in one step; a call takes as many steps in a turn of the event loop as its time allows. */
+/** The batch read per step. A request runs as many steps per event loop turn as its time slice allows. */
 const page = { keysOnly: false, pageKeys: 100, pageBytes: limits.pageBytes };
 
 /**
- * Visits all keys with the prefix as of a revision, in as many turns of the event loop as it takes.
- * @param visit returns false to end before this key
- * @param from the revision, by default the current one, and the last key that is left out
+ * Visits all keys with a prefix at one revision, yielding to the event loop as needed.
+ * @param visit returns false to stop before this key
+ * @param from the revision to read and the key to start after; by default, all keys at the current revision
  */
 export function scan(
   call: Reader,

@@ -1,4 +1,4 @@
-/** Reads in turns of what the member holds while it goes on: for lists that need not show one revision. */
+/** Time-sliced reads of the member's live state, for listings that do not need a consistent revision. */
 import { type Key, revision } from '../../base/ids.js';
 import { RangeSet } from '../../base/range-set.js';
 import { prefixEnd, upperBound } from '../../base/ranges.js';
@@ -12,14 +12,14 @@ export interface InTurns {
 
 const keysPerStep = 1_000;
 
-/** The keys with a prefix, from `start` on. */
+/** Returns the range of keys with a prefix, starting at `start`. */
 export function keysBelow(prefix: string, start = ''): RangeSet {
   return new RangeSet([[start > prefix ? start : prefix, upperBound(prefix as Key, prefixEnd(prefix as Key))]]);
 }
 
 /**
  * Visits keys in order without reading their values.
- * @param visit returns false to end
+ * @param visit returns false to stop
  */
 export function walkKeys(
   call: InTurns,
@@ -40,7 +40,7 @@ export function walkKeys(
   });
 }
 
-/** One item a step, since each may be a read of the disk. Those that are gone meanwhile are left out. */
+/** Reads one item per step, since each may require a disk read. Items deleted in the meantime are omitted. */
 export function readEach<Item, Found>(
   call: InTurns,
   items: readonly Item[],
@@ -58,7 +58,7 @@ export function readEach<Item, Found>(
   });
 }
 
-/** Like readEach, and leaves out keys that the caller has lost the permission to read since they were selected. */
+/** Like readEach, but omits keys that the caller has lost permission to read since they were selected. */
 export function readEachKey<Found>(
   call: InTurns & { readonly rights: Rights },
   keys: readonly Key[],
@@ -73,7 +73,7 @@ export function readEachKey<Found>(
   );
 }
 
-/** Goes back from the newest of something, one a step. */
+/** Walks back through a history from its newest item, one item per step. */
 export function readBack<Item>(
   call: InTurns,
   newest: Item,

@@ -1,4 +1,4 @@
-/** The instances that a RecordTxn registers, updates and deregisters. */
+/** Helpers for the instances that a RecordTxn registers, updates and deregisters. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Key } from '../../base/ids.js';
 import { current } from '../../core/machine/kv/range-query.js';
@@ -9,7 +9,10 @@ import { type JsonObject, objectBytes, parseObject } from '../../core/machine/re
 import type { InstanceWrite } from '../../core/machine/types.js';
 import { markKey, parseInstanceKey } from '../../core/model/registry-keys.js';
 
-/** The record that the machine would store now, computed by the machine's own functions. Undefined for a deregistration. */
+/**
+ * Returns the record that the state machine would store for this write, computed with the state machine's own
+ * functions. Returns undefined for a deregistration.
+ */
 export function resultOfWrite(machine: Machine, { action, key, json, atMs }: InstanceWrite): Uint8Array | undefined {
   if (action === 'deregister') return undefined;
   const known = storedInstance(machine, key);
@@ -20,7 +23,7 @@ export function resultOfWrite(machine: Machine, { action, key, json, atMs }: Ins
   return registered(json, known, { serviceChecks, mark: mark && parseMark(mark.value), formerLeases: [] });
 }
 
-/** Whether the write would change nothing but the time of registration. Leaving it out wakes no watcher. */
+/** Returns true if the write would change only the registration time. Skipping it avoids waking watchers. */
 export function isRedundant(machine: Machine, write: InstanceWrite): boolean {
   const known = storedInstance(machine, write.key);
   const given = parseObject(write.json);

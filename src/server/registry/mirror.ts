@@ -1,6 +1,6 @@
 /**
- * The instances of all services, and their settings, as this member's applied state goes on: one watch and one reader for everybody who follows them. It keeps
- * which instances there are; what they are is kept by those who need it, as far as they need it.
+ * Feeds all instances and service settings from this member's applied state to subscribers, which share one watch and
+ * one reader. The mirror tracks only which instances exist; each subscriber keeps the instance data that it needs.
  */
 import type { Boundary, Faults, TaskName } from '../../base/faults.js';
 import type { Key, Revision } from '../../base/ids.js';
@@ -12,39 +12,42 @@ import { registrySpan, SERVICE_ROOT } from '../../core/model/registry-keys.js';
 import type { Watcher, WatchHub, WatchSink } from '../../replica/watch/types.js';
 import { KeyPages, type Span } from '../paging/key-pages.js';
 
-/** Follows an instance until it is gone: who puts off its work for a version sees by this that there is a later one. */
+/**
+ * The latest revision of an instance, updated in place. A subscriber that defers work on a version uses it to detect a
+ * newer one.
+ */
 export interface Newest {
   readonly revision: number;
 }
 
 /**
- * Hears of each change, and first of everything that there is. May hear of the same thing again.
- * If it throws on a record, that record is withdrawn from this subscriber alone and offered again with backoff.
+ * Receives all existing records and then every change. The same version may be delivered more than once. If the
+ * subscriber throws on a record, that record is withdrawn from this subscriber alone and redelivered with backoff.
  */
 export interface InstanceSubscriber {
-  /** Its exceptions are reported under this name. */
+  /** The task name under which the subscriber's exceptions are reported. */
   readonly task: TaskName;
-  /** There is an instance, or it is another one now. */
+  /** Called when an instance is added or changed. */
   onInstance(version: KeyVersion, newest: Newest): void;
-  /** It is no longer there. */
+  /** Called when an instance is removed. */
   onGone(key: Key): void;
   onSettings?(version: KeyVersion): void;
-  /** It has heard of everything. */
+  /** Called when the initial load or a reload is complete. */
   onComplete?(): void;
 }
 
-/** Of one turn. */
+/** The batch read per event loop turn. */
 const page = { keysOnly: false, pageKeys: 200, pageBytes: 128 * 1024 };
 const settings = prefixRange(SERVICE_ROOT as Key);
 const currentRevision = 0 as Revision;
 
 interface Known {
   revision: number;
-  /** When everything was read anew last before it was seen. */
+  /** The reload round in which the instance was last seen. */
   round: number;
 }
 
-/** One way through a part of the key space, in turns. */
+/** One time-sliced scan of part of the key space. */
 interface Reading {
   readonly pages: KeyPages;
   readonly subscribers: readonly InstanceSubscriber[];
@@ -69,12 +72,12 @@ export class InstanceMirror implements WatchSink {
     this.boundary = replica.faults.boundary('instance-mirror');
   }
 
-  /** All subscribers have heard of everything up to here. */
+  /** All subscribers have received every change up to this revision. */
   get revision(): number {
     return this.readings.length > 0 ? 0 : (this.watcher?.deliveredRevision ?? 0);
   }
 
-  /** It hears of everything over the next turns. Returns what ends that. */
+  /** Adds a subscriber, which receives all existing records asynchronously. Returns a function that unsubscribes it. */
   subscribe(subscriber: InstanceSubscriber): () => void {
     const boundary = this.replica.faults.boundary(subscriber.task);
     this.subscribers.set(subscriber, boundary);
@@ -89,12 +92,12 @@ export class InstanceMirror implements WatchSink {
     };
   }
 
-  /** The subscriber has heard of all that the member has applied. */
+  /** Returns true if the subscriber has received everything that this member has applied. */
   isCurrent(subscriber: InstanceSubscriber): boolean {
     return this.watcher?.live === true && !this.readings.some(({ subscribers }) => subscribers.includes(subscriber));
   }
 
-  /** Tells a subscriber again of the instances whose keys begin so. */
+  /** Redelivers the instances with this key prefix to a subscriber. */
   tellAgain(subscriber: InstanceSubscriber, prefix: Key): void {
     this.read([prefixRange(prefix)], subscriber);
   }
@@ -104,7 +107,10 @@ export class InstanceMirror implements WatchSink {
     return true;
   }
 
-  /** Changes are lost, as after an image: everything is looked at again, and what is not seen is gone. */
+  /**
+   * Changes were missed, for example after a Raft snapshot was installed. Reloads everything and removes the instances
+   * that no longer exist.
+   */
   onCompacted(): void {
     this.watch();
     this.readings = [];
@@ -129,7 +135,7 @@ export class InstanceMirror implements WatchSink {
       return;
     }
     const before = this.known.get(key);
-    // A watch that catches up tells what was read already.
+    // A watch that is catching up can deliver versions older than those already read.
     if (revision < (before?.revision ?? 0)) return;
     if (deleted) {
       this.forget(key);
@@ -148,7 +154,7 @@ export class InstanceMirror implements WatchSink {
       try {
         subscriber.onInstance(version, known);
       } catch (error) {
-        // Otherwise it would go on serving the previous version.
+        // Withdraw the instance, or the subscriber would keep serving its previous version.
         subscriber.onGone(key);
         throw error;
       }
@@ -185,7 +191,7 @@ export class InstanceMirror implements WatchSink {
       this.readings = [];
       return;
     }
-    // Asked for anew each time: installing an image replaces the machine.
+    // Look up the state machine each time: installing a Raft snapshot replaces it.
     for (const version of reading.pages.next(this.replica.machine)) this.onVersion(version, reading.subscribers);
     if (reading.pages.done) {
       this.readings.splice(this.readings.indexOf(reading), 1);

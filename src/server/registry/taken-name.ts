@@ -1,4 +1,4 @@
-/** What services and instances are called that come by a protocol with freer names. */
+/** Maps service and instance names from protocols with looser naming rules to valid Quorate names. */
 import { createHash } from 'node:crypto';
 import { limits } from '../../base/limits.js';
 
@@ -6,7 +6,10 @@ const plainName = new RegExp(`^[A-Za-z0-9][A-Za-z0-9._-]{0,${limits.nameLength -
 const madeUp = 'x--';
 const readableLength = 80;
 
-/** A name that Quorate takes, the same for the same text: the text itself wherever that can be. */
+/**
+ * Returns a valid name, deterministically. Text that is already valid is returned unchanged, unless it starts with
+ * `x--`.
+ */
 export function takenName(text: string): string {
   if (plainName.test(text) && !text.startsWith(madeUp)) return text;
   const readable = text.replace(/[^A-Za-z0-9]+/g, '-').slice(0, readableLength);

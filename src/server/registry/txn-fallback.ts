@@ -1,4 +1,7 @@
-/** Below feature level `registryTxn` a txn cannot change leases, so separate commands do that before and after it. */
+/**
+ * Below feature level `registryTxn` a transaction cannot change leases, so separate commands do that before and after
+ * it.
+ */
 import { MEMBER, type Principal } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
@@ -10,7 +13,7 @@ import type { CommandQueue } from '../../replica/writes/command-queue.js';
 
 export interface LeaseCommands {
   readonly machine: () => Machine;
-  /** Queues a command behind those that were sent before. `done` is called whatever its outcome. */
+  /** Queues a command after those already submitted. `done` is called whatever the outcome. */
   readonly submit: (command: Command, by: 'caller' | 'member', done?: () => void) => void;
 }
 
@@ -30,7 +33,7 @@ export function leaseCommands(
 
 const noop: TxnCommand = { kind: 'txn', compares: [], success: [], failure: [] };
 
-/** Sends a txn by `send`. Its leases are revoked if it does not take effect, for whatever reason. */
+/** Submits a transaction with `send`. Its new leases are revoked if it does not commit, for any reason. */
 export function sendWithLeases(
   { machine, submit }: LeaseCommands,
   txn: TxnCommand,
@@ -47,7 +50,8 @@ export function sendWithLeases(
   try {
     send(plain);
   } finally {
-    // The caller may be gone before the txn's outcome is known. It is final once a later command has been applied.
+    // The caller may disconnect before the transaction's outcome is known. The outcome is final once a later command
+    // has been applied.
     if (candidates.length > 0)
       submit(noop, 'member', () => {
         for (const id of candidates)

@@ -1,4 +1,4 @@
-/** All the cryptography of secrets. docs/guides/secrets.md has the formats. */
+/** The cryptography for secrets. The formats are described in docs/guides/secrets.md. */
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } from 'node:crypto';
 import { asBuffer } from '../../base/bytes.js';
 import {
@@ -13,9 +13,9 @@ import {
 export const keyBytes = 32;
 const nonceBytes = 12;
 const authTagLength = 16;
-/** The mark, and the number of the data key. */
+/** Size of the ciphertext header: the magic prefix and the data key number. */
 const headBytes = SEALED_MARK.length + 4;
-/** Values are filled up to a multiple of this, so that the size does not tell how long a password is. */
+/** Values are padded to a multiple of this size, so that the ciphertext does not reveal a password's length. */
 const blockBytes = 32;
 
 export function newKey(): Buffer {
@@ -36,7 +36,7 @@ export class MasterKey {
     return { namespace, number, master: this.id, wrapped };
   }
 
-  /** Undefined: it is not what this key has wrapped under that name. */
+  /** Returns undefined if the data key was not wrapped by this master key under that name. */
   unwrap({ namespace, number, wrapped }: WrappedKey): Buffer | undefined {
     return decrypt(this.#wrapping, `${namespace}/${number}`, Buffer.from(wrapped, 'base64'));
   }
@@ -53,7 +53,7 @@ export class DataKey {
     this.#hashing = derive(key, 'hash');
   }
 
-  /** @param document `namespace/key`: under another name the value does not open, and has another hash */
+  /** @param document `namespace/key`; the ciphertext and the hash are bound to this name */
   seal(document: string, value: Uint8Array): { value: Buffer; sha256: string } {
     const filling = blockBytes - (value.length % blockBytes);
     const padded = Buffer.concat([value, Buffer.alloc(filling, filling)]);
@@ -63,14 +63,14 @@ export class DataKey {
     };
   }
 
-  /** Undefined: it is not what this key has sealed under that name. */
+  /** Returns undefined if the value was not encrypted by this key for that document. */
   open(document: string, sealed: Uint8Array): Buffer | undefined {
     const padded = decrypt(this.#sealing, document, sealed.subarray(headBytes));
     return padded?.subarray(0, -padded.readUInt8(padded.length - 1));
   }
 }
 
-/** Of the data key that has sealed these bytes; 0: they are not sealed. */
+/** Returns the number of the data key that encrypted these bytes, or 0 if they are not encrypted. */
 export function keyNumberOf(sealed: Uint8Array): number {
   return looksSealed(sealed) && sealed.length >= headBytes ? asBuffer(sealed).readUInt32BE(SEALED_MARK.length) : 0;
 }

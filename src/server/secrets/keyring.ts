@@ -7,9 +7,12 @@ import { type KeyFile, readKeyFile } from './key-file.js';
 
 export type StoredContent = Pick<ConfigVersion, 'namespace' | 'key' | 'value' | 'sha256'>;
 
-/** The keys of one member. Its file is read whenever a master key is needed, which is seldom: so a new one takes no restart. It checks no rights. */
+/**
+ * A member's encryption keys. The key file is read whenever a master key is needed, which is rare, so adding a key
+ * needs no restart. Callers must check permissions.
+ */
 export class Keyring {
-  /** By the key of their record. */
+  /** Cache of unwrapped data keys, by record key. */
   private readonly unwrapped = new Map<string, DataKey>();
 
   constructor(
@@ -18,7 +21,7 @@ export class Keyring {
   ) {}
 
   readFile(): Omit<KeyFile, 'text'> {
-    return this.file === undefined ? { keys: [], problem: 'it has no key file' } : readKeyFile(this.file);
+    return this.file === undefined ? { keys: [], problem: 'no key file is configured' } : readKeyFile(this.file);
   }
 
   /** @throws QuorateError MASTER_KEY_MISSING */
@@ -27,7 +30,7 @@ export class Keyring {
     if (found) return found;
     throw new QuorateError(
       'MASTER_KEY_MISSING',
-      `this member does not have the master key ${wanted.name}: "quorate secrets status" says why`,
+      `this member does not have master key ${wanted.name}; run "quorate secrets status" for details`,
       { name: wanted.name },
     );
   }
@@ -37,20 +40,24 @@ export class Keyring {
     const known = this.unwrapped.get(dataKeyRecord(record));
     if (known) return known;
     const bytes = this.master(record.master).unwrap(record);
-    if (!bytes) throw new QuorateError('SECRET_DAMAGED', `data key ${record.number} of ${record.namespace} is damaged`);
+    if (!bytes)
+      throw new QuorateError('SECRET_DAMAGED', `data key ${record.number} of namespace ${record.namespace} is corrupt`);
     const key = new DataKey(record.number, bytes);
     this.unwrapped.set(dataKeyRecord(record), key);
     return key;
   }
 
-  /** The value as it was published, of a secret or of any other content. @throws QuorateError MASTER_KEY_MISSING, SECRET_DAMAGED */
+  /**
+   * Returns the value as published, decrypting it if it is a secret.
+   * @throws QuorateError MASTER_KEY_MISSING, SECRET_DAMAGED
+   */
   open(content: StoredContent): Uint8Array {
     const { namespace, key, value } = content;
     if (!isSecret(content)) return value;
     const record = this.replica.machine.secrets.dataKey({ namespace, number: keyNumberOf(value) });
     const opened = record && this.dataKey(record).open(`${namespace}/${key}`, value);
     if (opened) return opened;
-    const sentence = `the secret ${namespace}/${key} is damaged, or its data key is lost: publish it again`;
+    const sentence = `secret ${namespace}/${key} is corrupt or its data key is lost; publish it again`;
     throw new QuorateError('SECRET_DAMAGED', sentence, { namespace, key });
   }
 }

@@ -63,15 +63,19 @@ export function onGet(request: GetConfigRequest, call: UnaryCall<GetConfigRespon
 
 export function missing(machine: Machine, namespace: string, key: string, version: number): QuorateError {
   if (version === 0 || machine.configHistory(namespace, key, 0, 1).length === 0) return notFound(namespace, key);
-  return new QuorateError('VERSION_NOT_FOUND', `${namespace}/${key} has no version ${version}, or none any more`, {
-    namespace,
-    key,
-    version: String(version),
-  });
+  return new QuorateError(
+    'VERSION_NOT_FOUND',
+    `version ${version} of ${namespace}/${key} does not exist or is no longer retained`,
+    {
+      namespace,
+      key,
+      version: String(version),
+    },
+  );
 }
 
 export function notFound(namespace: string, key: string): QuorateError {
-  return new QuorateError('CONFIG_NOT_FOUND', `there is no document ${namespace}/${key}`, { namespace, key });
+  return new QuorateError('CONFIG_NOT_FOUND', `document ${namespace}/${key} not found`, { namespace, key });
 }
 
 function onHistory(request: HistoryRequest, call: UnaryCall<HistoryResponseIn>): void {
@@ -94,7 +98,7 @@ function onHistory(request: HistoryRequest, call: UnaryCall<HistoryResponseIn>):
       const fits = found !== undefined && (versions.length === 0 || bytes <= limits.pageBytes);
       if (fits) versions.push(documentOf(found, withValues, call));
       before = found?.version ?? 0;
-      // Before version 1 there is none, and 0 would mean the newest.
+      // Stop at version 1: asking for versions before 0 would return the newest again.
       const over = !fits || versions.length === limit || before <= 1;
       if (over) call.reply({ header, versions });
       return over;

@@ -1,4 +1,4 @@
-/** Who has a document: what consumers report, and those who ask or wait for it. */
+/** Adoption of a document: receives consumer reports, and serves callers that query or wait for adoption. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { QuorateError } from '../../../base/errors.js';
@@ -73,14 +73,14 @@ export function readUptake<Answer>(
   });
 }
 
-/** Before a publication: who waits for its consumers is told of them, and so must be allowed to read. */
+/** Call before publishing. Waiting for adoption reveals a document's consumers, so it requires read permission. */
 export function requireWait(call: Access, waitMs: number, documents: readonly DocumentName[]): void {
   if (waitMs === 0) return;
   checkWait(waitMs);
   call.require(...documents.map(readNeed));
 }
 
-/** After a publication: answers at once, or with the uptake when the caller waits for that. */
+/** Call after publishing. Responds immediately, or with the adoption status if the caller asked to wait for it. */
 export function replyToPublisher<Response extends object>(
   call: UnaryCall<Response>,
   waitMs: number,
@@ -91,7 +91,7 @@ export function replyToPublisher<Response extends object>(
     call.reply(response);
     return;
   }
-  // What builds on a layer is published with it, whoever may read that.
+  // Publishing a layer also republishes its dependents, which the caller may not be permitted to read.
   const readable = documents.filter((document) => !call.caller.denialOf([readNeed(document)]));
   const query = { documents: readable.map(({ namespace, key }) => ({ namespace, key })), revision };
   awaitUptake(call, query, waitMs, (uptake) => ({ ...response, uptake }));
@@ -105,7 +105,7 @@ function checkWait(waitMs: number): void {
   checkLimit(waitMs, 'wait_ms', 0, limits.maxUptakeWaitMs);
 }
 
-/** Answers when each consumer is current or has refused, or when the time is up. */
+/** Responds once every consumer has adopted or rejected the version, or when the wait times out. */
 function awaitUptake<Answer>(
   call: Call<Answer>,
   query: UptakeQuery,
@@ -114,7 +114,7 @@ function awaitUptake<Answer>(
 ): void {
   const { replica } = call;
   const inquirer = new Inquirer(replica, 'uptake');
-  // The caller must still be there after a last round with a silent member.
+  // Leave time before the caller's deadline for a final query round in which a member does not respond.
   const deadline = call.waitAtMost(waitMs + limits.inquiryMs) - limits.inquiryMs;
   const ask = (): void =>
     call.after(

@@ -6,12 +6,15 @@ import { reveal } from '../../../server/config/reveal.js';
 import type { DocumentIn } from '../../../wire/proto/gen/quorate.js';
 
 const noValue = Buffer.alloc(0);
-/** Upper bounds for the encoded message: bytes of one UTF-16 unit, and of numbers, tags, lengths and the hash together. */
+/** Upper bounds on encoded size: per UTF-16 code unit, per layer, and for all numbers, tags, lengths and the hash. */
 const bytesPerChar = 3;
 const layerBytes = 20;
 const fixedBytes = 180;
 
-/** The message for one version of a config document. @param call undefined: a secret is withheld */
+/**
+ * Converts a document version to its protobuf message.
+ * @param call used to decrypt a secret; if undefined, the secret's value is withheld
+ */
 export function documentOf(version: Given, withValue: boolean, call?: Access): DocumentIn {
   const document = {
     namespace: version.namespace,
@@ -32,12 +35,12 @@ export function documentOf(version: Given, withValue: boolean, call?: Access): D
   if (version.forgotten) return { ...document, forgotten: true };
   if (!isSecret(version)) return document;
   const value = withValue && call && reveal(call, version);
-  // By the hash, somebody who may only write could try out guesses.
+  // Withhold the hash too: a caller with only write permission could use it to test guesses of the value.
   if (!value) return { ...document, secret: true, withheld: true, value: noValue, sha256: '' };
   return { ...document, secret: true, value, sha256: version.sha256.slice(KEYED_HASH.length) };
 }
 
-/** At most how many bytes the message takes: pages are bounded by it. */
+/** Returns an upper bound on the encoded message size in bytes, used to limit page size. */
 export function documentSize(version: ConfigVersion, withValue: boolean): number {
   const texts = version.contentType.length + version.author.length + version.comment.length;
   let names = version.namespace.length + version.key.length;

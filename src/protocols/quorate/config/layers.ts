@@ -1,4 +1,4 @@
-/** Layers in the messages of ConfigService. */
+/** Parses the layer fields of ConfigService requests. */
 
 import { limits } from '../../../base/limits.js';
 import { type MergeRules, mergeRules } from '../../../base/merge-rules.js';
@@ -7,22 +7,22 @@ import { checkAtMost, checkConfigKey, checkNamespace, invalidField, shown } from
 import type { RequestedContent } from '../../../server/config/publish-request.js';
 import { parts } from '../../../wire/proto/parts.js';
 
-/** @param at is put before the names of fields in errors */
+/** @param at prefix for field names in error messages */
 export function layeringOf(
   { part, layers, merge: rules }: { readonly part: number; readonly layers: readonly string[]; readonly merge: string },
   at: string,
 ): Pick<RequestedContent, 'part' | 'layers' | 'merge'> | undefined {
   if (part === 0 && layers.length === 0 && rules === '') return undefined;
-  if (part < 0 || part > parts.whole) throw invalidField(`${at}part`, `${part} must be OWN or WHOLE`);
+  if (part < 0 || part > parts.whole) throw invalidField(`${at}part`, `must be OWN or WHOLE (got ${part})`);
   const merge = rules === '' ? undefined : mergeRulesOf(rules, `${at}merge`);
   if (merge && part === parts.whole)
-    throw invalidField(`${at}merge`, 'must be empty where the value is the whole document');
+    throw invalidField(`${at}merge`, 'must be empty when the value is the whole document');
   if (layers.length === 0) return part === parts.whole ? { part: 'whole' } : { part: 'own', merge };
   const field = `${at}layers`;
-  if (part === parts.whole) throw invalidField(field, 'must be empty where the value is the whole document');
+  if (part === parts.whole) throw invalidField(field, 'must be empty when the value is the whole document');
   checkAtMost(field, layers.length, 'entries', limits.layersPerDocument);
   const twice = layers.find((layer, i) => layers.indexOf(layer) !== i);
-  if (twice !== undefined) throw invalidField(field, `names ${shown(twice)} more than once`);
+  if (twice !== undefined) throw invalidField(field, `contains ${shown(twice)} more than once`);
   return { part: 'own', merge, layers: layers.map((layer, i) => layerOf(layer, `${field}[${i}]`)) };
 }
 
@@ -34,7 +34,7 @@ export function mergeRulesOf(text: string, field: string): MergeRules {
 
 function layerOf(text: string, field: string): DocumentName {
   const name = splitNamespace(text);
-  if (!name) throw invalidField(field, `${shown(text)} must be namespace/key`);
+  if (!name) throw invalidField(field, `${shown(text)} must have the form namespace/key`);
   checkNamespace(name.namespace, field);
   checkConfigKey(name.key, field);
   return name;

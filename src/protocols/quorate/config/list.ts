@@ -59,10 +59,10 @@ function readKeys(
   return { keys: keys.slice(0, limit), more: forAll.more || keys.length > limit };
 }
 
-/** A page on its way, document by document: reading many large values at once would hold the event loop. */
+/** Builds a page one document at a time, because reading many large values at once would block the event loop. */
 class Page {
   readonly documents: DocumentIn[] = [];
-  /** Key of the last document, if there are more after it. */
+  /** Key of the last document on the page, or undefined if this is the final page. */
   last: string | undefined;
   private next = 0;
   private bytes = 0;
@@ -75,16 +75,16 @@ class Page {
     private readonly call: Access,
   ) {}
 
-  /** Adds one document. True: the page is complete. */
+  /** Adds the next document. Returns true when the page is complete. */
   add(machine: Machine): boolean {
     const name = this.found.keys[this.next++];
     if (name === undefined) {
       if (!this.found.more) this.last = undefined;
       return true;
     }
-    const { key } = present(parseConfigKey(name), 'every key of the range is that of a document');
+    const { key } = present(parseConfigKey(name), 'every key in the range is a document key');
     const found = givenTo(machine, this.reading, key, this.revision);
-    const version = present(found, 'a key that exists at a revision is a document then');
+    const version = present(found, 'a key listed at a revision has a document at that revision');
     this.bytes += documentSize(version, this.withValues);
     if (this.documents.length > 0 && this.bytes > limits.pageBytes) return true;
     if (!version.deleted) this.documents.push(documentOf(version, this.withValues, this.call));

@@ -1,4 +1,4 @@
-/** GetNamespace and PutNamespace. */
+/** The GetNamespace and PutNamespace RPCs. */
 
 import { limits } from '../../../base/limits.js';
 import { levelFor } from '../../../core/machine/commands/put-namespace.js';

@@ -1,4 +1,4 @@
-/** The mutations of config: Put, Delete, Publish, Rollback. */
+/** RPCs that modify documents: Put, Delete, Publish and Rollback. */
 
 import { hash } from 'node:crypto';
 import { QuorateError } from '../../../base/errors.js';
@@ -55,7 +55,9 @@ export function onRollback(request: wire.RollbackRequest, call: UnaryCall<wire.R
   checkNamespace(namespace);
   checkConfigKey(key);
   if (toVersion < 1)
-    throw new QuorateError('INVALID_FIELD', `to_version ${toVersion} must be 1 or more`, { field: 'to_version' });
+    throw new QuorateError('INVALID_FIELD', `to_version must be at least 1 (got ${toVersion})`, {
+      field: 'to_version',
+    });
   if (ifVersion !== undefined) checkNotNegative(ifVersion, 'if_version');
   const rollback = { kind: 'configRollback', namespace, key, toVersion, ifVersion } as const;
   publishAndReply(call, { ...rollback, ...labelOf(request), ...insistenceOf(request) }, request, firstVersion);
@@ -120,7 +122,10 @@ export function labelOf({ author, comment }: Provenance): Label {
   return { author, comment, publishedAtMs: Date.now() };
 }
 
-/** `at` is put before the names of fields in errors. @throws QuorateError INVALID_NAME, INVALID_KEY, INVALID_FIELD */
+/**
+ * @param at prefix for field names in error messages
+ * @throws QuorateError INVALID_NAME, INVALID_KEY, INVALID_FIELD
+ */
 export function changeOf(
   namespace: string,
   key: string,
@@ -148,7 +153,9 @@ function checkedChange(change: wire.ConfigChange, i: number): RequestedChange {
   const at = `changes[${i}].`;
   const { put } = change;
   if (Boolean(put) === Boolean(change.delete))
-    throw new QuorateError('INVALID_FIELD', `changes[${i}] must either put or delete`, { field: `changes[${i}]` });
+    throw new QuorateError('INVALID_FIELD', `changes[${i}] must set exactly one of put and delete`, {
+      field: `changes[${i}]`,
+    });
   const content = put ? { ...contentOf(put.value, put.contentType, at, put.secret), ...layeringOf(put, at) } : 'delete';
   return changeOf(change.namespace, change.key, content, change.ifVersion, at, put?.keepContentType);
 }
@@ -157,7 +164,7 @@ function checkCount(count: number, field: string): void {
   if (count > limits.changesPerPublish)
     throw new QuorateError(
       'TOO_MANY_CHANGES',
-      `${field} of ${count} entries must have at most ${limits.changesPerPublish}`,
+      `${field} has ${count} entries; the limit is ${limits.changesPerPublish}`,
       { field },
     );
 }
@@ -167,7 +174,7 @@ function checkDistinct(changes: readonly ConfigChange[]): void {
   for (const { namespace, key } of changes) {
     const name = `${namespace}/${key}`;
     if (seen.has(name))
-      throw new QuorateError('DUPLICATE_KEY', `changes names ${name} more than once`, { namespace, key });
+      throw new QuorateError('DUPLICATE_KEY', `changes contains ${name} more than once`, { namespace, key });
     seen.add(name);
   }
 }

@@ -1,4 +1,4 @@
-/** The methods for schemas, layers and the settings of namespaces. */
+/** Registers the RPCs for schemas, layers and namespace settings. */
 
 import type { Handlers } from '../../../server/grpc/handlers.js';
 import { configService, schemaService } from '../../../wire/proto/gen/quorate.js';

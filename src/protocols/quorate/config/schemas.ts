@@ -27,7 +27,7 @@ export function onPutSchema(request: wire.PutSchemaRequest, call: UnaryCall<wire
   checkRequestId(request.requestId);
   const bytes = Buffer.byteLength(request.text);
   if (bytes > limits.schemaBytes)
-    throw new QuorateError('SCHEMA_INVALID', `a schema of ${bytes} bytes must have at most ${limits.schemaBytes}`);
+    throw new QuorateError('SCHEMA_INVALID', `schema size is ${bytes} bytes; the limit is ${limits.schemaBytes}`);
   call.require(coveredBy('write', request));
   runAsync(call, async () => {
     await waitForLevel(call, since.schemas);
@@ -80,7 +80,7 @@ export function onCheck({ changes }: wire.CheckConfigRequest, call: UnaryCall<wi
         call.reply({ header: headerOf(call.replica, revision), merged, knowsMergeRules: level >= since.springMerge }),
       ),
     );
-  // Clients conclude from the answer that no member will pass over either field.
+  // Clients take a successful response as proof that no member will ignore the `secret` or `part` field.
   const isNew = requested.changes.some(
     ({ content }) => content !== 'delete' && (content.secret || content.part === 'own'),
   );
@@ -91,7 +91,7 @@ function checkName({ namespace, pattern }: SchemaName): void {
   checkNamespace(namespace);
   const prefix = prefixOf(pattern);
   if ((prefix ?? pattern).includes('*'))
-    throw new QuorateError('INVALID_KEY', 'pattern may have a * only at its end, as in web/*', { field: 'pattern' });
+    throw new QuorateError('INVALID_KEY', 'pattern may contain * only at the end, as in web/*', { field: 'pattern' });
   if (prefix === undefined) checkConfigKey(pattern, 'pattern');
   else checkConfigPrefix(prefix, 'pattern');
 }

@@ -41,7 +41,8 @@ function onUse({ name }: UseMasterKeyRequest, call: StatusCall): void {
     throw new QuorateError('INVALID_FIELD', `name must have ${masterKeyNameRule}`, { field: 'name' });
   withKeyFiles(call, (files) => {
     const master = keyOfAll(name, files);
-    // From here on the machine takes no data key of another master key, so none is missed below.
+    // Once this command is applied, the state machine rejects data keys wrapped by any other master key, so the rewrap
+    // below misses none.
     call.apply({ kind: 'secretKeys', action: 'use', master }, '', 'configPublish', () => {
       const commands = rewrapping(call, master);
       const next = (): void => {
@@ -59,7 +60,7 @@ function onRotate({ namespace, requestId }: RotateDataKeyRequest, call: UnaryCal
   checkRequestId(requestId);
   asAdministrator(call, () => {
     if (!call.machine.secrets.areUsedIn(namespace))
-      throw new QuorateError('CONFIG_NOT_FOUND', `${namespace} has never had a secret`, { namespace });
+      throw new QuorateError('CONFIG_NOT_FOUND', `namespace ${namespace} has never contained a secret`, { namespace });
     call.submit(nextDataKey(call, namespace), requestId, 'configPublish', (_result, header, { secrets }) => ({
       header,
       number: secrets.newestDataKey(namespace)?.number,
@@ -84,14 +85,18 @@ function keyOfAll(name: string, files: KeyFiles): MasterKeyId {
     const key = keys.find((each) => each.name === name);
     if (key) {
       first ??= { member, key };
-      if (!isSameMaster(key, first.key)) faults.push(`${member} has another key of that name than ${first.member}`);
+      if (!isSameMaster(key, first.key))
+        faults.push(`${member} has a different key with that name than ${first.member}`);
     } else if (!problem) faults.push(`${member} does not have it`);
   }
   if (first && faults.length === 0) return first.key;
-  throw new QuorateError('NO_MASTER_KEY', `every member needs the master key ${name}: ${faults.join('; ')}`, { name });
+  throw new QuorateError('NO_MASTER_KEY', `every member must have master key ${name}: ${faults.join('; ')}`, { name });
 }
 
-/** What this member cannot unwrap stays as it is, and the status shows it: a master key that is lost must not keep a new one out. */
+/**
+ * Data keys that this member cannot unwrap are skipped and show up in the status. A lost master key must not block
+ * switching to a new one.
+ */
 function* rewrapping({ keyring, machine }: Access, id: MasterKeyId): Generator<SecretKeysCommand, void> {
   const master = keyring.master(id);
   const known = keyring.readFile().keys;
@@ -124,5 +129,5 @@ function statusOf({ replica, revision, machine }: Access, files: KeyFiles): Secr
 
 function problemsOf({ answers, silent }: KeyFiles): string[] {
   const unread = [...answers].flatMap(([member, { problem }]) => (problem ? [`${member}: ${problem}`] : []));
-  return [...unread, ...silent.map((member) => `${member} does not answer`)].sort();
+  return [...unread, ...silent.map((member) => `${member} did not respond`)].sort();
 }

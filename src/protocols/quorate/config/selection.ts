@@ -1,4 +1,4 @@
-/** The documents that a watch asks for, and where they are in the key space. */
+/** The documents that a watch selects, and their ranges in the key space. */
 import { QuorateError } from '../../../base/errors.js';
 import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
@@ -10,11 +10,11 @@ import type { Span } from '../../../server/paging/key-pages.js';
 import type { WatchConfigRequest } from '../../../wire/proto/gen/quorate.js';
 
 export interface ConfigSelection {
-  /** Equal only for equal selections. */
+  /** Identifies the selection: two selections have the same name only if they are equal. */
   readonly name: string;
   readonly needs: readonly Need[];
   readonly documents: readonly Span[];
-  /** Each version of a document is a key with all of its metadata, so the history says more than the documents' own keys. */
+  /** Ranges of the history keys. Each holds one version with all its metadata, which the document's own key lacks. */
   readonly history: readonly Span[];
   readonly selects: (key: string) => boolean;
 }
@@ -26,7 +26,7 @@ export function selectionOf({ namespace, key, keys, prefix }: WatchConfigRequest
   if (prefix !== undefined) checkConfigPrefix(prefix);
   if (keys.length === 0) return key === undefined ? byPrefix(namespace, prefix ?? '') : byKeys(namespace, [key]);
   if (key !== undefined || prefix !== undefined)
-    throw new QuorateError('INVALID_FIELD', 'keys must not be given with key or prefix', { field: 'keys' });
+    throw new QuorateError('INVALID_FIELD', 'keys cannot be combined with key or prefix', { field: 'keys' });
   checkAtMost('keys', keys.length, 'entries', limits.keysPerWatch);
   for (const each of keys) checkConfigKey(each, 'keys');
   return byKeys(namespace, keys);
@@ -39,7 +39,7 @@ function byKeys(namespace: string, wanted: readonly string[]): ConfigSelection {
     name: `keys ${namespace}/${keys.join()}`,
     needs: keys.map((key) => need.document('read', namespace, key)),
     documents: keys.map((key) => ({ key: configKey(namespace, key), end: `${configKey(namespace, key)}\0` as Key })),
-    // Only versions of this very document: ten digits follow, and ':' comes after the digits.
+    // Matches only this document's versions: the suffix is ten digits, and ':' sorts right after '9'.
     history: keys.map((key) => ({
       key: historyPrefix(namespace, `${key}/0`),
       end: historyPrefix(namespace, `${key}/:`),

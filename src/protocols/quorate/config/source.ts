@@ -1,4 +1,4 @@
-/** GetSource: what a document is made of. */
+/** The GetSource RPC: returns a document's layers, overrides and dependents. */
 
 import { fullName } from '../../../core/model/config-keys.js';
 import { need } from '../../../core/model/grant.js';

@@ -1,4 +1,4 @@
-/** The watch of `quorate.v1.ConfigService`. */
+/** The Watch RPC of `quorate.v1.ConfigService`. */
 
 import type { Key, Revision } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
@@ -40,7 +40,7 @@ import { documentOf, documentSize } from './document.js';
 import { type ConfigSelection, selectionOf } from './selection.js';
 
 /**
- * Follows documents, a prefix or a namespace until the stream ends.
+ * Watches specific documents, a prefix or a namespace until the stream ends.
  * @throws QuorateError INVALID_NAME, INVALID_KEY, INVALID_FIELD
  */
 export function watchConfig(request: WatchConfigRequest, call: StreamingCall): Running {
@@ -134,7 +134,7 @@ class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
 
   private newsIn(record: GivenRecord): Given | undefined {
     if (record.given) return record.given;
-    // A deleted history key is a version too old to be kept: no news about the document.
+    // Deleting a history key only prunes an old version. The document itself has not changed.
     if (record.deleted) return undefined;
     const name = parseHistoryKey(record.key);
     if (!name || !this.subject.selects(name.key)) return undefined;
@@ -147,13 +147,13 @@ class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
     if (!subject.reports) return undefined;
     return {
       spreadMs: Math.floor(call.replica.subscribers.all.size * limits.reportSpreadMs),
-      // Also between releases: these calls are the baseline of a step that has no control group.
+      // Consumers also report between releases: their request counts are the baseline for a step with no control group.
       everyMs: subject.consumer ? limits.reportEveryMs : 0,
     };
   }
 }
 
-/** Documents loaded in one go: each may be a read of the disk. */
+/** Documents loaded per batch. Each one may require a disk read. */
 const documentsPerRead = 32;
 const bytesPerRead = 256 * 1024;
 const keysPerPage = 500;
@@ -162,7 +162,7 @@ class DocumentReader implements StateReader<ConfigVersion> {
   private readonly pages: KeyPages;
   private keys: readonly Key[] = [];
   private next = 0;
-  /** The last key of all pages so far. */
+  /** The last key of the pages read so far. */
   private after = '';
 
   constructor(

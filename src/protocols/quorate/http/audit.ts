@@ -1,4 +1,4 @@
-/** The audits of all members as one. */
+/** Merges the audit logs of all members. */
 
 import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
@@ -30,7 +30,7 @@ export function auditRoutes({ replica }: Calls) {
   return {
     'GET /audit': json((input, call) => {
       const request = { ...unfiltered, ...input };
-      // A filter that the members refuse would make them all silent.
+      // Validate the filter here. If the members rejected it, they would all appear unresponsive.
       filterOf(request);
       const tokens = new URLSearchParams(placeOf(input.pageToken));
       const questionFor = (member: string): Questions['audit'] | undefined => {
@@ -44,10 +44,10 @@ export function auditRoutes({ replica }: Calls) {
   } satisfies Partial<RouteHandlers>;
 }
 
-/** The token has a place for each member that has more. */
+/** Merges the members' pages, newest first. The page token holds a cursor for each member that has more entries. */
 function merged({ answers, silent }: Heard<'audit'>, limit: number): Output<'GET /audit'> {
   const pages = [...answers].map(([member, page]) => ({ ...page, member, taken: 0 }));
-  // What a member has on its next page may be newer than all that the others have left.
+  // A member's next page may hold entries newer than everything the other members have left.
   const nextAtMs = ({ entries, taken, nextPageToken }: (typeof pages)[number]): number =>
     entries[taken]?.atMs ?? (nextPageToken ? Number.MAX_SAFE_INTEGER : 0);
   const entries: AuditEntry[] = [];
@@ -67,10 +67,13 @@ function merged({ answers, silent }: Heard<'audit'>, limit: number): Output<'GET
 }
 
 const keysRemembered = 100;
-/** A line is written a moment after its revision is applied, and a member may have been silent. */
+/**
+ * Cache TTL. It is short because audit entries are written just after their revision is applied, and a member may not
+ * have responded.
+ */
 const rememberedMs = 10_000;
 
-/** Who wrote a key. A page asks again and again, and each look reads files on all members. */
+/** Finds who wrote a key. Results are cached, because the console polls and each lookup reads files on every member. */
 export class KeyWriters {
   private readonly inquirer: Inquirer<'audit'>;
   private readonly known = new RecentMap<string, { untilMs: number; heard: Promise<Heard<'audit'>> }>(keysRemembered);

@@ -1,4 +1,4 @@
-/** All services with what lists show of their instances. It exists only while somebody asks. */
+/** In-memory summary of all services and their instances, for listings. Built on demand and dropped when idle. */
 
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Boundary } from '../../../base/faults.js';
@@ -16,12 +16,12 @@ import { listedOf } from './instance-state.js';
 import { ListedService } from './listed-service.js';
 import { Unparsed } from './unparsed.js';
 
-/** After the last use. */
+/** How long the catalog is kept after its last use. */
 const keptMs = 60_000;
-/** The mirror lags only while it reads everything, or when a batch was too large to be handed out in one turn. */
+/** The mirror lags only during a full reload, or when a batch is too large to deliver in one event loop turn. */
 const lagPollMs = 5;
 
-/** `namespace/service` of the key of an instance, or of settings. */
+/** Returns `namespace/service` for an instance key or a service settings key. */
 export function servicePathOf(key: Key): string {
   return key.startsWith(SERVICE_ROOT) ? key.slice(SERVICE_ROOT.length) : serviceOf(key, REGISTRY_ROOT.length);
 }
@@ -35,7 +35,7 @@ export class Catalog implements InstanceSubscriber {
   readonly task = 'service-catalog';
   private readonly listed = new Map<string, ListedService>();
   private readonly unparsed = new Unparsed((version) => this.boundary.retry(version.key, () => this.list(version)));
-  /** Instances are parsed when somebody reads them, which is outside the mirror's boundary. */
+  /** Instances are parsed lazily on read, outside the mirror's fault boundary, so the catalog needs its own. */
   private readonly boundary: Boundary;
   private readonly unsubscribe: () => void;
 
@@ -52,23 +52,23 @@ export class Catalog implements InstanceSubscriber {
     this.boundary.clearAll();
   }
 
-  /** It has every change up to here. */
+  /** The catalog includes every change up to this revision. */
   get revision(): number {
     return this.mirror.revision;
   }
 
-  /** By `namespace/service`. Do not keep it across turns. */
+  /** Services keyed by `namespace/service`. Do not hold the map across event loop turns. */
   get services(): ReadonlyMap<string, ListedService> {
     this.unparsed.flush();
     return this.listed;
   }
 
-  /** One that nobody knows has no instances. */
+  /** Returns a service with no instances if the name is unknown. */
   service({ namespace, service }: ServiceName): ListedService {
     return this.services.get(`${namespace}/${service}`) ?? new ListedService({ namespace, service });
   }
 
-  /** By name. */
+  /** Returns the services that these permissions allow reading, sorted by name. */
   shownTo(rights: Rights): ListedService[] {
     return [...this.services.keys()]
       .sort()
@@ -126,14 +126,14 @@ export class SharedCatalog {
     private readonly mirror: InstanceMirror,
   ) {}
 
-  /** Do not keep it across turns. */
+  /** Returns the catalog, building it if needed. Do not hold it across event loop turns. */
   use(): Catalog {
     this.open ??= { catalog: new Catalog(this.replica, this.mirror), expiry: setTimeout(this.drop, keptMs).unref() };
     this.open.expiry.refresh();
     return this.open.catalog;
   }
 
-  /** Calls `read` when the catalog is as fresh as the caller asks for. */
+  /** Calls `read` once the catalog meets the requested read consistency. */
   read<Res extends object>(
     call: UnaryCall<Res>,
     input: { readonly stale?: boolean },

@@ -7,28 +7,31 @@ import type { KeyRange } from '../../../replica/watch/types.js';
 import { asItIs } from '../../../server/call/call.js';
 import type { HttpAnswer, HttpCall } from '../../../server/http/http-call.js';
 
-/** What there is now. */
+/** The current representation of a resource. */
 export interface Found {
-  /** Another one for anything else: the ETag. */
+  /** The ETag. It changes whenever the content changes. */
   readonly tag: string;
   readonly headers: HttpAnswer['headers'];
   readonly body: NonNullable<HttpAnswer['body']>;
 }
 
-/** Calls back, now or later, with what there is; undefined: nothing. */
+/** Looks up the resource and calls back, synchronously or later, with it or with undefined if it does not exist. */
 type Look = (machine: Machine, found: (found: Found | undefined) => void) => void;
 
 const common = ['wait', 'stale'];
 
-/** @throws QuorateError for a word that means nothing, which is most often a mistake */
+/** @throws QuorateError for an unknown query parameter, which is usually a typo */
 export function checkQuery(query: URLSearchParams, own: readonly string[]): void {
   const known = [...own, ...common];
   for (const name of query.keys())
     if (!known.includes(name))
-      throw new QuorateError('INVALID_FIELD', `"${name}" means nothing here; there are ${known.join(', ')}`);
+      throw new QuorateError(
+        'INVALID_FIELD',
+        `unknown query parameter "${name}"; valid parameters: ${known.join(', ')}`,
+      );
 }
 
-/** `?name` and `?name=true` say yes. */
+/** Parses a boolean query parameter. Both `?name` and `?name=true` mean true. */
 export function flagOf(query: URLSearchParams, name: string): boolean {
   const value = query.get(name);
   if (value === null || value === 'false') return false;
@@ -37,16 +40,17 @@ export function flagOf(query: URLSearchParams, name: string): boolean {
 }
 
 /**
- * Answers with what the caller does not have yet: `If-None-Match` says what it has. If there is nothing else, 304; with `?wait=30s` only when that time is over,
- * and at once when something has changed. The newest state is read, with `?stale` that of this member.
+ * A conditional GET with optional long polling. Responds with 304 if the resource matches `If-None-Match`. With
+ * `?wait=30s`, it first waits up to that long and responds as soon as the resource changes. Reads are linearizable,
+ * unless `?stale` selects this member's local state.
  */
 export class ConditionalRead {
   private readonly known: readonly string[];
   private readonly end: number;
 
   /**
-   * @param range what the answer is made of
-   * @param missing the answer when there is nothing; without one there is always something
+   * @param range the keys that the response depends on
+   * @param missing the error to return if the resource does not exist; undefined if it always exists
    */
   constructor(
     private readonly call: HttpCall,
@@ -82,7 +86,7 @@ export class ConditionalRead {
       call.fail(missing);
       return;
     }
-    // Caches ask whether it still holds.
+    // `no-cache` makes caches revalidate with the ETag.
     const headers = { etag: `"${found.tag}"`, 'cache-control': 'no-cache' };
     if (this.has(found.tag)) call.reply({ status: 304, headers });
     else call.reply({ status: 200, headers: { ...headers, ...found.headers }, body: found.body });
@@ -93,7 +97,7 @@ export class ConditionalRead {
     call.endsAtStop = true;
     const again = (): void => {
       stop();
-      // Not in the midst of what is being handed out.
+      // Defer the read: the watch hub may be in the middle of delivering changes.
       setImmediate(() => call.readAt(asItIs, this.read));
     };
     const watcher = call.watch([this.range], after, {

@@ -13,7 +13,7 @@ export const configRuleRoutes = {
     schemas: schemas.map(summaryOf),
   })),
   'GET /schemas/{namespace}/{pattern...}': native(schemaService.get, onGetSchema, withRead, (response) => {
-    const schema = present(response.schema ?? undefined, 'an answer has its schema');
+    const schema = present(response.schema ?? undefined, 'the response includes the schema');
     return { ...summaryOf(schema), text: schema.text };
   }),
   'PUT /schemas/{namespace}/{pattern...}': native(schemaService.put, onPutSchema, (input) => input, written),

@@ -36,7 +36,7 @@ export const documentRoutes = {
     configService.get,
     onGet,
     (input) => ({ ...input, read: readOf(input), withoutSecret: !input.reveal }),
-    ({ document }) => documentJson(present(document ?? undefined, 'an answer has its document')),
+    ({ document }) => documentJson(present(document ?? undefined, 'the response includes the document')),
   ),
   'PUT /documents/{namespace}/{key...}': native(
     configService.put,
@@ -130,7 +130,7 @@ export function requireDocument(call: Access, { namespace, key }: Pick<DocumentS
   call.require(need.document('read', namespace, key));
 }
 
-/** Of the version for all of the document under this key of the store; it may record a deletion. */
+/** Summarizes the stable version of the document stored under this key. That version may be a deletion. */
 export function newestSummary(key: Key, machine: Machine): DocumentSummary | undefined {
   const name = parseConfigKey(key);
   const found = name && machine.configForAll(name.namespace, name.key);

@@ -12,32 +12,35 @@ import { eventBytes } from './event-stream.js';
 import { News } from './news.js';
 import { Touched } from './touched.js';
 
-/** Changes gather for so long. */
+/** Changes are batched for this long. */
 const gatherMs = 250;
 const heartbeatMs = 2_000;
-/** During a flood of changes, readers are told so seldom to read everything again. */
+/** Minimum interval between reset events, which make readers reload everything, during a burst of changes. */
 const resetPauseMs = 5_000;
 
-/** Each event makes pages read. From this many changes a second on nobody follows a single one, and the member has better things to do. */
+/**
+ * Events are throttled above this many changes per second. Each event makes console pages refetch, and at this rate
+ * nobody can follow individual changes.
+ */
 const stormPerSecond = 1_000;
 const stormRestMs = 3_000;
-/** So many in one event: the storm is heavy, and has lasted. */
+/** This many changes in one event indicates a heavy, sustained burst. */
 const heavyChanges = 10_000;
 const heavyRestMs = 6_000;
 
-/** How long the next event waits after one with so many changes. */
+/** Returns how long to delay the next event, given the number of changes in this one. */
 export function restAfter(changes: number, gatheredMs: number): number {
   if (changes < (stormPerSecond * gatheredMs) / 1_000) return 0;
   return changes < heavyChanges ? stormRestMs : heavyRestMs;
 }
 
-/** What all streams of events share: one watch, one survey of the cluster, two timers. Without a stream it does nothing. */
+/** State shared by all event streams: one watch, one cluster survey and two timers. Idle while no stream is open. */
 export class EventFeed {
   private readonly readers = new Set<EventReader>();
   private touched: Touched | undefined;
   private heartbeats: NodeJS.Timeout | undefined;
   private gathering: NodeJS.Timeout | undefined;
-  /** Events must not overtake each other. */
+  /** Serializes broadcasts so that events stay in order. */
   private readonly telling = new SharedWork(() => this.tell());
   private resetAt = Number.NEGATIVE_INFINITY;
   private subscribersTags = { services: '', documents: '' };
@@ -60,7 +63,7 @@ export class EventFeed {
     reader.resume(after);
     reader.beat();
     call.after(this.survey.read(), ({ cluster }) => reader.write(eventBytes('cluster', cluster)));
-    // It cannot know what became of them while it was away.
+    // A resuming client may have missed subscriber changes while it was disconnected.
     if (after !== undefined) reader.write(eventBytes('subscribers', { services: true, documents: true }));
     return { cancel: () => this.remove(reader), checkRights: () => reader.checkRights() };
   }
@@ -100,7 +103,9 @@ export class EventFeed {
     for (const reader of [...this.readers]) if (reader.missed) await this.catchUp(reader, reader.missed);
   }
 
-  /** A reader joins the others once it knows of all that they can have been told. */
+  /**
+   * A resuming reader joins the shared feed once it has caught up with everything the live readers may have received.
+   */
   private async catchUp(reader: EventReader, missed: Touched): Promise<void> {
     if (missed.isLost) return reader.reset();
     if (missed.revision < this.calls.replica.machine.revision) return this.tellSoon();
@@ -110,7 +115,7 @@ export class EventFeed {
     reader.tell(news);
   }
 
-  /** Undefined: the catalog is not that far yet. */
+  /** Returns undefined if the catalog has not caught up yet. */
   private newsOf(touched: Touched): Promise<News> | undefined {
     const catalog = this.catalogs.use();
     if (catalog.revision >= touched.servicesRevision) return News.of(touched.take(), catalog, this.calls.replica);
@@ -128,7 +133,7 @@ export class EventFeed {
   }
 
   private async beat(): Promise<void> {
-    // Moves the readers' revisions past writes that concern none of them, and keeps the catalog.
+    // Advances the readers' revisions past unrelated writes, and keeps the catalog from expiring.
     this.tellSoon();
     const { cluster, subscribersTags } = await this.survey.read();
     const events = [eventBytes('cluster', cluster)];

@@ -8,16 +8,16 @@ import { eventBytes } from './event-stream.js';
 import type { News } from './news.js';
 import type { Touched } from './touched.js';
 
-/** One stream of events. While its caller does not read, only its revision is kept. */
+/** One server-sent event stream. While the client is not reading, no events are buffered; only its revision is kept. */
 export class EventReader {
-  /** What it has missed, while it catches up. */
+  /** The changes that this reader missed. Set only while it catches up. */
   missed: Touched | undefined;
-  /** Every change up to here was sent. */
+  /** Every change up to this revision has been sent. */
   told = 0;
   rights: Rights;
   private isFull = false;
   private owesReset = false;
-  /** Of the session or token that it began with. */
+  /** Expiry time of the session or token that opened the stream. */
   private readonly endsAtMs: number;
 
   constructor(
@@ -34,7 +34,7 @@ export class EventReader {
     });
   }
 
-  /** It gets what all get. */
+  /** True if the reader is caught up and receives the shared events. */
   get isLive(): boolean {
     return !this.isFull && !this.missed;
   }
@@ -69,7 +69,7 @@ export class EventReader {
     if (event) this.write(event);
   }
 
-  /** @param more events that go with the heartbeat */
+  /** @param more additional events to send with the heartbeat */
   beat(...more: readonly Buffer[]): void {
     const atMs = Date.now();
     if (atMs >= this.endsAtMs && this.call.machine.auth.enabled) this.call.stop(asError(invalidToken));

@@ -1,4 +1,4 @@
-/** Server-sent events on the wire (HTML standard, §9.2). */
+/** Wire format of server-sent events (HTML standard, §9.2). */
 
 import type { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
@@ -7,7 +7,7 @@ import { chargeStream } from '../../../server/http/unread.js';
 import type { Events } from '../../../wire/http/events.js';
 import { type JsonTransport, privateHeaders } from './json-transport.js';
 
-/** @param id the revision to resume after */
+/** @param id the revision that the client resumes after when it reconnects */
 export function eventBytes<Name extends keyof Events>(name: Name, data: Events[Name], id?: number): Buffer {
   return Buffer.from(`event: ${name}\n${id === undefined ? '' : `id: ${id}\n`}data: ${JSON.stringify(data)}\n\n`);
 }
@@ -26,14 +26,14 @@ export class EventStream implements ClosableStream {
     if (this.isOver) return false;
     const { response } = this.transport;
     if (!response.headersSent) {
-      // The stream ends with its connection: to frame each event as a chunk would take four writes for one.
+      // Closing the connection ends the stream. Chunked encoding would cost four writes per event instead of one.
       response.removeHeader('transfer-encoding');
       response.setHeader('connection', 'close');
-      // nginx would hold events back until its buffer is full.
+      // Without x-accel-buffering, nginx delays events until its buffer is full.
       response.writeHead(200, { ...privateHeaders, 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' });
       response.write(`retry: ${reconnectMs}\n\n`);
     }
-    // What waited before counts: one large event does not make a reader slow.
+    // Judge backpressure by the bytes queued before this write: one large event does not mean the client is slow.
     const hadRoom = response.writableLength < limits.watchQueueBytes;
     const hasRoom = response.write(events);
     this.chargeOutput();

@@ -6,7 +6,7 @@ import { EventStream } from './event-stream.js';
 import { jsonDialect } from './json-transport.js';
 import type { RouteHandlers } from './router.js';
 
-/** The caller of a stream of events sends nothing that could be held up. */
+/** Event stream clients send no data, so there is no input to pause. */
 const noInput = { pause() {}, resume() {} };
 
 export function eventRoutes(feed: EventFeed) {
@@ -16,7 +16,7 @@ export function eventRoutes(feed: EventFeed) {
       const call = new StreamingCall(calls, jsonDialect, transport, new EventStream(transport), noInput, path);
       call.run(() => {
         call.require(need.status);
-        // It would tell of old changes as new ones, by the rights of that time.
+        // A lagging member would report old changes as new, and filter them by outdated permissions.
         if (call.replica.isBehind) throw behind();
         return feed.add(call, lastId ? Number(lastId) : input.after);
       });

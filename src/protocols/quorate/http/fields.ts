@@ -1,4 +1,4 @@
-/** Fields that many routes have, from and to JSON. */
+/** JSON conversions for fields that many routes share. */
 
 import { isUtf8 } from 'node:buffer';
 import { asBuffer } from '../../../base/bytes.js';
@@ -17,7 +17,7 @@ export function readOf({ stale }: { readonly stale?: boolean }): ReadOptions | n
   return stale ? { consistency: Consistency.SERIALIZABLE, minRevision: 0 } : null;
 }
 
-/** Never empty: a status that nobody has signed is no operator's. */
+/** Never returns an empty name: a status change without an author would not count as an operator's override. */
 export function authorOf({ author }: { readonly author?: string }, call: Access): string {
   return call.caller.userName ?? (author || call.caller.origin.address);
 }
@@ -37,7 +37,7 @@ export function published(
   return { ...written(response), version: response.version, merged };
 }
 
-/** @param most text is cut between two characters */
+/** @param maxBytes truncation limit; text is truncated at a character boundary */
 export function bytesJson(bytes: Uint8Array, most = bytes.length): Bytes {
   const buffer = asBuffer(bytes);
   if (!isUtf8(buffer)) return { hex: buffer.toString('hex', 0, most) };
@@ -50,13 +50,16 @@ export function bytesJson(bytes: Uint8Array, most = bytes.length): Bytes {
 export function bytesFrom(bytes: Bytes, field: string): Buffer {
   if ('text' in bytes) return Buffer.from(bytes.text);
   if (bytes.hex.length % 2 === 0 && !/[^0-9a-f]/i.test(bytes.hex)) return Buffer.from(bytes.hex, 'hex');
-  throw new QuorateError('INVALID_FIELD', `${field} must be pairs of hex digits`, { field });
+  throw new QuorateError('INVALID_FIELD', `${field} must be an even number of hex digits`, { field });
 }
 
-/** A number in a path. @throws QuorateError INVALID_FIELD */
+/**
+ * Parses a numeric ID from a path parameter.
+ * @throws QuorateError INVALID_FIELD
+ */
 export function idFrom({ id }: { readonly id: string }): number {
   if (/^\d{1,15}$/.test(id)) return Number(id);
-  throw new QuorateError('INVALID_FIELD', 'id must be a whole number', { field: 'id' });
+  throw new QuorateError('INVALID_FIELD', 'id must be a non-negative integer', { field: 'id' });
 }
 
 export function leaseJson(machine: Machine, id: LeaseId): Lease | undefined {
@@ -64,18 +67,22 @@ export function leaseJson(machine: Machine, id: LeaseId): Lease | undefined {
   return times && { id, ttlMs: times.ttlMs, remainingMs: Math.floor(times.remainingMs) };
 }
 
-/** The token of a page that begins at this place, which is a binary string. */
+/** Returns the token for the page that starts at this cursor. The cursor is a binary string. */
 export function tokenOf(place: string): string {
   return Buffer.from(`at ${place}`, 'latin1').toString('base64url');
 }
 
-/** Empty for the first page. Anybody can make a token: what it leads to must still be checked. @throws QuorateError INVALID_PAGE_TOKEN */
+/**
+ * Decodes a page token to its cursor, which is empty for the first page. Tokens can be forged, so the caller must still
+ * check permissions.
+ * @throws QuorateError INVALID_PAGE_TOKEN
+ */
 export function placeOf(token: string | undefined): string {
   const place = Buffer.from(token ?? '', 'base64url')
     .toString('latin1')
     .slice('at '.length);
   if (!token || tokenOf(place) === token) return place;
-  throw new QuorateError('INVALID_PAGE_TOKEN', 'pageToken is not the nextPageToken of this list', {
+  throw new QuorateError('INVALID_PAGE_TOKEN', 'pageToken is not a nextPageToken returned by this list request', {
     field: 'pageToken',
   });
 }

@@ -1,4 +1,4 @@
-/** `/api/v1`: the native API as JSON, and what the console needs beyond it. The routes are those of src/wire/http/routes.ts. */
+/** `/api/v1`: the native API as JSON, plus endpoints for the console. The route table defines the paths and schemas. */
 
 import type { Calls } from '../../../server/call/calls.js';
 import type { HttpSide } from '../../../server/http/http-side.js';

@@ -1,4 +1,4 @@
-/** What a request says, checked against the table of routes. */
+/** Parses a request's query or body and validates it against the route's schema. */
 
 import type { IncomingMessage } from 'node:http';
 import * as z from 'zod';
@@ -33,20 +33,20 @@ export async function readInput<Name extends RouteName>(
   throw new QuorateError('INVALID_FIELD', `${field || 'the request'} ${issue.message}`, field ? { field } : {});
 }
 
-/** Never a value: it may be a password. */
+/** Describes a validation error. Never includes the value, which may be a password. */
 function wordsFor(issue: z.core.$ZodRawIssue): string {
   if (issue.input === undefined) return 'is missing';
   switch (issue.code) {
     case 'unrecognized_keys': {
       const known = issue.inst instanceof z.ZodObject ? Object.keys(issue.inst.shape) : [];
-      return `has no field ${shown(issue.keys[0] ?? '')}; there are ${known.join(', ') || 'none'}`;
+      return `has unknown field ${shown(issue.keys[0] ?? '')}; valid fields: ${known.join(', ') || 'none'}`;
     }
     case 'invalid_type':
       return `must be of type ${issue.expected}`;
     case 'invalid_value':
       return `must be one of ${issue.values.join(', ')}`;
     case 'too_small':
-      return issue.origin === 'string' ? 'is empty' : `must be at least ${issue.minimum}`;
+      return issue.origin === 'string' ? 'must not be empty' : `must be at least ${issue.minimum}`;
     case 'too_big':
       return `must be at most ${issue.maximum}${issue.origin === 'string' ? ' characters long' : ''}`;
     default:
@@ -64,23 +64,30 @@ function fromQuery(query: URLSearchParams, { shape }: z.ZodObject): unknown {
 }
 
 async function fromBody(request: IncomingMessage, { shape }: z.ZodObject, budget: BufferBudget): Promise<unknown> {
-  // A condition that was put there must not be passed over.
+  // Reject query parameters: silently ignoring a precondition passed there would be unsafe.
   if (queryOf(request).size > 0)
-    throw new QuorateError('INVALID_FIELD', `a ${request.method} takes its fields as a JSON body, not in the query`);
+    throw new QuorateError(
+      'INVALID_FIELD',
+      `${request.method} requests take their fields in a JSON body, not in the query string`,
+    );
   const maxBytes = contentFields.some((field) => field in shape) ? limits.httpBodyBytes : limits.jsonBodyBytes;
   const { text, problem } = readPeopleText(await bodyOf(request, budget, maxBytes));
-  if (problem) throw new QuorateError('INVALID_FIELD', `the body ${problem}`);
+  if (problem) throw new QuorateError('INVALID_FIELD', `the request body ${problem}`);
   if (text.trim() === '') return {};
-  if (structureLength(text) > limits.jsonBodyBytes) throw tooLarge(`${limits.jsonBodyBytes} bytes beside its strings`);
+  if (structureLength(text) > limits.jsonBodyBytes)
+    throw tooLarge(`${limits.jsonBodyBytes} bytes, excluding JSON strings`);
   try {
     return JSON.parse(text);
   } catch {
-    // The parser's message quotes the text.
-    throw new QuorateError('INVALID_FIELD', 'the body is not JSON');
+    // Do not forward the parser's message: it quotes the body.
+    throw new QuorateError('INVALID_FIELD', 'the request body is not valid JSON');
   }
 }
 
-/** Characters outside of strings. Anybody may send a body, and megabytes of brackets would hold the member for a second. */
+/**
+ * Counts the characters outside JSON strings. Unauthenticated clients can send a body, and parsing megabytes of
+ * brackets would block the event loop for a second.
+ */
 function structureLength(text: string): number {
   let length = 0;
   for (let at = 0; at < text.length; at++, length++)
@@ -94,12 +101,12 @@ function bodyOf(request: IncomingMessage, budget: BufferBudget, mostBytes: numbe
       if (problem === undefined) resolve(body);
       else if (problem === 'too large') reject(tooLarge(`${mostBytes} bytes`));
       else if (problem === 'no room') reject(requestBuffersFull(budget.maxBytes));
-      else reject(new QuorateError('CANCELLED', 'the body came too slowly'));
+      else reject(new QuorateError('CANCELLED', 'timed out reading the request body'));
     };
     readBody(request, budget, done, mostBytes);
   });
 }
 
 function tooLarge(most: string): QuorateError {
-  return new QuorateError('REQUEST_TOO_LARGE', `the body must have at most ${most}`);
+  return new QuorateError('REQUEST_TOO_LARGE', `the request body must not exceed ${most}`);
 }

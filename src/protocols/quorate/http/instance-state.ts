@@ -1,4 +1,4 @@
-/** What state an instance is in, and how it came to it. */
+/** Derives an instance's display state and its most recent event. */
 
 import { instanceFromVersion } from '../../../core/model/instance.js';
 import {
@@ -12,14 +12,14 @@ import {
 import type { KeyVersion } from '../../../core/model/key-version.js';
 import type { Instance, InstanceEvent } from '../../../wire/http/services.js';
 
-/** What is kept of each instance: not its metadata, which take as much memory as they like. */
+/** The catalog's entry for an instance. Excludes metadata, which can be large. */
 export interface Listed {
   readonly status: StatusName;
   readonly health: HealthName;
-  /** `address:port`. */
+  /** The endpoint as `address:port`. */
   readonly place: string;
   readonly createRevision: number;
-  /** All that does not depend on the other instances. */
+  /** The fields that do not depend on the service's other instances. */
   readonly own: Omit<Instance, 'called' | 'replacedBy' | 'ports' | 'metadata'>;
 }
 
@@ -69,7 +69,7 @@ export function changedAtMs({ own }: Listed): number {
   return Math.max(own.registeredAtMs, own.statusChangedAtMs, own.healthChangedAtMs);
 }
 
-/** What happened to it last. */
+/** Returns the instance's most recent event: a registration, a status change or a health change. */
 export function lastEventOf(listed: Listed): InstanceEvent {
   const { revision, status, health, version, mark, registeredAtMs, statusChangedAtMs, statusReason, healthReason } =
     listed.own;

@@ -109,18 +109,18 @@ function readHistory(call: InTurns, newest: KeyVersion, done: (history: Instance
   const before = ({ key, modRevision }: KeyVersion, machine: Machine) => previous(machine, key, modRevision);
   readBack(call, newest, mostEvents, before, (versions) => {
     const events = versions.map(listedOf).map(lastEventOf);
-    // A version may change nothing that has a time, such as the lease.
+    // Drop repeated events: a version may change only a field without a timestamp, such as the lease.
     done(events.filter(({ what, atMs }, at) => what !== events[at + 1]?.what || atMs !== events[at + 1]?.atMs));
   });
 }
 
-/** Two members may run a check while one takes it over. */
+/** Returns the newest probe result. Two members may both run a check during a handover. */
 function lastProbe({ answers }: Heard<'probes'>, check: number): InstanceDetails['checks'][number]['last'] {
   const found = [...answers].flatMap(([member, probes]) => (probes[check] ? { ...probes[check], member } : []));
   return found.sort((a, b) => b.atMs - a.atMs)[0];
 }
 
-/** Somebody may have ended the drain meanwhile. */
+/** The drain does not count as done if the instance has been set back to UP in the meantime. */
 function drainOf(machine: Machine, name: InstanceName, progress: DrainProgress): Drain {
   const stored = storedOf(machine, name);
   return { ...progress, done: progress.done && (!stored || listedOf(stored).status !== 'UP') };

@@ -27,7 +27,7 @@ export const jsonDialect: Dialect = {
   waitMs: limits.etcdWaitMs,
 };
 
-/** No cache keeps an answer, and no other page embeds it. */
+/** Headers that forbid caching a response and embedding it in another page. */
 export const privateHeaders = {
   'cache-control': 'no-store',
   'x-content-type-options': 'nosniff',
@@ -35,7 +35,9 @@ export const privateHeaders = {
   'x-frame-options': 'DENY',
 };
 
-/** Who calls a route that speaks JSON: a program with an `Authorization` header, or a browser with the cookie. */
+/**
+ * Transport for JSON routes. Programs authenticate with an `Authorization` header, browsers with the session cookie.
+ */
 export class JsonTransport extends HttpTransport implements SingleCall {
   override readonly metadata: Metadata;
   readonly cookie: SessionCookie;
@@ -52,12 +54,18 @@ export class JsonTransport extends HttpTransport implements SingleCall {
     };
   }
 
-  /** A page on another port of this host counts as the same site, and gets the cookie sent along. It cannot send this content type without CORS, which we never allow. */
+  /**
+   * CSRF protection. A page on another port of this host is same-site, so the browser sends the cookie with its
+   * requests. Such a page cannot send a JSON content type without CORS, which is never enabled.
+   */
   checkIntent(): void {
     const { method, headers } = this.request;
     if (method === 'GET' || /^application\/json\s*(?:;|$)/i.test(headers['content-type'] ?? '')) return;
     if (this.cookie.sessions.length > 0)
-      throw new QuorateError('PERMISSION_DENIED', 'a write with the cookie needs "Content-Type: application/json"');
+      throw new QuorateError(
+        'PERMISSION_DENIED',
+        'writes authenticated by the session cookie require "Content-Type: application/json"',
+      );
   }
 
   refuse(failure: Failure): void {
@@ -69,7 +77,7 @@ export class JsonTransport extends HttpTransport implements SingleCall {
     if (response.headersSent || response.destroyed) return;
     const status = failure ? httpStatusOf(failure.code) : 200;
     const body = failure?.details ?? answer ?? '';
-    // Asked for Basic, a browser would put a prompt of its own over the console.
+    // Use Bearer: a Basic challenge would make the browser show its own login dialog over the console.
     if (status === 401) response.setHeader('www-authenticate', 'Bearer realm="quorate"');
     chargeResponse(this.calls.budgets.responses, response, body.length);
     response.writeHead(status, {

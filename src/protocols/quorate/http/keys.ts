@@ -18,7 +18,7 @@ import { KeyWriters } from './audit.js';
 import { bytesFrom, bytesJson, defaultPageSize, leaseJson, placeOf, readOf, tokenOf } from './fields.js';
 import { json, type RouteHandlers } from './router.js';
 
-/** How much of a value a list shows, and how much of an earlier one. */
+/** Value truncation limits for key listings and for a key's earlier versions. */
 const listedBytes = 256;
 const earlierBytes = 4_096;
 const mostEarlier = 20;
@@ -51,7 +51,7 @@ function onList(input: Input<'GET /keys'>, call: UnaryCall<Output<'GET /keys'>>)
   );
 }
 
-/** Takes the keys of a page. The first page goes on to count the rest. */
+/** Collects the keys of one page. The first page keeps scanning to count the remaining keys. */
 class KeyPage {
   readonly keys: Key[] = [];
   count = 0;
@@ -78,7 +78,7 @@ class KeyPage {
   };
 }
 
-/** The shortest beginning of a key that lies above the one before it: a whole key may be too long for a URL. */
+/** Returns the shortest prefix of `key` that sorts after the previous key. A full key may be too long for a URL. */
 function separator(before: string, key: Key): string {
   let common = 0;
   while (common < before.length && before[common] === key[common]) common++;
@@ -88,7 +88,7 @@ function separator(before: string, key: Key): string {
 function answerDetails(call: Call<KeyDetails>, machine: Machine, key: Key, writers: KeyWriters): void {
   const { revision, compactedRevision } = machine;
   const stored = current(machine, key);
-  if (!stored) throw new QuorateError('KEY_NOT_FOUND', `there is no key ${shown(keyBytes(key).toString())}`);
+  if (!stored) throw new QuorateError('KEY_NOT_FOUND', `key ${shown(keyBytes(key).toString())} not found`);
   const newest = keyValueOf(machine, stored, publicValue(stored).length);
   const before = (later: KeyValue, now: Machine): KeyValue | undefined => {
     const version = previous(now, key, later.revision);

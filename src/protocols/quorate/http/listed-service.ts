@@ -8,10 +8,10 @@ import type { Rights } from '../../../core/model/rights.js';
 import type { Instance, ServiceName, ServiceSummary } from '../../../wire/http/services.js';
 import { changedAtMs, type Listed } from './instance-state.js';
 
-/** Versions and zones in a summary. */
+/** Maximum number of versions, and of zones, in a service summary. */
 const mostLabels = 10;
 
-/** Which instances get calls, by the rule of the client (docs/guides/load-balancing.md). */
+/** Determines which instances receive traffic, using the client's selection rule (docs/guides/load-balancing.md). */
 class Choice {
   readonly failOpen: boolean;
   private readonly chosen: ReadonlySet<Listed>;
@@ -34,11 +34,11 @@ class Choice {
   }
 }
 
-/** A service of the catalog. It is summed up when somebody asks, once for each change. */
+/** A service in the catalog. Its summary is computed on demand and cached until the next change. */
 export class ListedService {
   readonly instances = new Map<string, Listed>();
   hasSettings = false;
-  /** Of its last change. */
+  /** Revision of the service's last change. */
   revision = 0;
   private summed: ServiceSummary | undefined;
 
@@ -58,7 +58,10 @@ export class ListedService {
     return this.summed;
   }
 
-  /** Gives what completes one of its instances as they are now; undefined for one that has gone since. */
+  /**
+   * Returns a function that expands a catalog entry to the full current instance, or to undefined if the instance has
+   * since been removed.
+   */
   describer(): (listed: Listed, machine: Machine) => Instance | undefined {
     const { namespace, service } = this.name;
     const choice = new Choice(this.instances.values());

@@ -14,7 +14,10 @@ export function newest<Item extends { readonly revision: number }>(items: readon
   return items.toSorted((a, b) => b.revision - a.revision).slice(0, mostChanges);
 }
 
-/** The documents that changed last. Every open overview asks after every change, so callers with equal rights share one walk until a document changes. */
+/**
+ * Finds the most recently changed documents. Every open overview page requests them after each change, so callers with
+ * the same permissions share one scan until a document changes.
+ */
 export class NewestDocuments implements InTurns {
   private readonly known = new Map<Rights, Promise<Key[]>>();
   private watcher: Watcher | undefined;
@@ -29,7 +32,7 @@ export class NewestDocuments implements InTurns {
     return keys;
   }
 
-  /** A walk outlasts the call that began it. It reads only the index, so it cannot fail. */
+  /** A shared scan can outlive the request that started it. It reads only the in-memory index, so it cannot fail. */
   inTurns(step: (machine: Machine) => boolean): void {
     this.calls.longWork.add(() => step(this.calls.replica.machine));
   }

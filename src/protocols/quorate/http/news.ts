@@ -12,10 +12,10 @@ import { eventBytes } from './event-stream.js';
 import { mayReadService } from './listed-service.js';
 import type { Taken } from './touched.js';
 
-/** Longest that looking things up holds the event loop. */
+/** Maximum time that lookups may block the event loop before yielding. */
 const sliceMs = 4;
 
-/** One event `changes`, encoded once for all readers with the same rights. */
+/** One `changes` event, encoded once for all readers with the same permissions. */
 export class News {
   private readonly services: ServiceSummary[] = [];
   private readonly removedServices: ServiceName[] = [];
@@ -27,7 +27,7 @@ export class News {
     private readonly namespaces: readonly string[],
   ) {}
 
-  /** Looks up what has become of everything that was touched. */
+  /** Looks up the current state of every changed service and document. */
   static async of(taken: Taken, catalog: Catalog, replica: Pick<Replica, 'machine'>): Promise<News> {
     const news = new News(taken.revision, taken.namespaces);
     const steps = [
@@ -48,7 +48,7 @@ export class News {
     return news;
   }
 
-  /** Undefined: there is nothing that they may see. */
+  /** Returns undefined if these permissions allow seeing none of the changes. */
   eventFor(rights: Rights): Buffer | undefined {
     if (!this.encoded.has(rights)) this.encoded.set(rights, this.encode(rights));
     return this.encoded.get(rights);
@@ -56,7 +56,7 @@ export class News {
 
   private addService(catalog: Catalog, path: string, revision: number): void {
     const service = catalog.services.get(path);
-    // The catalog may be younger than the end of an instance.
+    // The catalog may have been built after an instance was removed, and so may have missed that revision.
     if (service && service.revision < revision) service.onChanged(revision);
     if (service) this.services.push(service.summary);
     else this.removedServices.push(serviceNameOf(path));

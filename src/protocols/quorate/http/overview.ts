@@ -12,7 +12,7 @@ import type { ListedService } from './listed-service.js';
 import { NewestDocuments, newest } from './newest-documents.js';
 import { json, native, type RouteHandlers } from './router.js';
 
-/** The same thing that happens to several instances within this time is one change. */
+/** Identical events on several instances within this window are reported as one change. */
 const togetherMs = 60_000;
 const idsNamed = 3;
 

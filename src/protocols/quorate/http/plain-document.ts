@@ -6,10 +6,10 @@ import type { HttpCall } from '../../../server/http/http-call.js';
 import { notFound } from '../config/config.js';
 import { ConditionalRead, checkQuery } from './conditional-read.js';
 
-/** What may stand in a header. */
+/** Matches content types that are safe to send in an HTTP header. */
 const mediaType = /^[\w.+-]+\/[\w.+-]+(?:;[\x20-\x7e]*)?$/;
 
-/** `GET /api/v1/config/NAMESPACE/KEY`: the bytes of a document as they were published. */
+/** `GET /api/v1/config/NAMESPACE/KEY`: returns a document's raw bytes as published. */
 export function onDocument(call: HttpCall): void {
   const { namespace = '', key = '' } = call.values;
   checkNamespace(namespace);
@@ -23,7 +23,7 @@ export function onDocument(call: HttpCall): void {
     const { version, contentType } = document;
     if (isSecret(document)) call.require(need.document('secrets', namespace, key));
     const type = mediaType.test(contentType) ? contentType : 'application/octet-stream';
-    // Whoever may publish documents must not get at the cluster by the browser of somebody who looks at them.
+    // Prevents stored XSS: a document's author must not be able to access the cluster through a viewer's browser.
     const asData = { 'content-security-policy': 'sandbox', 'x-content-type-options': 'nosniff' };
     const headers = { 'content-type': type, ...asData, ...(isSecret(document) && { 'cache-control': 'no-store' }) };
     found({ tag: String(version), headers, body: call.keyring.open(document) });

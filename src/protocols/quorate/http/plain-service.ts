@@ -10,7 +10,10 @@ import { scan } from '../../../server/paging/scan.js';
 import type { Instance } from '../../../wire/proto/gen/quorate.js';
 import { ConditionalRead, checkQuery, flagOf } from './conditional-read.js';
 
-/** `GET /api/v1/services/NAMESPACE/SERVICE`: its instances; with `?usable` only those that may be called. */
+/**
+ * `GET /api/v1/services/NAMESPACE/SERVICE`: lists a service's instances. `?usable` lists only the instances that may
+ * receive traffic.
+ */
 export function onService(call: HttpCall): void {
   const { namespace = '', service = '' } = call.values;
   checkNamespace(namespace);

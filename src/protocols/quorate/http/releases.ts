@@ -65,7 +65,7 @@ function beginRequest(input: Input<'POST /releases/{namespace}'>, call: Access) 
   return { ...input, changes: changesFrom(input), rollout: rolloutRequest(input), author: authorOf(input, call) };
 }
 
-/** Undefined: the caller may read none of its documents. */
+/** Returns undefined if the caller cannot read any of the release's documents. */
 function summaryOf(call: Access, release: Release): OpenRelease | undefined {
   const { namespace, id, state, author, movedAtMs, byGuard } = release;
   const why = byGuard ? visibleFinding(call, release, release.why) : release.why;

@@ -1,4 +1,4 @@
-/** Binds a handler to each route of the table. */
+/** Binds a handler to each route in the route table. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { QuorateError } from '../../../base/errors.js';
@@ -15,23 +15,23 @@ import type { Method } from '../../../wire/proto/schema.js';
 import { readInput } from './input.js';
 import { failureAnswer, JsonTransport, jsonDialect } from './json-transport.js';
 
-/** One request. */
+/** The context of one request. */
 export interface Exchange<In> {
   readonly calls: Calls;
   readonly transport: JsonTransport;
-  /** Of the route. */
+  /** The route's path pattern. */
   readonly path: string;
   readonly input: In;
 }
 
 export type Handler<In, Out> = (exchange: Exchange<In>, encode: (output: Out) => Buffer) => void;
 
-/** `plain` ones read their query, and write their answer, themselves. */
+/** A `plain` handler parses the query and writes the response itself. */
 export type RouteHandlers = {
   readonly [Name in RouteName]: Handler<Input<Name>, Output<Name>> | { readonly plain: (call: HttpCall) => void };
 };
 
-/** A route with a handler of its own. */
+/** Creates a handler for a route that has no gRPC equivalent. */
 export function json<In, Out extends object>(
   onCall: (input: In, call: UnaryCall<Out>, transport: JsonTransport) => void,
 ): Handler<In, Out> {
@@ -41,7 +41,10 @@ export function json<In, Out extends object>(
   };
 }
 
-/** A route that the handler of a native method answers. Both messages pass their codec, which fills in what is left out. */
+/**
+ * Creates a handler that delegates to a native RPC handler. The request and response are round-tripped through their
+ * protobuf codecs to fill in defaults.
+ */
 export function native<In, Out, Req extends object, ReqOut extends object, Res extends object, ResOut extends object>(
   { request, response }: Method<Req, ReqOut, Res, ResOut>,
   onCall: NoInfer<(request: ReqOut, call: UnaryCall<Res>) => void>,
@@ -69,10 +72,7 @@ function bind<Name extends RouteName>(side: HttpSide, calls: Calls, name: Name, 
     const transport = new JsonTransport(request, response, calls);
     try {
       if (side.guard.isLinkedFromElsewhere(request))
-        throw new QuorateError(
-          'PERMISSION_DENIED',
-          'a web page of another site may link to the console, not to its API',
-        );
+        throw new QuorateError('PERMISSION_DENIED', 'cross-site links may point to the console, but not to its API');
       transport.checkIntent();
       handler(
         { calls, transport, path, input: await readInput(name, request, values, calls.budgets.requests) },

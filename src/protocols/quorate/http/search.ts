@@ -12,7 +12,7 @@ import type { ListedService } from './listed-service.js';
 import { json, type RouteHandlers } from './router.js';
 
 const mostHits = 20;
-/** Longer keys could not be asked for in a URL. */
+/** Longer keys are skipped because they would not fit in a URL. */
 const longestKey = 4_096;
 
 export function searchRoutes(catalogs: SharedCatalog) {
@@ -34,7 +34,7 @@ export function searchRoutes(catalogs: SharedCatalog) {
 }
 
 class Search {
-  /** Of each kind the shortest names, which are nearest to what was typed. */
+  /** The best hits of each kind. Shorter names rank higher because they match the query more closely. */
   private readonly found: Record<Hit['kind'], { readonly hit: Hit; readonly length: number }[]> = {
     service: [],
     document: [],
@@ -56,7 +56,7 @@ class Search {
 
   readonly inService = ({ name, instances }: ListedService): undefined => {
     const path = `${name.namespace}/${name.service}`;
-    // Who names a service does not ask for each of its instances.
+    // If the query matches the service name, do not also match all of its instances by that name.
     const before = this.offer(path, 'service', () => ({ kind: 'service', ...name })) ? '' : `${path}/`;
     for (const {
       place,
@@ -75,7 +75,7 @@ class Search {
     return ++this.keys < limits.keysSearched;
   };
 
-  /** The kind that has most gives way, so that none hides another. */
+  /** Trims hits from the kind that has the most, so that one kind cannot crowd out the others. */
   result(): Output<'GET /search'> {
     const kinds = Object.values(this.found);
     while (kinds.flat().length > mostHits) kinds.reduce((a, b) => (b.length >= a.length ? b : a)).pop();

@@ -3,10 +3,10 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { TLSSocket } from 'node:tls';
 import { limits } from '../../../base/limits.js';
 
-/** With it the cookie of a login over TLS is another one than that of a login without, which could not replace it. */
+/** Gives the cookie of a TLS login its own name, because a plaintext login cannot overwrite a Secure cookie. */
 const securePrefix = '__Secure-';
 
-/** A session where no script can read it. */
+/** Stores the session token in an HttpOnly cookie, which scripts cannot read. */
 export class SessionCookie {
   constructor(
     private readonly request: IncomingMessage,
@@ -14,7 +14,7 @@ export class SessionCookie {
     private readonly signingKey: () => string | undefined,
   ) {}
 
-  /** Those that the request shows for this cluster, the one for TLS first. */
+  /** The session tokens that the request presents for this cluster, with the TLS cookie first. */
   get sessions(): string[] {
     const pairs = this.request.headers.cookie?.split(/; */);
     if (!pairs) return [];
@@ -33,7 +33,10 @@ export class SessionCookie {
     if (this.isSecure) this.write('', 0, true);
   }
 
-  /** Cookies do not tell ports apart, and two clusters on a host may have the same name and id. They never have the same key. */
+  /**
+   * The cookie name is derived from the signing key. Cookies are not scoped by port, and two clusters on one host may
+   * share a name and ID, but never a signing key.
+   */
   private get name(): string {
     return `quorate-${createHmac('sha256', this.signingKey() ?? '')
       .update('cookie')
@@ -41,7 +44,7 @@ export class SessionCookie {
       .slice(0, 12)}`;
   }
 
-  /** Also behind a proxy that ends TLS. */
+  /** True over TLS, including behind a TLS-terminating proxy. */
   private get isSecure(): boolean {
     return this.request.socket instanceof TLSSocket || this.request.headers.origin?.startsWith('https:') === true;
   }

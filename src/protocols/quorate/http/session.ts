@@ -14,7 +14,7 @@ export function sessionRoutes(cluster: string) {
     'GET /session': json((_input, call) => {
       call.require();
       const reply = (): void => call.reply(sessionOf(call, cluster));
-      // It needs no majority, but a session may just have been made at another member.
+      // This route needs no quorum, but an unknown session may have just been created on another member, so catch up.
       if (call.caller.principal === UNKNOWN_CALLER)
         call.after(call.authenticator.catchUp(), () => call.readAt(asItIs, reply));
       else reply();
@@ -40,7 +40,8 @@ function sessionOf({ machine: { auth }, caller: { principal }, rights, replica }
   const { user, token } = auth.holderOf(principal) ?? {};
   const roles = [...(user?.roles ?? [])];
   const grants = [...auth.grantsOf([...roles, ANONYMOUS_ROLE]), ...(token?.grants ?? [])];
-  // What a token and its user both allow is always named by a grant of one of them.
+  // Any name range allowed by both a token and its user appears in a grant of one of them, so testing the grants is
+  // enough.
   const names = (kind: NamedKind, verb: NamedGrant['verb']): string[] => {
     const named = [allNames, ...grants.flatMap((grant) => ('verb' in grant && grant.kind === kind ? grant : []))];
     return [...new Set(named.filter(({ key, end }) => rights.allows({ kind, verb, key, end })).map(namesText))];

@@ -1,4 +1,7 @@
-/** Which services, documents and namespaces have changed. What they are now is looked up when it is told, so a change costs a write next to nothing. */
+/**
+ * Tracks which services, documents and namespaces have changed. Their state is looked up only when an event is sent, so
+ * tracking adds almost nothing to the cost of a write.
+ */
 
 import type { Key, Revision } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
@@ -13,15 +16,17 @@ import { RELEASE_ROOT } from '../../../core/model/release.js';
 import type { Watcher, WatchHub, WatchSink } from '../../../replica/watch/types.js';
 import { servicePathOf } from './catalog.js';
 
-/** The names that changed in some ranges. With too many it gives up, and costs nothing more. */
+/**
+ * Collects the names that changed in a set of key ranges. Past a limit it cancels its watch and reports an overflow.
+ */
 class Names<Name> implements WatchSink {
   readonly isOwn = true;
   readonly watcher: Watcher;
   isLost = false;
   changes = 0;
-  /** With the revision of a change: of a key's last deletion, or a later one. */
+  /** Maps each name to the revision of a change, no older than the last deletion of one of its keys. */
   private names = new Map<Name, number>();
-  /** The first revision that is in them. */
+  /** The first revision recorded in `names`. */
   private since: number | undefined;
 
   constructor(
@@ -67,7 +72,7 @@ class Names<Name> implements WatchSink {
 }
 
 export interface Taken {
-  /** Every change up to here is in it, or was taken before. */
+  /** Every change up to this revision is in this batch or an earlier one. */
   readonly revision: number;
   readonly services: ReadonlyMap<string, number>;
   readonly documents: readonly Key[];
@@ -76,12 +81,14 @@ export interface Taken {
 
 const serviceRanges = [registrySpan, prefixRange(SERVICE_ROOT as Key)];
 const documentRanges = [prefixRange(CONFIG_ROOT as Key)];
-/** Their keys are /quorate/{kind}/{namespace}, and what is below. */
+/** Keys in these ranges have the form /quorate/{kind}/{namespace}, optionally followed by more segments. */
 const namespaceRanges = [NAMESPACE_ROOT, PROPOSAL_ROOT, RELEASE_ROOT, SCHEMA_ROOT].map((root) =>
   prefixRange(root as Key),
 );
 
-/** Services and documents are kept apart, so that a flood of the one does not hold up the other. */
+/**
+ * Uses separate watches for services and documents, so that a burst of changes to one kind does not delay the other.
+ */
 export class Touched {
   private readonly services: Names<string>;
   private readonly documents: Names<Key>;
@@ -110,17 +117,17 @@ export class Touched {
     );
   }
 
-  /** Some changes are not known. */
+  /** True if changes were lost to an overflow or a compaction. */
   get isLost(): boolean {
     return this.services.isLost || this.documents.isLost || this.namespaces.isLost;
   }
 
-  /** How many wait to be taken. */
+  /** Number of changes since the last `take()`. */
   get changes(): number {
     return this.services.changes + this.documents.changes + this.namespaces.changes;
   }
 
-  /** It knows of every change up to here. */
+  /** Every change up to this revision has been recorded. */
   get revision(): number {
     if (this.isLost) return this.takenUpTo;
     return Math.min(
@@ -130,7 +137,7 @@ export class Touched {
     );
   }
 
-  /** No service that it names has changed later, as far as it has heard. */
+  /** Service changes have been recorded up to this revision. */
   get servicesRevision(): number {
     return this.services.watcher.deliveredRevision;
   }

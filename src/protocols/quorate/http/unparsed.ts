@@ -1,7 +1,10 @@
 import type { KeyVersion } from '../../../core/model/key-version.js';
 import type { Newest } from '../../../server/registry/mirror.js';
 
-/** So many instances may wait, in twice as many versions: to parse them holds the event loop for some milliseconds. */
+/**
+ * Maximum number of instances awaiting parsing; the queue holds up to twice as many versions. Parsing this many blocks
+ * the event loop for a few milliseconds.
+ */
 export const mostUnparsed = 1_024;
 
 interface Noted {
@@ -10,8 +13,8 @@ interface Noted {
 }
 
 /**
- * Versions of instances that nobody has looked at yet: one that changes again and again between two looks is parsed once. To parse each would add a fifteenth to
- * its write, and even a map by key a hundredth.
+ * Defers parsing of instance versions, so that an instance that changes repeatedly between two reads is parsed once.
+ * Parsing every version would add about 7% to the cost of a write, and even a map by key would add 1%.
  */
 export class Unparsed {
   private noted: Noted[] = [];

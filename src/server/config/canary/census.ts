@@ -1,4 +1,7 @@
-/** The consumers of a release. Each member lists the watches that it serves; who asks makes one row of all watches of a consumer. */
+/**
+ * Lists the consumers of a release. Each member reports the watches that it serves, and the querying member merges each
+ * consumer's watches into one row.
+ */
 import { limits } from '../../../base/limits.js';
 import { type Consumer, type ConsumerInstance, consumerName } from '../../../core/model/consumer.js';
 import { inAudience, pinnedPlaces, type Release, type Step } from '../../../core/model/release.js';
@@ -13,33 +16,38 @@ import { concerns } from './given.js';
 import { enteredAt, placeOf } from './place.js';
 
 export interface Census {
-  /** For releases that are not `pinned`. Rising, each once: of the consumers that follow one of the keys and are in the step's audience. */
+  /**
+   * Returns the distinct ranks, in ascending order, of the consumers that watch one of the keys and are in the step's
+   * audience. Only for releases that are not `pinned`.
+   */
   places(query: PlacesQuery): Promise<Places & Coverage>;
-  /** @param step the index of the step by which followers are placed; only for releases that are `pinned` */
+  /** @param step the index of the step used to rank the consumers; only for `pinned` releases */
   followers(namespace: string, release: number, step?: number): Promise<Followers>;
 }
 
 export interface PlanningCensus extends Census {
-  /** The consumers that follow one of the keys and have a place in the step, for a release that has not begun. */
+  /**
+   * Returns the consumers that watch one of the keys and are eligible for the step, for a release that has not started.
+   */
   candidates(query: PlacesQuery): Promise<Followers>;
 }
 
 export interface Followers extends Coverage {
   readonly followers: Follower[];
-  /** The places of all watches that a member knows of, including those that have ended. */
+  /** The ranks of all watches that any member knows about, including watches that have ended. */
   readonly knownPlaces?: ReadonlySet<number | undefined>;
 }
 
 export interface Coverage {
-  /** There are more than `limits.censusConsumers`: some are left out. */
+  /** True if the list was truncated because there are too many consumers. */
   readonly tooMany: boolean;
-  /** Members whose consumers are left out. */
+  /** Members that did not respond. Their consumers are missing from the list. */
   readonly silent: string[];
 }
 
 export interface Places {
   readonly places: number[];
-  /** An instance of each of their services, which tells how that is checked. */
+  /** One instance from each of the consumers' services, used to look up the service's health checks. */
   readonly samples: ConsumerInstance[];
 }
 
@@ -50,44 +58,50 @@ export interface PlacesQuery {
   readonly step: Pick<Step, 'who' | 'by'>;
 }
 
-/** A consumer of a release's documents, with its recent calls: if it has the release, only those since. */
+/**
+ * A consumer of a release's documents, with its recent request counts. For a canary, the counts cover only the time
+ * since it received the release.
+ */
 export interface Follower extends Pick<Consumer, 'name' | 'service' | 'instance'>, CallCounts, Partial<Details> {
-  /** It was sent the release. */
+  /** True if the consumer was sent the release. */
   readonly has: boolean;
-  /** A watch of it is open. */
+  /** True if the consumer has an open watch. */
   readonly live: boolean;
-  /** So long ago, during the release, a watch of it broke off and was not resumed. If it is live, the program has begun anew. */
+  /**
+   * Time since one of the consumer's watches broke during the release without being resumed. If the consumer is also
+   * `live`, its process has restarted.
+   */
   readonly brokenMs?: number;
-  /** Why it does not work with the release. */
+  /** The reason why the consumer rejected the release. */
   readonly refusal?: string;
 }
 
-/** Gathered only for releases that are `pinned`. */
+/** Collected only for `pinned` releases. */
 interface Details {
-  /** Undefined: it is not in the audience of the step. */
+  /** The consumer's rank in the canary order, or undefined if it is not in the step's audience. */
   readonly place: number | undefined;
-  /** Undefined: it is not in the release. */
+  /** The revision at which the consumer became a canary, or undefined if it is not one. */
   readonly enteredAt: number | undefined;
-  /** The ids of its processes that have an open watch. There are several if they share the name. */
+  /** IDs of the consumer's processes that have an open watch. Several processes can share a consumer name. */
   readonly processes: readonly string[];
-  /** Those of them that reject the release. */
+  /** IDs of the processes that rejected the release. */
   readonly refusing: readonly string[];
-  /** The instances that its clients have registered. */
+  /** The service instances that the consumer's clients have registered. */
   readonly instances: readonly ConsumerInstance[];
-  /** Its recent calls from before it had the release. */
+  /** The consumer's request counts from just before it received the release. */
   readonly before: CallCounts | undefined;
 }
 
-/** One watch, as the member knows it that serves or served it. */
+/** One watch, as reported by the member that serves or served it. */
 export interface WatchRow extends Omit<Follower, 'live' | 'brokenMs'> {
-  /** Stays the same when the watch moves. */
+  /** The watch's name, which stays the same when it reconnects to another member. */
   readonly watch: string;
-  /** So long ago it ended here. */
+  /** Time since the watch ended on this member. */
   readonly endedMs?: number;
   readonly leaving: boolean;
 }
 
-/** One more than the limit tells that there are too many. */
+/** One row more than the limit signals that the list is truncated. */
 const mostRows = limits.censusConsumers + 1;
 const noCalls: CallCounts = { calls: 0, errors: 0 };
 
@@ -118,7 +132,7 @@ export function ownCandidates(subscriptions: Subscriptions, { namespace, keys, s
   return rows;
 }
 
-/** @param step see Census.followers */
+/** @param step see ConsumerSource.followers */
 export function ownWatches(subscriptions: Subscriptions, release: Release, step?: number): WatchRow[] {
   const nowMs = subscriptions.now();
   const placeInStep = step === undefined ? undefined : placesIn(release, step);
@@ -142,7 +156,7 @@ export function ownWatches(subscriptions: Subscriptions, release: Release, step?
   return rows;
 }
 
-/** A pinned canary whose labels have left the audience still holds the release, so it keeps its place. */
+/** A pinned canary whose labels no longer match the audience still has the release, so it keeps its rank. */
 function placesIn(release: Release, index: number): (consumer: Consumer, isIn: boolean) => number | undefined {
   const step = release.steps[index];
   const pinned = pinnedPlaces(release, index);
@@ -159,7 +173,7 @@ function identityOf({ name: watch }: Subscription, consumer: Consumer) {
 }
 
 function clientOf({ name, address, end, subject }: Subscription<Documents>, consumer: Consumer) {
-  // The watches of older clients are named `{host}:{pid}:{random}:config`.
+  // Older clients name their watches `{host}:{pid}:{random}:config`.
   const id = consumer.clientId || (/^[^:]*:\d+(?=:)/.exec(name)?.[0] ?? (name || address));
   return { processes: end ? [] : [id], instances: subject.reports?.instances ?? [] };
 }
@@ -185,7 +199,9 @@ function rowOf(
   };
 }
 
-/** Who has left on purpose does not count, unless it has refused the release first. */
+/**
+ * Merges watches into consumers. A watch that was closed gracefully is ignored, unless it rejected the release first.
+ */
 export function followersOf(rows: readonly WatchRow[]): Follower[] {
   const newestFirst = [...rows].sort((a, b) => (a.endedMs ?? -1) - (b.endedMs ?? -1));
   const seen = new Set<string>();
@@ -194,7 +210,7 @@ export function followersOf(rows: readonly WatchRow[]): Follower[] {
     if (seen.has(row.watch)) continue;
     seen.add(row.watch);
     if (row.leaving && row.refusal === undefined) continue;
-    // Processes that share a name are on different sides if their other facts differ.
+    // Processes that share a name can fall into different groups (canary or control) if their other attributes differ.
     const key = `${row.place} ${row.enteredAt !== undefined} ${row.name}`;
     if (!byConsumer.get(key)?.push(row)) byConsumer.set(key, [row]);
   }
@@ -211,7 +227,7 @@ function followerOf(rows: readonly [WatchRow, ...WatchRow[]]): Follower {
     instance,
     has: rows.some(({ has }) => has),
     live: rows.some(({ endedMs }) => endedMs === undefined),
-    // The first of them: a program that crashes again and again has been broken since then.
+    // Use the oldest broken watch: a crash-looping process has been failing since then.
     brokenMs: rows.findLast(({ leaving, endedMs }) => !leaving && endedMs !== undefined)?.endedMs,
     refusal: rows.find(({ refusal }) => refusal !== undefined)?.refusal,
     ...sumOfCounts(rows),

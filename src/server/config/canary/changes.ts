@@ -1,4 +1,7 @@
-/** What the moves of releases mean to the watch of a consumer. It remembers nothing, so it can resume anywhere. */
+/**
+ * Translates release state changes into document changes for a consumer's watch. The translation is stateless, so a
+ * watch can resume on any member.
+ */
 import type { Revision } from '../../../base/ids.js';
 import type { Machine } from '../../../core/machine/machine.js';
 import type { Change } from '../../../core/machine/types.js';
@@ -9,7 +12,7 @@ import { isOpen, parseRelease, RELEASE_ROOT, type Release } from '../../../core/
 import { choose, concerns, type Given, type Reading } from './given.js';
 import { enteredAt, membership } from './place.js';
 
-/** Stands among the changes of a revision like a new history record, and so is conflated like one. */
+/** A synthetic history record added to a revision's changes, so that it is conflated like a real one. */
 export interface GivenRecord extends KeyVersion {
   readonly given?: Given;
 }
@@ -21,14 +24,20 @@ interface Move {
 
 interface Moves {
   readonly all: readonly Move[];
-  /** By the ids of the releases that come to a consumer or leave it. Streams share encodings where they share such an array. */
+  /**
+   * Translated changes, keyed by the IDs of the releases that a consumer enters or leaves. Streams that share an array
+   * also share its encoding.
+   */
   readonly changes: Map<string, readonly Change[]>;
 }
 
-/** By the array of changes that the hub shares between watchers of equal ranges. */
+/** Cache keyed by the changes array, which the hub shares among watchers of equal ranges. */
 const knownMoves = new WeakMap<readonly Change[], Moves>();
 
-/** The changes of a revision, with the documents that a release gives to the consumer or puts back. Undefined: those are compacted. */
+/**
+ * Returns a revision's changes plus the documents that a release delivers to this consumer or reverts. Returns
+ * undefined if those documents have been compacted.
+ */
 export function withMoves(
   machine: Machine,
   reading: Reading,
@@ -42,14 +51,17 @@ export function withMoves(
   const felt = moves.all.filter(({ release }) => concerns(release, reading) && isFelt(release, consumer, revision));
   if (felt.length === 0) return changes;
   if (revision < machine.compactedRevision) return undefined;
-  // One revision may give a release to one consumer and take it from another.
+  // One revision can add one consumer to a release and remove another.
   const name = felt.map(({ release }) => `${release.id} ${enteredAt(release, consumer) !== undefined}`).join();
   const result = moves.changes.get(name) ?? joined(changes, givenBy(felt, machine, reading, consumer));
   moves.changes.set(name, result);
   return result;
 }
 
-/** False: its facts have changed, and put it into a release that it was never sent, or in the place of a replaced canary. */
+/**
+ * Returns false if the releases that the consumer holds do not match its membership, for example because its attributes
+ * have changed and now put it in a release that it never received.
+ */
 export function canResume(machine: Machine, reading: Reading, after: Revision): boolean {
   const { consumer } = reading;
   if (!consumer || after === 0) return true;
@@ -72,20 +84,20 @@ function movesIn(changes: readonly Change[]): Moves {
   return moves;
 }
 
-/** One that is for all comes as an ordinary publication. */
+/** Returns true if this release change affects the consumer. A promotion arrives as an ordinary publication instead. */
 function isFelt(release: Release, consumer: Consumer, revision: Revision): boolean {
   if (release.state === 'FOR_ALL') return false;
   const { enteredAt: entered, removedAt } = membership(release, consumer);
   return isOpen(release) ? (entered ?? removedAt) === revision : entered !== undefined;
 }
 
-/** By the key of the document: one release may take the place of another in the same revision. */
+/** Returns records by document key, because one release can supersede another in the same revision. */
 function givenBy(moves: readonly Move[], machine: Machine, reading: Reading, consumer: Consumer) {
   const { namespace, selects } = reading;
   const records = new Map<string, GivenRecord>();
   for (const { release, record } of moves) {
     for (const { key, version } of release.versions) {
-      // It has none when the same revision publishes it for all.
+      // The document has no release state if the same revision publishes a new stable version.
       const standing = selects(key) && machine.releases.standing(namespace, key, record.modRevision);
       if (!standing) continue;
       const given = choose(standing, consumer);

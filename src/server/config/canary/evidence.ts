@@ -1,4 +1,6 @@
-/** The numbers by which a release is judged: its consumers, with what the registry knows of their instances. */
+/**
+ * Collects the input for canary analysis: a release's consumers, and the registry's health data for their instances.
+ */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
@@ -16,14 +18,17 @@ import { settingsFromVersion } from '../../../core/model/service-settings.js';
 import type { Instance } from '../../../wire/proto/gen/quorate.js';
 import type { Follower } from './census.js';
 
-/** `left`: it was stopped in order, and counts on neither side. `isOld`: it was failing before the release reached it. */
+/**
+ * A consumer's health. `left`: it shut down gracefully and counts as neither canary nor control. `isOld`: it was
+ * already failing before it received the release.
+ */
 type Condition = 'well' | 'unchecked' | 'left' | { readonly failure: string; readonly isOld?: boolean };
 
 type Start = Pick<Release, 'id' | 'pinned'>;
 
 const consumersPerTurn = 256;
 
-/** Yields to the event loop now and then, because each consumer costs reads of the registry. */
+/** Visits each consumer, yielding to the event loop periodically because every visit reads the registry. */
 export async function forEachFollower(followers: readonly Follower[], visit: (follower: Follower) => void) {
   let reads = 0;
   for (const follower of followers) {
@@ -36,7 +41,7 @@ export async function forEachFollower(followers: readonly Follower[], visit: (fo
   }
 }
 
-/** Takes the consumers of a release one by one. */
+/** Accumulates the analysis input for a release, one consumer at a time. */
 export class Tally {
   private readonly chosen = nobody();
   private readonly rest = nobody();
@@ -81,7 +86,10 @@ export class Tally {
   }
 }
 
-/** The followers that a step can select. A canary that crashed keeps its place, or a bad release would move on to the next consumer. */
+/**
+ * Returns the consumer groups that a step can select. A crashed canary keeps its slot, or a bad release would spread to
+ * the next consumer.
+ */
 export async function groupsOf(machine: Machine, release: Start, followers: readonly Follower[]): Promise<Group[]> {
   const groups = new Map<number, Group>();
   await forEachFollower(followers, (follower) => {
@@ -101,7 +109,7 @@ function hasLeft({ refusal }: Follower, condition: Condition): boolean {
   return condition === 'left' && refusal === undefined;
 }
 
-/** A consumer fails if any of its instances does. */
+/** A consumer counts as failing if any of its instances is failing. */
 function examine(machine: Machine, release: Start, follower: Follower) {
   const own = instanceOf(machine, follower);
   const others = (follower.instances ?? [])
@@ -135,7 +143,7 @@ function isPassing({ health, status }: Instance): boolean {
   return healthName(health) === 'PASSING' && statusName(status) !== 'STARTING';
 }
 
-/** A refusal may quote the value, and evidence goes into the log. */
+/** A rejection reason may quote the secret value, and the analysis input is written to the Raft log. */
 function hasSecret(machine: Machine, { namespace, versions }: Release): boolean {
   return versions.some(({ key, version }) => isSecret(machine.configVersion(namespace, key, version)));
 }
@@ -151,21 +159,26 @@ function conditionOf(machine: Machine, release: Start, follower: Follower, insta
   if (failure && broken !== 'left' && !(failure.isOld && typeof broken === 'object')) return failure;
   if (broken) return broken;
   if (instance) return isPassing(instance) ? 'well' : 'unchecked';
-  // Others of its service are registered, so this one may be unable to start.
+  // Other instances of the consumer's service are registered, so this one may be failing to start.
   return follower.instance !== '' && serviceOf(machine, follower)?.listed ? 'unchecked' : 'well';
 }
 
-/** What it means that a watch ended without a goodbye; undefined: nothing any more. */
+/**
+ * Classifies a consumer whose watch ended without a graceful close. Returns undefined if the break no longer matters.
+ */
 function afterBreak({ live, brokenMs = 0 }: Follower, instance?: Instance, ended?: Instance): Condition | undefined {
-  // `quorate run` drains before it stops a program, which may then die of the signal.
+  // `quorate run` drains an instance before stopping its process, which the signal may then kill abruptly.
   if ([instance, ended].some((each) => each && statusName(each.status) === 'DRAINING'))
     return live ? undefined : 'left';
-  if (live) return instance || ended ? { failure: 'it ended by itself and began anew' } : undefined;
-  if (ended) return { failure: 'it ended by itself' };
-  return brokenMs < limits.consumerGoneMs ? 'unchecked' : { failure: 'its watch broke off' };
+  if (live) return instance || ended ? { failure: 'exited unexpectedly and restarted' } : undefined;
+  if (ended) return { failure: 'exited unexpectedly' };
+  return brokenMs < limits.consumerGoneMs ? 'unchecked' : { failure: 'its watch disconnected' };
 }
 
-/** How long a step must be for the checks of the instance to fail, and for the guard to see that twice. */
+/**
+ * Returns the minimum step duration for the instance's health checks to fail and for canary analysis to observe that
+ * twice.
+ */
 export function leastStepMs(machine: Machine, { namespace, service, checks }: Instance): number {
   const ofService = () => settingsFromVersion(namespace, service, current(machine, settingsKey(namespace, service)));
   const all = checks.length > 0 ? checks : ofService().checks;
@@ -179,7 +192,7 @@ export function instanceOf(machine: Machine, consumer: ConsumerInstance): Instan
   return version && instanceFromVersion(version);
 }
 
-/** The instance as it was when it last left the registry, if that was during the release. */
+/** Returns the instance as it was when last deregistered, if that happened during the release. */
 function lastEnded(machine: Machine, { id }: Start, consumer: ConsumerInstance): Instance | undefined {
   const key = keyOf(consumer);
   const deleted = machine.lastDeletion(key);

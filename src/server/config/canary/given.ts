@@ -1,4 +1,7 @@
-/** Which version of a document a reader is given. That follows from the revision and the reader's facts alone, so all members agree. */
+/**
+ * Determines which version of a document a reader is served. The result depends only on the revision and the reader's
+ * attributes, so all members agree.
+ */
 import type { Key, Revision } from '../../../base/ids.js';
 import type { Standing } from '../../../core/machine/config/release-table.js';
 import type { Machine } from '../../../core/machine/machine.js';
@@ -8,21 +11,23 @@ import { hasReplacedCanaries, isOpen, type Release } from '../../../core/model/r
 import { enteredAt } from './place.js';
 
 export interface Given extends ConfigVersion {
-  /** The last revision in which a release gave this version out, or put it back; undefined: its own revision. */
+  /**
+   * The last revision at which a release delivered or restored this version. Defaults to the version's own revision.
+   */
   readonly since?: number;
 }
 
-/** Some documents of a namespace, and who reads them. */
+/** A set of documents in a namespace, and the consumer that reads them. */
 export interface Reading {
   readonly namespace: string;
   readonly selects: (key: string) => boolean;
-  /** Undefined: it gets what is for all. */
+  /** If undefined, the reader gets the stable versions. */
   readonly consumer: Consumer | undefined;
 }
 
 /**
- * Undefined or a deletion: the reader has no such document.
- * @param revision undefined: now
+ * Returns the version to serve. The result is undefined or a deletion if the document does not exist for this reader.
+ * @param revision defaults to the current revision
  * @throws QuorateError REVISION_COMPACTED
  */
 export function givenTo(
@@ -31,13 +36,16 @@ export function givenTo(
   key: string,
   revision?: Revision,
 ): Given | undefined {
-  // First, as it checks the revision.
+  // Read the stable version first, because that call validates the revision.
   const forAll = machine.config(namespace, key, revision);
   const standing = consumer && machine.releases.standing(namespace, key, revision);
   return consumer && standing ? choose(standing, consumer) : forAll;
 }
 
-/** `since` does not depend on which step chose the consumer, nor on whether it had what was taken back: with other facts it could fall then. */
+/**
+ * Chooses between the canary and the stable version. `since` must not depend on which step selected the consumer or on
+ * whether it had a rolled-back version, or it could decrease when the consumer's attributes change.
+ */
 export function choose({ release, released, base, takenBackAt }: Standing, consumer: Consumer): Given {
   const admittedAt = release.admissions.at(-1)?.revision ?? 0;
   if (isOpen(release) && enteredAt(release, consumer) !== undefined) return { ...released, since: admittedAt };
@@ -45,7 +53,7 @@ export function choose({ release, released, base, takenBackAt }: Standing, consu
   return { ...forAll, since: Math.max(forAll.revision, takenBackAt, hasReplacedCanaries(release) ? admittedAt : 0) };
 }
 
-/** What takes a new document away again. */
+/** A synthetic deletion that stands in for the stable version of a document that exists only in a release. */
 function neverPublished({ namespace, key }: ConfigVersion): ConfigVersion {
   const empty = { value: new Uint8Array(), contentType: '', sha256: '', author: '', comment: '', publishedAtMs: 0 };
   return { namespace, key, version: 0, revision: 0 as Revision, deleted: true, ...empty };
@@ -55,7 +63,7 @@ export function concerns(release: Release, { namespace, selects }: Reading): boo
   return release.namespace === namespace && release.versions.some(({ key }) => selects(key));
 }
 
-/** The open releases of its documents that the reader is in. */
+/** Returns the open releases of the reader's documents in which the reader is a canary. */
 export function releasesOf(machine: Machine, reading: Reading, revision: Revision): Release[] {
   const { namespace, consumer } = reading;
   if (!consumer) return [];
@@ -64,15 +72,15 @@ export function releasesOf(machine: Machine, reading: Reading, revision: Revisio
     .filter((release) => concerns(release, reading) && enteredAt(release, consumer) !== undefined);
 }
 
-/** A page of the keys of documents, in order. */
+/** A sorted page of document keys. */
 export interface KeyPage {
   readonly keys: readonly Key[];
-  /** The last key of the page before; empty on the first. */
+  /** The last key of the previous page, or empty on the first page. */
   readonly after: string;
   readonly more: boolean;
 }
 
-/** The page with the documents that only releases have so far, each in its place. */
+/** Returns the page's keys, with the documents that exist only in the reader's releases merged in order. */
 export function withReleased(machine: Machine, reading: Reading, revision: Revision, page: KeyPage): readonly Key[] {
   const releases = releasesOf(machine, reading, revision);
   if (releases.length === 0) return page.keys;

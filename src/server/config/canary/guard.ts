@@ -1,4 +1,7 @@
-/** The leader's part in running releases: it counts their consumers and proposes the numbers. What follows from them is the machine's to decide. */
+/**
+ * Canary analysis on the leader: counts the consumers of each running release and proposes the counts. The state
+ * machine decides what to do with them.
+ */
 
 import type { Boundary } from '../../../base/faults.js';
 import { MEMBER } from '../../../base/ids.js';
@@ -25,25 +28,25 @@ import { isComplete, selectStep } from './plan.js';
 export interface ReleaseGuardOptions {
   readonly replica: Pick<Replica, 'machine' | 'submit' | 'leadsSinceMs' | 'faults'>;
   readonly census: Census;
-  /** Milliseconds of a clock that never goes back, and since 1970. */
+  /** A monotonic clock and a Unix wall clock, both in milliseconds. */
   readonly clock: { now(): number; wall(): number };
-  /** A judgement of this member has moved the release. */
+  /** Called when an analysis result from this member has changed the release's step or state. */
   onMoved?(release: Release): void;
-  /** Only tests set them. */
+  /** Overridden only in tests. */
   readonly times?: Readonly<Record<'judgeEveryMs' | 'youngLeaderMs', number>>;
 }
 
-/** Each asks all members. */
+/** Maximum number of releases analyzed concurrently. Each analysis queries all members. */
 const releasesAtOnce = 16;
 
 export class ReleaseGuard {
-  /** A bad release may be what overloads the cluster. */
+  /** A priority queue: a bad release may be the very thing that overloads the cluster. */
   private readonly queue = new CommandQueue(true);
   private readonly times: NonNullable<ReleaseGuardOptions['times']>;
   private readonly boundary: Boundary;
-  /** The pinned places that were absent in the last round, by the release as it was then. */
+  /** The ranks of the pinned canaries that were absent in the last round, keyed by the release record of that round. */
   private readonly absent = new WeakMap<Release, ReadonlySet<number>>();
-  /** Since when a canary has been missing without a trace, by the release as it was then. */
+  /** The time since which no member has had any record of a canary, keyed by release record. */
   private readonly missingSince = new WeakMap<Release, number>();
   private dueAt = 0;
 
@@ -57,7 +60,10 @@ export class ReleaseGuard {
     return replica.machine.releases.openCount > 0 && replica.leadsSinceMs !== undefined && clock.now() >= this.dueAt;
   }
 
-  /** Analyses every running release once. Never rejects, and fails closed: a release that cannot be analysed does not advance. */
+  /**
+   * Analyzes every running release once. Never rejects, and fails closed: a release that cannot be analyzed does not
+   * advance.
+   */
   async round(): Promise<void> {
     this.dueAt = Number.POSITIVE_INFINITY;
     await this.boundary.round('listing releases', () => this.lookAtAll());
@@ -93,24 +99,27 @@ export class ReleaseGuard {
     } else if (refill) await this.propose(command);
   }
 
-  /** After an election consumers move, and health checks change hands. */
+  /**
+   * Returns why the counts are unreliable, or ''. After an election, consumers reconnect and health checks are
+   * reassigned.
+   */
   private doubt(silent: readonly string[]): string {
     const { replica, clock } = this.options;
-    if (silent.length > 0) return `no answer from ${silent.join(', ')}`;
+    if (silent.length > 0) return `no response from ${silent.join(', ')}`;
     const now = clock.wall();
-    // The wall clock may have been set back since.
+    // The wall clock may have gone backward since the election.
     const ageMs = Math.abs(now - (replica.leadsSinceMs ?? now));
-    return ageMs < this.times.youngLeaderMs ? 'the leader is new' : '';
+    return ageMs < this.times.youngLeaderMs ? 'the leader was elected recently' : '';
   }
 
-  /** Brings a step back to its size after canaries have left, or consumers have been added. */
+  /** Restores a step's target size after canaries have left or consumers have been added. */
   private async refill(release: Release, found: Followers, evidence: Evidence): Promise<Selection | undefined> {
     const index = currentStep(release);
     const step = release.steps[index];
     const pinned = pinnedPlaces(release, index);
     const wasAbsent = this.absent.get(release);
     this.absent.delete(release);
-    // While consumers move between members, too few canaries may be seen.
+    // While consumers reconnect to other members, the canary count may be too low.
     const isEmpty = pinned.size === 0 && currentLimit(release) === NO_PLACE;
     if (!step || (!isEmpty && this.doubt(found.silent) !== '')) return undefined;
     if (evidence.chosen.consumers > 0 && isFull(release)) return undefined;
@@ -125,8 +134,8 @@ export class ReleaseGuard {
   }
 
   /**
-   * Only the member that served a canary knows how it ended, and forgets that in a restart. A canary of which no member
-   * knows anything keeps its place like one that crashed, or a bad release would move on to the next consumer.
+   * Only the member that served a canary knows how it disconnected, and a restart loses that. A canary unknown to every
+   * member keeps its slot like a crashed one, or a bad release would spread to the next consumer.
    */
   private mayHaveCrashed(release: Release, absent: readonly number[], { knownPlaces }: Followers): boolean {
     if (!knownPlaces || absent.every((place) => knownPlaces.has(place))) return false;
@@ -136,7 +145,9 @@ export class ReleaseGuard {
     return now - since < limits.endedWatchMs;
   }
 
-  /** For a release that is not `pinned`, if its step found nobody or all of its consumers have been replaced. */
+  /**
+   * Raises the rank limit of a release that is not `pinned`, if its step selected nobody or all its canaries are gone.
+   */
   private async higherLimit(release: Release, { chosen, doubt }: Evidence): Promise<Selection | undefined> {
     const before = currentLimit(release);
     if (before !== NO_PLACE && (chosen.consumers > 0 || doubt !== '')) return undefined;
@@ -144,7 +155,7 @@ export class ReleaseGuard {
     return selection.limit > before ? selection : undefined;
   }
 
-  /** However that ends, the next round counts anew. */
+  /** Failures are ignored: the next round counts again. */
   private async propose(command: ReleaseJudgeCommand): Promise<void> {
     const { replica, clock } = this.options;
     if (replica.leadsSinceMs === undefined) return;
@@ -158,7 +169,7 @@ export class ReleaseGuard {
   }
 }
 
-/** Every refill grows the record, which is rewritten with each move. */
+/** Limits refills, because each one grows the release record, which is rewritten on every state change. */
 function isFull({ admissions }: Release): boolean {
   const places = admissions.reduce((sum, { pins }) => sum + (pins ? pins.added.length + pins.removed.length : 0), 0);
   return admissions.length >= limits.releaseAdmissions || places >= limits.releasePins;

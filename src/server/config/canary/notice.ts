@@ -1,4 +1,4 @@
-/** What the guard does to a release goes into the leader's log and audit: no caller is there to be told. */
+/** Reports the actions of canary analysis in the leader's log and audit log, since there is no caller to notify. */
 
 import { revision } from '../../../base/ids.js';
 import type { Log } from '../../../base/log.js';
@@ -8,10 +8,10 @@ import { onRelease } from '../../audit/actions.js';
 import type { Audit } from '../../audit/audit.js';
 
 const notices = {
-  RUNNING: { move: 'NEXT', level: 'info', text: 'goes to more consumers' },
-  FOR_ALL: { move: 'FINISH', level: 'info', text: 'is for all' },
-  WAITING: { move: 'HOLD', level: 'warn', text: 'waits for a person' },
-  TAKEN_BACK: { move: 'BACK', level: 'warn', text: 'was taken back' },
+  RUNNING: { move: 'NEXT', level: 'info', text: 'advanced to more consumers' },
+  FOR_ALL: { move: 'FINISH', level: 'info', text: 'was promoted' },
+  WAITING: { move: 'HOLD', level: 'warn', text: 'is paused and needs an operator' },
+  TAKEN_BACK: { move: 'BACK', level: 'warn', text: 'was rolled back' },
 } as const;
 
 export function noteMove({ namespace, id, state, why, movedAt }: Release, log: Log, audit: Pick<Audit, 'note'>): void {

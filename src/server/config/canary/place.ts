@@ -1,15 +1,15 @@
-/** Where a consumer stands in line for a release, and whether its turn has come. */
+/** A consumer's rank in a release's canary order, and whether the release has reached it. */
 import { hash } from 'node:crypto';
 import { type Consumer, consumerName } from '../../../core/model/consumer.js';
 import { factsOf, type Membership, membershipOf, type Release } from '../../../core/model/release.js';
 
-/** 48 bits. */
+/** 12 hex digits are 48 bits. */
 const placeDigits = 12;
 
 /**
- * All members must agree on it, so a change here asks for a level.
- * @param by the fact whose value counts instead of the name; a consumer without that fact has no place
- * @param pinned as in Release
+ * Returns the consumer's rank. All members must compute the same value, so changing this requires a new feature level.
+ * @param by the attribute to hash instead of the consumer's name; a consumer without that attribute has no rank
+ * @param pinned see Release.pinned
  */
 export function placeOf(salt: string, consumer: Consumer, by = '', pinned = false): number | undefined {
   let name: string | undefined = consumerName(consumer);
@@ -21,7 +21,10 @@ export function placeOf(salt: string, consumer: Consumer, by = '', pinned = fals
   return Number.parseInt(hash('sha256', `${salt}\0${name}`).slice(0, placeDigits), 16);
 }
 
-/** A consumer that holds the release stays in it whatever its facts have become, unless it was replaced. */
+/**
+ * A consumer that already has the release stays in it even if its attributes change, unless it was replaced as a
+ * canary.
+ */
 export function membership(release: Release, consumer: Consumer): Membership {
   const found = membershipOf(release, consumer, (by) => placeOf(release.salt, consumer, by, release.pinned));
   const isSettled = release.pinned && (found.enteredAt ?? found.removedAt) !== undefined;
@@ -29,7 +32,10 @@ export function membership(release: Release, consumer: Consumer): Membership {
   return found;
 }
 
-/** The revision from which the consumer is in the release, or was until its end; undefined: it is not. */
+/**
+ * Returns the revision at which the consumer entered the release (also after it has ended), or undefined if it is not a
+ * canary.
+ */
 export function enteredAt(release: Release, consumer: Consumer): number | undefined {
   return membership(release, consumer).enteredAt;
 }

@@ -1,4 +1,4 @@
-/** Selects the canaries of a release's steps among the consumers that there are. */
+/** Selects the canaries for each step of a release from the current consumers. */
 import { hash, randomUUID } from 'node:crypto';
 import { present } from '../../../base/assert.js';
 import { QuorateError } from '../../../base/errors.js';
@@ -18,38 +18,38 @@ import { limitFor, type ReleasePlan, type Rollout, select } from '../../../core/
 import type { Census, Coverage, Follower, PlanningCensus } from './census.js';
 import { forEachFollower, groupsOf, instanceOf, leastStepMs } from './evidence.js';
 
-/** A member's machine is replaced when it installs a snapshot, so it is looked up each time. */
+/** Installing a Raft snapshot replaces the state machine, so it is looked up on each use. */
 type Host = { readonly machine: Machine };
 
 export interface Planned {
   readonly plan: ReleasePlan;
-  /** The first step reaches so many of so many processes. */
+  /** The first step reaches `chosen` out of `of` processes. */
   readonly chosen: number;
   readonly of: number;
   readonly silent: string[];
   /** The documents whose consumers were counted. */
   readonly keys: readonly string[];
-  /** Each step's selection, if the consumers stay as they are. Empty below level `canaryAccuracy`. */
+  /** Each step's selection, assuming that the consumers do not change. Empty below feature level `canaryAccuracy`. */
   readonly steps: readonly PlannedStep[];
 }
 
 export interface PlannedStep {
   readonly audience: readonly Follower[];
-  /** The part of the audience that gets the release with this step. */
+  /** The consumers in the audience that receive the release in this step. */
   readonly added: readonly Follower[];
-  /** Processes of the audience that have the release after this step, and all of them. */
+  /** After this step, `chosen` out of the audience's `of` processes have the release. */
   readonly chosen: number;
   readonly of: number;
 }
 
-/** @throws QuorateError INVALID_FIELD for a step that is over before a health check can fail */
+/** @throws QuorateError INVALID_FIELD if a step is too short for a health check to fail */
 export async function planRelease(
   host: Host,
   census: PlanningCensus,
   documents: readonly DocumentName[],
   { steps, guard }: Rollout,
 ): Promise<Planned> {
-  const { namespace } = present(documents[0], 'a release has a document');
+  const { namespace } = present(documents[0], 'a release has at least one document');
   const keys = keysWithDependents(host.machine, namespace, documents);
   if (host.machine.level < since.canaryAccuracy) return planByLimits(host, census, namespace, keys, { steps, guard });
   const salt = saltOf(host.machine, namespace, documents);
@@ -82,8 +82,8 @@ export async function planRelease(
       of: all.length,
     });
   }
-  const { limit, pins } = present(admissions[0], 'a release has a step');
-  const { chosen, of } = present(planned[0], 'a release has a step');
+  const { limit, pins } = present(admissions[0], 'a release has at least one step');
+  const { chosen, of } = present(planned[0], 'a release has at least one step');
   const silent = [...new Set(found.flatMap((each) => each.silent))];
   return { plan: { steps, guard, salt, limit, pins }, chosen, of, silent, keys, steps: planned };
 }
@@ -92,13 +92,16 @@ function processesOf(followers: readonly Follower[]): string[] {
   return followers.flatMap(({ name, processes = [] }) => processes.map((process) => `${process} ${name}`));
 }
 
-/** Differs from one version of the documents to the next, but not between a preview and the release that follows it. */
+/**
+ * Derives the salt from the documents' versions, so that it differs between releases but is the same for a preview and
+ * the release that follows it.
+ */
 function saltOf(machine: Machine, namespace: string, documents: readonly DocumentName[]): string {
   const versions = documents.map(({ key }) => `${key} ${machine.configHistory(namespace, key, 0, 1)[0]?.version ?? 0}`);
   return hash('sha256', JSON.stringify([namespace, versions.sort()])).slice(0, 32);
 }
 
-/** While the cluster has members that know no pins. */
+/** Fallback for feature levels without pinned canaries: selects by rank limit only. */
 async function planByLimits(
   host: Host,
   census: Census,
@@ -110,13 +113,13 @@ async function planByLimits(
   const ask = async (step: Step) => ({ step, ...(await census.places({ namespace, keys, salt, step })) });
   const found = await Promise.all((rollout.guard ? rollout.steps : rollout.steps.slice(0, 1)).map(ask));
   if (rollout.guard) for (const [i, { step, samples }] of found.entries()) checkLength(host.machine, step, samples, i);
-  const { step, places, tooMany, silent } = present(found[0], 'a release has a step');
+  const { step, places, tooMany, silent } = present(found[0], 'a release has at least one step');
   const limit = limitFor(step, places, tooMany);
   const chosen = places.filter((place) => place <= limit).length;
   return { plan: { ...rollout, salt, limit }, chosen, of: places.length, silent, keys, steps: [] };
 }
 
-/** @param index of the step, from 0; after the last one nobody needs to be selected */
+/** @param index the zero-based step index; past the last step, no consumers are selected */
 export async function selectStep(host: Host, census: Census, release: Release, index: number): Promise<Selection> {
   const { namespace, id, salt, versions } = release;
   const step = release.steps[index];
@@ -134,7 +137,7 @@ export function isComplete({ tooMany, silent }: Coverage): boolean {
   return !tooMany && silent.length === 0;
 }
 
-/** The consumers of a layer are those of what builds on it. */
+/** Adds the documents that depend on a layer, because their consumers are affected by it too. */
 function keysWithDependents({ rules }: Machine, namespace: string, documents: readonly DocumentName[]): string[] {
   const keys = new Set(documents.map(({ key }) => key));
   for (const key of keys)
@@ -149,7 +152,7 @@ function checkLength(machine: Machine, { forMs }: Step, samples: readonly Consum
     const instance = instanceOf(machine, sample);
     const leastMs = instance ? leastStepMs(machine, instance) : 0;
     if (forMs >= leastMs) continue;
-    const text = `${field} of ${forMs / 1_000} s is over before a check of ${sample.service} can fail: ${leastMs / 1_000} s at least`;
+    const text = `${field} lasts ${forMs / 1_000} s, too short for a health check of ${sample.service} to fail; use at least ${leastMs / 1_000} s`;
     throw new QuorateError('INVALID_FIELD', text, { field });
   }
 }

@@ -1,9 +1,10 @@
-/** The program of the thread that src/server/config/content-worker.ts starts. */
+/** Entry point of the worker thread started by ContentWorker. */
 import { parentPort } from 'node:worker_threads';
 import type { JobKind, Question } from './jobs.js';
 import { answer } from './work.js';
 
-// The YAML parser looks up a debug variable for every token. That is slow in the real environment, and if set it would print documents.
+// The YAML parser reads a debug environment variable for every token. That is slow with the real `process.env`, and
+// would print documents if the variable were set.
 process.env = {};
 
 parentPort?.on('message', (question: Question<JobKind>) =>

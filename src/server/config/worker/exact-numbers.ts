@@ -71,7 +71,7 @@ function unsigned({ text }: Scalar): string {
   return text.replace(/^-/, '');
 }
 
-/** Leaves each double free for the number that it represents exactly. */
+/** Returns a double near the number, leaving each exactly representable double for the number that it represents. */
 function closestDouble(text: string, magnitude: Magnitude): number {
   const double = Math.min(Number(text), 1e308);
   return step(double, BigInt(Math.sign(compare(magnitude, magnitudeOf(String(double))))));

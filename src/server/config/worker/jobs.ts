@@ -1,15 +1,15 @@
-/** What a member asks of the thread that parses, merges and validates, and what it is answered. */
+/** The request and response types of the worker thread that parses, merges and validates documents. */
 import type { Reason } from '../../../base/errors.js';
 import type { MergeRules } from '../../../base/merge-rules.js';
 
 export interface JobDocument {
-  /** As messages call it. */
+  /** The name to use in error messages. */
   readonly name: string;
-  /** Its ending tells the format where the content type does not. */
+  /** The key's file extension determines the format if the content type does not. */
   readonly key: string;
   readonly contentType: string;
   readonly value: Uint8Array;
-  /** Nothing of its content may stand in a message. */
+  /** If true, error messages must not quote the content. */
   readonly confidential: boolean;
   /** The merge rules of a layered document. Undefined means `patch`. */
   readonly merge?: MergeRules | undefined;
@@ -21,9 +21,9 @@ export interface JobSchema {
 }
 
 export interface Candidate extends JobDocument {
-  /** Names of earlier documents of the job; the value is then the own part. */
+  /** Names of earlier documents in the job. If set, `value` holds this document's overrides. */
   readonly layers?: readonly string[] | undefined;
-  /** Undefined: not even its form is checked. */
+  /** If undefined, not even the syntax is checked. */
   readonly schemas?: readonly JobSchema[] | undefined;
 }
 
@@ -35,7 +35,7 @@ export interface MergeResult {
   readonly springDiffers: string[];
 }
 
-/** A version with all that it was merged from. */
+/** A document version with the layer versions that it was merged from, recursively. */
 export interface Lineage extends JobDocument {
   readonly version: number;
   readonly source?: { readonly own: string; readonly layers: readonly Lineage[] } | undefined;
@@ -55,11 +55,14 @@ export interface Refusal {
 }
 
 export interface Jobs {
-  /** @returns the layered ones by name */
+  /**
+   * Merges and validates the documents.
+   * @returns the merge results of the layered documents, by name
+   */
   publication(documents: readonly Candidate[]): Map<string, MergeResult>;
-  /** Checks each by itself, and merges none. */
+  /** Validates each document individually, without merging. */
   refusals(documents: ReadonlyMap<number, Candidate>): Map<number, Refusal>;
-  /** @returns a sentence for each document that does not fit */
+  /** @returns an error message for each document that violates the schema */
   misfits(job: { readonly schema: JobSchema; readonly documents: readonly JobDocument[] }): string[];
   origins(document: Lineage): Origin[];
 }

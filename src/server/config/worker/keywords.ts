@@ -1,4 +1,7 @@
-/** The keywords of JSON Schema, and what each takes. The validator passes over what it does not understand, so a typo would let everything in. */
+/**
+ * The JSON Schema keywords and their valid values. The validator ignores keywords that it does not know, so a typo
+ * would silently accept every document.
+ */
 
 import { cut, isBranch, preview, type Tree } from '../../../base/formats/tree.js';
 import { didYouMean } from './nearest.js';
@@ -6,9 +9,9 @@ import { didYouMean } from './nearest.js';
 export type Draft = '2020-12' | '7';
 
 export interface Keyword {
-  /** Completes "KEYWORD …"; undefined: the value is right. */
+  /** Returns the error text that follows the keyword's name, or undefined if the value is valid. */
   problem(value: Tree): string | undefined;
-  /** The schemas in a value that is right, each with its key there if it has one. */
+  /** Returns the subschemas in a valid value, each with its key if it has one. */
   schemas?(value: Tree): (readonly [string | undefined, Tree])[];
 }
 
@@ -24,7 +27,7 @@ const anything: Keyword = { problem: () => undefined };
 const text = must('text', (value) => typeof value === 'string');
 const flag = must('true or false', (value) => typeof value === 'boolean');
 const number = must('a number', (value) => typeof value === 'number');
-const count = must('a whole number from 0', (value) => Number.isInteger(value) && Number(value) >= 0);
+const count = must('a non-negative integer', (value) => Number.isInteger(value) && Number(value) >= 0);
 const schema: Keyword = { ...anything, schemas: (value) => [[undefined, value]] };
 const schemaList = {
   ...must('a list of schemas', (value) => Array.isArray(value) && value.length > 0),
@@ -48,7 +51,7 @@ function patternProblem(source: Tree): string | undefined {
     new RegExp(source, 'u');
     return undefined;
   } catch (error) {
-    return `has ${preview(source)}, which is no regular expression: ${cut(String(error).split(': ').at(-1) ?? '')}`;
+    return `contains an invalid regular expression ${preview(source)}: ${cut(String(error).split(': ').at(-1) ?? '')}`;
   }
 }
 
@@ -66,7 +69,7 @@ const common: [string, Keyword][] = [
   ...all('not if then else contains additionalProperties propertyNames', schema),
   ...all('allOf anyOf oneOf', schemaList),
   ...all('properties $defs definitions', schemaMap),
-  ['multipleOf', must('a number above 0', (value) => typeof value === 'number' && value > 0)],
+  ['multipleOf', must('a number greater than 0', (value) => typeof value === 'number' && value > 0)],
   ['required', must('a list of names', isNames)],
   ['type', { problem: typeProblem }],
   ['pattern', { problem: patternProblem }],

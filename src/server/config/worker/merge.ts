@@ -1,4 +1,4 @@
-/** Lays the own part of a document over its layers. */
+/** Merges a document's overrides on top of its layers. */
 
 import { declaredFormat, type Format } from '../../../base/content-type.js';
 import { QuorateError } from '../../../base/errors.js';
@@ -16,7 +16,7 @@ import { writeYaml } from './yaml-writer.js';
 
 type Outcome = Pick<MergeResult, 'removed' | 'springDiffers'> & { readonly text: string };
 
-/** @param layers the lowest first */
+/** @param layers ordered from lowest to highest precedence */
 export function merge(own: JobDocument, layers: readonly JobDocument[]): MergeResult {
   const parts = [...layers, own].filter((part) => !isBlank(part));
   const format = declaredFormat(own) ?? undeclaredFormat(parts.at(-1) ?? own);
@@ -30,12 +30,12 @@ export function merge(own: JobDocument, layers: readonly JobDocument[]): MergeRe
   return { value: new TextEncoder().encode(text), own: textOf(own), ...notes };
 }
 
-/** Such a part says nothing, in any format. */
+/** A blank part contributes nothing, whatever its format. */
 export function isBlank(part: JobDocument): boolean {
   return textOf(part).trim() === '';
 }
 
-/** One that readers of the result will recognise without being told. */
+/** Picks a format that readers can detect without a content type. */
 function undeclaredFormat(top: JobDocument): Format {
   return isStructured(formatOf(top)) ? 'JSON' : 'text';
 }
@@ -43,7 +43,7 @@ function undeclaredFormat(top: JobDocument): Format {
 function checkKin({ name }: JobDocument, format: Format, part: JobDocument): void {
   const other = formatOf(part);
   if (other === format || (isStructured(other) && isStructured(format))) return;
-  const sentence = `${name} is ${format} and cannot build on ${part.name}, which is ${other}: these formats cannot be mixed, so check the content types`;
+  const sentence = `${name} is ${format} but its layer ${part.name} is ${other}; these formats cannot be merged, so check the content types`;
   throw new QuorateError('LAYERS_INVALID', sentence, { document: name });
 }
 
@@ -58,7 +58,7 @@ function onlyDocumentOf(part: JobDocument): readonly Node[] {
   const nodes = nodesOf(part);
   return blaming(part, () => {
     if (nodes.length > 1)
-      throw new Malformed("has several documents of YAML, which only Spring's merge rules accept (--merge spring)");
+      throw new Malformed('contains multiple YAML documents, which only Spring merge rules support (--merge spring)');
     return nodes;
   });
 }
@@ -82,7 +82,8 @@ function written(sections: readonly Node[], format: Format): string {
   const [first = new Map(), ...others] = sections;
   if (format === 'YAML') return writeYaml([first, ...others]);
   if (!isStructured(format)) return sections.map(assignmentsText).join('#---\n');
-  if (others.length > 0) throw new Malformed(`would have several sections, which ${format} cannot hold: make it YAML`);
+  if (others.length > 0)
+    throw new Malformed(`would have multiple sections, which ${format} does not support; use YAML`);
   return format === 'JSON' ? writeJson(first) : writeToml(first);
 }
 

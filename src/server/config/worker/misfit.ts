@@ -1,4 +1,7 @@
-/** Why a value does not fit a schema, in our own words: the validator's quote values, which may be secret. */
+/**
+ * Describes schema violations. The validator's own messages are not used because they quote values, which may be
+ * secret.
+ */
 import type { OutputUnit } from '@cfworker/json-schema';
 import { doubleOf, type Node, treeOf } from '../../../base/formats/node.js';
 import { child, cut, isBranch, keysOf, Malformed, preview, type Tree, valueAt } from '../../../base/formats/tree.js';
@@ -7,48 +10,49 @@ import { didYouMean } from './nearest.js';
 import { CompiledSchema } from './schema.js';
 
 export interface Misfit {
-  /** JSON Pointer into the document; empty also where it must not be told. */
+  /** JSON Pointer into the document. Also empty if the document is confidential. */
   readonly path: string;
   readonly problem: string;
 }
 
-/** They fail because a schema inside of them does, whose error comes next. */
+/** Keywords that fail only because a subschema fails. The subschema's error comes next. */
 const passingOn = new Set(
   '$ref allOf if properties patternProperties additionalProperties unevaluatedProperties dependentSchemas prefixItems items additionalItems unevaluatedItems'.split(
     ' ',
   ),
 );
 
-/** Each completes "VALUE …", given the value of its keyword. */
+/** The message that follows the offending value, for each keyword. `limit` is the keyword's value. */
 const sentences: Readonly<Record<string, (limit: string) => string>> = {
   type: (limit) => `is not of type ${limit}`,
   const: (limit) => `is not ${limit}`,
   enum: (limit) => `is not one of ${limit}`,
   minimum: (limit) => `is less than ${limit}`,
-  maximum: (limit) => `is more than ${limit}`,
-  exclusiveMinimum: (limit) => `is not more than ${limit}`,
+  maximum: (limit) => `is greater than ${limit}`,
+  exclusiveMinimum: (limit) => `is not greater than ${limit}`,
   exclusiveMaximum: (limit) => `is not less than ${limit}`,
-  multipleOf: (limit) => `is no multiple of ${limit}`,
-  minLength: (limit) => `has fewer characters than ${limit}`,
-  maxLength: (limit) => `has more characters than ${limit}`,
+  multipleOf: (limit) => `is not a multiple of ${limit}`,
+  minLength: (limit) => `has fewer than ${limit} characters`,
+  maxLength: (limit) => `has more than ${limit} characters`,
   pattern: (limit) => `does not match ${limit}`,
   format: (limit) => `does not have the format ${limit}`,
-  minItems: (limit) => `has fewer items than ${limit}`,
-  maxItems: (limit) => `has more items than ${limit}`,
-  uniqueItems: () => 'has an item twice',
-  contains: (limit) => `has no item that fits ${limit}`,
-  minContains: (limit) => `has fewer items than ${limit} that fit "contains"`,
-  maxContains: (limit) => `has more items than ${limit} that fit "contains"`,
-  minProperties: (limit) => `has fewer properties than ${limit}`,
-  maxProperties: (limit) => `has more properties than ${limit}`,
-  propertyNames: (limit) => `has a name that does not fit ${limit}`,
-  not: (limit) => `must not fit ${limit}`,
-  anyOf: (limit) => `fits none of ${limit}`,
-  oneOf: (limit) => `does not fit exactly one of ${limit}`,
+  minItems: (limit) => `has fewer than ${limit} items`,
+  maxItems: (limit) => `has more than ${limit} items`,
+  uniqueItems: () => 'has duplicate items',
+  contains: (limit) => `has no item that matches ${limit}`,
+  minContains: (limit) => `has fewer than ${limit} items that match "contains"`,
+  maxContains: (limit) => `has more than ${limit} items that match "contains"`,
+  minProperties: (limit) => `has fewer than ${limit} properties`,
+  maxProperties: (limit) => `has more than ${limit} properties`,
+  propertyNames: (limit) => `has a property name that does not match ${limit}`,
+  not: (limit) => `must not match ${limit}`,
+  anyOf: (limit) => `matches none of ${limit}`,
+  oneOf: (limit) => `does not match exactly one of ${limit}`,
 };
 
 /**
- * @param confidential only what the schema says is told: the names in a document are content, too
+ * Returns the first schema violation, or undefined if the document is valid.
+ * @param confidential if true, the message quotes only the schema, because property names are content too
  * @throws Malformed if a number cannot be checked exactly
  */
 export function misfitOf(schema: CompiledSchema, node: Node, confidential: boolean): Misfit | undefined {
@@ -59,7 +63,10 @@ export function misfitOf(schema: CompiledSchema, node: Node, confidential: boole
   return firstMisfit(exact, treeOf(node, numberOf), confidential, (value) => preview(value, textOf));
 }
 
-/** Stand-ins do not preserve divisibility. A probe that is a multiple of nothing reveals where `multipleOf` applies to one. */
+/**
+ * Stand-in doubles do not preserve divisibility. Substituting a probe value that is a multiple of nothing reveals where
+ * `multipleOf` applies to a rounded number.
+ */
 function checkNoRoundedMultiples(schema: CompiledSchema, node: Node): void {
   const probe = Math.PI * 1e6;
   const tree = treeOf(node, (scalar) => (isRounded(scalar) ? probe : doubleOf(scalar)));
@@ -86,7 +93,9 @@ function firstMisfit(schema: CompiledSchema, tree: Tree, confidential: boolean, 
   if (error.keyword === 'false')
     return {
       path,
-      problem: confidential ? 'it has something that is not allowed' : forbidden(schema, pointer, errors[at - 1]),
+      problem: confidential
+        ? 'the document contains a value that the schema does not allow'
+        : forbidden(schema, pointer, errors[at - 1]),
     };
   const value = valueAt(tree, pointer);
   const subject = confidential ? `the value for ${cut(pointerOf(error.keywordLocation))}` : show(value);
@@ -105,14 +114,14 @@ function problemOf(
 ): string {
   if (keyword === 'required' && Array.isArray(limit))
     return `${preview(limit.find((name) => child(value, String(name)) === undefined))} is missing`;
-  return `${subject} ${sentences[keyword]?.(show(limit)) ?? `does not fit "${keyword}": ${show(limit)}`}`;
+  return `${subject} ${sentences[keyword]?.(show(limit)) ?? `does not satisfy "${keyword}": ${show(limit)}`}`;
 }
 
 function forbidden(schema: CompiledSchema, pointer: string, outer: OutputUnit | undefined): string {
-  if (outer?.keyword !== 'additionalProperties') return 'nothing is allowed here';
+  if (outer?.keyword !== 'additionalProperties') return 'no value is allowed here';
   const name = keysOf(pointer).at(-1) ?? '';
   const known = child(schema.holderOf(outer), 'properties');
-  return `${preview(name)} is no known property${didYouMean(name, isBranch(known) ? Object.keys(known) : [])}`;
+  return `unknown property ${preview(name)}${didYouMean(name, isBranch(known) ? Object.keys(known) : [])}`;
 }
 
 function pointerOf(fragment: string): string {

@@ -1,4 +1,4 @@
-/** The end of a sentence about a word that is not known: a question, if it is a slip away from one that is. */
+/** Returns a "did you mean" suffix for an error message if the word looks like a typo of a known word, or ''. */
 export function didYouMean(word: string, known: Iterable<string>): string {
   let nearest: string | undefined;
   let least = word.length < 4 ? 2 : 3;
@@ -10,7 +10,7 @@ export function didYouMean(word: string, known: Iterable<string>): string {
   return nearest === undefined ? '' : `: did you mean ${JSON.stringify(nearest)}?`;
 }
 
-/** Levenshtein's. */
+/** Levenshtein distance. */
 function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, j) => j);
   for (let i = 0; i < a.length; i++) {

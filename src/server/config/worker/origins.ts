@@ -1,4 +1,4 @@
-/** Where each value of a layered document came from: the topmost part that has it. */
+/** Finds where each value of a layered document came from: the topmost part that defines it. */
 import { QuorateError } from '../../../base/errors.js';
 import { isMapping, type Node, previewNode, stringOf } from '../../../base/formats/node.js';
 import { below } from '../../../base/formats/tree.js';
@@ -11,7 +11,7 @@ import { childName, conditionOf } from './spring-names.js';
 
 interface Leaf {
   readonly path: string;
-  /** The condition of its section and its property name, which identify it under Spring's rules. */
+  /** The section's activation condition and the property name, which together identify a value under Spring's rules. */
   readonly property: string;
   readonly value: Node;
 }

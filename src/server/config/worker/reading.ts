@@ -1,4 +1,4 @@
-/** Which format a document has, and what it says. */
+/** Detects a document's format and parses it. */
 import { declaredFormat, type Format } from '../../../base/content-type.js';
 import { QuorateError } from '../../../base/errors.js';
 import { type Assignment, readEnv, readProperties } from '../../../base/formats/assignments.js';
@@ -11,7 +11,10 @@ import type { MergeRules } from '../../../base/merge-rules.js';
 import { readPeopleText } from '../../../base/people-text.js';
 import type { JobDocument } from './jobs.js';
 
-/** An object is JSON even if nothing says so: a forgotten content type must not get it past a schema's `properties`. */
+/**
+ * A value that looks like a JSON object is treated as JSON even without a content type, so that omitting the content
+ * type cannot bypass a schema's `properties`.
+ */
 export function formatOf(document: JobDocument): Format {
   return declaredFormat(document) ?? (/^\s*\{\s*["}]/.test(textOf(document)) ? 'JSON' : 'text');
 }
@@ -26,7 +29,10 @@ export function textOf(document: JobDocument): string {
   return text;
 }
 
-/** A layer is parsed once, however many documents build on it. Documents that are only checked are not kept: a job may have thousands. */
+/**
+ * Caches parsed layers, however many documents depend on them. Documents that are only validated are not cached,
+ * because a job may have thousands.
+ */
 const parsedParts = new WeakMap<JobDocument, readonly Node[]>();
 
 /**
@@ -64,7 +70,7 @@ function mappingOf(assignments: readonly Assignment[], format: Format): Mapping 
   );
 }
 
-/** Puts the document's name to what the step finds malformed. */
+/** Runs `step` and adds the document's name to any Malformed error. */
 export function blaming<T>(document: JobDocument, step: () => T): T {
   try {
     return step();

@@ -1,4 +1,4 @@
-/** A JSON Schema that was read and found sound. */
+/** A parsed and validated JSON Schema. */
 import { dereference, type OutputUnit, type Schema, validate } from '@cfworker/json-schema';
 import { QuorateError } from '../../../base/errors.js';
 import { readJson } from '../../../base/formats/json.js';
@@ -18,16 +18,16 @@ import { hasRounded } from './exact-numbers.js';
 import { type Draft, keywords } from './keywords.js';
 import { didYouMean } from './nearest.js';
 
-/** Their schemas apply to the same value, so a circle through them never ends. */
+/** Keywords whose subschemas apply to the same value, so a reference cycle through them never terminates. */
 const inPlace = new Set(['allOf', 'anyOf', 'oneOf', 'not', 'if', 'then', 'else', 'dependentSchemas', 'dependencies']);
 
 export class CompiledSchema {
-  /** Whether a double would round one of its numbers. */
+  /** True if a double would round one of the schema's numbers. */
   readonly hasRounded: boolean;
   private readonly root: Tree;
   private readonly draft: Draft;
   private readonly lookup: ReturnType<typeof dereference>;
-  /** All subschemas, with those that they apply in place. */
+  /** Every subschema, with the subschemas that it applies in place. */
   private readonly nodes = new Map<Branch, { readonly pointer: string; readonly applies: Tree[] }>();
 
   /** @throws QuorateError SCHEMA_INVALID */
@@ -49,12 +49,12 @@ export class CompiledSchema {
     for (const node of this.nodes.keys()) this.checkEnds(node, new Set(), sound);
   }
 
-  /** From the outermost keyword that fails to the innermost; none: it fits. */
+  /** Returns the errors from the outermost failing keyword to the innermost, or none if the value is valid. */
   errorsOf(tree: Tree, firstOnly = true): OutputUnit[] {
     return validate(tree, this.root as Schema, this.draft, this.lookup, firstOnly).errors;
   }
 
-  /** The subschema that has the keyword of an error. */
+  /** Returns the subschema that contains an error's keyword. */
   holderOf({ keywordLocation }: OutputUnit): Tree | undefined {
     const step = (node: Tree | undefined, key: string) =>
       key === '$ref' && isBranch(node) && this.nodes.has(node) ? this.targetOf(node) : child(node, key);
@@ -85,8 +85,8 @@ export class CompiledSchema {
 
   private unknown(name: string): string {
     if (Object.values(keywords).some((known) => known.has(name)))
-      return `is a keyword of ${this.draft === '7' ? '2020-12' : 'draft-07'} only: say so in "$schema"`;
-    return `is no keyword of JSON Schema${didYouMean(name, keywords[this.draft].keys()) || ': your own begin with "x-"'}`;
+      return `is only valid in ${this.draft === '7' ? '2020-12' : 'draft-07'}; select that draft with "$schema"`;
+    return `is not a JSON Schema keyword${didYouMean(name, keywords[this.draft].keys()) || '; custom keywords must start with "x-"'}`;
   }
 
   private checkReferences(): void {
@@ -94,7 +94,10 @@ export class CompiledSchema {
       if (node.$ref === undefined) continue;
       const target = this.targetOf(node);
       if (typeof target !== 'boolean' && !(isBranch(target) && this.nodes.has(target)))
-        throw invalid(pointer, `"$ref" ${preview(node.$ref)} names no part of this schema, and others are not fetched`);
+        throw invalid(
+          pointer,
+          `"$ref" ${preview(node.$ref)} does not resolve within this schema; external references are not supported`,
+        );
       applies.push(target);
     }
   }
@@ -102,7 +105,7 @@ export class CompiledSchema {
   private checkEnds(node: Tree, begun: Set<Tree>, sound: Set<Tree>): void {
     const known = isBranch(node) && !sound.has(node) && this.nodes.get(node);
     if (!known) return;
-    if (begun.has(node)) throw invalid(known.pointer, '"$ref" leads in a circle');
+    if (begun.has(node)) throw invalid(known.pointer, '"$ref" forms a cycle');
     begun.add(node);
     for (const next of known.applies) this.checkEnds(next, begun, sound);
     sound.add(node);
@@ -122,18 +125,18 @@ function draftOf(root: Tree): Draft {
   const uri = child(root, '$schema');
   if (typeof uri !== 'string' || /^https?:\/\/json-schema\.org\/draft\/2020-12\/schema#?$/.test(uri)) return '2020-12';
   if (/^https?:\/\/json-schema\.org\/draft-07\/schema#?$/.test(uri)) return '7';
-  throw invalid('', `"$schema" must be that of 2020-12 or of draft-07, not ${preview(uri)}`);
+  throw invalid('', `"$schema" must be the URI of draft 2020-12 or draft-07, not ${preview(uri)}`);
 }
 
 function lookupOf(root: Tree): ReturnType<typeof dereference> {
   try {
     return dereference(root as Schema);
   } catch (error) {
-    throw invalid('', `an "$id", "$anchor" or "$ref" is wrong: ${cut((error as Error).message)}`);
+    throw invalid('', `invalid "$id", "$anchor" or "$ref": ${cut((error as Error).message)}`);
   }
 }
 
 function invalid(pointer: string, problem: string): QuorateError {
   const path = cut(pointer);
-  return new QuorateError('SCHEMA_INVALID', path === '' ? problem : `at ${path} ${problem}`, { path });
+  return new QuorateError('SCHEMA_INVALID', path === '' ? problem : `at ${path}: ${problem}`, { path });
 }

@@ -1,4 +1,6 @@
-/** Finds the properties that Spring reads differently from a merge under the patch rules than from the separate files. */
+/**
+ * Finds the properties that Spring would resolve differently from a patch-merged document than from the separate files.
+ */
 
 import type { Node, Scalar } from '../../../base/formats/node.js';
 import { cut } from '../../../base/formats/tree.js';
@@ -11,7 +13,7 @@ const cumulative = /^\0spring\0(?:config\0import|profiles\0include)(?:\0|$)/;
 
 interface Property {
   readonly name: string;
-  /** One for each spelling of the name. */
+  /** One value for each spelling of the name. */
   readonly values: Set<string>;
 }
 
@@ -37,7 +39,7 @@ export function springDifferences(patched: Node, sections: readonly Node[]): str
   return [...names.values()].slice(0, limits.removalsListed).map((name) => cut(name));
 }
 
-/** The common case, which needs no relaxed names. */
+/** Fast path for the common case, which needs no relaxed binding of names. */
 function areIdentical(a: ReadonlyMap<string, Scalar>, b: ReadonlyMap<string, Scalar>): boolean {
   return (
     a.size === b.size &&

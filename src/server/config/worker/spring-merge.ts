@@ -18,12 +18,13 @@ import {
   relaxedName,
 } from './spring-names.js';
 
-/** Holds the position of an overridden value until its replacement arrives. */
+/** Placeholder that keeps the position of an overridden value until its replacement is inserted. */
 const HIDDEN: Scalar = stringOf('');
 
 /**
- * Later sections win in Spring, so the sections of all layers are kept in order. Where two layers meet, their sections are joined if that changes nothing.
- * @param layers the sections of each layer, the lowest first
+ * Later sections win in Spring, so the sections of all layers are kept in order. Adjacent sections of two layers are
+ * joined if that does not change the result.
+ * @param layers the sections of each layer, lowest layer first
  */
 export function mergeForSpring(layers: readonly (readonly Node[])[]): Node[] {
   const sections: Node[] = [];
@@ -37,13 +38,15 @@ export function mergeForSpring(layers: readonly (readonly Node[])[]): Node[] {
   return sections;
 }
 
-/** An imported file ranks directly above the section that imports it, and included profiles add up. */
+/** An imported file ranks directly above the section that imports it, and included profiles accumulate. */
 function canJoin(lower: Node, upper: Node): boolean {
   if (conditionOf(lower) !== '' || conditionOf(upper) !== '') return false;
   return !hasImports(lower) && !(includesProfiles(lower) && includesProfiles(upper));
 }
 
-/** The effective configuration without a profile, and then with each condition that the sections name. */
+/**
+ * Yields the effective configuration with no active profile, then with each activation condition that the sections use.
+ */
 export function* configurationsOf(sections: readonly Node[]): Generator<Node> {
   const conditions = sections.map(conditionOf);
   for (const condition of new Set(['', ...conditions])) {
@@ -55,7 +58,7 @@ export function* configurationsOf(sections: readonly Node[]): Generator<Node> {
 function overlay(lower: Node, upper: Node): Node {
   if (!isMapping(lower) || !isMapping(upper)) return upper;
   if (upper.size === 0) return lower;
-  // Most of a large layer is under top-level names that the upper one does not mention.
+  // Optimization: most of a large layer is under top-level names that the upper layer does not touch.
   const roots = new Set(Array.from(upper.keys(), rootOf));
   const touched = new Map([...lower].filter(([key]) => roots.has(rootOf(key))));
   const [above, below] = [propertiesOf(upper), propertiesOf(touched)];
@@ -86,7 +89,7 @@ function hide(mapping: Mapping, name: string, isHidden: Test): Mapping {
 /** Returns the node itself if nothing in it is hidden. */
 function hideIn(node: Node, name: string, isHidden: Test): Node {
   if (isScalar(node) || (isMapping(node) ? node.size : node.length) === 0) return isHidden(name, node) ? HIDDEN : node;
-  // What remains of a list keeps its indexes, as keys.
+  // The remaining items of a list keep their indexes, as keys.
   const mapping: Mapping = isMapping(node) ? node : new Map(node.map((value, i) => [`[${i}]`, { value }]));
   const result = hide(mapping, name, isHidden);
   return [...result].every(([key, entry]) => entry === mapping.get(key)) ? node : result;
@@ -107,7 +110,7 @@ function put(target: Mapping, key: string, entry: Entry): void {
   }
 }
 
-/** In Spring a name can have both a value and children. A mapping can only say that with dotted keys. */
+/** In Spring a name can have both a value and children. A mapping can express that only with dotted keys. */
 function putDotted(target: Mapping, key: string, children: Mapping): void {
   for (const [childKey, child] of children) put(target, childName(key, childKey, child), { value: child.value });
 }

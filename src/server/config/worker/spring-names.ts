@@ -1,4 +1,7 @@
-/** The properties that Spring Boot finds in a section (one document of a YAML or properties file), and which of their names it considers equal. */
+/**
+ * Extracts the properties that Spring Boot finds in a section (one document of a YAML or properties file), and compares
+ * their names as Spring does.
+ */
 
 import {
   type Entry,
@@ -14,7 +17,7 @@ import { resolveYaml11 } from '../../../base/formats/yaml-scalars.js';
 import { limits } from '../../../base/limits.js';
 
 /**
- * Resolves unquoted YAML scalars as version 1.1.
+ * Resolves unquoted scalars by YAML 1.1 rules, as Spring does.
  * @param keysToo whether keys such as `on` and `0755` are resolved as well; only YAML output can keep them unquoted
  */
 export function asSpringReads(node: Node, keysToo: boolean): Node {
@@ -35,7 +38,7 @@ export function asSpringReads(node: Node, keysToo: boolean): Node {
 
 function typedKey(plainKey: string | undefined): string | undefined {
   const text = plainKey ? resolveYaml11(plainKey)?.text : undefined;
-  // Brackets keep the point or the minus sign of a number in the name.
+  // Brackets preserve a number's decimal point or minus sign in the name.
   return text === undefined || /^\w+$/.test(text) ? text : `[${text}]`;
 }
 
@@ -78,7 +81,7 @@ export function relaxedName(name: string): string {
     );
 }
 
-/** The names of a section, for finding out which properties of a lower section it hides. */
+/** The property names of a section, used to find which properties of a lower section it overrides. */
 export class Names {
   private readonly values = new Set<string>();
   /** Spring cannot bind a list without index 0, so `codes[404]` alone is a map entry. */

@@ -1,4 +1,4 @@
-/** Does the jobs, each within its time. */
+/** Runs the worker's jobs, each with a time limit. */
 import { createContext, Script } from 'node:vm';
 import { present } from '../../../base/assert.js';
 import { declaredFormat } from '../../../base/content-type.js';
@@ -26,12 +26,15 @@ import { blaming, formatOf, isStructured, keepParsed, nodesOf, textOf } from './
 import { CompiledSchema } from './schema.js';
 import { configurationsOf } from './spring-merge.js';
 
-/** By their texts. */
+/** Keyed by schema text. */
 const compiledSchemas = new RecentMap<string, CompiledSchema>(32);
-/** For the refusal when the time is up. */
+/** The current activity, for the error message if the job fails or times out. */
 let doing = '';
 
-/** No sandbox, and no code of users: only a script's timeout ends a regular expression half-way and leaves the thread alive. */
+/**
+ * Not a sandbox; no user code runs here. A script timeout is the only way to interrupt a regular expression without
+ * killing the thread.
+ */
 const timed = new Script('job()');
 const context = createContext();
 
@@ -40,7 +43,7 @@ export function answer<Kind extends JobKind>(
   timeout: number = limits.contentJobMs,
 ): Answer<Kind> {
   try {
-    doing = 'reading the documents';
+    doing = 'parsing the documents';
     context.job = () => jobs[kind](input);
     return { output: timed.runInContext(context, { timeout }) };
   } catch (error) {
@@ -53,9 +56,9 @@ export function answer<Kind extends JobKind>(
 
 function refusalOf(error: unknown): QuorateError {
   if (error instanceof QuorateError) return error;
-  if (error instanceof RangeError) return new QuorateError('CHECK_TOO_COSTLY', `${doing} takes too much memory`);
+  if (error instanceof RangeError) return new QuorateError('CHECK_TOO_COSTLY', `${doing} needs too much memory`);
   if (error instanceof URIError)
-    return new QuorateError('DOCUMENT_MALFORMED', `${doing} has met a name that is not Unicode`);
+    return new QuorateError('DOCUMENT_MALFORMED', `found a name that is not valid Unicode while ${doing}`);
   throw error;
 }
 
@@ -66,7 +69,7 @@ function isTimeout(error: unknown): boolean {
 function tooSlow(timeout: number): QuorateError {
   return new QuorateError(
     'CHECK_TOO_COSTLY',
-    `${doing} was not done after ${timeout / 1000} s: look for a slow pattern, or publish less at once`,
+    `${doing} timed out after ${timeout / 1000} s; check for a slow regular expression, or publish less at once`,
   );
 }
 
@@ -88,12 +91,12 @@ function publication(candidates: readonly Candidate[]): Map<string, MergeResult>
       layers &&
       merge(
         candidate,
-        layers.map((layer) => present(finished.get(layer), 'layers come first')),
+        layers.map((layer) => present(finished.get(layer), 'layers precede their dependents')),
       );
     if (result && result.value.length > limits.configValueBytes)
       throw new QuorateError(
         'VALUE_TOO_LARGE',
-        `${name} would have ${result.value.length} bytes with its layers, and may have ${limits.configValueBytes}`,
+        `${name} would be ${result.value.length} bytes after merging its layers; the limit is ${limits.configValueBytes}`,
       );
     const document = { ...candidate, value: result?.value ?? candidate.value };
     if (schemas && isLayer.has(name) && isChecked(document, schemas)) keepParsed(document);
@@ -105,7 +108,7 @@ function publication(candidates: readonly Candidate[]): Map<string, MergeResult>
 }
 
 function misfits({ schema, documents }: JobInput<'misfits'>): string[] {
-  doing = `reading the schema ${schema.name}`;
+  doing = `parsing schema ${schema.name}`;
   compiled(schema);
   const found = refusals(new Map(documents.map((document, i) => [i, { ...document, schemas: [schema] }])));
   return [...found.values()].map(({ message }) => message.replace(` (schema ${schema.name})`, ''));
@@ -131,10 +134,10 @@ function isChecked(document: JobDocument, schemas: readonly JobSchema[]): boolea
 function check(document: JobDocument, schemas: readonly JobSchema[]): void {
   if (!isChecked(document, schemas)) return;
   const { name, confidential } = document;
-  doing = `reading ${name}`;
+  doing = `parsing ${name}`;
   const values = valuesOf(document);
   for (const schema of schemas) {
-    doing = `checking ${name} against the schema ${schema.name}`;
+    doing = `validating ${name} against schema ${schema.name}`;
     for (const value of values) {
       const misfit = blaming(document, () => misfitOf(compiled(schema), value, confidential));
       if (!misfit) continue;
@@ -145,7 +148,10 @@ function check(document: JobDocument, schemas: readonly JobSchema[]): void {
   }
 }
 
-/** What schemas see. Text without a content type, such as `8080`, is JSON if it reads as that. */
+/**
+ * Returns the values to validate against schemas. Text without a content type, such as `8080`, is treated as JSON if it
+ * parses as JSON.
+ */
 function valuesOf(document: JobDocument): readonly Node[] {
   if (formatOf(document) === 'text' && document.contentType === '') return [jsonOrText(textOf(document))];
   const nodes = nodesOf(document, document.merge);

@@ -1,6 +1,6 @@
 /**
- * Writes YAML that means the same in versions 1.1 and 1.2. Unquoted YAML scalars are passed on verbatim, so that each reader finds in the result what it
- * would have found in the layer; the `yaml` package would reformat them.
+ * Writes YAML that means the same in versions 1.1 and 1.2. Unquoted scalars are copied verbatim, so that any parser
+ * reads the same value from the result as from the layer. The `yaml` package would reformat them.
  */
 import { isMapping, isNonFinite, isScalar, type Node, type Scalar, sourceIn } from '../../../base/formats/node.js';
 
@@ -38,7 +38,7 @@ function scalarText(scalar: Scalar, indent: string): string {
   const source = sourceIn('YAML', scalar);
   if (source !== undefined) return source;
   if (isNonFinite(scalar)) return text.replace(/inf|nan/, '.$&');
-  // A float of YAML 1.1 needs a point, and a sign in its exponent.
+  // A YAML 1.1 float needs a decimal point and a signed exponent.
   if (type === 'float') return text.replace(/^-?\d+(?=e)/i, '$&.0').replace(/e(?=\d)/i, '$&+');
   if (type !== 'string') return text;
   return fitsBlockScalar(text) ? blockScalar(text, indent) : stringText(text);

@@ -1,7 +1,7 @@
 import type { AliasCheck } from './check.js';
 import { failed, type Probe, type ProbeResult, passed, unguarded } from './probe.js';
 
-/** Copies the worst status of the checks of another service or node. */
+/** Mirrors the worst status among the checks of another service or node. */
 export class AliasProbe implements Probe {
   constructor(private readonly check: AliasCheck) {}
 

@@ -1,4 +1,4 @@
-/** Which instances have checks, of their own or of their service. */
+/** Tracks which instances have health checks, either their own or inherited from their service. */
 import type { Key } from '../../../base/ids.js';
 import { checksWithSecrets } from '../../../core/model/health-check.js';
 import { instanceFromVersion } from '../../../core/model/instance.js';
@@ -9,9 +9,9 @@ import type { InstanceMirror, InstanceSubscriber } from '../mirror.js';
 import { type Check, checksOf } from './check.js';
 
 export interface CatalogueListener {
-  /** The instance has these checks, at least one; called for every change of it. */
+  /** Called whenever an instance with at least one check is added or changed. */
   onChecked(key: Key, instance: Instance, checks: readonly Check[]): void;
-  /** An instance of which onChecked was told is gone, or has no checks any more. */
+  /** Called when an instance previously passed to onChecked is removed or has no checks left. */
   onUnchecked(key: Key): void;
 }
 
@@ -20,7 +20,7 @@ const checksField = Buffer.from('"checks":');
 export class Catalogue implements InstanceSubscriber {
   readonly task = 'health-checks';
   private readonly checked = new Set<Key>();
-  /** Checks of services for all their instances, by prefix of the instances' keys. */
+  /** Service-level checks, keyed by the key prefix of the service's instances. */
   private readonly ofServices = new Map<Key, readonly HealthCheck[]>();
   private unsubscribe: () => void = () => {};
 
@@ -60,13 +60,13 @@ export class Catalogue implements InstanceSubscriber {
     if (this.checked.delete(key)) this.listener.onUnchecked(key);
   }
 
-  /** Most instances have no checks: these are not even parsed. */
+  /** Returns an instance and its checks, or undefined. Most instances have no checks and are not even parsed. */
   private checkedInstance(version: KeyVersion): { instance: Instance; checks: readonly Check[] } | undefined {
     const ofService = this.checksOfService(version.key);
     const { buffer, byteOffset, byteLength } = version.value;
     if (ofService.length === 0 && !Buffer.from(buffer, byteOffset, byteLength).includes(checksField)) return undefined;
     const instance = instanceFromVersion(version);
-    // One whose lease has ended is nobody's to check.
+    // Do not check an instance whose lease has expired.
     if (instance.lease !== version.lease) return undefined;
     const checks = checksOf(instance, instance.checks.length > 0 ? checksWithSecrets(version) : ofService);
     return checks.length > 0 ? { instance, checks } : undefined;

@@ -1,4 +1,4 @@
-/** Runs one check of one instance over and over. */
+/** Runs one health check of one instance repeatedly. */
 import type { Boundary } from '../../../base/faults.js';
 import { limits } from '../../../base/limits.js';
 import type { Timing } from './check.js';
@@ -6,31 +6,33 @@ import type { Clock } from './clock.js';
 import type { Gate } from './gate.js';
 import { failed, type Guard, type Probe, type ProbeResult } from './probe.js';
 
-/** So much of an interval is left out by chance, so that checks that began together do not stay together. */
+/** Each interval is randomly shortened by up to this fraction, so that checks started together drift apart. */
 const jitter = 0.1;
-/** A timer that is so late has met a member that stood still: what the instance answered meanwhile may lie unread. */
+/**
+ * A timeout that fires this late means that the event loop was stalled, so the target's response may still be unread.
+ */
 const lateMs = 100;
 const graceMs = 200;
-const crashed = failed('the probe ended with an internal error; see the log of the member');
+const crashed = failed("the probe failed with an internal error; see the member's log");
 
 export interface CheckLoopOptions {
   readonly check: Timing;
   readonly probe: Probe;
   readonly clock: Clock;
   readonly gate: Gate;
-  /** An exception fails one probe, and is reported under the subject's name. */
+  /** An exception fails one probe and is reported under the name in `subject`. */
   readonly boundary: Boundary;
   readonly subject: string;
   readonly onResult: (result: ProbeResult) => void;
 }
 
 export class CheckLoop {
-  /** Takes back what comes next: a timer, a place in line, or the probe and its time limit. */
+  /** Cancels whatever is pending: the interval timer, the queued probe, or the running probe and its timeout. */
   private cancel: () => void = () => {};
   private probing = false;
   private stopped = false;
   private hasTimedOut = false;
-  /** How the current probe entered the gate. */
+  /** Whether the current probe was admitted as a slow probe. */
   private isSlow = false;
 
   constructor(private readonly options: CheckLoopOptions) {}
@@ -39,7 +41,7 @@ export class CheckLoop {
     this.cancel = this.options.clock.after(delayMs, this.wait);
   }
 
-  /** Probes at once, unless it is under way. */
+  /** Probes immediately, unless a probe is already in flight. */
   hurry(): void {
     if (this.probing || this.stopped) return;
     this.cancel();
@@ -89,7 +91,7 @@ export class CheckLoop {
         giveUp(crashed);
       };
     const timeOut = (): void => {
-      const why = `no answer within ${check.timeoutMs} ms`;
+      const why = `timed out after ${check.timeoutMs} ms`;
       this.hasTimedOut = true;
       giveUp(failed(probe.dialer?.explain(why) ?? why));
     };
@@ -103,7 +105,7 @@ export class CheckLoop {
     const started = boundary.guard(subject, () => {
       abort = probe.run(finish, guard);
     });
-    // A probe that cannot start fails in a later turn, or the gate would start all waiting probes in one recursion.
+    // A probe that cannot start fails asynchronously, or the limiter would start all queued probes recursively.
     stopTimer = started
       ? clock.after(check.timeoutMs, () => {
           if (clock.now() - begin < check.timeoutMs + lateMs) timeOut();

@@ -1,4 +1,4 @@
-/** What a health check of an instance is, with its defaults filled in. */
+/** The definition of an instance's health check, with defaults applied. */
 
 import { formatAddress } from '../../../base/address.js';
 import type { CheckRecord } from '../../../core/model/agent-record.js';
@@ -9,7 +9,7 @@ import type { Thresholds } from './tally.js';
 import { isThisHost } from './this-host.js';
 
 export interface Timing extends Thresholds {
-  /** From the start of one probe to the start of the next. */
+  /** Time from the start of one probe to the start of the next. */
   readonly intervalMs: number;
   readonly timeoutMs: number;
 }
@@ -17,22 +17,22 @@ export interface Timing extends Thresholds {
 interface Target extends Timing {
   readonly host: string;
   readonly port: number;
-  /** The address that `localhost` and its other spellings stand for. Undefined: the host of this member. */
+  /** The address to substitute for `localhost` and its equivalents. Defaults to this member's host. */
   readonly thisHost?: string;
   readonly tls?: boolean;
   /** Verifies the certificate against the CAs that Node trusts. */
   readonly verifyTls?: boolean;
-  /** For SNI and verification. Default: the host. */
+  /** The name for SNI and certificate verification. Defaults to the host. */
   readonly serverName?: string;
-  /** The target as the output names it. */
+  /** The target's name in the check output. */
   readonly label?: string;
 }
 
 interface HttpOptions extends HttpRequest {
   readonly followRedirects?: boolean;
-  /** A status code that is a warning instead of a failure. */
+  /** A status code that counts as a warning instead of a failure. */
   readonly warningStatus?: number;
-  /** The result includes the status line and the start of the body. */
+  /** If true, the result includes the status line and the start of the body. */
   readonly keepsResponse?: boolean;
 }
 
@@ -41,9 +41,9 @@ export type Check = Target &
   (
     | {
         readonly kind: 'grpc';
-        /** '' is the server as a whole. */
+        /** The service to check, or '' for the server as a whole. */
         readonly service: string;
-        /** Opens a new connection for every probe, instead of keeping one. */
+        /** If true, each probe opens a new connection instead of reusing one. */
         readonly reconnects?: boolean;
       }
     | ({ readonly kind: 'http' } & HttpOptions)
@@ -54,7 +54,7 @@ export type Check = Target &
 
 export interface AliasCheck extends Timing {
   readonly kind: 'alias';
-  /** The checks of the target. If they are confidential, only their status is copied. */
+  /** Returns the target's checks. If they are confidential, only their status is mirrored. */
   readonly read: () =>
     | { readonly checks: readonly Pick<CheckRecord, 'name' | 'status' | 'output'>[]; readonly isConfidential: boolean }
     | { readonly missing: string };
@@ -82,7 +82,7 @@ function checkOf({ address, port }: Instance, check: HealthCheck): Check {
   return { ...timing, kind: 'tcp' };
 }
 
-/** The options of a native HTTP check of the instance at this address. */
+/** Returns the options of a native HTTP check for the instance at this address. */
 export function httpOptionsOf(address: string, http: Partial<NonNullable<HealthCheck['http']>>) {
   const { path, tls, method, headers = {}, body, followRedirects, verifyTls, serverName } = http;
   return {
@@ -99,13 +99,13 @@ export function httpOptionsOf(address: string, http: Partial<NonNullable<HealthC
   };
 }
 
-/** Such as "http check of /ready on port 8080". */
+/** Returns a description such as "http check of /ready on port 8080". */
 export function describeCheck(check: Check): string {
   const of = check.kind === 'http' ? check.path : check.kind === 'grpc' ? check.service : '';
   return `${check.kind} check${of === '' ? '' : ` of ${of}`} on port ${check.port}`;
 }
 
-/** "host:port" of what is probed. */
+/** Returns the probe target as "host:port". */
 export function checkedAddress({ host, port }: Check): string {
   return formatAddress({ host, port });
 }

@@ -1,17 +1,17 @@
-/** One instance that this member checks: its checks, what they have found, and what of it the cluster knows. */
+/** An instance that this member checks: its running checks, their results, and its health in the replicated state. */
 import { type Check, describeCheck } from './check.js';
 import { type CheckRuntime, type LastProbe, RunningCheck } from './running-check.js';
 import { type Verdict, verdictOfAll } from './tally.js';
 
 export interface CheckedInstanceOptions extends CheckRuntime {
   readonly checks: readonly Check[];
-  /** What the cluster knows of its health. */
+  /** The instance's health in the replicated state. */
   readonly known: Verdict;
-  /** Names the instance in the log. */
+  /** Identifies the instance in log messages. */
   readonly key: string;
   /**
-   * Tells the cluster, which is to be followed by onKnown() if it takes effect, and in any case by a call of `done`.
-   * @param reason why it fails; '' when it passes
+   * Replicates a health change. The implementation must always call `done`; onKnown() follows if the change is applied.
+   * @param reason the failure reason, or '' if the instance is passing
    */
   readonly report: (verdict: 'passing' | 'failing', reason: string, done: () => void) => void;
 }
@@ -35,8 +35,9 @@ export class CheckedInstance {
   }
 
   /**
-   * The cluster says this of its health. What came from here changes nothing. What somebody else has found, such as another member that checks it as well for
-   * a moment, or a new registration, is what the counting begins anew from: so nobody's opinion counts more than the thresholds allow.
+   * Called with the instance's replicated health. This member's own reports change nothing. Any other change, such as
+   * from a new registration or a member that briefly checks the same instance, resets the counters, so the rise and
+   * fall thresholds still apply.
    */
   onKnown(verdict: Verdict): void {
     const changed = verdict !== this.known;
@@ -50,7 +51,7 @@ export class CheckedInstance {
     for (const each of this.running) each.stop();
   }
 
-  /** Of each of its checks. */
+  /** The last probe of each check. */
   get lastProbes(): (LastProbe | undefined)[] {
     return this.running.map(({ last }) => last);
   }
@@ -59,7 +60,7 @@ export class CheckedInstance {
     return verdictOfAll(this.running.map(({ tally }) => tally.verdict));
   }
 
-  /** A report that failed is made again with the next result. */
+  /** A report that fails is retried after the next probe. */
   private reportChange(): void {
     const { verdict } = this;
     if (this.reporting || this.stopped || verdict === 'unknown' || verdict === this.known) return;

@@ -1,14 +1,14 @@
 import { setLongTimeout } from '../../../base/timers.js';
 
-/** Time and chance, which tests make themselves. */
+/** Time and randomness, injectable for tests. */
 export interface Clock {
-  /** Milliseconds of a clock that never goes back. */
+  /** Monotonic time in milliseconds. */
   now(): number;
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   wallMs(): number;
-  /** Runs the callback after so many milliseconds; returns what takes that back. */
+  /** Runs the callback after a delay. Returns a function that cancels it. */
   after(milliseconds: number, callback: () => void): () => void;
-  /** In [0, 1). */
+  /** Returns a random number in [0, 1). */
   random(): number;
 }
 

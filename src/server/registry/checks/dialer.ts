@@ -1,4 +1,4 @@
-/** Opens the connections of a check. Every probe connects through it, so the target policy has no gaps. */
+/** Opens a check's connections. Every probe connects through it, so the target policy cannot be bypassed. */
 import { ADDRCONFIG, type LookupAddress } from 'node:dns';
 import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
 import { hostname } from 'node:os';
@@ -21,7 +21,7 @@ export class Dialer {
     private readonly policy: TargetPolicy,
   ) {}
 
-  /** @param protocols offered by ALPN */
+  /** @param protocols the ALPN protocols to offer */
   connect(target: Address & { readonly tls?: boolean }, protocols?: string[]): Socket {
     const lookup: LookupFunction = (_name, { all }, callback) =>
       this.resolve(target, (outcome) => {
@@ -45,7 +45,9 @@ export class Dialer {
     });
   }
 
-  /** Calls back in a later tick with the IP addresses that may be connected to: at least one, or an error. */
+  /**
+   * Resolves a target asynchronously to its permitted IP addresses. The result is at least one address, or an error.
+   */
   resolve({ host, port }: Address, done: Resolved): void {
     const { thisHost } = this.check;
     const permit: Resolved = (outcome) => {
@@ -56,7 +58,7 @@ export class Dialer {
     };
     this.replaced = undefined;
     addressesOf(host, (outcome) => {
-      // Some systems map their own name to a loopback address. That name means the member, not the checked host.
+      // Some systems map their own host name to a loopback address. That name means the member, not the checked host.
       const isLocal = !(outcome instanceof Error) && outcome.some(isThisHost) && (isThisHost(host) || !isOwnName(host));
       if (thisHost === undefined || thisHost === host || !isLocal) return permit(outcome);
       this.replaced = host;
@@ -64,25 +66,25 @@ export class Dialer {
     });
   }
 
-  /** The target's host, if it is an IP address that is permitted and stands for itself. */
+  /** Returns the target's host if it is a permitted IP address that needs no substitution. */
   private directAddress({ host, port }: Address): string | undefined {
     if (isIP(host) === 0 || this.policy.denial(host, port) !== undefined) return undefined;
     if (!isThisHost(host)) return host;
     return this.check.thisHost === undefined && isLoopback(host) ? host : undefined;
   }
 
-  /** The result for an error of the latest connection. */
+  /** Converts an error on the latest connection to a probe result. */
   resultOf(error: unknown): ProbeResult {
     const result = resultOf(error);
     const isDenied = error instanceof Error && 'code' in error && error.code === denied;
     return result.kind === 'failed' && !isDenied ? { ...result, why: this.explain(result.why) } : result;
   }
 
-  /** Adds to the reason for a failure where the latest connection went, if that is not where the check says. */
+  /** Appends the address actually used to a failure reason, if it differs from the check's configured host. */
   explain(why: string): string {
     if (this.replaced === undefined) return why;
     const { thisHost } = this.check;
-    return `${why} (${this.replaced} was checked at ${thisHost}, from another host: a service bound only to loopback cannot be reached)`;
+    return `${why} (${this.replaced} was checked at ${thisHost} from another host; a service bound only to loopback cannot be reached)`;
   }
 }
 

@@ -1,7 +1,7 @@
-/** The share of the slots that slow probes may hold. The rest keeps the checks of responsive targets on time. */
+/** The fraction of slots that slow probes may hold. The rest keeps checks of responsive targets on schedule. */
 const slowShare = 0.75;
 
-/** Lets a bounded number of probes run at once; the others wait in line. */
+/** Limits the number of concurrent probes and queues the rest. */
 export class Gate {
   private readonly line = new Set<() => void>();
   private readonly slowLine = new Set<() => void>();
@@ -11,19 +11,19 @@ export class Gate {
 
   constructor(private readonly most: number) {}
 
-  /** How many are inside. */
+  /** Number of running probes. */
   get busy(): number {
     return this.inside;
   }
 
   /**
-   * Calls `start` at once or when it is its turn. Every caller that has started calls leave() once, with the same `isSlow`.
-   * @param isSlow the probe is expected to hold its slot for long
-   * @returns a function that leaves the line
+   * Calls `start` as soon as a slot is free. Every started probe must call leave() once, with the same `isSlow`.
+   * @param isSlow whether the probe is expected to hold its slot for a long time
+   * @returns a function that removes the probe from the queue
    */
   enter(start: () => void, isSlow = false): () => void {
     const line = isSlow ? this.slowLine : this.line;
-    // A place in line is its own, even of a function that waits twice.
+    // Wrap the function, so that queuing it twice creates two entries in the Set.
     const turn = () => start();
     line.add(turn);
     this.admit();
@@ -36,7 +36,7 @@ export class Gate {
     this.admit();
   }
 
-  /** The two lines take turns. */
+  /** Alternates between the two queues. */
   private admit(): void {
     if (this.inside >= this.most) return;
     const maySlowEnter = this.slowLine.size > 0 && this.slowInside < this.most * slowShare;

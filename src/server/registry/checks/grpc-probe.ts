@@ -1,6 +1,6 @@
 /**
- * The gRPC health protocol, over our own client. grpc-js never gives up a connection that is accepted and then silent,
- * so every probe of a stopped process would cost this member a socket.
+ * Probes with the gRPC health checking protocol, using Quorate's own gRPC client. grpc-js never closes a connection
+ * that is accepted and then stays silent, so every probe of a suspended process would leak a socket.
  */
 import { present } from '../../../base/assert.js';
 import { limits } from '../../../base/limits.js';
@@ -12,14 +12,14 @@ import { type Check, checkedAddress } from './check.js';
 import type { Dialer } from './dialer.js';
 import { connectionEnded, failed, type Guard, type Probe, type ProbeResult, passed, unguarded } from './probe.js';
 
-/** The check's own timeout ends a probe, so the channel's timers are set out of reach. */
+/** The check's own timeout ends a probe, so the channel's timers are effectively disabled. */
 const neverMs = 2 ** 31 - 1;
 const metadata = { 'user-agent': 'quorate-health' };
 
-/** `grpc.health.v1.Health/Check`; passes with SERVING. The connection is kept while it works. */
+/** Calls `grpc.health.v1.Health/Check` and passes on SERVING. The connection is reused while it works. */
 export class GrpcProbe implements Probe {
   private channel: Channel | undefined;
-  /** The state of the channel's latest connection. `used` is set once a probe was answered on it. */
+  /** The state of the channel's latest connection. `used` is set once a probe has received a response on it. */
   private connection: { used: boolean; error?: unknown } = { used: false };
 
   constructor(
@@ -38,7 +38,7 @@ export class GrpcProbe implements Probe {
         return;
       }
       this.close();
-      // Servers close idle connections, which says nothing about their health.
+      // Retry on a new connection: servers close idle connections, which says nothing about their health.
       if (used) ask();
       else done(error ? this.dialer.resultOf(error) : connectionEnded);
     };
@@ -102,26 +102,26 @@ export class GrpcProbe implements Probe {
 
 function protocol() {
   const { service } = load('grpc-health-check') as typeof import('grpc-health-check');
-  return present(service.Check, 'the health protocol has Check');
+  return present(service.Check, 'the health protocol defines Check');
 }
 
 /** Returns undefined if the call ended without a complete response. */
 function resultIn({ code, details, metadata }: CallEnd, response: Buffer | undefined): ProbeResult | undefined {
   const httpStatus = textOf(metadata, ':status') ?? '200';
-  if (httpStatus !== '200') return failed(`answers ${httpStatus} of HTTP`);
+  if (httpStatus !== '200') return failed(`returned HTTP status ${httpStatus}`);
   if (textOf(metadata, 'grpc-status') === undefined)
-    return code === RESOURCE_EXHAUSTED ? failed('the answer is too long') : undefined;
-  if (code !== OK) return failed(`answers ${statusName(code)}${details && `: ${details}`}`);
+    return code === RESOURCE_EXHAUSTED ? failed('the response is too large') : undefined;
+  if (code !== OK) return failed(`returned ${statusName(code)}${details && `: ${details}`}`);
   const status = servingStatus(response);
-  return status === 'SERVING' ? passed : failed(`answers ${status}`);
+  return status === 'SERVING' ? passed : failed(`returned ${status}`);
 }
 
-/** Returns the status by its name in the protocol. */
+/** Returns the name of the serving status in the response. */
 function servingStatus(response: Buffer | undefined): string {
   try {
     const answer: unknown = response && protocol().responseDeserialize(response);
-    return typeof answer === 'object' && answer && 'status' in answer ? String(answer.status) : 'something else';
+    return typeof answer === 'object' && answer && 'status' in answer ? String(answer.status) : 'an invalid response';
   } catch {
-    return 'something else';
+    return 'an invalid response';
   }
 }

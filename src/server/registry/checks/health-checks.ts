@@ -1,6 +1,6 @@
 /**
- * The health-check engine, for all protocols. Every member knows of all checks; each is run by one of the members that are alive, found by hashing, and
- * only while it hears from a leader. Nothing but changes of health goes through the log.
+ * The health check engine for all protocols. Every member knows all checks. Each check is assigned by hashing to one
+ * live member, which runs it only while in contact with a leader. Only health changes are written to the Raft log.
  */
 import { parseAddress } from '../../../base/address.js';
 import type { Key, LeaseId, MemberId } from '../../../base/ids.js';
@@ -25,44 +25,44 @@ import type { Verdict } from './tally.js';
 import { TargetPolicy, type TargetRules } from './target-policy.js';
 import { isThisHost } from './this-host.js';
 
-/** Its complaints about what it cannot probe are at least so far apart. */
+/** Minimum interval between warnings that probes cannot be run. */
 const complainMs = 60_000;
 
 export interface HealthChecksOptions {
   readonly replica: Pick<Replica, 'memberId' | 'members' | 'machine' | 'hub' | 'status' | 'submit' | 'faults'>;
-  /** That of the member; by default one of its own. */
+  /** The member's shared instance mirror. By default a private one is created. */
   readonly instances?: InstanceMirror;
-  /** Whether this member can reach another one. */
+  /** Returns true if this member can reach the given member. */
   readonly isConnected: (member: MemberId) => boolean;
   readonly log: Log;
-  /** Most probes at once. */
+  /** Maximum number of concurrent probes. */
   readonly probes?: number;
-  /** Where checks may connect. Default: anywhere. */
+  /** Restricts where checks may connect. Unrestricted by default. */
   readonly targets?: TargetRules;
   readonly clock?: Clock;
   readonly openProbe?: (check: AnyCheck) => Probe;
 }
 
-/** A check that a protocol stores in a record of its own. */
+/** A check that a protocol stores in its own record. */
 export interface StoredCheckOptions {
   readonly plan: CheckPlan;
   readonly state: CheckState;
   readonly store: CheckStore;
-  /** The address of the host that registered the check; '' if it is unknown. */
+  /** The address of the host that registered the check, or '' if unknown. */
   readonly host: string;
 }
 
-/** What is kept of an instance: its metadata would take as much memory as it likes. */
+/** The instance fields that are kept in memory. Metadata is excluded because it can be large. */
 type Registered = Pick<Instance, 'namespace' | 'service' | 'id' | 'lease' | 'health'>;
 
-/** An instance with checks, whoever runs them. */
+/** An instance with checks, whichever member runs them. */
 interface Subject {
   readonly key: Key;
   instance: Registered;
   checks: readonly Check[];
-  /** Equal for checks that are the same. */
+  /** The serialized checks, used to detect changes. */
   signature: string;
-  /** Runs here. */
+  /** Set while this member runs the instance's checks. */
   checked: CheckedInstance | undefined;
 }
 
@@ -70,9 +70,9 @@ export class HealthChecks implements CatalogueListener {
   private readonly subjects = new Map<Key, Subject>();
   readonly clock: Clock;
   private readonly runtime: CheckRuntime;
-  /** The checks of native instances. */
+  /** The pool for the checks of native instances. */
   private readonly pool: Pool;
-  /** What checks find out must not wait for clients. */
+  /** A priority queue, so that client writes cannot delay health reports. */
   private readonly queue = new CommandQueue(true);
   private readonly catalogue: Catalogue;
   private readonly shares: Shares;
@@ -96,25 +96,25 @@ export class HealthChecks implements CatalogueListener {
     this.catalogue = new Catalogue(instances, this);
   }
 
-  /** Begins when the replica has started. */
+  /** Call after the replica has started. */
   start(): void {
     this.catalogue.start();
   }
 
-  /** Ends every probe; the others take over when they see that this member is gone. */
+  /** Stops all probes. Other members take over once they notice that this member is gone. */
   stop(): void {
     this.catalogue.stop();
     this.shares.stop();
     this.subjects.clear();
   }
 
-  /** Instances with checks, and how many of them this member checks. */
+  /** Returns the number of instances with checks, and how many of them this member checks. */
   status(): { readonly instances: number; readonly own: number } {
     const { all, own } = this.shares.count(this.pool);
     return { instances: all, own };
   }
 
-  /** Of each check of an instance; none unless this member checks it. */
+  /** Returns the last probe of each of an instance's checks, or an empty list if another member checks the instance. */
   lastProbes(key: Key): (LastProbe | undefined)[] {
     const probes = this.subjects.get(key)?.checked?.lastProbes ?? [];
     return probes.map((probe) => probe && { ...probe, why: oneLine(probe.why) });
@@ -147,12 +147,12 @@ export class HealthChecks implements CatalogueListener {
     this.subjects.delete(key);
   }
 
-  /** Runs a stored check on one member of the pool, until delete(). */
+  /** Runs a stored check on one member of the pool until delete() is called. */
   add(key: Key, id: string, { plan, state, store, host }: StoredCheckOptions, pool: Pool): StoredCheck {
     const { check } = plan;
     const located = 'host' in check ? { ...plan, check: this.locate(check, host) } : plan;
     const stored = new StoredCheck(located, state, store, { ...this.runtime, boundary: pool.boundary });
-    // Only a member on the same host reaches a service that is bound to loopback.
+    // Only a member on the same host can reach a service that is bound to loopback.
     const preferredHost = 'host' in check && isThisHost(check.host) ? host : undefined;
     this.shares.add(storedName(key, id), stored, pool, preferredHost);
     return stored;
@@ -162,14 +162,14 @@ export class HealthChecks implements CatalogueListener {
     this.shares.delete(storedName(key, id));
   }
 
-  /** Makes "localhost" mean the host that registered the check. */
+  /** Resolves "localhost" to the host that registered the check. */
   private locate(check: Check, host: string): AnyCheck {
     const { members, memberId } = this.options.replica;
     const own = parseAddress(members.find(({ id }) => id === memberId)?.clientAddress ?? '')?.host;
     if (host !== '') return host === own || isThisHost(host) ? check : { ...check, thisHost: host };
-    // If the members use loopback addresses, everything is on this host.
+    // If the members use loopback addresses, everything runs on this host.
     if (!isThisHost(check.host) || (own !== undefined && isThisHost(own))) return check;
-    return { ...check, kind: 'invalid', why: `cannot check ${check.host}: the address of the node is unknown` };
+    return { ...check, kind: 'invalid', why: `cannot check ${check.host}: the node's address is unknown` };
   }
 
   private begin(subject: Subject): void {
@@ -196,7 +196,7 @@ export class HealthChecks implements CatalogueListener {
   ): void {
     const { replica, log } = this.options;
     const health = verdict === 'passing' ? 'PASSING' : 'FAILING';
-    log.debug({ namespace, service, instance: id, health, reason }, 'the health of an instance has changed');
+    log.debug({ namespace, service, instance: id, health, reason }, 'instance health changed');
     replica.submit(
       {
         kind: 'setHealth',
@@ -220,11 +220,11 @@ export class HealthChecks implements CatalogueListener {
     const now = this.clock.now();
     if (now - this.complainedAt < complainMs) return;
     this.complainedAt = now;
-    this.options.log.warn({ subject, why }, 'health checks of this member cannot be run');
+    this.options.log.warn({ subject, why }, 'this member cannot run health check probes');
   }
 }
 
-/** Members of version 0.2.0 hash the same name, so both versions agree on the owner. */
+/** Members of version 0.2.0 hash the same name, so all versions agree on which member owns a check. */
 function storedName(key: Key, id: string): string {
   return `${key}\0${id}`;
 }
@@ -234,7 +234,7 @@ function verdictOf({ health }: Registered): Verdict {
   return health === Health.FAILING ? 'failing' : 'unknown';
 }
 
-/** Instances choose a part of the words. */
+/** Sanitizes and truncates a failure reason, part of which is controlled by the checked instance. */
 function oneLine(text: string): string {
   return text.replace(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, ' ').slice(0, limits.labelLength);
 }

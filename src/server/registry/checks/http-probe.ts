@@ -8,7 +8,7 @@ import { failed, type Guard, type Probe, type ProbeResult, passed, resultOf, ung
 const maxRedirects = 10;
 const redirectStatuses = [301, 302, 303, 307, 308];
 
-/** Passes with 200 to 299. No connection is kept, and no proxy is used. */
+/** Passes on a 2xx status. Connections are not reused, and no proxy is used. */
 export class HttpProbe implements Probe {
   constructor(
     private readonly check: Check & { readonly kind: 'http' },
@@ -25,7 +25,7 @@ export class HttpProbe implements Probe {
       done(result);
     };
     const send = (next: () => HttpRequest, redirects: number): void => {
-      // The body of a redirect may never end.
+      // Close the previous request: the body of a redirect may never end.
       current?.destroy();
       try {
         const wanted = next();
@@ -80,11 +80,14 @@ export class HttpProbe implements Probe {
     });
   }
 
-  /** The status decides. The body is read, within bounds, for the output and so that the server can finish sending it. */
+  /**
+   * The status code determines the result. The body is read, within limits, for the output and to let the server finish
+   * sending.
+   */
   private read(sent: ClientRequest, response: IncomingMessage, finish: (result: ProbeResult) => void, guard: Guard) {
     const { statusCode = 0, statusMessage = '' } = response;
     const { keepsResponse, warningStatus, timeoutMs } = this.check;
-    const why = `answers ${statusCode}`;
+    const why = `returned HTTP ${statusCode}`;
     const isPassed = statusCode >= 200 && statusCode <= 299;
     const result: ProbeResult = isPassed ? passed : { kind: statusCode === warningStatus ? 'warned' : 'failed', why };
     const chunks: Buffer[] = [];

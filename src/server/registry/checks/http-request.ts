@@ -1,4 +1,6 @@
-/** The requests of an HTTP check. Headers and redirects follow the rules of Go's client, which Consul uses. */
+/**
+ * Builds the requests of an HTTP check. Headers and redirects follow the rules of Go's HTTP client, which Consul uses.
+ */
 import type { OutgoingHttpHeaders } from 'node:http';
 import { isIP } from 'node:net';
 import { formatAddress } from '../../../base/address.js';
@@ -9,23 +11,23 @@ export interface HttpRequest {
   readonly host: string;
   readonly port: number;
   readonly tls?: boolean;
-  /** Path and query. */
+  /** The path and query string. */
   readonly path: string;
-  /** Default: GET. */
+  /** Defaults to GET. */
   readonly method?: string;
   readonly headers?: Headers;
   readonly body?: string;
 }
 
 const credentialHeader = /^(?:(?:proxy-)?authorization|www-authenticate|cookie2?)$/i;
-/** Also custom headers, such as `X-Api-Key` and `X-Vault-Token`. */
+/** Also matches custom headers, such as `X-Api-Key` and `X-Vault-Token`. */
 const secretHeader = /auth|cookie|token|key|secret|passw/i;
 const bodyHeader = /^content-(?:type|encoding|language|location)$/i;
-/** These follow from the body that is sent. */
+/** Framing headers are derived from the body, so configured values are ignored. */
 const framingHeader = /^(?:content-length|transfer-encoding|trailer)$/i;
 
 /**
- * A user and password in the URL become an Authorization header, unless `headers` has one.
+ * Converts a URL to a request. Credentials in the URL become an Authorization header, unless `headers` has one.
  * @throws Error if the URL cannot be requested
  */
 export function requestOfUrl(url: URL, headers: Headers = {}): HttpRequest {
@@ -43,7 +45,7 @@ export function requestOfUrl(url: URL, headers: Headers = {}): HttpRequest {
   };
 }
 
-/** Adds the headers that are missing or empty. */
+/** Adds defaults for the headers that are missing or empty. */
 export function withDefaults(headers: Headers, defaults: Headers): Headers {
   const given = new Set(Object.entries(headers).flatMap(([name, [first]]) => (first ? name.toLowerCase() : [])));
   const missing = without(defaults, (name) => given.has(name.toLowerCase()));
@@ -52,8 +54,8 @@ export function withDefaults(headers: Headers, defaults: Headers): Headers {
 }
 
 /**
- * The request that follows a redirect.
- * @param firstHost of the check itself: credentials go only there and to its subdomains
+ * Returns the request that follows a redirect.
+ * @param firstHost the check's original host; credentials are sent only to it and its subdomains
  * @throws Error if the location cannot be requested
  */
 export function redirected(request: HttpRequest, status: number, location: string, firstHost: string): HttpRequest {
@@ -76,7 +78,7 @@ export function redirected(request: HttpRequest, status: number, location: strin
   return { ...requestOfUrl(url, headers), ...(keepsBody ? { method, body } : method === 'HEAD' && { method }) };
 }
 
-/** The headers as Node's client takes them. */
+/** Converts the headers to the form that Node's HTTP client expects. */
 export function wireHeaders(request: HttpRequest): OutgoingHttpHeaders {
   const { port, tls, method = 'GET', headers = {}, body = '' } = request;
   const authority = formatAddress(request);
@@ -96,7 +98,10 @@ export function wireHeaders(request: HttpRequest): OutgoingHttpHeaders {
   ]);
 }
 
-/** The credentials that a request carries, with and without their scheme, so that an echo of them can be removed. */
+/**
+ * Returns a request's credentials, with and without their scheme, so that they can be redacted if the server echoes
+ * them.
+ */
 export function credentialsOf({ headers = {} }: HttpRequest): string[] {
   return Object.entries(headers)
     .flatMap(([name, values]) => (secretHeader.test(name) ? values : []))

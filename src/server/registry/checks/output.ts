@@ -1,11 +1,11 @@
-/** The output of a check whose result is stored, in Consul's format. */
+/** Formats the output of a stored check as Consul does. */
 import { hiddenValue, withoutLogins } from '../../../core/model/check-secrets.js';
 import { type AnyCheck, checkedAddress } from './check.js';
 import { credentialsOf } from './http-request.js';
 import type { ProbeResult } from './probe.js';
 
 const shownBodyBytes = 4 * 1024;
-/** Shorter values would match unrelated text. */
+/** Shorter credentials are not redacted, because they would match unrelated text. */
 const minCredentialLength = 4;
 
 export function outputOf(check: AnyCheck, result: ProbeResult): string {
@@ -36,7 +36,10 @@ export function outputOf(check: AnyCheck, result: ProbeResult): string {
   }
 }
 
-/** A value as it is, and as common JSON encoders escape it: PHP escapes `/`, and Gson `=`. Base64 contains both. */
+/**
+ * Returns a value both verbatim and as common JSON encoders escape it: PHP escapes `/` and Gson escapes `=`. Base64
+ * contains both.
+ */
 function spellingsOf(value: string): string[] {
   const json = JSON.stringify(value).slice(1, -1);
   return [...new Set([value, json, json.replaceAll('/', '\\/'), json.replaceAll('=', '\\u003d')])];

@@ -1,13 +1,15 @@
 /**
- * Which member runs which check: highest random weight (rendezvous hashing; Thaler, Ravishankar 1998). Members that know of the same live ones agree without
- * a word, the work is spread evenly, and when a member goes or comes only its own share moves.
+ * Assigns checks to members by rendezvous hashing (highest random weight; Thaler and Ravishankar, 1998). Members that
+ * see the same live members agree without coordination. Work is spread evenly, and when a member joins or leaves, only
+ * its own share moves.
  */
 import { mix } from '../../../base/hash.js';
 import type { MemberId } from '../../../base/ids.js';
 
 /**
- * @param hash of the key of the instance
- * @param members those that are alive, in any order. Undefined: there is none.
+ * Returns the member that owns a check, or undefined if there are no members.
+ * @param hash the hash of the instance's key
+ * @param members the live members, in any order
  */
 export function ownerOf(hash: number, members: readonly MemberId[]): MemberId | undefined {
   let owner: MemberId | undefined;

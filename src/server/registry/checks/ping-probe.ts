@@ -23,7 +23,7 @@ export class PingProbe implements Probe {
       abort();
       done(result);
     });
-    // A ping fails only when the session does, whose error says more.
+    // A ping fails only if the session fails, and the session's error is more informative.
     const ping = () => over || session.destroyed || session.ping((error) => error || setImmediate(finish, passed));
     session.on('connect', guard(ping));
     session.on('error', (error) => finish(this.dialer.resultOf(error)));
@@ -35,7 +35,8 @@ export class PingProbe implements Probe {
 }
 
 function openSession(check: Check, dialer: Dialer): ClientHttp2Session {
-  // Not every host name fits into a URL, where "host.1" is an invalid IPv4 address, so the URL is a placeholder.
+  // The URL is a placeholder, because not every host name is valid in a URL: "host.1" parses as an invalid IPv4
+  // address.
   return connect('http://instance', {
     createConnection: () => dialer.connect(check, ['h2']),
     settings: { enablePush: false, maxHeaderListSize: limits.healthHeadBytes },

@@ -1,14 +1,14 @@
-/** The contract of the probers, one for each kind of check. */
+/** The Probe interface, implemented once for each kind of check. */
 import { lookupBusy } from '../../../base/host-lookup.js';
 
 export type ProbeResult = (
   | { readonly kind: 'passed' }
-  /** `why` in a few words. */
+  /** `why` is a short reason. */
   | { readonly kind: 'warned' | 'failed'; readonly why: string }
-  /** This member could not look: that says nothing about the instance. */
+  /** This member could not run the probe, which says nothing about the instance's health. */
   | { readonly kind: 'unable'; readonly why: string }
 ) & {
-  /** Only for an HTTP check with `keepsResponse`. */
+  /** Set only for an HTTP check with `keepsResponse`. */
   readonly response?: { readonly status: string; readonly body: Buffer };
 };
 
@@ -18,15 +18,15 @@ export type Guard = <Args extends unknown[]>(listener: (...args: Args) => void) 
 export const unguarded: Guard = (listener) => listener;
 
 export interface Probe {
-  /** Present if the probe opens connections. It can add to the reason for a timeout. */
+  /** Present if the probe opens connections. It can add detail to a timeout's reason. */
   readonly dialer?: { explain(why: string): string };
   /**
-   * Looks once whether the instance works; the time limit is the caller's. Calls `done` exactly once, in a later turn, unless it was aborted.
+   * Probes the target once. The caller enforces the timeout. Calls `done` exactly once, asynchronously, unless aborted.
    * @param guard must wrap every callback that interprets the target's response or calls `done`
-   * @returns what aborts it
+   * @returns a function that aborts the probe
    */
   run(done: (result: ProbeResult) => void, guard?: Guard): () => void;
-  /** Closes what is kept between two probes. */
+  /** Releases resources kept between probes, such as a connection. */
   close(): void;
 }
 
@@ -36,16 +36,16 @@ export function failed(why: string): ProbeResult {
   return { kind: 'failed', why };
 }
 
-export const connectionEnded = failed('the connection ended without an answer');
+export const connectionEnded = failed('the connection closed without a response');
 
-/** What an error of the system says about the instance. */
+/** Converts a system error to a probe result. */
 export function resultOf(error: unknown): ProbeResult {
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
   const why = words.get(code) ?? (error instanceof Error ? error.message || code : String(error));
   return { kind: ownFaults.has(code) ? 'unable' : 'failed', why };
 }
 
-/** What this member has run out of. */
+/** Errors that mean that this member has run out of a resource, not that the target is unhealthy. */
 const ownFaults = new Set(['EMFILE', 'ENFILE', 'ENOBUFS', 'ENOMEM', 'EADDRNOTAVAIL', lookupBusy]);
 
 const words = new Map([
@@ -54,6 +54,6 @@ const words = new Map([
   ['EHOSTUNREACH', 'host unreachable'],
   ['ENETUNREACH', 'network unreachable'],
   ['ENOTFOUND', 'unknown host'],
-  ['EAI_AGAIN', 'the name server does not answer'],
-  ['HPE_HEADER_OVERFLOW', 'the head of the answer is too long'],
+  ['EAI_AGAIN', 'DNS lookup failed temporarily'],
+  ['HPE_HEADER_OVERFLOW', 'the response headers are too large'],
 ]);

@@ -10,13 +10,12 @@ import { TargetPolicy } from './target-policy.js';
 import { TcpProbe } from './tcp-probe.js';
 import { UdpProbe } from './udp-probe.js';
 
-/** The probe of a check. An address that is neither a name nor an IP address, or a port of 0, always fails. */
+/** Creates the probe for a check. The probe always fails if the host is invalid or the port is 0. */
 export function openProbe(check: AnyCheck, policy = TargetPolicy.unrestricted): Probe {
   if (check.kind === 'invalid') return new Impossible(check.why);
   if (check.kind === 'alias') return new AliasProbe(check);
   const address = checkedAddress(check);
-  if (!parseAddress(address.replace(/\.(?=:\d+$)/, '')))
-    return new Impossible(`${address} is no address to connect to`);
+  if (!parseAddress(address.replace(/\.(?=:\d+$)/, ''))) return new Impossible(`${address} is not a valid address`);
   const dialer = new Dialer(check, policy);
   switch (check.kind) {
     case 'grpc':

@@ -7,24 +7,24 @@ import type { Gate } from './gate.js';
 import type { Probe, ProbeResult } from './probe.js';
 import { Tally, type Verdict } from './tally.js';
 
-/** What the checks of a member share. */
+/** Dependencies shared by all checks on a member. */
 export interface CheckRuntime {
   readonly clock: Clock;
   readonly gate: Gate;
   readonly boundary: Boundary;
   readonly openProbe: (check: AnyCheck) => Probe;
-  /** This member could not probe, which says nothing about the target. */
+  /** Called when this member could not run a probe, which says nothing about the target's health. */
   readonly onUnable: (subject: string, why: string) => void;
 }
 
 export interface LastProbe {
   readonly atMs: number;
   readonly passed: boolean;
-  /** Why it failed. */
+  /** The failure reason, or '' if the probe passed. */
   readonly why: string;
-  /** Probes with this outcome. */
+  /** Number of consecutive probes with this outcome. */
   readonly inARow: number;
-  /** Whether each of the last ones passed, oldest first. */
+  /** Whether each recent probe passed, oldest first. */
   readonly recent: boolean[];
 }
 
@@ -36,7 +36,7 @@ export class RunningCheck<Kind extends AnyCheck = AnyCheck> {
   private readonly loop: CheckLoop;
 
   /**
-   * @param subject names the check in the log
+   * @param subject identifies the check in log messages
    * @param onResult called after the result has been counted
    */
   constructor(
@@ -63,12 +63,12 @@ export class RunningCheck<Kind extends AnyCheck = AnyCheck> {
     });
   }
 
-  /** Probes at once if nothing is known yet, and otherwise at a random time within the interval. */
+  /** Probes immediately if the health is unknown, and otherwise at a random time within the interval. */
   start(): void {
     this.loop.start(this.tally.verdict === 'unknown' ? 0 : this.runtime.clock.random() * this.check.intervalMs);
   }
 
-  /** Counts again from a verdict that was reached elsewhere. */
+  /** Restarts counting from a verdict that came from elsewhere. */
   reset(verdict: Verdict): void {
     this.tally = new Tally(this.check, verdict);
     if (verdict === 'unknown') this.loop.hurry();

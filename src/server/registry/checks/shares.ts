@@ -1,6 +1,6 @@
 /**
- * Shares work out among the members. Each piece is done by one of those that are alive, found by hashing, and only while that one hears from a leader; when it
- * goes, another takes over.
+ * Distributes work among the members. Each item is assigned by hashing to one live member, which runs it only while in
+ * contact with a leader. If that member fails, another takes over.
  */
 import { parseAddress } from '../../../base/address.js';
 import type { Boundary } from '../../../base/faults.js';
@@ -11,30 +11,33 @@ import type { Replica } from '../../../replica/types.js';
 import type { Clock } from './clock.js';
 import { ownerOf } from './ownership.js';
 
-/** How often a member looks which others are alive, while there is work. */
+/** Interval between checks of which members are alive. The timer runs only while there is work. */
 const lookAroundMs = 250;
-/** Without a leader for longer, a member takes no part; through an election it goes on, or the counting would begin anew with every one. */
+/**
+ * A member stops its work after this long without a leader. It continues through a normal election, which would
+ * otherwise reset all threshold counters.
+ */
 const leaderlessMs = 3_000;
-/** Pieces whose owner is found anew in one turn of the event loop. */
+/** Work items reassigned per event loop turn. */
 const sweepPerTurn = 500;
 
-/** It may begin and end any number of times. */
+/** A work item. It may be started and stopped any number of times. */
 export interface Work {
   begin(): void;
   end(): void;
 }
 
-/** Work that the same members share. */
+/** A group of work items shared by the same set of members. */
 export interface Pool {
-  /** Work that fails to begin is begun again with backoff. */
+  /** Work that fails to start is retried with backoff. */
   readonly boundary: Boundary;
-  /** Whether another member takes part. Default: all do. */
+  /** Returns true if another member takes part in the pool. By default all members do. */
   readonly isEligible?: (member: MemberId) => boolean;
 }
 
 interface Owner {
   readonly id: MemberId;
-  /** Undefined while some members may not know about preferred hosts. */
+  /** Undefined below the feature level that supports preferred hosts. */
   readonly host: string | undefined;
 }
 
@@ -49,7 +52,7 @@ interface Piece {
 
 export interface SharesOptions {
   readonly replica: Pick<Replica, 'memberId' | 'members' | 'status' | 'machine'>;
-  /** Whether this member can reach another one. */
+  /** Returns true if this member can reach the given member. */
   readonly isConnected: (member: MemberId) => boolean;
   readonly clock: Clock;
   readonly boundary: Boundary;
@@ -57,9 +60,9 @@ export interface SharesOptions {
 
 export class Shares {
   private readonly pieces = new Map<string, Piece>();
-  /** The live voters; empty while this member takes no part. */
+  /** The live voters. Empty while this member takes no work. */
   private voters: readonly Owner[] = [];
-  /** The members that share the work of each pool that has any. */
+  /** The members that share each non-empty pool. */
   private readonly pools = new Map<Pool, { owners: readonly Owner[]; pieces: number }>();
   private ledAt = Number.NEGATIVE_INFINITY;
   private sweep: Iterator<Piece> | undefined;
@@ -68,15 +71,15 @@ export class Shares {
 
   constructor(private readonly options: SharesOptions) {}
 
-  /** The pieces of a pool, and how many of them this member does. */
+  /** Returns the number of items in a pool, and how many of them this member owns. */
   count(pool: Pool): { readonly all: number; readonly own: number } {
     const pieces = [...this.pieces.values()].filter((piece) => piece.pool === pool);
     return { all: pieces.length, own: pieces.filter(({ isOwn }) => isOwn).length };
   }
 
   /**
-   * @param name the same on all members, and in all versions
-   * @param preferredHost if live members are on this host, one of them does the work
+   * @param name must be the same on all members and in all versions
+   * @param preferredHost if any live members are on this host, one of them gets the work
    */
   add(name: string, work: Work, pool: Pool, preferredHost?: string): void {
     const piece = { name, hash: fnv1a(name), work, pool, preferredHost, isOwn: false };
@@ -88,7 +91,7 @@ export class Shares {
     this.settle(piece);
   }
 
-  /** Ends the work if it is done here. */
+  /** Removes an item, and stops it if this member owns it. */
   delete(name: string): void {
     const piece = this.pieces.get(name);
     if (!piece) return;
@@ -98,7 +101,7 @@ export class Shares {
     if (piece.isOwn) this.end(piece);
   }
 
-  /** Ends all work: the others take over when they see that this member is gone. */
+  /** Stops all work. Other members take over once they notice that this member is gone. */
   stop(): void {
     this.stopped = true;
     this.stopTimer?.();
@@ -106,7 +109,7 @@ export class Shares {
     this.options.boundary.clearAll();
   }
 
-  /** Finds out who shares the work; ends by itself when there is none. */
+  /** Periodically refreshes the set of owners. Stops rescheduling itself when there is no work. */
   private readonly lookAround = (): void => {
     this.stopTimer = undefined;
     if (this.pieces.size === 0 || this.stopped) return;
@@ -132,7 +135,9 @@ export class Shares {
     return this.voters.filter(({ id }) => id === this.options.replica.memberId || (isEligible?.(id) ?? true));
   }
 
-  /** Voters that this member believes alive, itself among them; none while it cannot tell the cluster anything. */
+  /**
+   * Returns the voters that this member considers alive, including itself. Returns none while it cannot report results.
+   */
   private alive(): readonly Owner[] {
     const { replica, isConnected, clock } = this.options;
     const { leader, recovering } = replica.status();
@@ -162,7 +167,7 @@ export class Shares {
     this.options.clock.after(0, this.sweepOn);
   };
 
-  /** Begins or ends a piece of work, as is due. */
+  /** Starts or stops an item according to its current owner. */
   private settle(piece: Piece): void {
     const { hash, pool, preferredHost } = piece;
     const owners = this.pools.get(pool)?.owners ?? [];

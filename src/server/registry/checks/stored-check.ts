@@ -1,6 +1,6 @@
 /**
- * A check that has a stored status and output of its own, as Consul's checks do. It is probed, or its service renews it
- * within a TTL. The protocol that owns the record stores the results.
+ * A check with its own stored status and output, as in Consul. It is either probed, or renewed by its service within a
+ * TTL. The protocol that owns the record stores the results.
  */
 import { limits } from '../../../base/limits.js';
 import type { CheckRecord, CheckStatus } from '../../../core/model/agent-record.js';
@@ -10,31 +10,31 @@ import type { ProbeResult } from './probe.js';
 import { type CheckRuntime, RunningCheck } from './running-check.js';
 import type { Work } from './shares.js';
 
-/** The output of a check can change with every probe, so it is stored at most this often unless the status changes. */
+/** A check's output can change with every probe, so it is stored at most this often unless the status changes. */
 export const outputEveryMs = 300_000;
 
 export type CheckState = Pick<CheckRecord, 'status' | 'output' | 'changedAtMs' | 'reportedAtMs'>;
 
-/** Writes to the record of one check. A write may be lost; the engine repeats it. */
+/** Writes to one check's record. A write may be lost; the engine retries it. */
 export interface CheckStore {
   /** Calls `done` whether or not the result was stored. */
   report(status: CheckStatus, output: string, done: () => void): void;
-  /** Whether the service has renewed the check within its TTL. */
+  /** Returns true if the service has renewed the check within its TTL. */
   isRenewed(): boolean;
-  /** Makes the check critical, unless it has been renewed. */
+  /** Marks the check critical, unless it has been renewed. */
   expire(): void;
-  /** Removes the service, if the check has been critical for this long. */
+  /** Deregisters the service if the check has been critical for this long. */
   deregister(afterMs: number): void;
 }
 
 export interface CheckPlan {
-  /** Names the check in the log. */
+  /** Identifies the check in log messages. */
   readonly subject: string;
   readonly check: AnyCheck | { readonly kind: 'ttl' };
   readonly deregisterAfterMs?: number | undefined;
 }
 
-/** Whether a result is worth a write. A new output alone is, but only so often. */
+/** Returns true if a result should be stored. A status change always is; an output change is rate-limited. */
 export function isNews(stored: CheckState, result: { status: CheckStatus; output: string }, nowMs: number): boolean {
   if (result.status !== stored.status || stored.reportedAtMs === undefined) return true;
   return result.output !== stored.output && nowMs - stored.reportedAtMs >= outputEveryMs;
@@ -76,14 +76,14 @@ export class StoredCheck implements Work {
     this.running = undefined;
   }
 
-  /** The record was written, with the same definition. */
+  /** Called when the record has changed but the check's definition has not. */
   update(state: CheckState): void {
     const hasChanged = state.status !== this.state.status || state.changedAtMs !== this.state.changedAtMs;
     this.state = state;
     if (hasChanged && this.isOwn) this.scheduleDeregistration();
   }
 
-  /** The TTL may have run out. Repeats until the record says so. */
+  /** Expires the check if its TTL has run out, and retries until the record is critical. */
   checkTtl(): void {
     this.cancelExpiry();
     if (!this.isOwn || this.plan.check.kind !== 'ttl') return;
@@ -94,7 +94,7 @@ export class StoredCheck implements Work {
 
   private onResult(result: ProbeResult): void {
     const { running, state } = this;
-    // A result that arrives during a write is dropped: the next probe finds it again.
+    // A result that arrives during a write is dropped; the next probe will report it again.
     if (!running?.tally.isSettled || this.isWriting) return;
     const { verdict } = running.tally;
     const status = verdict === 'passing' || verdict === 'warning' ? verdict : 'critical';

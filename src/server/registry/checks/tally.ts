@@ -1,23 +1,23 @@
-/** Counts consecutive results, so that a single probe that fails or passes changes nothing. */
+/** Counts consecutive results, so that a single probe does not flip an instance's health. */
 
-/** unknown: nothing was seen yet; the first probe decides. */
+/** `unknown` means that there has been no result yet; the first probe decides. */
 export type Verdict = 'unknown' | 'passing' | 'warning' | 'failing';
 
 export interface Thresholds {
-  /** Consecutive probes that must pass before a failing check passes, and that must fail before a passing one fails. */
+  /** `rise` consecutive passes make a failing check pass. `fall` consecutive failures make a passing check fail. */
   readonly rise: number;
   readonly fall: number;
-  /** Consecutive failures, fewer than `fall`, that make the verdict a warning. */
+  /** Number of consecutive failures, fewer than `fall`, after which the verdict is a warning. */
   readonly warnAfter?: number;
 }
 
 export class Tally {
   private current: Verdict;
   private isFailing: boolean;
-  /** Consecutive results of the same kind. The initial verdict counts as fully confirmed. */
+  /** Number of consecutive results of the same kind. The initial verdict counts as fully confirmed. */
   private run = Number.POSITIVE_INFINITY;
 
-  /** @param verdict to count from: a member that takes a check over continues from what the others know */
+  /** @param verdict the initial verdict; a member that takes over a check continues from the replicated health */
   constructor(
     private readonly thresholds: Thresholds,
     verdict: Verdict,
@@ -36,7 +36,7 @@ export class Tally {
     return this.run >= (this.isFailing ? Math.min(fall, warnAfter) : rise);
   }
 
-  /** Counts a probe, and returns the verdict after it. A warning counts towards `rise`. */
+  /** Counts a probe result and returns the new verdict. A warning counts toward `rise`. */
   add(passed: boolean | 'warning'): Verdict {
     const isFailing = passed === false;
     if (this.current !== 'unknown') this.run = isFailing === this.isFailing ? this.run + 1 : 1;
@@ -48,7 +48,7 @@ export class Tally {
   }
 }
 
-/** All must pass, one that fails is enough to fail. */
+/** Combines verdicts: all checks must pass, and a single failing check fails the instance. */
 export function verdictOfAll(verdicts: readonly Verdict[]): Exclude<Verdict, 'warning'> {
   if (verdicts.includes('failing')) return 'failing';
   return verdicts.includes('unknown') ? 'unknown' : 'passing';

@@ -4,10 +4,10 @@ import { formatAddress } from '../../../base/address.js';
 import { canonicalHost } from './this-host.js';
 
 export interface TargetRules {
-  /** IP addresses and CIDR networks. Undefined allows every address that is not denied. */
+  /** IP addresses and CIDR networks. If undefined, every address that is not denied is allowed. */
   readonly allow?: readonly string[] | undefined;
   readonly deny?: readonly string[] | undefined;
-  /** Inclusive ranges. Undefined allows every port. */
+  /** Inclusive port ranges. If undefined, every port is allowed. */
   readonly ports?: readonly (readonly [first: number, last: number])[] | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** The ways in which a check can name the host that it runs on. */
+/** Recognizes the names and addresses that refer to the local host. */
 import { isIP } from 'node:net';
 import { isLoopback, isUnspecified } from '../../../base/address.js';
 
@@ -23,7 +23,7 @@ export function canonicalHost(host: string): string {
   return isIP(hostname) === 4 ? hostname : host;
 }
 
-/** The addresses at which a host reaches itself, for a name that isThisHost accepts. */
+/** Returns the loopback addresses to connect to for a host that isThisHost accepts. */
 export function loopbackAddresses(host: string): readonly string[] {
   const address = canonicalHost(host);
   if (address === '0.0.0.0') return ['127.0.0.1'];

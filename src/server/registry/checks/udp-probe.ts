@@ -4,10 +4,12 @@ import type { Check } from './check.js';
 import type { Dialer } from './dialer.js';
 import { type Probe, type ProbeResult, passed, unguarded } from './probe.js';
 
-/** An ICMP error takes one round trip, so waiting longer would only hold a slot of the gate. */
+/** An ICMP error arrives within one round trip, so waiting longer would only hold a probe slot. */
 const maxWaitMs = 1_000;
 
-/** Sends an empty datagram. Passes on a reply or on silence, and fails if the host reports that the port is closed. */
+/**
+ * Sends an empty datagram. Passes on a reply or on no response, and fails if the host reports that the port is closed.
+ */
 export class UdpProbe implements Probe {
   constructor(
     private readonly check: Check,

@@ -7,20 +7,20 @@ import type { ProposalIn, ProposedChangeIn } from '../../../../wire/proto/gen/qu
 import { documentOf } from '../document.js';
 import { rolloutMessage } from '../releases/rollout.js';
 
-/** How much is said of each change. */
+/** The level of detail to return for each proposed change. */
 export type Detail = 'names' | 'contents' | 'secrets';
 
 export function proposalMessage(call: Access, proposal: Proposal, detail: Detail): ProposalIn {
   const { machine } = call;
   const { id, namespace, state, terms, author, comment, proposedAtMs } = proposal;
-  // Publications do not look for proposals, so the record learns of this only when its time comes.
+  // Publishing does not update pending proposals, so the stored proposal is marked outdated only when it comes due.
   const overtaken = state === 'WAITING' || state === 'TEMPORARY' ? machine.proposals.overtaken(proposal) : undefined;
   const waits = isUnpublished(proposal);
   return {
     id,
     namespace,
     state: ProposalState[`PROPOSAL_${overtaken && waits ? 'OUTDATED' : state}`],
-    why: overtaken && !waits ? `it will not be undone: ${overtaken}` : (overtaken ?? proposal.why),
+    why: overtaken && !waits ? `it will not be reverted: ${overtaken}` : (overtaken ?? proposal.why),
     changes: changeMessages(call, proposal, detail),
     author,
     comment,

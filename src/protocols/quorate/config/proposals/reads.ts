@@ -25,11 +25,13 @@ export function onGetProposal({ id, read, reveal }: GetProposalRequest, call: Pr
   call.read(read, () => replyWith(call, id, reveal ? 'secrets' : 'contents'));
 }
 
-/** @throws QuorateError PROPOSAL_NOT_FOUND, or a denial unless the caller has the verb for its documents */
+/**
+ * @throws QuorateError PROPOSAL_NOT_FOUND, or a permission error if the caller lacks `verb` on the proposal's documents
+ */
 export function proposalOf(call: Access, id: number, verb: 'read' | 'write'): Proposal {
   const proposal = call.machine.proposals.get(id);
   if (!proposal) throw asError(proposalNotFound(id));
-  // A denial would name its documents.
+  // Check the namespace first: a per-document permission error would leak the document names.
   if (!mayRead(call, proposal)) call.require(need.documents(verb, proposal.namespace, ''));
   call.require(...needsFor(verb, proposal));
   return proposal;
@@ -73,7 +75,7 @@ export function onListProposals(request: ListProposalsRequest, call: UnaryCall<L
 
 function firstIdOf(token: string): number {
   if (/^\d{0,16}$/.test(token)) return Number(token || Number.POSITIVE_INFINITY);
-  throw new QuorateError('INVALID_PAGE_TOKEN', 'page_token is not the next_page_token of this list', {
+  throw new QuorateError('INVALID_PAGE_TOKEN', 'page_token is not a next_page_token returned by this list request', {
     field: 'page_token',
   });
 }

@@ -30,7 +30,7 @@ export function onPropose(request: ProposeRequest, call: ProposalCall): void {
   const isRenewal = request.replaces !== 0 && request.changes.length === 0;
   const requested = isRenewal ? undefined : publishRequestOf({ changes: request.changes, preconditions: [] });
   if (new Set(requested?.changes.map(({ namespace }) => namespace)).size > 1)
-    throw invalidField('changes', 'of a proposal must be of one namespace');
+    throw invalidField('changes', 'must all be in the same namespace');
   call.require(...needsFor(request.override ? 'override' : 'write', requested));
   runAsync(call, async () => {
     await waitForLevel(call, since.proposals);
@@ -74,30 +74,36 @@ async function propose(
   return (await publish(call, command, requestId)).revision;
 }
 
-/** All but the plan. @param former of the proposal that it replaces. @throws QuorateError INVALID_FIELD */
+/**
+ * Returns the proposal's terms, excluding the release plan.
+ * @param former the terms of the proposal being replaced
+ * @throws QuorateError INVALID_FIELD
+ */
 function termsOf(request: ProposeRequest, nowMs: number, former = noTerms): Terms {
   const { at, until, approvals, override, rollout } = request;
   checkSpan(approvals, 'approvals', 1, limits.approvals);
   checkLabel(override, 'override');
-  if (override !== '' && override.trim() === '') throw invalidField('override', 'must give a reason');
+  if (override !== '' && override.trim() === '') throw invalidField('override', 'must state a reason');
   const atMs = at ? timeAhead(at, 'at', nowMs) : former.atMs;
   const untilMs = until ? timeAhead(until, 'until', nowMs) : former.untilMs;
   if (untilMs > 0 && untilMs <= Math.max(atMs, nowMs))
-    throw invalidField('until', `${describeInstant(untilMs, nowMs)} must be after the time of publishing`);
+    throw invalidField('until', `${describeInstant(untilMs, nowMs)} must be after the publish time`);
   if (untilMs > 0 && (rollout || former.plan))
-    throw invalidField('until', 'cannot go with a rollout, which may not be over by then');
+    throw invalidField('until', 'cannot be combined with a rollout, which might still be in progress at that time');
   const least = atMs === 0 && untilMs === 0 ? 1 : 0;
   return { atMs, untilMs, approvals: Math.max(approvals || former.approvals, least), override };
 }
 
 function timeAhead(text: string, field: string, nowMs: number): number {
   const ms = parseInstant(text, field, nowMs);
-  if (ms < nowMs) throw invalidField(field, `${shown(text)} has passed: it is ${new Date(nowMs).toISOString()} now`);
-  if (ms > nowMs + limits.scheduleAheadMs) throw invalidField(field, `${shown(text)} is more than a year ahead`);
+  if (ms < nowMs)
+    throw invalidField(field, `${shown(text)} is in the past (current time: ${new Date(nowMs).toISOString()})`);
+  if (ms > nowMs + limits.scheduleAheadMs)
+    throw invalidField(field, `${shown(text)} is more than a year in the future`);
   return ms;
 }
 
-/** What was proposed as a secret stays one, though the document may be none yet. */
+/** A change that was proposed as a secret stays a secret when amended, even if the stored document is not one yet. */
 function amended(before: readonly RequestedChange[], given = before): RequestedChange[] {
   const secrets = new Set(before.filter(({ content }) => content !== 'delete' && isSecret(content)).map(fullName));
   return given.map((change) =>
@@ -130,7 +136,7 @@ export function onWithdraw(request: WithdrawRequest, call: ProposalCall): void {
   move(request, { move: 'withdraw', author, reason }, call);
 }
 
-/** Needs no check of the feature level: the proposal could not exist without it. */
+/** No feature level check is needed: an existing proposal implies the required level. */
 function move({ id, requestId }: ApproveRequest, how: ProposalMove, call: ProposalCall): void {
   checkRequestId(requestId);
   runAsync(call, async () => {

@@ -1,4 +1,4 @@
-/** The dry run of a release. */
+/** Previews a canary release without starting it (dry run). */
 
 import { isProvisional } from '../../../../base/errors.js';
 import { since } from '../../../../base/levels.js';
@@ -36,7 +36,7 @@ export function onPreviewRelease(
   runAsync(call, async () => {
     await waitForLevel(call, since.releaseGuard);
     await readBarrier(call);
-    // The CLI asks before every release, so this must not wait for an upgrade to finish.
+    // The CLI requests a preview before every release, so fail immediately instead of waiting for a cluster upgrade.
     if (call.machine.level < since.canaryAccuracy) throw levelNotKnown();
     if (!skipChecks) await checkRelease(call, requested);
     const planned = await planRelease(call, censusOf(call.replica), changes, rollout);

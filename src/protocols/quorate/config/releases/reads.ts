@@ -1,4 +1,4 @@
-/** Who may read one of its documents may read a release, without the names of the others. */
+/** Read permission on any one of a release's documents allows reading the release. Unreadable documents are omitted. */
 import { limits } from '../../../../base/limits.js';
 import { releaseNotFound } from '../../../../core/machine/commands/release-move.js';
 import { asError } from '../../../../core/machine/failure.js';
@@ -74,7 +74,7 @@ function idsFor({ releases, revision }: Machine, request: ListReleasesRequest, m
   return ids.filter((id) => id < before);
 }
 
-/** @throws QuorateError RELEASE_NOT_FOUND, also where the caller may read none of its documents */
+/** @throws QuorateError RELEASE_NOT_FOUND, also if the caller cannot read any of the release's documents */
 export function keptRelease(call: Access, namespace: string, id: number): Release {
   const release = call.machine.releases.get(namespace, id);
   if (!release || readable(call, release).length === 0) throw asError(releaseNotFound(namespace, id));
@@ -109,7 +109,10 @@ function beforeOf({ chosen, rest, baseline }: Judgement): Counts | undefined {
   return { consumers: chosen.consumers, failing, unchecked: 0, refused: 0, calls, errors };
 }
 
-/** A finding may quote any version of the release, so the caller must be able to read them all. Nobody can read one that was forgotten. */
+/**
+ * An analysis explanation may quote any document version in the release. The quote is removed unless the caller can
+ * read all of those versions and none has been redacted.
+ */
 export function visibleFinding(call: Access, release: Release, why: string): string {
   const { namespace, versions } = release;
   const redacted = withoutQuote(why);

@@ -59,10 +59,10 @@ export function onMoveRelease(request: MoveReleaseRequest, call: UnaryCall<MoveR
       header,
       release: releaseMessage(call, keptRelease(call, namespace, id)),
     }));
-  // Where there is a release, the cluster has the level.
+  // No feature level check is needed: an existing release implies the required level.
   call.readAt(undefined, () => {
     const release = keptRelease(call, namespace, id);
-    // A selection is that of one step: the guard may take that step first.
+    // The canary selection is valid for one step only, and canary analysis may advance the release first.
     const ifStep = command.ifStep || currentStep(release) + 1;
     if (command.move !== 'NEXT') submit(command);
     else

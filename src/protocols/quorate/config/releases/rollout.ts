@@ -1,4 +1,4 @@
-/** The rollout of a release, from and to its message. */
+/** Converts a release's rollout to and from its protobuf message. */
 import { formatDuration } from '../../../../base/duration.js';
 import type { QuorateError } from '../../../../base/errors.js';
 import { limits } from '../../../../base/limits.js';
@@ -17,7 +17,10 @@ const defaultSteps: readonly StepMessage[] = [
   { who: null, percent: 25, by: '', forMs: 0 },
 ];
 
-/** With its defaults filled in. @throws QuorateError INVALID_FIELD, INVALID_NAME */
+/**
+ * Validates the rollout and applies defaults.
+ * @throws QuorateError INVALID_FIELD, INVALID_NAME
+ */
 export function rolloutOf(message: RolloutMessage | null): Rollout {
   const { steps: given = [], byHand = false, acceptRefusals = 0 } = message ?? {};
   checkAtMost('steps', given.length, 'entries', limits.stepsPerRelease);
@@ -45,15 +48,15 @@ export function rolloutMessage({ steps, guard }: Rollout): RolloutIn {
 
 function stepOf({ who, count, percent, by, forMs }: StepMessage, byHand: boolean, field: string): Step {
   if (count !== undefined && percent !== undefined)
-    throw invalidField(field, 'must have a count or a percent, not both');
-  if (count !== undefined && count < 1) throw invalidField(`${field}.count`, `${count} must be 1 or more`);
+    throw invalidField(field, 'must set either count or percent, not both');
+  if (count !== undefined && count < 1) throw invalidField(`${field}.count`, `must be at least 1 (got ${count})`);
   if (percent !== undefined && (percent < 1 || percent > 100))
-    throw invalidField(`${field}.percent`, `${percent} must be 1 to 100`);
+    throw invalidField(`${field}.percent`, `must be between 1 and 100 (got ${percent})`);
   checkLabel(by, `${field}.by`);
   if (byHand && forMs !== 0) throw needsGuard(`${field}.for_ms`);
   if (forMs !== 0 && (forMs < limits.leastStepMs || forMs > limits.mostStepMs)) {
     const [given, least, most] = [forMs, limits.leastStepMs, limits.mostStepMs].map(formatDuration);
-    throw invalidField(field, `of ${given} must last ${least} to ${most}`);
+    throw invalidField(field, `must last between ${least} and ${most} (got ${given})`);
   }
   return {
     who: audienceOf(who, `${field}.who`),
@@ -80,5 +83,5 @@ function audienceOf(who: StepMessage['who'], field: string): Audience {
 }
 
 function needsGuard(field: string): QuorateError {
-  return invalidField(field, 'is for the guard, and a release by hand has none');
+  return invalidField(field, 'requires canary analysis, which is disabled for a manual release');
 }
