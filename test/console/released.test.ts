@@ -71,14 +71,14 @@ describeInBrowser('released configuration in the console', (visit) => {
     const page = await open('/config/web?view=schemas&pattern=*');
     await review(page, '{"properties": {"port": {"maximum": 1024}}}');
     await press(page, 'Save schema');
-    await sees(page, '8080 is more than 1024');
+    await sees(page, '8080 is greater than 1024');
     await page.getByLabel('Skip validating existing documents').check();
     await press(page, 'Save schema');
     await sees(page, 'Applies to');
 
     await follow(page, 'app.json');
     await review(page, '{"port": 70000}');
-    await sees(page, 'at /port: 70000 is more than 1024');
+    await sees(page, 'at /port: 70000 is greater than 1024');
     expect(await page.getByRole('button', { name: 'Publish version 2' }).isDisabled()).toBe(true);
     await page.goBack();
     await press(page, 'Undo changes');

@@ -89,14 +89,14 @@ describe('health checks', () => {
       (sick: Endpoint) => {
         sick.answer = () => 'silence';
       },
-      /: no answer within 400 ms$/,
+      /: timed out after 400 ms$/,
     ],
     [
       'says that it is not well',
       (sick: Endpoint) => {
         sick.answer = () => 503;
       },
-      /: answers 503$/,
+      /: returned HTTP 503$/,
     ],
   ] as const)('find an instance that %s within fall × interval + timeout + 1 s', async (what, fails, reason) => {
     const sick = await endpoint();

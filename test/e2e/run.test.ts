@@ -79,7 +79,9 @@ describe('quorate run', () => {
     await until('the program runs', () => run.output.includes('is default/web/'));
     expect(run.output).toContain(`is default/web/127.0.0.1-${port} of ${cluster.endpoints.join()}`);
     expect(run.output).toContain(`{"service":"default/web","instance":"127.0.0.1-${port}"`);
-    await until('it waits for the check', () => /not registered yet: http check .*: answers 503/.test(run.errors));
+    await until('it waits for the check', () =>
+      /not registered yet: http check .*: returned HTTP 503/.test(run.errors),
+    );
     expect(states).toEqual([]);
     run.signal('SIGHUP');
     await until('other signals are passed on', () => run.output.includes('hang-up'));

@@ -80,7 +80,7 @@ it('the text of a secret is nowhere, also after a change of the master key', asy
   const leader = await cluster.leader();
   await cluster.kill(leader);
   await cluster.leader();
-  expect(await quorate('secrets use k2', 4)).toContain(`${leader} does not answer`);
+  expect(await quorate('secrets use k2', 4)).toContain(`${leader} did not respond`);
   await quorate(`config rollback ${password} --to 2`);
   await quorate(`config forget ${password} --version 1`);
   await quorate('export');

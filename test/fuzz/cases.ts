@@ -105,7 +105,7 @@ export async function runCase(sent: Case, number: number, scene: Scene): Promise
   const outcome = await operation.send(input, { link, guard, token: tokens[caller], corruption }).catch((error) => {
     throw error instanceof Failure ? new Failure(`${error.message}\nrequest: ${request}`) : error;
   });
-  if (/the member failed to handle/.test(outcome.text))
+  if (/internal error; see the member's log/.test(outcome.text))
     throw new Failure(`an internal error: ${abridged(outcome.text)}\nrequest: ${request}`);
   return outcome;
 }

@@ -8,7 +8,7 @@ import type { DnsClient } from './wire/dns.js';
 import { hangMs } from './wire/http.js';
 
 /** The one error that is no bug: a later request has edited the document of a temporary change before its end. */
-const notUndone = /"msg":"the time of proposal \d+ has come, but /;
+const notUndone = /"msg":"proposal \d+ is due, but /;
 
 export class Members {
   readonly links: readonly Link[];

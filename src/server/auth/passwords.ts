@@ -107,7 +107,8 @@ const wrong = new QuorateError('LOGIN_FAILED', 'invalid user name or password');
 const delays: QuorateError[] = [];
 
 function delayed(seconds: number): QuorateError {
-  delays[seconds] ??= new QuorateError('LOGIN_DELAYED', `too many failed login attempts; try again in ${seconds} s`, {
+  // `quorate import etcd` matches on the start of this message.
+  delays[seconds] ??= new QuorateError('LOGIN_DELAYED', `too many wrong passwords: try again in ${seconds} s`, {
     retryAfterMs: String(seconds * 1_000),
   });
   return delays[seconds];

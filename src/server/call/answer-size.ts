@@ -11,7 +11,8 @@ export function checkAnswerSize(bytes: number, most: number): void {
   if (bytes <= most) return;
   throw new QuorateError(
     'ANSWER_TOO_LARGE',
-    `the response is at least ${bytes} bytes, which exceeds the message size limit of ${most}; request less data at a time`,
+    `the response is at least ${bytes} bytes, which exceeds the message size limit of ${most}; ` +
+      'request less data at a time',
     { bytes: String(bytes) },
   );
 }

@@ -179,7 +179,9 @@ export class RecordScan {
     this.alarmSince = hasUnusable ? (this.alarmSince ?? Date.now()) : undefined;
     const { alarmSince: since } = this;
     const message =
-      'the cluster contains unusable records stored by an older version. An administrator can list them with "quorate doctor", then register them again correctly or delete them with "quorate cluster invalid-records --delete"';
+      'the cluster contains unusable records stored by an older version. An administrator can list them with ' +
+      '"quorate doctor", then register them again correctly or delete them with "quorate cluster ' +
+      'invalid-records --delete"';
     const member = this.calls.replica.memberId;
     this.alarms?.set('record', since === undefined ? [] : [{ kind: 'record', member, since, message }]);
   }

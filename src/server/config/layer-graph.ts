@@ -62,7 +62,8 @@ export class LayerGraph {
     if (all.length > limits.changesPerPublish)
       throw new QuorateError(
         'TOO_MANY_CHANGES',
-        `publishing would change ${all.length} documents including dependents; the limit is ${limits.changesPerPublish}, so publish in smaller batches`,
+        `publishing would change ${all.length} documents including dependents; ` +
+          `the limit is ${limits.changesPerPublish}, so publish in smaller batches`,
       );
     return all.slice(changes.length);
   }
@@ -83,7 +84,8 @@ export class LayerGraph {
     if (content.part === undefined && this.rules.layersOf(change))
       throw new QuorateError(
         'PART_NEEDED',
-        `${document} has layers; publish its overrides (--part own), or replace the whole document and remove its layers (--part whole)`,
+        `${document} has layers; publish its overrides (--part own), ` +
+          'or replace the whole document and remove its layers (--part whole)',
         { document },
       );
     if (content.part === 'own' && this.layersOf(change).length === 0)

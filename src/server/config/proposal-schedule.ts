@@ -152,7 +152,8 @@ export class ProposalSchedule {
     const message =
       id === undefined
         ? ''
-        : `the revert of temporary proposal ${id}${others} is overdue; run "quorate config proposal ${id}" to see what blocks it`;
+        : `the revert of temporary proposal ${id}${others} is overdue; ` +
+          `run "quorate config proposal ${id}" to see what blocks it`;
     if (message === this.alarmed) return;
     this.alarmed = message;
     alarms?.set(

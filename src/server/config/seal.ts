@@ -46,7 +46,9 @@ function checkNoLayers({ machine: { rules, secrets }, rights }: Access, changes:
 }
 
 function noLayer(secret: DocumentName): QuorateError {
-  const sentence = `${fullName(secret)} is a secret, so it cannot be a layer or have layers; store the secret in its own document and reference it with "$secret"`;
+  const sentence =
+    `${fullName(secret)} is a secret, so it cannot be a layer or have layers; ` +
+    'store the secret in its own document and reference it with "$secret"';
   return new QuorateError('INVALID_FIELD', sentence, { field: 'secret' });
 }
 
@@ -91,7 +93,8 @@ export function nextDataKey(
   if (!master)
     throw new QuorateError(
       'NO_MASTER_KEY',
-      'secrets require a master key; run "quorate secrets keygen k1", copy the key file to every member, then run "quorate secrets use k1"',
+      'secrets require a master key; run "quorate secrets keygen k1", copy the key file to every member, ' +
+        'then run "quorate secrets use k1"',
     );
   const number = (secrets.newestDataKey(namespace)?.number ?? 0) + 1;
   return { kind: 'secretKeys', action: 'add', key: keyring.master(master).wrap({ namespace, number }, newKey()) };

@@ -61,7 +61,8 @@ export class MetricsPage {
   private sample(name: string, labels: Labels, value: number): void {
     const pairs = Object.entries(labels).map(([label, text]) => `${label}="${escaped(text).replaceAll('"', '\\"')}"`);
     this.lines.push(
-      `${name}${pairs.length > 0 ? `{${pairs.join(',')}}` : ''} ${value === Number.POSITIVE_INFINITY ? '+Inf' : value}\n`,
+      `${name}${pairs.length > 0 ? `{${pairs.join(',')}}` : ''} ` +
+        `${value === Number.POSITIVE_INFINITY ? '+Inf' : value}\n`,
     );
   }
 }

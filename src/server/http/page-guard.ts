@@ -43,9 +43,16 @@ export class PageGuard {
   refusalOf(request: Asked, isShared = false): string | undefined {
     const target = targetOf(request);
     if (target.host !== undefined && this.onLoopback() && !this.isOwn(target.host))
-      return `host name "${nameOf(target.host)}" is not allowed on a member that listens on a loopback address; to allow it, add it to http.hosts in cluster.yml`;
+      return (
+        `host name "${nameOf(target.host)}" is not allowed on a member that listens on a loopback address; ` +
+        'to allow it, add it to http.hosts in cluster.yml'
+      );
     if (!isShared && this.isForeign(request, target))
-      return `cross-origin request from ${request.headers.origin ?? 'an unknown origin'} is not allowed; to allow it, add its host to http.hosts in cluster.yml, or add its origin to etcd.origins for the etcd API only`;
+      return (
+        `cross-origin request from ${request.headers.origin ?? 'an unknown origin'} is not allowed; to allow ` +
+        'it, add its host to http.hosts in cluster.yml, ' +
+        'or add its origin to etcd.origins for the etcd API only'
+      );
     return undefined;
   }
 

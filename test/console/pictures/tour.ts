@@ -157,7 +157,7 @@ export class Tour {
     await this.open('layers', '/config/prod/web/app.yaml?view=layers', 'base/eu.yaml@1');
     await follow(page, /^Document/);
     await review(page, 'timeout: 600\n');
-    await this.show('refused', 'is more than 60');
+    await this.show('refused', 'is greater than 60');
     await page.goBack();
     await press(page, 'Undo changes');
   }

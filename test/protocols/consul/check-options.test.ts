@@ -112,7 +112,7 @@ describe('a check of "this host"', () => {
   it('explains a timeout too', async () => {
     const port = await listen(createServer(), '127.0.0.2');
     const results = await run([{ HTTP: `http://localhost:${port}`, Timeout: '100ms' }], { nodeAddress: 'host-b.test' });
-    expect(results).toEqual([critical(/no answer within 100 ms.*bound only to loopback/)]);
+    expect(results).toEqual([critical(/timed out after 100 ms.*bound only to loopback/)]);
   });
 
   it('follows a redirect to localhost to that host, and verifies the name as written', async () => {

@@ -73,7 +73,7 @@ it.each([
   ['/loop', 'stopped after 10 redirects'],
   ['/upgrade', 'without an HTTP response'],
   ['/bad-header', 'Parse Error'],
-  ['/huge-header', 'too long'],
+  ['/huge-header', 'too large'],
   ['/garbage', 'Parse Error'],
 ])('an HTTP check is critical after the reply %s', async (path, output) => {
   expect(await resultOf({ HTTP: `http://${address}${path}` })).toMatchObject(critical(output));

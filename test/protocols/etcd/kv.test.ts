@@ -139,7 +139,7 @@ describe('bytes that nobody should send', () => {
   ])('%s: refused, and the member goes on', async (_name, bytes) => {
     await expect(api.client.send(path, bytes())).rejects.toMatchObject({
       code: 3,
-      text: expect.stringMatching(/^etcdserver: the request cannot be decoded/),
+      text: expect.stringMatching(/^etcdserver: cannot decode the request/),
     });
     await api.client.send(path, valid());
     expect(stored(api)).toEqual(['a=1']);

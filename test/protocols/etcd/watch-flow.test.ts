@@ -130,7 +130,7 @@ describe('over the wire', () => {
   });
 
   it('bytes that are no request end the stream with an error that says so', async () => {
-    expect(await etcd.garbage('/etcdserverpb.Watch/Watch')).toMatch(/^3 etcdserver: the request cannot be decoded/);
+    expect(await etcd.garbage('/etcdserverpb.Watch/Watch')).toMatch(/^3 etcdserver: cannot decode the request/);
   });
 
   it('many keys deleted at once come in one message with what they were', async () => {

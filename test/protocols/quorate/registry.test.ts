@@ -276,7 +276,7 @@ describe('bad input', () => {
       () => api.client.failure(listInstances, { ...name, selector: { statuses: [7 as 0] } }),
       'INVALID_FIELD',
     ],
-    ['services of', () => api.client.failure(listServices, {}), 'INVALID_NAME'],
+    ['services has', () => api.client.failure(listServices, {}), 'INVALID_NAME'],
   ] as const)('%s', async (_what, act, reason) => {
     expect(await act()).toMatchObject({ code: Code.INVALID_ARGUMENT, reason });
     expect(api.replica.submitted).toEqual([]);

@@ -27,7 +27,7 @@ it('gives up on a contended write after 15 seconds, and changes nothing', async 
   });
   const { revision } = replica.machine;
   const response = await fetch(`http://127.0.0.1:${server.port}/v1/agent/maintenance?enable=true`, { method: 'PUT' });
-  expect([response.status, await response.text()]).toEqual([500, expect.stringContaining('ask again')]);
+  expect([response.status, await response.text()]).toEqual([500, expect.stringContaining('try again')]);
   expect(replica.submitted.length).toBeLessThanOrEqual(3);
   expect(replica.machine.revision).toBe(revision);
 });

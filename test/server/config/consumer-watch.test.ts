@@ -110,7 +110,7 @@ describe('a watch with facts', () => {
     ['has 33 entries, but the limit is 32', { consumer: { labels: Object.fromEntries(many(33).entries()) } }],
     ['has 4098 bytes, but the limit is 4096', { consumer: { name: 'n', labels: { a: 'ü'.repeat(2048) } } }],
     ['keys has 129 entries, but the limit is 128', { keys: many(129) }],
-    ['keys must not be given with key or prefix', { keys: ['a'], prefix: 'a' }],
+    ['keys cannot be combined with key or prefix', { keys: ['a'], prefix: 'a' }],
     ['subscriber "" must be 1 to 128', { reports: true }],
   ])('is refused: %s', async (sentence, request) => {
     await expect(watch('east', request)).rejects.toThrow(sentence);

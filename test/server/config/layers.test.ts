@@ -82,7 +82,7 @@ describe('a layer', () => {
     expect(await said(writer.put('prod/side', {}, { layers: ['prod/base'] }))).toMatch(/^PERMISSION_DENIED/);
     expect(await said(writer.put('prod/app', {}))).toMatch(/^PERMISSION_DENIED/);
     expect(await writer.put('prod/side', { side: 2 })).not.toHaveProperty('merged');
-    expect(await said(writer.put('prod/side', { a: 1, b: 2 }))).toContain('prod/app would no longer fit its schema');
+    expect(await said(writer.put('prod/side', { a: 1, b: 2 }))).toContain('prod/app would no longer match its schema');
   });
 });
 
@@ -109,10 +109,10 @@ describe('a layered document', () => {
   });
 
   it.each([
-    [['prod/none'], 'there is no document prod/none to build on'],
-    [['prod'], 'layers[0] "prod" must be namespace/key'],
+    [['prod/none'], 'layer prod/none not found'],
+    [['prod'], 'layers[0] "prod" must have the form namespace/key'],
     [['prod/base', 'prod/base'], 'more than once'],
-    [['prod/new'], 'prod/new builds on prod/new'],
+    [['prod/new'], 'prod/new depends on prod/new'],
     [[], 'has no layers'],
   ])('cannot build on %j', async (layers, sentence) => {
     expect(await said(config.put('prod/new', {}, { layers, part: 'own' }))).toContain(sentence);
@@ -166,7 +166,7 @@ describe('in a race', () => {
   it('two writers cannot make a cycle together', async () => {
     overtakenBy(() => config.put('prod/side', {}, { layers: ['prod/mid'] }));
     expect(await said(config.put('prod/base', {}, { layers: ['prod/side'] }))).toBe(
-      'LAYER_CYCLE: prod/base builds on prod/side, which builds on prod/mid, which builds on prod/base: take one of them out',
+      'LAYER_CYCLE: layer cycle: prod/base depends on prod/side, which depends on prod/mid, which depends on prod/base; remove one of these layers',
     );
   });
 });

@@ -108,7 +108,7 @@ describe('a temporary change of a layer', () => {
     await config.schemas.put(app, { properties: { a: { enum: [2, 'hidden'] } } });
     await twoHoursPass();
     const { why } = await config.proposals.get(id);
-    expect(why).toContain('prod/app would no longer fit its schema');
+    expect(why).toContain('prod/app would no longer match its schema');
     expect(why).not.toContain('hidden');
     await config.schemas.delete(app);
     await twoHoursPass();

@@ -111,7 +111,7 @@ it.each([
     vi.spyOn(replica.inquiries, 'linkTo').mockImplementation(() => ({ connection, lostAtMs: Date.now() - agoMs }));
     say('w0', 'FAILING');
     await judgeFor(10_000);
-    const why = expect.stringContaining(state === 'RUNNING' ? 'no answer from n9' : '1 of 1 that had it FAILING');
+    const why = expect.stringContaining(state === 'RUNNING' ? 'no response from n9' : '1 of 1 that had it FAILING');
     expect(await config.releases.get(release)).toMatchObject({ state, judgement: { why } });
     expect((await config.consumers(name)).silentMembers).toEqual(state === 'RUNNING' ? ['n9'] : []);
   },
@@ -145,11 +145,14 @@ it('finds another consumer when the only one that had it has left', async () => 
 it('says what is wrong with its steps', async () => {
   const { config } = await fleet(1);
   const wrong: [ReleaseOptions, string][] = [
-    [{ steps: [{ count: 1 }, { percent: 120 }] }, 'steps[1].percent 120 must be 1 to 100'],
-    [{ steps: [{ percent: 0 }] }, 'steps[0].percent 0 must be 1 to 100'],
-    [{ steps: [{ count: 0 }] }, 'steps[0].count 0 must be 1 or more'],
-    [{ steps: [{ forMs: 20_000 }] }, 'steps[0] of 20 s is over before a check of prod/web can fail: 47 s at least'],
-    [{ steps: [{ forMs: 60_000 }], byHand: true }, 'a release by hand has none'],
+    [{ steps: [{ count: 1 }, { percent: 120 }] }, 'steps[1].percent must be between 1 and 100 (got 120)'],
+    [{ steps: [{ percent: 0 }] }, 'steps[0].percent must be between 1 and 100 (got 0)'],
+    [{ steps: [{ count: 0 }] }, 'steps[0].count must be at least 1 (got 0)'],
+    [
+      { steps: [{ forMs: 20_000 }] },
+      'steps[0] lasts 20 s, too short for a health check of prod/web to fail; use at least 47 s',
+    ],
+    [{ steps: [{ forMs: 60_000 }], byHand: true }, 'disabled for a manual release'],
     [{ steps: [{ services: ['web'] }] }, 'must have the form namespace/service'],
     [{ steps: [{ expressions: ['a b'] }] }, 'steps[0].who.expressions "a b" must be'],
     [{ steps: Array(11).fill({}) }, 'steps has 11 entries, but the limit is 10'],

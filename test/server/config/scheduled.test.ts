@@ -70,7 +70,7 @@ describe('a change at a time', () => {
   it('is held to a schema that comes later, or at the same moment', async () => {
     overtakenBy(() => propose({ at: '+1h' }));
     expect(await said(config.schemas.put(name, { maximum: 5 }))).toMatch(
-      /prod\/limit in proposal \d+: 9 is more than 5/,
+      /prod\/limit in proposal \d+: 9 is greater than 5/,
     );
     await config.schemas.put(name, { maximum: 9 });
     expect(await said(propose({ at: '+1h' }, '10'))).toMatch(/^SCHEMA_MISMATCH/);
@@ -90,10 +90,10 @@ describe('a change at a time', () => {
   });
 
   it.each([
-    [{ at: '2020-01-01T00:00Z' }, 'has passed'],
-    [{ at: '+9000h' }, 'more than a year ahead'],
-    [{ at: '+2h', until: '+1h' }, 'must be after the time of publishing'],
-    [{ until: '+1h', rollout: {} }, 'cannot go with a rollout'],
+    [{ at: '2020-01-01T00:00Z' }, 'is in the past'],
+    [{ at: '+9000h' }, 'more than a year in the future'],
+    [{ at: '+2h', until: '+1h' }, 'must be after the publish time'],
+    [{ until: '+1h', rollout: {} }, 'cannot be combined with a rollout'],
     [{ approvals: 11 }, '1 to 10'],
     [{}, 'a review needs users'],
   ])('is refused with %j', async (options, sentence) => {

@@ -11,7 +11,7 @@ import { yamlBomb } from './worker/jobs.js';
 
 const { api, address, client, overtakenBy, quorate, users } = ruledMember();
 const small = { maximum: 5 };
-const tooLarge = 'SCHEMA_MISMATCH: prod/a: 9 is more than 5 (schema prod/*)';
+const tooLarge = 'SCHEMA_MISMATCH: prod/a: 9 is greater than 5 (schema prod/*)';
 
 async function inBulk(values: readonly string[]): Promise<string[]> {
   const refused: string[] = [];
@@ -65,7 +65,7 @@ describe('a schema', () => {
   it('stops a push before its first part, and a dry run of those who may write', async () => {
     const { config } = client();
     await config.schemas.put('prod/*', small);
-    const refused = { code: 4, errors: expect.stringContaining('prod/z: 9 is more than 5') };
+    const refused = { code: 4, errors: expect.stringContaining('prod/z: 9 is greater than 5') };
     save('conf/z', '9');
     expect(await quorate('config push conf prod --dry-run')).toMatchObject(refused);
     for (let i = 0; i < 128; i++) save(`conf/d${i}`, '1');
@@ -97,10 +97,10 @@ describe('a schema', () => {
       Array.from({ length: 120 }, (_, i) => ({ name: `prod/d${100 + i}`, put: i < 98 ? '1' : '9' })),
     );
     expect(await said(config.schemas.put('prod/*', small))).toMatch(
-      /--from-now-on: prod\/d198: 9 is more than 5; .*d202: 9 is more than 5; and more$/,
+      /--skip-existing: prod\/d198: 9 is greater than 5; .*d202: 9 is greater than 5; and more$/,
     );
     api().replica.apply(begin({ d100: '9' }));
-    expect(await said(config.schemas.put('prod/d100', small))).toContain('prod/d100 in release 3: 9 is more than 5');
+    expect(await said(config.schemas.put('prod/d100', small))).toContain('prod/d100 in release 3: 9 is greater than 5');
     await config.schemas.put('prod/d101', small, { dryRun: true });
     expect(await config.schemas.list('prod')).toEqual([]);
   });
@@ -135,7 +135,7 @@ describe('in a race', () => {
   });
 
   it.each([
-    ['9', /9 is more than 5/],
+    ['9', /9 is greater than 5/],
     ['1', /^ok$/],
   ])('a schema is checked against the %s that has overtaken it', async (value, answer) => {
     const { config } = client();
@@ -160,6 +160,6 @@ it('a slow pattern and a YAML bomb are refused, while other puts go on', async (
   expect(await said(config.put('prod/a.yaml', yamlBomb))).toContain('when its aliases are expanded');
   const slow = said(config.put('prod/a', `${'a'.repeat(60)}b`));
   for (let i = 0; i < 10; i++) expect(await Promise.race([slow, said(config.put('other/a', '1'))])).toBe('ok');
-  expect(await slow).toContain('CHECK_TOO_COSTLY: checking prod/a against the schema prod/* was not done after 2 s');
+  expect(await slow).toContain('CHECK_TOO_COSTLY: validating prod/a against schema prod/* timed out after 2 s');
   await config.put('prod/a', 'aaa');
 });

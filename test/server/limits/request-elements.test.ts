@@ -95,7 +95,7 @@ test('a bulk packet of empty operations is rejected', async () => {
   const { client } = await limitedMember();
   const stream = client.bidi(bulkService.write);
   stream.write({ stream: 's', first: 1, operations: many(500_000, {}) });
-  expect((await collect(stream)).error?.text).toContain('operations of 500000 entries must have at most 512');
+  expect((await collect(stream)).error?.text).toContain('request has 500000 operations; the limit is 512');
 });
 
 test("a compressed batch of Eureka's peers is rejected", async () => {

@@ -77,7 +77,7 @@ describe('a secret', () => {
     expect(sealed.at(-1)?.sha256).toBe(sealed[0]?.sha256);
     const stored = replica.machine.config(name.namespace, name.key)?.value ?? Buffer.alloc(0);
     expect(looksSealed(stored)).toBe(true);
-    await expect(config.put(password, stored)).rejects.toThrow('is sealed already');
+    await expect(config.put(password, stored)).rejects.toThrow('is already encrypted');
     await config.delete(password);
     await config.put(password, 'open again');
     expect(await config.get(password)).not.toHaveProperty('secret');

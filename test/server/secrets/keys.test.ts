@@ -78,9 +78,9 @@ describe('a key file', () => {
   it.each([
     ['base64 on line 1', key, 0o600],
     ['base64 on line 2', `\nk1 ${key.slice(1)}`, 0o600],
-    ['earlier key on line 2', `k1 ${key}\nk1 ${key}`, 0o600],
+    ['duplicate key name on line 2', `k1 ${key}\nk1 ${key}`, 0o600],
     ['chmod 600', `k1 ${key}`, 0o644],
-    ['more than 16384 bytes', key.repeat(400), 0o600],
+    ['exceeds 16384 bytes', key.repeat(400), 0o600],
   ])('is refused with "%s", and without its text', (sentence, content, mode) => {
     const { keys, problem } = read(content, mode);
     expect(keys).toEqual([]);

@@ -152,7 +152,9 @@ function checkLength(machine: Machine, { forMs }: Step, samples: readonly Consum
     const instance = instanceOf(machine, sample);
     const leastMs = instance ? leastStepMs(machine, instance) : 0;
     if (forMs >= leastMs) continue;
-    const text = `${field} lasts ${forMs / 1_000} s, too short for a health check of ${sample.service} to fail; use at least ${leastMs / 1_000} s`;
+    const text =
+      `${field} lasts ${forMs / 1_000} s, too short for a health check of ${sample.service} to fail; ` +
+      `use at least ${leastMs / 1_000} s`;
     throw new QuorateError('INVALID_FIELD', text, { field });
   }
 }

@@ -42,7 +42,10 @@ function typeProblem(value: Tree): string | undefined {
     (each) => typeof each !== 'string' || !types.includes(each),
   );
   if (wrong === undefined) return undefined;
-  return `must be one of ${types.join(', ')}, not ${preview(wrong)}${typeof wrong === 'string' ? didYouMean(wrong, types) : ''}`;
+  return (
+    `must be one of ${types.join(', ')}, ` +
+    `not ${preview(wrong)}${typeof wrong === 'string' ? didYouMean(wrong, types) : ''}`
+  );
 }
 
 function patternProblem(source: Tree): string | undefined {

@@ -43,7 +43,9 @@ function undeclaredFormat(top: JobDocument): Format {
 function checkKin({ name }: JobDocument, format: Format, part: JobDocument): void {
   const other = formatOf(part);
   if (other === format || (isStructured(other) && isStructured(format))) return;
-  const sentence = `${name} is ${format} but its layer ${part.name} is ${other}; these formats cannot be merged, so check the content types`;
+  const sentence =
+    `${name} is ${format} but its layer ${part.name} is ${other}; these formats cannot be merged, ` +
+    'so check the content types';
   throw new QuorateError('LAYERS_INVALID', sentence, { document: name });
 }
 

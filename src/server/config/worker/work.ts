@@ -96,7 +96,8 @@ function publication(candidates: readonly Candidate[]): Map<string, MergeResult>
     if (result && result.value.length > limits.configValueBytes)
       throw new QuorateError(
         'VALUE_TOO_LARGE',
-        `${name} would be ${result.value.length} bytes after merging its layers; the limit is ${limits.configValueBytes}`,
+        `${name} would be ${result.value.length} bytes after merging its layers; ` +
+          `the limit is ${limits.configValueBytes}`,
       );
     const document = { ...candidate, value: result?.value ?? candidate.value };
     if (schemas && isLayer.has(name) && isChecked(document, schemas)) keepParsed(document);

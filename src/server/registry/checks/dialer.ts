@@ -84,7 +84,10 @@ export class Dialer {
   explain(why: string): string {
     if (this.replaced === undefined) return why;
     const { thisHost } = this.check;
-    return `${why} (${this.replaced} was checked at ${thisHost} from another host; a service bound only to loopback cannot be reached)`;
+    return (
+      `${why} (${this.replaced} was checked at ${thisHost} from another host; ` +
+      'a service bound only to loopback cannot be reached)'
+    );
   }
 }
 

@@ -57,7 +57,7 @@ describe('a document', () => {
     expect(response.status).toBe(404);
     expect(await response.json()).toEqual({
       reason: 'CONFIG_NOT_FOUND',
-      message: 'there is no document prod/db/url',
+      message: 'document prod/db/url not found',
       metadata: { namespace: 'prod', key: 'db/url' },
     });
   });

@@ -15,21 +15,21 @@ function send(line: string, body?: string | Buffer): Promise<Response> {
 }
 
 it.each([
-  ['GET /services?nmespace=a', undefined, /no field "nmespace"; there are namespace, stale/],
+  ['GET /services?nmespace=a', undefined, /unknown field "nmespace"; valid fields: namespace, stale/],
   ['GET /keys?limit=1001', undefined, /limit must be at most 1000/],
   ['GET /keys?limit=many', undefined, /limit must be of type/],
-  ['GET /keys?hex&prefix=f', undefined, /prefix must be pairs of hex digits/],
+  ['GET /keys?hex&prefix=f', undefined, /prefix must be an even number of hex digits/],
   ['GET /keys?pageToken=x', undefined, /pageToken is not/],
   ['GET /search', undefined, /q is missing/],
   ['GET /audit?what=a*b', undefined, /what must be a name/],
   ['GET /services/a%20b/c/instances', undefined, /namespace/],
   ['DELETE /documents/a/b?ifVersion=1', undefined, /not in the query/],
   ['PUT /documents/a/b', '{"value":"a"}', /value must be \{"text"/],
-  ['PUT /documents/a/b', '{"value":{"text":""},"if_version":1}', /no field "if_version"/],
-  ['PUT /documents/a/b', '['.repeat(1e6), /at most 65536 bytes beside/],
+  ['PUT /documents/a/b', '{"value":{"text":""},"if_version":1}', /unknown field "if_version"/],
+  ['PUT /documents/a/b', '['.repeat(1e6), /not exceed 65536 bytes, excluding/],
   ['PUT /documents/a/b', Buffer.from('{"value":{"text":"ä"}}', 'latin1'), /Windows-1252/],
-  ['POST /session', '{"password":secret}', /^the body is not JSON$/],
-  ['POST /session', ' '.repeat(70_000), /at most 65536 bytes/],
+  ['POST /session', '{"password":secret}', /^the request body is not valid JSON$/],
+  ['POST /session', ' '.repeat(70_000), /not exceed 65536 bytes/],
 ])('says what is wrong with %s (%#)', async (line, body, message) => {
   const response = await send(line, body);
   expect([response.status, await response.json()]).toMatchObject([400, { message: expect.stringMatching(message) }]);

@@ -139,7 +139,7 @@ export const nativeRows: readonly Row[] = [
   grpc(configService.purge, ['admin'], { namespace: 'prod' }),
   grpc(secretService.status, ['admin'], {}),
   grpc(secretService.useMasterKey, ['admin'], { name: 'k1' }, { fails: /no key file/ }),
-  grpc(secretService.rotateDataKey, ['admin'], { namespace: 'prod' }, { fails: /never had a secret/ }),
+  grpc(secretService.rotateDataKey, ['admin'], { namespace: 'prod' }, { fails: /never contained a secret/ }),
   grpc(auditService.list, ['audit'], {}),
   grpc(auditService.verify, ['audit'], {}),
   grpc(authService.whoCan, ['audit'], { grant: 'admin' }),

@@ -14,36 +14,36 @@ describe('a schema is refused', () => {
   it.each([
     [
       { properties: { port: { minimun: 1 } } },
-      'at /properties/port "minimun" is no keyword of JSON Schema: did you mean "minimum"?',
+      'at /properties/port: "minimun" is not a JSON Schema keyword: did you mean "minimum"?',
     ],
-    [{ owner: 'ann' }, 'your own begin with "x-"'],
+    [{ owner: 'ann' }, 'custom keywords must start with "x-"'],
     [{ type: 'interger' }, 'did you mean "integer"?'],
     [{ required: true }, '"required" must be a list of names, not true'],
     [{ maximum: '5' }, '"maximum" must be a number, not "5"'],
-    [{ properties: { a: 'string' } }, 'at /properties/a a schema must be an object'],
-    [{ patternProperties: { '(': true } }, 'no regular expression: Unterminated group'],
-    [{ $ref: 'other.json' }, 'names no part of this schema'],
-    [{ $ref: '#/x-a', 'x-a': { minimun: 1 } }, 'names no part of this schema'],
-    [{ allOf: [{ $ref: '#' }] }, 'leads in a circle'],
-    [{ dependencies: {} }, 'keyword of draft-07 only'],
+    [{ properties: { a: 'string' } }, 'at /properties/a: a schema must be an object'],
+    [{ patternProperties: { '(': true } }, 'invalid regular expression "(": Unterminated group'],
+    [{ $ref: 'other.json' }, 'does not resolve within this schema'],
+    [{ $ref: '#/x-a', 'x-a': { minimun: 1 } }, 'does not resolve within this schema'],
+    [{ allOf: [{ $ref: '#' }] }, 'forms a cycle'],
+    [{ dependencies: {} }, 'only valid in draft-07'],
     [{ $dynamicRef: '#a' }, 'is not supported'],
-    [{ $schema: 'http://json-schema.org/draft-04/schema#' }, 'must be that of 2020-12 or of draft-07'],
+    [{ $schema: 'http://json-schema.org/draft-04/schema#' }, 'must be the URI of draft 2020-12 or draft-07'],
   ])('%j', (schema, sentence) => expect(checked(schema, 'd', '1')).toContain(sentence));
 });
 
 describe('a document', () => {
   it.each([
-    [{ items: { $ref: '#/$defs/p' }, $defs: { p: { maximum: 5 } } }, '[1, 7]', 'd at /1: 7 is more than 5'],
+    [{ items: { $ref: '#/$defs/p' }, $defs: { p: { maximum: 5 } } }, '[1, 7]', 'd at /1: 7 is greater than 5'],
     [{ properties: { 'a/ü %': { enum: [1] } } }, '{"a/ü %": 2}', 'd at /a~1ü %: 2 is not one of [1]'],
     [{ properties: { $ref: { const: 1 } } }, '{"$ref": 2}', 'd at /$ref: 2 is not 1'],
     [{ required: ['a', 'constructor'] }, '{"a": null}', 'd: "constructor" is missing'],
     [{ properties: { toString: false }, 'x-owner': 'ann' }, '{}', 'ok'],
     [{ items: { $ref: '#' }, type: 'array' }, '[[[], [1]]]', 'd at /0/1/0: 1 is not of type "array"'],
-    [{ anyOf: [{ const: 1 }, { const: 2 }] }, '3', 'd: 3 fits none of [{"const":1},{"const":2}]'],
-    [{ if: false, else: { minLength: 2 } }, 'a', 'd: "a" has fewer characters than 2'],
-    [{ dependentRequired: { a: ['b'] } }, '{"a":1}', 'd: {"a":1} does not fit "dependentRequired": {"a":["b"]}'],
+    [{ anyOf: [{ const: 1 }, { const: 2 }] }, '3', 'd: 3 matches none of [{"const":1},{"const":2}]'],
+    [{ if: false, else: { minLength: 2 } }, 'a', 'd: "a" has fewer than 2 characters'],
+    [{ dependentRequired: { a: ['b'] } }, '{"a":1}', 'd: {"a":1} does not satisfy "dependentRequired": {"a":["b"]}'],
     [{ format: 'ipv4' }, '1.2.3', 'd: "1.2.3" does not have the format "ipv4"'],
-    [{ ...draft7, items: [true], additionalItems: false }, '[1, 2]', 'd at /1: nothing is allowed here'],
+    [{ ...draft7, items: [true], additionalItems: false }, '[1, 2]', 'd at /1: no value is allowed here'],
   ])('under %j', (schema, text, sentence) => expect(checked(schema, 'd', text)).toBe(sentence));
 
   it.each([

@@ -122,12 +122,12 @@ it.each(Object.entries(numbers))('origins show the numbers of %s in full', (endi
 
 it.each([
   ['{"maximum": 9223372036854775807}', '9223372036854775807', 'ok'],
-  ['{"maximum": 9223372036854775807}', '9223372036854775808', '9223372036854775808 is more than 9223372036854775807'],
+  ['{"maximum": 9223372036854775807}', '9223372036854775808', '9223372036854775808 is greater than 9223372036854775807'],
   ['{"minimum": -9007199254740992}', '-9007199254740993', '-9007199254740993 is less than -9007199254740992'],
   [`{"enum": [${ID}]}`, '1805193908859179010', `1805193908859179010 is not one of [${ID}]`],
   [`{"const": ${RATE}}`, `${RATE}00`, 'ok'],
   ['{"uniqueItems": true, "minItems": 3}', `[${ID}, 1805193908859179010, 1805193908859179011]`, 'ok'],
-  ['{"uniqueItems": true}', `[${ID}, ${ID}]`, 'has an item twice'],
+  ['{"uniqueItems": true}', `[${ID}, ${ID}]`, 'has duplicate items'],
   ['{"type": "integer"}', '1.00000000000000000001', '1.00000000000000000001 is not of type "integer"'],
   ['{"exclusiveMinimum": 0, "exclusiveMaximum": 1}', '0.99999999999999999999', 'ok'],
   ['{"exclusiveMinimum": 0}', '1e-999', 'ok'],

@@ -33,10 +33,10 @@ it.each(['0755', '0o17', '0xff', 'off', 'True', '1.10', '1e30', '1_000', '1:30',
 
 it.each([
   [{ 'l.yaml': 'id: 9223372036854775808', 'd.toml': '' }, "outside TOML's 64-bit range: at /id"],
-  [{ 'l.yaml': 'a: 1\n---\na: 2', 'd.yaml': '' }, 'l.yaml has several documents'],
+  [{ 'l.yaml': 'a: 1\n---\na: 2', 'd.yaml': '' }, 'l.yaml contains multiple YAML documents'],
   [{ 'l.yaml': '1: a\n1: b', 'd.yaml': '' }, 'duplicated mapping key'],
   [{ 'l.yaml': yamlBomb.replaceAll('lol', '1'), 'd.yaml': '' }, 'when its aliases are expanded'],
   [{ 'l.yaml': 'a: .inf', 'd.json': '' }, 'which JSON cannot represent: at /a'],
   [{ 'l.json': '{"a": null}', 'd.toml': '' }, 'which TOML cannot represent: at /a'],
-  [{ 'l.env': 'A=1', 'd.json': '{}' }, 'd.json is JSON and cannot build on l.env, which is env'],
+  [{ 'l.env': 'A=1', 'd.json': '{}' }, 'd.json is JSON but its layer l.env is env'],
 ])('refuses %j', (parts, sentence) => expect(merged(parts)).toContain(sentence));

@@ -16,7 +16,7 @@ it('reads YAML as 1.1 for a JSON result, and the patch rules warn about that', (
 });
 
 it('rejects sections in a format that has none', () => {
-  expect(merged({ 'l.yaml': 'a: 1\n---\na: 2', 'd.json': '' }, 'spring')).toContain('which JSON cannot hold');
+  expect(merged({ 'l.yaml': 'a: 1\n---\na: 2', 'd.json': '' }, 'spring')).toContain('which JSON does not support');
 });
 
 it('bounds the length of property names, without failing the patch rules', () => {
@@ -39,7 +39,7 @@ it.each([
   const check = (value: string) =>
     outcome([document(`d.${ending}`, text.replace('VALUE', value), { merge: 'spring', schemas })]);
   expect(check('z')).toBe('ok');
-  expect(check('zz')).toContain('at /b: "zz" has more characters than 1');
+  expect(check('zz')).toContain('at /b: "zz" has more than 1 characters');
 });
 
 it('lists the origins of every section and of keys that became dotted', () => {

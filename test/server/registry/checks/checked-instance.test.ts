@@ -100,7 +100,7 @@ describe('an instance that is checked', () => {
       probe().state = 'silent';
       clock.advance(20_000);
       expect(told).toHaveLength(1);
-      expect(told[0]).toMatch(/failing: tcp check on port 5000: no answer within 400 ms$/);
+      expect(told[0]).toMatch(/failing: tcp check on port 5000: timed out after 400 ms$/);
       expect(Number.parseInt(told[0] ?? '', 10) - 5_000 - offset).toBeLessThanOrEqual(3 * 1_000 + 400);
     }
   });
@@ -200,7 +200,7 @@ describe('an instance that is checked', () => {
     clock.stall(5_000);
     expect(told).toEqual([]);
     clock.advance(200);
-    expect(told).toEqual(['11250 failing: tcp check on port 5000: no answer within 400 ms']);
+    expect(told).toEqual(['11250 failing: tcp check on port 5000: timed out after 400 ms']);
   });
 
   it('leaves nothing behind when it is stopped, whatever it was doing', () => {
@@ -235,7 +235,7 @@ describe('an instance that is checked', () => {
 });
 
 describe('a probe that throws', () => {
-  const crashed = 'failing: tcp check on port 5000: the probe ended with an internal error; see the log of the member';
+  const crashed = "failing: tcp check on port 5000: the probe failed with an internal error; see the member's log";
   const bug = (): never => {
     throw new TypeError('a bug');
   };

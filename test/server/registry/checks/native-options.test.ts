@@ -49,7 +49,7 @@ it('an HTTP check sends its method, headers and body, and follows redirects only
   const request = { method: 'PUT', headers: { Host: 'shop.example' }, body: 'ping', followRedirects: true };
   const check = { kind: 'http', port, path: '/307?/ok' } as const;
   const instances = await probed([{ ...check, ...request }, check]);
-  expect(instances.map(({ healthReason }) => healthReason)).toEqual(['', expect.stringContaining('answers 307')]);
+  expect(instances.map(({ healthReason }) => healthReason)).toEqual(['', expect.stringContaining('returned HTTP 307')]);
   expect(received.filter(({ url }) => url === '/ok')).toMatchObject([
     { method: 'PUT', headers: { host: 'shop.example' }, body: 'ping' },
   ]);

@@ -88,13 +88,13 @@ describe('a TCP check', () => {
   it.each(['unix:/tmp/socket', '/tmp/socket', 'dns://127.0.0.1/name', 'a b', '127.0.0.1:80', '127.0.0.256'])(
     'of %j connects to nothing',
     async (host) => {
-      expect(await probe(tcp(80, host))).toEqual(failing(/is no address to connect to$/));
-      expect(await probe({ ...grpc(80), host })).toEqual(failing(/is no address to connect to$/));
+      expect(await probe(tcp(80, host))).toEqual(failing(/is not a valid address$/));
+      expect(await probe({ ...grpc(80), host })).toEqual(failing(/is not a valid address$/));
     },
   );
 
   it('of port 0 connects to nothing', async () => {
-    expect(await probe(tcp(0))).toEqual(failing('127.0.0.1:0 is no address to connect to'));
+    expect(await probe(tcp(0))).toEqual(failing('127.0.0.1:0 is not a valid address'));
   });
 });
 
@@ -130,7 +130,7 @@ describe('an HTTP check', () => {
     const port = await listenHttp((_request, response) =>
       response.writeHead(302, { location: `http://127.0.0.1:${target}/` }).end(),
     );
-    expect(await probe(http(port))).toEqual(failing('answers 302'));
+    expect(await probe(http(port))).toEqual(failing('returned HTTP 302'));
     expect(elsewhere).toBe(0);
   });
 
@@ -180,7 +180,7 @@ describe('an HTTP check', () => {
 
   it('fails with a head beyond its bound', async () => {
     const port = await listenRaw((socket) => socket.write(`HTTP/1.1 200 OK\r\nx: ${'x'.repeat(20_000)}\r\n\r\n`));
-    expect(await probe(http(port))).toEqual(failing('the head of the answer is too long'));
+    expect(await probe(http(port))).toEqual(failing('the response headers are too large'));
   });
 
   it.each([
@@ -253,15 +253,15 @@ describe('a gRPC check', () => {
     const { port, health } = await serve();
     expect(await probe(grpc(port))).toEqual(passing);
     const part = open(grpc(port, 'part'));
-    expect(await run(part)).toEqual(failing('answers NOT_SERVING'));
+    expect(await run(part)).toEqual(failing('returned NOT_SERVING'));
     health.setStatus('part', 'SERVING');
     expect(await run(part)).toEqual(passing);
   });
 
   it('fails with an unknown service, and with a server without the protocol', async () => {
     const { port } = await serve();
-    expect(await probe(grpc(port, 'other'))).toEqual(failing(/^answers NOT_FOUND/));
-    expect(await probe(grpc(await bind(new GrpcServer())))).toEqual(failing(/^answers UNIMPLEMENTED/));
+    expect(await probe(grpc(port, 'other'))).toEqual(failing(/^returned NOT_FOUND/));
+    expect(await probe(grpc(await bind(new GrpcServer())))).toEqual(failing(/^returned UNIMPLEMENTED/));
   });
 
   it('fails when it is refused, and passes with the next probe after the server has come', async () => {
@@ -293,7 +293,7 @@ describe('a gRPC check', () => {
     const kept = open(grpc(port));
     for (let i = 0; i < 3; i++) expect(await run(kept)).toEqual(passing);
     health.setStatus('', 'NOT_SERVING');
-    expect(await run(kept)).toEqual(failing('answers NOT_SERVING'));
+    expect(await run(kept)).toEqual(failing('returned NOT_SERVING'));
     expect(connections).toBe(1);
     kept.run(() => {})();
     health.setStatus('', 'SERVING');
