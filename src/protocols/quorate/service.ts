@@ -73,7 +73,9 @@ export function onGetService(
   });
 }
 
-/** Like serviceSettings, but callers who may change the settings also get the secrets of the checks, to write them back. */
+/**
+ * Like serviceSettings, but callers who may change the settings also get the secrets of the checks, to write them back.
+ */
 export function editableSettings(call: Access, machine: Machine, namespace: string, name: string): ServiceSettings {
   const settings = serviceSettings(machine, namespace, name);
   if (!call.rights.allows(need.service('manage', namespace, name))) return settings;

@@ -1,6 +1,7 @@
 /**
- * Lets a handler be an async function. The promises here never settle once the call has ended (the client left, the deadline passed, the member is stopping),
- * so a handler stops at the next one that it awaits, and cannot write for a call that is over.
+ * Lets a handler be an async function. The promises here never settle once the call has ended (the client left, the
+ * deadline passed, the member is stopping), so a handler stops at the next one that it awaits, and cannot write for a
+ * call that is over.
  */
 import type { Command } from '../../core/machine/commands/all.js';
 import type { Outcome } from '../../core/machine/types.js';
@@ -8,8 +9,8 @@ import type { Call } from './call.js';
 import { atLevel } from './level.js';
 
 /**
- * Keeps the call open while the handler runs, and fails it if the handler rejects. Check permissions before calling this: a lagging member catches up and
- * retries a denied call only if the denial was thrown synchronously.
+ * Keeps the call open while the handler runs, and fails it if the handler rejects. Check permissions before calling
+ * this: a lagging member catches up and retries a denied call only if the denial was thrown synchronously.
  */
 export function runAsync<Answer>(call: Call<Answer>, handler: () => Promise<void>): void {
   call.wait({ cancel() {} });

@@ -28,7 +28,10 @@ const adminOnly: readonly Need[] = [need.admin];
 
 /** A request that can be suspended while its caller is authenticated. */
 export interface Suspendable {
-  /** Runs the step when the promise is fulfilled, unless the request is over by then. An exception in the step ends the request. */
+  /**
+   * Runs the step when the promise is fulfilled, unless the request is over by then. An exception in the step ends the
+   * request.
+   */
   after<T>(promise: Promise<T>, step: (value: T) => void): void;
 }
 
@@ -197,7 +200,10 @@ export class Caller {
     this.require([provisional]);
   }
 
-  /** For lists that are filtered rather than forbidden. Only invalid credentials are rejected; the handler must return an empty list to a caller that lacks the permission. */
+  /**
+   * For lists that are filtered rather than forbidden. Only invalid credentials are rejected; the handler must return
+   * an empty list to a caller that lacks the permission.
+   */
   requireOrFilter(toList: Need): void {
     this.toList = toList;
     this.require([toList]);
@@ -212,7 +218,10 @@ export class Caller {
     if (!this.isSecondStart) this.check([need.status]);
   }
 
-  /** Returns LOGIN_REQUIRED, LOGIN_FAILED, LOGIN_DELAYED, INVALID_TOKEN or PERMISSION_DENIED, or undefined if the caller has these permissions now. */
+  /**
+   * Returns LOGIN_REQUIRED, LOGIN_FAILED, LOGIN_DELAYED, INVALID_TOKEN or PERMISSION_DENIED, or undefined if the caller
+   * has these permissions now.
+   */
   denialOf(needs: readonly Need[] = this.needs): QuorateError | undefined {
     if (!this.auth.enabled || needs.length === 0) return undefined;
     const rights = this.lookUpRights();

@@ -1,6 +1,6 @@
 /**
- * Finds stored records that this version would not accept. An older version may have stored anything; readers work around
- * such records, and this scan tells the operator about them.
+ * Finds stored records that this version would not accept. An older version may have stored anything; readers work
+ * around such records, and this scan tells the operator about them.
  */
 
 import { QuorateError } from '../../base/errors.js';
@@ -180,8 +180,8 @@ export class RecordScan {
     const { alarmSince: since } = this;
     const message =
       'the cluster contains unusable records stored by an older version. An administrator can list them with ' +
-      '"quorate doctor", then register them again correctly or delete them with "quorate cluster ' +
-      'invalid-records --delete"';
+      '"quorate doctor", then register them again correctly or delete them with ' +
+      '"quorate cluster invalid-records --delete"';
     const member = this.calls.replica.memberId;
     this.alarms?.set('record', since === undefined ? [] : [{ kind: 'record', member, since, message }]);
   }

@@ -81,8 +81,7 @@ export class ContentJob {
     if (!(error instanceof QuorateError) || error.reason !== 'SCHEMA_MISMATCH') return error;
     const { document = '', schema = '' } = error.metadata;
     if (!this.unreadable.has(document)) return error;
-    const message =
-      `${document} would no longer match its schema ${schema}; ` + 'details require read permission on the document';
+    const message = `${document} would no longer match its schema ${schema}; details require permission to read it`;
     return new QuorateError('SCHEMA_MISMATCH', message, { document, schema, path: '' });
   }
 

@@ -73,8 +73,8 @@ async function checkAll<Answer>(
     .slice(0, limits.misfitsListed)
     .map((each) => (each.length > 300 ? `${each.slice(0, 300)}…` : each));
   if (misfits.length > listed.length) listed.push('and more');
-  const sentence =
-    `existing documents do not match schema ${schema.name}; fix them or use --skip-existing: ` + `${listed.join('; ')}`;
+  const advice = 'fix them or use --skip-existing';
+  const sentence = `existing documents do not match schema ${schema.name}; ${advice}: ${listed.join('; ')}`;
   throw new QuorateError('SCHEMA_MISMATCH', sentence, { schema: schema.name });
 }
 

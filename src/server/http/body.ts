@@ -12,7 +12,10 @@ export type BodyProblem = 'too large' | 'too slow' | 'no room';
  */
 const minPartBytes = 8 * 1024;
 
-/** Reads a whole request body and calls `done` with it, or with the problem. `done` is not called if the caller disconnects first. */
+/**
+ * Reads a whole request body and calls `done` with it, or with the problem. `done` is not called if the caller
+ * disconnects first.
+ */
 export function readBody(
   request: IncomingMessage,
   budget: BufferBudget,

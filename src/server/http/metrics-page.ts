@@ -1,6 +1,6 @@
 /**
- * Metrics in Prometheus' text format (https://prometheus.io/docs/instrumenting/exposition_formats/). Components keep their own counts, which are read at
- * scrape time, so formatting is all that we would use of a client library.
+ * Metrics in Prometheus' text format (https://prometheus.io/docs/instrumenting/exposition_formats/). Components keep
+ * their own counts, which are read at scrape time, so formatting is all that we would use of a client library.
  */
 import { Histogram } from '../../base/histogram.js';
 
@@ -60,10 +60,8 @@ export class MetricsPage {
 
   private sample(name: string, labels: Labels, value: number): void {
     const pairs = Object.entries(labels).map(([label, text]) => `${label}="${escaped(text).replaceAll('"', '\\"')}"`);
-    this.lines.push(
-      `${name}${pairs.length > 0 ? `{${pairs.join(',')}}` : ''} ` +
-        `${value === Number.POSITIVE_INFINITY ? '+Inf' : value}\n`,
-    );
+    const series = pairs.length > 0 ? `${name}{${pairs.join(',')}}` : name;
+    this.lines.push(`${series} ${value === Number.POSITIVE_INFINITY ? '+Inf' : value}\n`);
   }
 }
 

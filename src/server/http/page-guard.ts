@@ -49,8 +49,8 @@ export class PageGuard {
       );
     if (!isShared && this.isForeign(request, target))
       return (
-        `cross-origin request from ${request.headers.origin ?? 'an unknown origin'} is not allowed; to allow ` +
-        'it, add its host to http.hosts in cluster.yml, ' +
+        `cross-origin request from ${request.headers.origin ?? 'an unknown origin'} is not allowed; ` +
+        'to allow it, add its host to http.hosts in cluster.yml, ' +
         'or add its origin to etcd.origins for the etcd API only'
       );
     return undefined;

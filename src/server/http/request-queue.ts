@@ -13,8 +13,8 @@ export function headBytesOf({ url = '', rawHeaders }: IncomingMessage): number {
 }
 
 /**
- * Serves the pipelined requests of one connection one at a time. Node would start all of them at once, buffer their responses without a limit, and never
- * close those that are still waiting when the connection ends.
+ * Serves the pipelined requests of one connection one at a time. Node would start all of them at once, buffer their
+ * responses without a limit, and never close those that are still waiting when the connection ends.
  */
 export class RequestQueue {
   private readonly waiting = new Fifo<{ request: IncomingMessage; response: ServerResponse; bytes: number }>();

@@ -1,6 +1,6 @@
 /**
- * The validator compares doubles, in which 9223372036854775807 equals 9223372036854775808. So numbers that a double would round are replaced by nearby
- * doubles with the same order, equality and integrality as the exact values.
+ * The validator compares doubles, in which 9223372036854775807 equals 9223372036854775808. So numbers that a double
+ * would round are replaced by nearby doubles with the same order, equality and integrality as the exact values.
  */
 import { doubleOf, findScalar, isNonFinite, isNumber, type Node, type Scalar } from '../../../base/formats/node.js';
 import { Malformed } from '../../../base/formats/tree.js';

@@ -42,10 +42,8 @@ function typeProblem(value: Tree): string | undefined {
     (each) => typeof each !== 'string' || !types.includes(each),
   );
   if (wrong === undefined) return undefined;
-  return (
-    `must be one of ${types.join(', ')}, ` +
-    `not ${preview(wrong)}${typeof wrong === 'string' ? didYouMean(wrong, types) : ''}`
-  );
+  const hint = typeof wrong === 'string' ? didYouMean(wrong, types) : '';
+  return `must be one of ${types.join(', ')}, not ${preview(wrong)}${hint}`;
 }
 
 function patternProblem(source: Tree): string | undefined {

@@ -36,7 +36,8 @@ export function textOf(document: JobDocument): string {
 const parsedParts = new WeakMap<JobDocument, readonly Node[]>();
 
 /**
- * Returns one node, or one for each non-empty YAML document. Under Spring's rules a properties file has one for each section.
+ * Returns one node, or one for each non-empty YAML document. Under Spring's rules a properties file has one for each
+ * section.
  * @throws QuorateError DOCUMENT_MALFORMED
  */
 export function nodesOf(document: JobDocument, rules?: MergeRules): readonly Node[] {

@@ -86,10 +86,8 @@ export class CompiledSchema {
   private unknown(name: string): string {
     if (Object.values(keywords).some((known) => known.has(name)))
       return `is only valid in ${this.draft === '7' ? '2020-12' : 'draft-07'}; select that draft with "$schema"`;
-    return (
-      'is not a JSON Schema ' +
-      `keyword${didYouMean(name, keywords[this.draft].keys()) || '; custom keywords must start with "x-"'}`
-    );
+    const hint = didYouMean(name, keywords[this.draft].keys()) || '; custom keywords must start with "x-"';
+    return `is not a JSON Schema keyword${hint}`;
   }
 
   private checkReferences(): void {

@@ -72,7 +72,10 @@ export function textOfProperty({ type, text }: Scalar): string {
   return type === 'null' ? '' : text;
 }
 
-/** Relaxed binding ignores case, `-` and `_`, except in brackets. In a properties file, `hosts[]=a,b` defines a list from index 0. */
+/**
+ * Relaxed binding ignores case, `-` and `_`, except in brackets. In a properties file, `hosts[]=a,b` defines a list
+ * from index 0.
+ */
 export function relaxedName(name: string): string {
   return name
     .replace(/\[\]$/, '[0]')
@@ -94,7 +97,10 @@ export class Names {
     }
   }
 
-  /** A list is taken whole from the topmost source that has it, whether as indexed items or as one comma-separated value. */
+  /**
+   * A list is taken whole from the topmost source that has it, whether as indexed items or as one comma-separated
+   * value.
+   */
   hides(name: string, lower: Names): boolean {
     const relaxed = relaxedName(name);
     if (this.values.has(relaxed) || this.lists.has(relaxed)) return true;

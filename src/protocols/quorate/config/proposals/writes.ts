@@ -40,7 +40,9 @@ export function onPropose(request: ProposeRequest, call: ProposalCall): void {
   });
 }
 
-/** A duplicate gets the first response, even if its scheduled time has passed or the proposal that it replaces is gone. */
+/**
+ * A duplicate gets the first response, even if its scheduled time has passed or the proposal that it replaces is gone.
+ */
 function repeat(request: ProposeRequest, call: ProposalCall): void {
   const nothing: Publication = { changes: [], preconditions: [], preparedAt: call.revision };
   const command = { kind: 'propose', ...nothing, ...labelOf(request), terms: noTerms, replaces: 0 } as const;
