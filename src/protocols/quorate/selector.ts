@@ -57,7 +57,7 @@ function checkLabels(labels: readonly string[], field: string, most: number): vo
 
 function checkCount(list: readonly unknown[], field: string, most: number): void {
   if (list.length > most)
-    throw new QuorateError('INVALID_FIELD', `${field} has ${list.length} entries; the limit is ${most}`, { field });
+    throw new QuorateError('INVALID_FIELD', `${field} has ${list.length} entries, but the limit is ${most}`, { field });
 }
 
 function checkHealth(health: number): void {

@@ -24,7 +24,7 @@ export function watchRegistry(request: WatchRegistryRequest, call: StreamingCall
   if (request.services.length > limits.servicesPerWatch)
     throw new QuorateError(
       'INVALID_FIELD',
-      `services has ${request.services.length} entries; the limit is ${limits.servicesPerWatch}`,
+      `services has ${request.services.length} entries, but the limit is ${limits.servicesPerWatch}`,
       { field: 'services' },
     );
   for (const service of request.services) checkServiceName(service, 'services');

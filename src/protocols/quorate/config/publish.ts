@@ -164,7 +164,7 @@ function checkCount(count: number, field: string): void {
   if (count > limits.changesPerPublish)
     throw new QuorateError(
       'TOO_MANY_CHANGES',
-      `${field} has ${count} entries; the limit is ${limits.changesPerPublish}`,
+      `${field} has ${count} entries, but the limit is ${limits.changesPerPublish}`,
       { field },
     );
 }
