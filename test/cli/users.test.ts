@@ -115,7 +115,7 @@ describe('auth enable', () => {
     await done('auth enable', 'y', 'a', 'a');
     expect(await json('auth status')).toEqual({ enabled: true });
     expect(await quorate('auth enable')).toMatchObject(ending(4, 'already'));
-    expect(await quorate('--user root status', 'a')).toMatchObject({ code: 0, questions: ['Password of root: '] });
+    expect(await quorate('--user root status', 'a')).toMatchObject({ code: 0, questions: ['Password for root: '] });
     await done('auth disable --user root', 'a');
     expect(await json('auth status')).toMatchObject({ enabled: false, users: 1 });
   });
