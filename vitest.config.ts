@@ -33,7 +33,7 @@ const alone = [
   'test/protocols/zookeeper/loading.test.ts',
   'test/replica/transport/{grpc,commit-notices}.test.ts',
   'test/server/registry/checks/hanging-lookups.test.ts',
-  'test/storage/leveldb-files/sync-note.test.ts',
+  'test/storage/leveldb-files/sync-marker.test.ts',
 ];
 
 /** Files that start processes. Their workers stay small, because a process with more memory takes longer to start another. */

@@ -194,7 +194,7 @@ export class Cluster {
 
 async function certify(directory: string, members: readonly MemberPlan[]): Promise<void> {
   const folder = new CertificateFolder(directory);
-  await folder.found('bench');
+  await folder.createAuthority('bench');
   for (const { name, client } of members) {
     await folder.addMember(name);
     encrypted.add(client);

@@ -49,7 +49,7 @@ export function decode(bytes: Uint8Array, encoding: string, truncated = false): 
 }
 
 /** Detects UTF-16 without a byte order mark from the zero bytes in its first two characters, which must be Latin. */
-export function unmarkedUtf16(bytes: Uint8Array): 'UTF-16LE' | 'UTF-16BE' | undefined {
+export function detectUtf16(bytes: Uint8Array): 'UTF-16LE' | 'UTF-16BE' | undefined {
   const [first, second, third, fourth] = bytes;
   if (first && second === 0 && (bytes.length === 2 || (third && fourth === 0))) return 'UTF-16LE';
   if (first === 0 && second && (bytes.length === 2 || (third === 0 && fourth))) return 'UTF-16BE';
@@ -74,7 +74,7 @@ const notText = /[^\P{Cc}\t\n\f\r]|\p{Co}/u;
  * data.
  */
 export function candidateEncodings(bytes: Uint8Array): string[] {
-  const utf16 = unmarkedUtf16(bytes);
+  const utf16 = detectUtf16(bytes);
   if (utf16) return [utf16];
   if (isUtf8(bytes) || bytes.includes(0)) return [];
   const start = Math.max(0, bytes.findIndex((byte) => byte > 0x7f) - 64);
@@ -84,7 +84,7 @@ export function candidateEncodings(bytes: Uint8Array): string[] {
   return commonEncodings.filter((encoding) => !notText.test(decode(sample, encoding, truncated) ?? '\0'));
 }
 
-export function listOfEncodings(encodings: readonly string[]): string {
+export function formatEncodings(encodings: readonly string[]): string {
   return encodings.join(', ').replace(/, (?=[^,]*$)/, ' or ');
 }
 

@@ -112,7 +112,7 @@ export class Boundary {
   }
 
   /** Runs work once, without retries. Returns false if it threw. */
-  guard(subject: string, work: () => void): boolean {
+  attempt(subject: string, work: () => void): boolean {
     try {
       work();
       return true;

@@ -1,6 +1,6 @@
-const leastSlots = 16;
+const minSlots = 16;
 /** A queue that grew beyond this many slots releases its memory when it becomes empty. */
-const keptSlots = 4_096;
+const maxRetainedSlots = 4_096;
 
 /**
  * A FIFO queue backed by a ring buffer, with random access and no allocation per element. Dequeued elements are
@@ -8,7 +8,7 @@ const keptSlots = 4_096;
  */
 export class Fifo<T> {
   length = 0;
-  private slots = emptySlots<T>(leastSlots);
+  private slots = emptySlots<T>(minSlots);
   private head = 0;
 
   push(item: T): void {
@@ -27,12 +27,12 @@ export class Fifo<T> {
     const item = slots[head];
     slots[head] = undefined;
     this.head = (head + 1) & (slots.length - 1);
-    if (--this.length === 0 && slots.length > keptSlots) this.clear();
+    if (--this.length === 0 && slots.length > maxRetainedSlots) this.clear();
     return item;
   }
 
   clear(): void {
-    this.slots = emptySlots(leastSlots);
+    this.slots = emptySlots(minSlots);
     this.head = 0;
     this.length = 0;
   }

@@ -31,7 +31,7 @@ export class Histogram {
   }
 
   /** The count in each bucket, including the unbounded last one. */
-  get inBuckets(): readonly number[] {
+  get bucketCounts(): readonly number[] {
     return [...this.counts];
   }
 }

@@ -8,8 +8,8 @@ import { QuorateError } from './errors.js';
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
 const dayMs = 24 * hourMs;
-const longestText = 100;
-const written = /^(\d{4}-\d\d-\d\d)[T ](\d\d?:\d\d)(:\d\d(?:\.\d+)?)? ?(\S*)$/i;
+const maxTextLength = 100;
+const timestampPattern = /^(\d{4}-\d\d-\d\d)[T ](\d\d?:\d\d)(:\d\d(?:\.\d+)?)? ?(\S*)$/i;
 const examples = '"2027-03-01 09:00 Europe/Paris", 2027-03-01T09:00:00+01:00 or +90m';
 
 /**
@@ -18,16 +18,18 @@ const examples = '"2027-03-01 09:00 Europe/Paris", 2027-03-01T09:00:00+01:00 or 
  * @throws QuorateError INVALID_FIELD, including for a local time that a DST change skips or repeats
  */
 export function parseInstant(text: string, field: string, nowMs: number): number {
-  const found = text.length > longestText ? 'is too long to be a timestamp' : instantOf(text.trim(), nowMs);
+  const found = text.length > maxTextLength ? 'is too long to be a timestamp' : instantOf(text.trim(), nowMs);
   if (typeof found === 'number') return found;
-  throw new QuorateError('INVALID_FIELD', `${field} ${JSON.stringify(text.slice(0, longestText))} ${found}`, { field });
+  throw new QuorateError('INVALID_FIELD', `${field} ${JSON.stringify(text.slice(0, maxTextLength))} ${found}`, {
+    field,
+  });
 }
 
 /** Returns Unix milliseconds, or a description of why the text is invalid. */
 function instantOf(text: string, nowMs: number): number | string {
   const ahead = text.startsWith('+') ? parseDuration(text.slice(1)) : undefined;
   if (ahead !== undefined) return nowMs + ahead;
-  const [, day, time = '', seconds = ':00', zone = ''] = written.exec(text) ?? [];
+  const [, day, time = '', seconds = ':00', zone = ''] = timestampPattern.exec(text) ?? [];
   if (!day) return `must be a time such as ${examples}`;
   const minute = time.padStart('09:00'.length, '0');
   const localMs = Date.parse(`${day}T${minute}${seconds}Z`);

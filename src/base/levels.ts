@@ -28,30 +28,30 @@ export const since = {
    * Instances that self-preservation cannot fit into one revision stay listed, unchanged, until a later revision
    * handles them.
    */
-  patientGuard: 2,
+  deferredSelfPreservation: 2,
   /** Status overrides persist until an operator removes them. */
-  marks: 2,
+  statusOverrides: 2,
   /**
    * When a newer registration takes over an instance, the old registration's lease stays alive but cannot reclaim the
    * instance.
    */
-  succession: 2,
+  instanceTakeover: 2,
   /** Bulk write results, which are part of the replicated state, may have the reason NO_SPACE. */
   noSpace: 2,
   /** Health checks can use TLS. */
-  encryptedChecks: 2,
+  tlsChecks: 2,
   /** Protocol adapters can write their own records under the reserved key prefix in a txn. */
   ownedRecords: 2,
   /** Users, roles and tokens. Commands carry their principal and are authorized when they are applied. */
   users: 2,
   /** Members query each other for their status, subscribers, latest probe results and audit log. */
-  inquiries: 2,
+  peerQueries: 2,
   /** Schemas and namespace settings. A publish command records the versions that it was validated against. */
   schemas: 3,
   /** Canary releases: document versions that only some consumers receive. */
   releases: 4,
   /** Canary analysis: the state machine advances or rolls back a release based on metrics that the leader collects. */
-  releaseGuard: 5,
+  canaryAnalysis: 5,
   /** Layers: documents that inherit from other documents. */
   layers: 6,
   /** Proposals: configuration changes that wait for approval or for a scheduled time. */

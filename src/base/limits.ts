@@ -19,13 +19,13 @@ export const limits = {
   /** Maximum changes per publish request, and operations in each list of a txn (as in etcd). */
   changesPerPublish: 128,
   /** Maximum attempts to prepare a command while its schemas or layers change concurrently. */
-  preparations: 20,
+  prepareAttempts: 20,
   schemaBytes: 256 * KiB,
   schemasPerNamespace: 1_000,
   /** Maximum existing documents that a new schema is validated against. */
   documentsPerSchema: 5_000,
   /** Maximum schema violations listed when a new schema is rejected. */
-  misfitsListed: 5,
+  violationsListed: 5,
   layersPerDocument: 16,
   layerDepth: 8,
   /**
@@ -79,11 +79,11 @@ export const limits = {
   /** Maximum combined size of a health check's request headers and body. */
   checkRequestBytes: 4 * KiB,
   /** Allowed ranges for a service's self-preservation settings: minimum lost instances, window and hold time. */
-  maxGuardAtLeast: 10_000,
-  minGuardWindowMs: 1_000,
-  maxGuardWindowMs: 600_000,
-  minGuardHoldMs: 1_000,
-  maxGuardHoldMs: 86_400_000,
+  maxSelfPreservationMin: 10_000,
+  minSelfPreservationWindowMs: 1_000,
+  maxSelfPreservationWindowMs: 600_000,
+  minSelfPreservationHoldMs: 1_000,
+  maxSelfPreservationHoldMs: 86_400_000,
   servicesPerWatch: 128,
   /** How long a service's instance counts are kept up to date after they were last requested. */
   tallyKeptMs: 300_000,
@@ -105,7 +105,7 @@ export const limits = {
   requestRetentionMs: 600_000,
   requestsKept: 100_000,
   requestResultBytes: 64 * MiB,
-  requestsForgottenPerEntry: 1_000,
+  requestsEvictedPerEntry: 1_000,
   /** Maximum leases expired, or instances changed by the state machine itself, per log entry. */
   expiriesPerEntry: 500,
   /** Maximum keys that a compaction scrubs per log entry. */
@@ -120,7 +120,7 @@ export const limits = {
   /** Maximum writes per log entry. Applying each one blocks the event loop for a few microseconds. */
   entryWrites: 1_024,
   /** Interval between compactions while the data size is under memory quota pressure. */
-  pressedCompactionMs: 5_000,
+  quotaCompactionMs: 5_000,
   /** Maximum members in a cluster, and maximum voting members. */
   members: 32,
   voters: 7,
@@ -140,15 +140,15 @@ export const limits = {
   logKeepEntries: 10_000,
   logKeepBytes: 64 * MiB,
   /** The Raft log is not truncated below this size, even if no member needs its oldest entries. */
-  wholeLogBytes: 8 * MiB,
+  untruncatedLogBytes: 8 * MiB,
   /** Number of recent log entries whose chain hash is kept for consistency checks between members. */
   comparableEntries: 4_096,
   /** Interval between consistency checks while new entries are being applied. */
   compareMs: 1_000,
   /** After this long, a consistency check is evaluated with the responses received so far. */
-  comparePatienceMs: 3_000,
+  compareWaitMs: 3_000,
   /** After this long, an incomplete consistency check is abandoned. */
-  compareGivenUpMs: 10_000,
+  compareTimeoutMs: 10_000,
   /** Members also compare their data on disk, from first record to last. This is the amount compared per request. */
   compareBytes: 1 * MiB,
   /** Pause between two full comparisons of the data on disk. */
@@ -160,7 +160,7 @@ export const limits = {
    * How long a member with a join file listens for an existing cluster before it bootstraps a new one. Existing members
    * redial at least every two seconds.
    */
-  foundingMs: 2_500,
+  bootstrapWaitMs: 2_500,
   /**
    * Maximum client commands waiting to be sent to the leader: per member (`pending…`) and per connection (`queue…`).
    */
@@ -173,7 +173,7 @@ export const limits = {
    * continuously for `slowGraceMs`.
    */
   slowWaitMs: 1_000,
-  slowPatienceMs: 500,
+  slowGraceMs: 500,
   /**
    * Window of commands forwarded to the leader but not yet applied: its size in bytes, and the number of commands that
    * it always allows.
@@ -211,11 +211,11 @@ export const limits = {
   /** Maximum length of a subscriber name, in characters. */
   subscriberLength: 128,
   /** Maximum subscribers that a drain response lists. */
-  subscribersNamed: 100,
+  drainSubscribersListed: 100,
   /** How long a drain waits for a disconnected subscriber to reconnect: 3 s plus `drainResponseMs`. */
   subscriberReturnMs: 4_000,
   /** How long another member's report about its subscribers stays valid. */
-  drainAnswerMs: 1_000,
+  drainResponseMs: 1_000,
   /** Default and maximum time that a drain waits for subscribers, and the interval at which it polls members. */
   drainWaitMs: 30_000,
   maxDrainWaitMs: 600_000,
@@ -224,7 +224,7 @@ export const limits = {
    * A drain stops waiting for a member that has been unreachable for this long, because its clients have moved
    * elsewhere.
    */
-  memberAwayMs: 15_000,
+  memberUnreachableMs: 15_000,
   /** How long a new watch waits for the cluster to confirm that this member is up to date. */
   watchBarrierMs: 4_000,
   /**
@@ -254,20 +254,20 @@ export const limits = {
   clientWindowBytes: 1 * MiB,
   peerWindowBytes: 8 * MiB,
   /** The lowest link throughput that timeouts allow for, in bytes per second. */
-  slowestLineBytes: 32 * KiB,
+  minLinkBytesPerSecond: 32 * KiB,
   /** Maximum bytes queued for one peer. Beyond this the transport drops messages, which Raft retransmits. */
   peerQueueBytes: 32 * MiB,
   snapshotChunkBytes: 256 * KiB,
   /** Maximum concurrent RPCs on one client connection. */
   streamsPerConnection: 100_000,
   /** Maximum response size in the etcd API, where clients set their own receive limit. */
-  etcdAnswerBytes: 512 * MiB,
+  etcdResponseBytes: 512 * MiB,
   /** Maximum time that an etcd request waits for the cluster. */
   etcdWaitMs: 7_000,
   /** Default interval between progress notifications on an etcd watch with progress_notify. */
   etcdProgressMs: 600_000,
   /** The listen backlog, which the OS may cap. A larger burst of new connections loses some of them. */
-  waitingConnections: 4_096,
+  listenBacklog: 4_096,
   /** Timeouts for the first bytes on a client connection, for HTTP/1.1 request headers, and for the request body. */
   firstBytesMs: 10_000,
   httpHeadMs: 10_000,
@@ -282,12 +282,12 @@ export const limits = {
   /** Maximum size of a JSON request body in `/api/v1` that does not contain a document. */
   jsonBodyBytes: 64 * KiB,
   /** Timeouts for querying another member's status, and a page of its audit log. */
-  inquiryMs: 1_000,
-  auditInquiryMs: 5_000,
+  peerQueryMs: 1_000,
+  auditQueryMs: 5_000,
   /** Maximum subscribers that each member lists for one service or document. */
   subscribersListed: 1_000,
   /** Maximum documents that a watch can report as rejected by the consumer. */
-  heldBackDocuments: 100,
+  rejectedDocuments: 100,
   /** Maximum document keys that one watch can list individually. */
   keysPerWatch: 128,
   /**
@@ -300,7 +300,7 @@ export const limits = {
   /** Maximum registered instances per client whose health counts toward canary analysis. */
   consumerInstances: 256,
   /** Maximum consumers collected for a release. */
-  censusConsumers: 20_000,
+  consumersPerRelease: 20_000,
   /** How long a watch that ended during a release is remembered. */
   endedWatchMs: 900_000,
   /** After a change, consumer reports are spread over this many milliseconds per watch on the member. */
@@ -309,8 +309,8 @@ export const limits = {
   reportEveryMs: 10_000,
   reportedCallsMs: 30_000,
   /** Maximum time that a request waits for consumers to adopt a version, and the interval at which it polls members. */
-  maxUptakeWaitMs: 600_000,
-  uptakePollMs: 150,
+  maxAdoptionWaitMs: 600_000,
+  adoptionPollMs: 150,
   /** Maximum keys scanned for one page of `/api/v1/keys`, and for a search. */
   keysCounted: 50_000,
   keysSearched: 200_000,
@@ -347,8 +347,8 @@ export const limits = {
    * Eureka heartbeats and polls are batched for at most `eurekaBatchWindowMs`, or until none has arrived for
    * `eurekaBatchIdleMs`.
    */
-  eurekaGatherMs: 900,
-  eurekaLullMs: 60,
+  eurekaBatchWindowMs: 900,
+  eurekaBatchIdleMs: 60,
   /** How long a Eureka request waits for the cluster. Eureka clients time out after 8 s. */
   eurekaWaitMs: 4_000,
   /** Interval for replicating changes to a Eureka peer, and retry delay after a failure. */
@@ -356,12 +356,12 @@ export const limits = {
   eurekaPeerRetryMs: 1_000,
   /** Timeout and maximum size of a Eureka peer's response. */
   eurekaPeerWaitMs: 15_000,
-  eurekaPeerAnswerBytes: 64 * MiB,
+  eurekaPeerResponseBytes: 64 * MiB,
   /**
    * Maximum JSON values in a Eureka peer's response. An object or array counts as several, and an instance has about
    * 75.
    */
-  eurekaPeerAnswerValues: 5_000_000,
+  eurekaPeerResponseValues: 5_000_000,
   /**
    * Maximum size and depth of a znode path. The state machine enforces both, so changing them requires a new feature
    * level.
@@ -388,13 +388,13 @@ export const limits = {
   /** Maximum nesting depth of a JSON request body. */
   jsonDepth: 100,
   /** File descriptors that a member reserves for itself: the database, the log, and two connections per peer. */
-  ownFiles: 128,
+  reservedFiles: 128,
   /** A member warns at startup if its open file limit is below this. */
-  fewFiles: 4_096,
+  lowFileLimit: 4_096,
   /** Slots reserved for connections that have not sent a request yet. */
   inactiveConnections: 1_000,
   /** How long a connection must be idle before it can be closed to admit a new one. */
-  connectionRestMs: 5_000,
+  connectionIdleMs: 5_000,
   /** Maximum TCP connections to the DNS port, and their idle timeout. */
   dnsConnections: 256,
   dnsIdleMs: 10_000,
@@ -403,14 +403,14 @@ export const limits = {
   /** Maximum leases renewed by one keep-alive command. */
   keepAlivesPerCommand: 500,
   /** How long keep-alives are batched when another batch was just sent. */
-  keepAliveGatherMs: 50,
+  keepAliveBatchMs: 50,
   /** Backpressure: a stream is not read while it has this many pending keep-alives. */
   keepAlivesPerStream: 1_000,
   keepAliveDeadlineMs: 5_000,
   /** Once this many keep-alives are pending across all streams, each stream is limited to one at a time. */
   pendingKeepAlives: 20_000,
   /** Maximum concurrent health probes per member, and maximum size of a probe's response headers and body. */
-  healthProbesAtOnce: 256,
+  concurrentHealthProbes: 256,
   healthHeadBytes: 16 * KiB,
   healthBodyBytes: 16 * KiB,
   /** How long an instance may take to finish a response body that the probe discards. */
@@ -440,7 +440,7 @@ export const limits = {
   /** Maximum new passwords queued for hashing. They have a separate queue from logins. */
   waitingPasswords: 100,
   /** How long a member tries to catch up with the leader before it denies a request based on its local permissions. */
-  rightsCatchUpMs: 1_000,
+  permissionsCatchUpMs: 1_000,
   /** Maximum combinations of client address and request type that a member tracks for anonymous requests. */
   anonymousCallers: 1_000,
 
@@ -458,14 +458,14 @@ export const limits = {
   auditFiles: 1_000,
   /** Longer resource names are truncated in audit records. Records of denied requests have the lower limit. */
   auditNameLength: 2_048,
-  auditRefusedNameLength: 256,
+  auditDeniedNameLength: 256,
   /** Rate limit for distinct denied requests that get their own audit record: burst size and refill per minute. */
-  auditRefusalBurst: 1_000,
-  auditRefusalsPerMinute: 6,
+  auditDenialBurst: 1_000,
+  auditDenialsPerMinute: 6,
   /** Denials beyond the rate limit are counted per minute, for up to this many client addresses. */
   auditFloodAddresses: 8,
   /** Maximum distinct denials whose repeats are counted. */
-  auditFolded: 10_000,
+  auditTrackedDenials: 10_000,
   /**
    * Maximum open and closed proposals per namespace, and how long after a version is replaced a rollback to it needs no
    * review. The state machine enforces all three.
@@ -489,8 +489,8 @@ export const limits = {
   /**
    * Allowed duration of a step with canary analysis. The time that health checks need to fail is added to the minimum.
    */
-  leastStepMs: 15_000,
-  mostStepMs: 7 * 86_400_000,
+  minStepMs: 15_000,
+  maxStepMs: 7 * 86_400_000,
   releasesPerPage: 100,
   /** Consumers that the preview of a release lists for each step. */
   previewedConsumers: 1_000,
@@ -501,9 +501,9 @@ export const limits = {
   releaseAdmissions: 200,
   releasePins: 20_000,
   /** Interval at which the leader collects a release's consumers for canary analysis. */
-  judgeEveryMs: 5_000,
+  analysisIntervalMs: 5_000,
   /** A new leader treats its consumer counts as unreliable for this long. */
-  youngLeaderMs: 10_000,
+  leaderWarmupMs: 10_000,
   /** A consumer whose watch has been disconnected for this long counts as failing. */
   consumerGoneMs: 15_000,
   /** An audit log page ends after this many entries, bytes returned, or bytes scanned. */

@@ -6,13 +6,13 @@ const MiB = 1024 * 1024;
 /** Share of a member's memory given to the V8 heap. The rest is for buffers, the database and the OS page cache. */
 const heapShare = 0.6;
 /** The minimum heap size that a member needs to start. */
-const leastHeap = 128 * MiB;
+const minHeapBytes = 128 * MiB;
 
 /** The part of V8's heap limit taken by the young generation, which holds no long-lived data. */
-const young = 48 * MiB;
+const youngGenerationBytes = 48 * MiB;
 /** Heap reserved for code, caches, connections and in-flight requests: a third of the heap, clamped to these bounds. */
-const leastBeside = 40 * MiB;
-const mostBeside = 384 * MiB;
+const minOverheadBytes = 40 * MiB;
+const maxOverheadBytes = 384 * MiB;
 /**
  * Share of the remaining heap available for data. Installing a Raft snapshot briefly holds two copies of the data and
  * its history, and the GC thrashes without headroom.
@@ -22,7 +22,7 @@ const dataShare = 0.4;
  * Share of the remaining heap that data may fill at startup, in one or two copies of the state. It exceeds 1 because
  * data size is overestimated and overhead is low at startup.
  */
-const startShare = 1.05;
+const startupShare = 1.05;
 
 /** V8 garbage collector flags for the member process (see docs/operations/tuning.md). */
 export const memberGcFlags = [
@@ -39,14 +39,14 @@ export const memberGcFlags = [
 /**
  * Returns the bytes of memory available to this process: the host's total, or its container's limit (cgroup v1 and v2).
  */
-export function memoryThere(total = totalmem(), constrained = process.constrainedMemory()): number {
+export function availableMemory(total = totalmem(), constrained = process.constrainedMemory()): number {
   // A constraint of 0, or one larger than physical memory, means that there is no limit.
   return constrained > 0 && constrained < total ? constrained : total;
 }
 
 /** Returns the heap size per member, in bytes, when this many members share the memory. */
-export function heapOfEach(members: number, memory = memoryThere()): number {
-  return Math.max(leastHeap, Math.floor((memory * heapShare) / members / MiB) * MiB);
+export function heapPerMember(members: number, memory = availableMemory()): number {
+  return Math.max(minHeapBytes, Math.floor((memory * heapShare) / members / MiB) * MiB);
 }
 
 /**
@@ -54,29 +54,29 @@ export function heapOfEach(members: number, memory = memoryThere()): number {
  * with either dashes or underscores.
  */
 export function withHeap(options: readonly string[], heapBytes: number, environment: string): readonly string[] {
-  const isSaid = [...options, environment].some((option) =>
+  const isSpecified = [...options, environment].some((option) =>
     /(?:^|[\s"])--max[-_](?:old[-_]space|heap)[-_]size/.test(option),
   );
-  return isSaid ? options : [...options, `--max-old-space-size=${heapBytes / MiB}`];
+  return isSpecified ? options : [...options, `--max-old-space-size=${heapBytes / MiB}`];
 }
 
 /** Returns the data quota in bytes (see core/machine/footprint.ts) for a given V8 heap limit. */
 export function quotaOf(heapBytes: number): number {
-  return Math.max(MiB, Math.floor(roomIn(heapBytes) * dataShare));
+  return Math.max(MiB, Math.floor(usableHeap(heapBytes) * dataShare));
 }
 
 /** Returns the largest data size, in bytes, with which a member can still start on this heap. */
-export function mostDataOf(heapBytes: number): number {
-  return Math.floor(roomIn(heapBytes) * startShare);
+export function maxStartupDataOf(heapBytes: number): number {
+  return Math.floor(usableHeap(heapBytes) * startupShare);
 }
 
 /** Returns the --max-old-space-size value whose data quota fits `dataBytes`. */
 export function heapMiBFor(dataBytes: number): number {
   const rest = dataBytes / dataShare;
-  return Math.ceil((rest + Math.max(leastBeside, Math.min(mostBeside, rest / 2))) / MiB / 64) * 64;
+  return Math.ceil((rest + Math.max(minOverheadBytes, Math.min(maxOverheadBytes, rest / 2))) / MiB / 64) * 64;
 }
 
-function roomIn(heapBytes: number): number {
-  const kept = heapBytes - young;
-  return Math.max(0, kept - Math.max(leastBeside, Math.min(mostBeside, kept / 3)));
+function usableHeap(heapBytes: number): number {
+  const oldGeneration = heapBytes - youngGenerationBytes;
+  return Math.max(0, oldGeneration - Math.max(minOverheadBytes, Math.min(maxOverheadBytes, oldGeneration / 3)));
 }

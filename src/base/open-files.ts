@@ -3,18 +3,18 @@ import { readFileSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 
 /** Advice appended to errors about the open file limit. */
-export const moreFiles =
+export const raiseFileLimitHint =
   'raise the open file limit ' +
   '(ulimit -n 65536, LimitNOFILE=65536 in a systemd unit, or docker run --ulimit nofile=65536)';
 
-let known: number | undefined;
+let cachedLimit: number | undefined;
 
 /**
  * Returns the open file limit, or Infinity if there is none. Node raises the soft limit to the hard limit at startup.
  */
 export function openFilesLimit(): number {
-  known ??= fromLinux() ?? fromReport();
-  return known;
+  cachedLimit ??= fromLinux() ?? fromReport();
+  return cachedLimit;
 }
 
 /** Returns the number of open file descriptors, or undefined if the OS does not expose it. */

@@ -17,6 +17,6 @@ export function packageVersion(): string {
   return manifest().version;
 }
 
-export function leastNodeVersion(): string {
+export function minNodeVersion(): string {
   return manifest().engines.node.replace('>=', '');
 }

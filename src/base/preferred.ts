@@ -1,5 +1,5 @@
 /** Panic threshold: health checks are ignored if less than this fraction of the UP instances is passing. */
-const panicBelow = 0.5;
+const panicThreshold = 0.5;
 
 /**
  * Selects the instances that should receive traffic: those that are UP and pass their health checks. If fewer than half
@@ -15,6 +15,6 @@ export function preferred<Instance extends { readonly status: string; readonly h
   const up: Instance[] = [];
   for (const instance of instances) if (instance.status === 'UP') up.push(instance);
   const passing = up.filter(({ health }) => health === 'PASSING');
-  const panic = passing.length < up.length * panicBelow;
+  const panic = passing.length < up.length * panicThreshold;
   return { chosen: panic ? up : passing, panic };
 }

@@ -8,15 +8,15 @@ interface Sized {
 /** Splits changes into as few batches as the publish limits allow. Each batch becomes one revision. */
 export function inBatches<Change extends Sized>(changes: readonly Change[]): Change[][] {
   const batches: Change[][] = [];
-  let room = 0;
+  let remainingBytes = 0;
   for (const change of changes) {
     const bytes = change.name.length + (change.value?.length ?? 0);
-    if (bytes > room || batches.at(-1)?.length === limits.changesPerPublish) {
+    if (bytes > remainingBytes || batches.at(-1)?.length === limits.changesPerPublish) {
       batches.push([]);
-      room = limits.configValueBytes;
+      remainingBytes = limits.configValueBytes;
     }
     batches.at(-1)?.push(change);
-    room -= bytes;
+    remainingBytes -= bytes;
   }
   return batches;
 }

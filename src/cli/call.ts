@@ -18,8 +18,8 @@ import type { Terminal } from './terminal.js';
 const defaultEndpoints = ['127.0.0.1:7101', '127.0.0.1:7102', '127.0.0.1:7103'];
 const defaultTimeoutMs = 10_000;
 export const defaultSettingsFile = 'cluster.yml';
-export const sharedGroup = 'Global options:';
-const sharedOptions: ReadonlySet<string> = new Set([
+export const globalOptionsGroup = 'Global options:';
+const globalOptions: ReadonlySet<string> = new Set([
   'endpoints',
   'cacert',
   'cert',
@@ -77,41 +77,49 @@ export function localCommand(name: string, description: string): Command {
 function addCommonOptions(command: Command): Command {
   return command
     .addOption(
-      shared('--settings <file>', `cluster settings file (default: ${defaultSettingsFile})`).argParser(filePath),
+      globalOption('--settings <file>', `cluster settings file (default: ${defaultSettingsFile})`).argParser(filePath),
     )
-    .addOption(shared('-o, --output <format>', 'output format').choices(['table', 'json', 'yaml']).conflicts('json'))
-    .addOption(shared('--json', 'shorthand for -o json'));
+    .addOption(
+      globalOption('-o, --output <format>', 'output format').choices(['table', 'json', 'yaml']).conflicts('json'),
+    )
+    .addOption(globalOption('--json', 'shorthand for -o json'));
 }
 
 /** Adds the global options. They are accepted both before and after subcommand names. */
 export function addCallOptions(command: Command): Command {
   return addCommonOptions(command)
     .addOption(
-      shared('--endpoints <list>', 'client addresses of the members: host:port,host:port').argParser(endpoints),
-    )
-    .addOption(shared('--cacert <file>', 'CA certificate for verifying the members; enables TLS').argParser(filePath))
-    .addOption(shared('--cert <file>', 'client certificate for mutual TLS').argParser(filePath))
-    .addOption(shared('--key <file>', 'private key of the client certificate').argParser(filePath))
-    .addOption(shared('--user <name>', 'authenticate as this user; prompts for the password'))
-    .addOption(shared('--password-file <file>', "read the user's password from a file").argParser(filePath))
-    .addOption(
-      shared('--token-file <file>', 'authenticate with the token in this file instead of a user').argParser(filePath),
+      globalOption('--endpoints <list>', 'client addresses of the members: host:port,host:port').argParser(endpoints),
     )
     .addOption(
-      shared('--timeout <duration>', `request timeout (default: ${defaultTimeoutMs / 1000}s)`).argParser(duration),
+      globalOption('--cacert <file>', 'CA certificate for verifying the members; enables TLS').argParser(filePath),
+    )
+    .addOption(globalOption('--cert <file>', 'client certificate for mutual TLS').argParser(filePath))
+    .addOption(globalOption('--key <file>', 'private key of the client certificate').argParser(filePath))
+    .addOption(globalOption('--user <name>', 'authenticate as this user; prompts for the password'))
+    .addOption(globalOption('--password-file <file>', "read the user's password from a file").argParser(filePath))
+    .addOption(
+      globalOption('--token-file <file>', 'authenticate with the token in this file instead of a user').argParser(
+        filePath,
+      ),
+    )
+    .addOption(
+      globalOption('--timeout <duration>', `request timeout (default: ${defaultTimeoutMs / 1000}s)`).argParser(
+        duration,
+      ),
     );
 }
 
 /** Returns true if any option other than the global options was given. */
 export function hasOwnOptions(options: object): boolean {
-  return Object.keys(options).some((name) => !sharedOptions.has(name));
+  return Object.keys(options).some((name) => !globalOptions.has(name));
 }
 
-function shared(flags: string, description: string): Option {
-  return new Option(flags, description).helpGroup(sharedGroup);
+function globalOption(flags: string, description: string): Option {
+  return new Option(flags, description).helpGroup(globalOptionsGroup);
 }
 
-const prepared = new WeakMap<Command, { readonly cluster: Named; readonly credentials: Credentials }>();
+const prepared = new WeakMap<Command, { readonly cluster: ResolvedCluster; readonly credentials: Credentials }>();
 
 /** Runs before each command, so that it reads the settings and prompts for a password only once. */
 export async function prepareCall(command: Command, terminal: Terminal, mode?: 'never ask'): Promise<void> {
@@ -119,7 +127,7 @@ export async function prepareCall(command: Command, terminal: Terminal, mode?: '
   if (settings !== undefined) command.setOptionValue('settings', settings);
   if (!command.options.some(({ long }) => long === '--endpoints') || offline.has(command)) return;
   let credentials = credentialsOf(givenCredentials(command), terminal);
-  const cluster = await namedCluster(command, terminal);
+  const cluster = await resolveCluster(command, terminal);
   const { user, password, passwordFile } = credentials;
   if (user && !password && !passwordFile && mode !== 'never ask')
     credentials = { user, password: await askPassword(user, terminal) };
@@ -174,12 +182,12 @@ function given(command: Command, option: string): unknown {
   return undefined;
 }
 
-interface Named extends Outline {
+interface ResolvedCluster extends Outline {
   readonly settingsFile?: string;
 }
 
 /** Returns the TLS file paths, keyed by environment variable. Flags beat the environment, which beats the settings. */
-function tlsFiles(command: Command, terminal: Terminal, { ca }: Named): Record<string, string> {
+function tlsFiles(command: Command, terminal: Terminal, { ca }: ResolvedCluster): Record<string, string> {
   const options = { ca: 'cacert', cert: 'cert', key: 'key' } as const;
   const files: Record<string, string> = {};
   for (const what of ['ca', 'cert', 'key'] as const) {
@@ -190,7 +198,7 @@ function tlsFiles(command: Command, terminal: Terminal, { ca }: Named): Record<s
   return files;
 }
 
-async function namedCluster(command: Command, terminal: Terminal): Promise<Named> {
+async function resolveCluster(command: Command, terminal: Terminal): Promise<ResolvedCluster> {
   const list = given(command, 'endpoints');
   const settings = given(command, 'settings') === undefined ? undefined : await clusterIn(settingsFileOf(command));
   if (Array.isArray(list)) return { endpoints: list.map(String), ca: settings?.ca };
@@ -207,12 +215,12 @@ async function namedCluster(command: Command, terminal: Terminal): Promise<Named
   return { endpoints: defaultEndpoints, settingsFile: defaultSettingsFile };
 }
 
-async function clusterIn(settingsFile: string): Promise<Named> {
+async function clusterIn(settingsFile: string): Promise<ResolvedCluster> {
   return { ...(await outlineOf(settingsFile)), settingsFile };
 }
 
 /** Prints a command's result as JSON, YAML or human-readable text. */
-export function answer(terminal: Terminal, format: Format, document: object, text: () => string): void {
+export function printResult(terminal: Terminal, format: Format, document: object, text: () => string): void {
   if (format === 'json')
     terminal.write(`${JSON.stringify(document, undefined, terminal.interactive ? 2 : undefined)}\n`);
   else terminal.write(`${format ? yamlOf(document) : text()}\n`);

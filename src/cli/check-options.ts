@@ -19,12 +19,12 @@ export interface CheckOptions {
   readonly checkServerName?: string;
 }
 
-const form = 'tcp, http, http/path or grpc; https or grpcs for TLS; http:9090/path for another port';
+const checkSyntax = 'tcp, http, http/path or grpc; https or grpcs for TLS; http:9090/path for another port';
 
 export function addCheckOptions(command: Command, what: string): Command {
   const option = (flags: string, description: string) => new Option(flags, description).helpGroup('Health checks:');
   return command
-    .addOption(option('--check <check>', `${what}: ${form} (repeatable)`).argParser(checks))
+    .addOption(option('--check <check>', `${what}: ${checkSyntax} (repeatable)`).argParser(checks))
     .addOption(option('--check-interval <duration>', 'time between health checks (default: 10s)').argParser(duration))
     .addOption(option('--check-timeout <duration>', 'timeout of each health check (default: 2s)').argParser(duration))
     .addOption(
@@ -52,7 +52,7 @@ export function addCheckOptions(command: Command, what: string): Command {
 }
 
 /** Returns the timing and threshold options, which apply to every kind of health check. */
-function paceOf(options: CheckOptions): Pick<HealthCheck, 'intervalMs' | 'timeoutMs' | 'rise' | 'fall'> {
+function timingOf(options: CheckOptions): Pick<HealthCheck, 'intervalMs' | 'timeoutMs' | 'rise' | 'fall'> {
   return {
     ...(options.checkInterval === undefined ? {} : { intervalMs: options.checkInterval }),
     ...(options.checkTimeout === undefined ? {} : { timeoutMs: options.checkTimeout }),
@@ -63,9 +63,9 @@ function paceOf(options: CheckOptions): Pick<HealthCheck, 'intervalMs' | 'timeou
 
 /** Builds the health checks from the options. @throws CommandError if --check-* options are given without --check */
 export function checksOf(options: CheckOptions): HealthCheck[] {
-  const pace = paceOf(options);
+  const timing = timingOf(options);
   const { check: checks = [] } = options;
-  if (checks.length === 0 && Object.keys(pace).length > 0)
+  if (checks.length === 0 && Object.keys(timing).length > 0)
     throw new CommandError('the --check-* options need a health check: add --check, or remove them', CommandExit.USAGE);
   return withOptions(checks, options);
 }
@@ -96,7 +96,7 @@ export function withOptions(checks: readonly HealthCheck[], options: CheckOption
     );
   return checks.map((check) => ({
     ...check,
-    ...paceOf(options),
+    ...timingOf(options),
     ...(isHttp(check) && request),
     ...(usesTls(check) && tls),
   }));
@@ -112,7 +112,7 @@ export function check(text: string): HealthCheck {
   if (kind === 'http') return { kind, ...tls, ...port, ...(rest === undefined ? {} : { path: rest }) };
   if (kind === 'grpc') return { kind, ...tls, ...port, ...(rest === undefined ? {} : { service: rest.slice(1) }) };
   if (kind === 'tcp' && rest === undefined) return { kind, ...port };
-  throw new InvalidArgumentError(`Expected ${form}; or grpc/service.`);
+  throw new InvalidArgumentError(`Expected ${checkSyntax}; or grpc/service.`);
 }
 
 /** Formats a health check on one line: `http:9090/ready every 10s`. */

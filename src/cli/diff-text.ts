@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { asBuffer } from '../base/bytes.js';
 import { type DiffLine, lineDiff, lines, unified } from '../base/line-diff.js';
-import { type Colour, paint } from './colours.js';
+import { type Color, paint } from './colors.js';
 import { escapeControls } from './table.js';
 import type { Terminal } from './terminal.js';
 
@@ -13,7 +13,7 @@ export interface Difference {
 }
 
 const nothing: Uint8Array = new Uint8Array();
-const colourOf: Readonly<Record<string, Colour>> = { '+': 'green', '-': 'red', '@': 'cyan' };
+const colorOf: Readonly<Record<string, Color>> = { '+': 'green', '-': 'red', '@': 'cyan' };
 
 export function difference(before = nothing, after = nothing): Difference {
   const binary = !isUtf8(before) || !isUtf8(after);
@@ -29,7 +29,7 @@ export function diffText(found: Difference, terminal: Terminal): string {
   if (!found.differ) return '(no difference)';
   if (found.binary) return '(binary values differ)';
   const hunks = unified(found.lines).map((line) =>
-    paint(shown(line, terminal), colourOf[line.charAt(0)], terminal.colours),
+    paint(shown(line, terminal), colorOf[line.charAt(0)], terminal.colours),
   );
   return hunks.join('\n') || '(only the trailing newline differs)';
 }

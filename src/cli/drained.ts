@@ -11,7 +11,7 @@ export function drainedText({ subscribers, acknowledged }: Drained): string {
 }
 
 /** Describes the consumers that may still send requests to the instance. Returns an empty string if there are none. */
-export function leftText({ subscribers, acknowledged, missing, silentMembers }: Drained): string {
+export function pendingText({ subscribers, acknowledged, missing, silentMembers }: Drained): string {
   const left = subscribers - acknowledged;
   const more = left > missing.length && missing.length > 0 ? ` and ${left - missing.length} more` : '';
   return [

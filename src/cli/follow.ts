@@ -12,22 +12,22 @@ const silenceMs = 5_000;
 export async function* follow<Event extends ConfigEvent | RegistryEvent>(
   events: AsyncIterable<Event | ProgressEvent>,
   terminal: Terminal,
-  patienceMs = silenceMs,
+  outageAfterMs = silenceMs,
 ): AsyncGenerator<Event, void, undefined> {
   let outage = false;
   const report = (cause: string): void => {
-    if (!outage) terminal.complain(`${cause}; the watch will resume automatically (Ctrl-C to stop)`);
+    if (!outage) terminal.writeError(`${cause}; the watch will resume automatically (Ctrl-C to stop)`);
     outage = true;
   };
-  const timer = setTimeout(report, patienceMs, 'no response from the cluster');
+  const timer = setTimeout(report, outageAfterMs, 'no response from the cluster');
   try {
     for await (const event of events) {
       timer.refresh();
-      if (event.kind === 'progress' && event.leaderContactAgeMs > patienceMs) {
+      if (event.kind === 'progress' && event.leaderContactAgeMs > outageAfterMs) {
         report('the member has lost contact with the leader');
         continue;
       }
-      if (outage) terminal.complain('the cluster is responding again');
+      if (outage) terminal.writeError('the cluster is responding again');
       outage = false;
       if (event.kind !== 'progress') yield event;
     }

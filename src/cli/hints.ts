@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { pathOf, tree } from './subcommands.js';
 
 /** The names that other tools use for each command. */
-const otherWords: Readonly<Record<string, readonly string[]>> = {
+const synonyms: Readonly<Record<string, readonly string[]>> = {
   up: ['start', 'serve', 'server', 'agent', 'dev'],
   ui: ['console', 'dashboard', 'web', 'open'],
   config: ['kv', 'document', 'documents'],
@@ -39,55 +39,55 @@ const optionsElsewhere: Readonly<Record<string, { readonly options: RegExp; read
 };
 
 /** Removes secrets from Commander's error message and adds suggestions. */
-export function withHints(complaint: string, command: Command): string {
-  const safe = withFileHint(withoutValue(complaint)).trimEnd();
+export function withHints(message: string, command: Command): string {
+  const safe = withFileHint(withoutValue(message)).trimEnd();
   const [stray] =
-    /unknown command|required option|too many arguments/.test(complaint) && command.registeredArguments.length === 0
+    /unknown command|required option|too many arguments/.test(message) && command.registeredArguments.length === 0
       ? command.args
       : [];
   const meant =
     stray === undefined
-      ? commandsWithOption(complaint, command)
-      : commandsCalled(stray, command)
+      ? commandsWithOption(message, command)
+      : commandsMatching(stray, command)
           .slice(0, 4)
           .map((each) => `"${pathOf(each)}"`);
-  const said = meant.length === 0 ? safe : `${safe.split('\n')[0]}\n(Did you mean ${meant.join(' or ')}?)`;
+  const withSuggestions = meant.length === 0 ? safe : `${safe.split('\n')[0]}\n(Did you mean ${meant.join(' or ')}?)`;
   const help = pathOf(command).replace('quorate', 'quorate help');
-  if (command.commands.length > 0) return `${said}\n"${help}" lists the commands.`;
+  if (command.commands.length > 0) return `${withSuggestions}\n"${help}" lists the commands.`;
   const runsProgram = command.registeredArguments.some((each) => each.name() === 'program');
   const dashes =
-    runsProgram && complaint.includes('unknown option')
+    runsProgram && message.includes('unknown option')
       ? '\n(If this option is for your program, put -- before the program.)'
       : '';
-  return `${said}${dashes}\nUsage: ${pathOf(command)} ${command.usage()}\n"${help}" shows the options and examples.`;
+  return `${withSuggestions}${dashes}\nUsage: ${pathOf(command)} ${command.usage()}\n"${help}" shows the options and examples.`;
 }
 
-function commandsWithOption(complaint: string, command: Command): string[] {
-  const [, option = ''] = /unknown option '([\w-]+)/.exec(complaint) ?? [];
+function commandsWithOption(message: string, command: Command): string[] {
+  const [, option = ''] = /unknown option '([\w-]+)/.exec(message) ?? [];
   const elsewhere = optionsElsewhere[pathOf(command)];
   return elsewhere?.options.test(option) ? [`"${elsewhere.meant}"`] : [];
 }
 
 /** Finds commands that match the word, searching under `within` first and then under its parents. */
-function commandsCalled(word: string, within: Command): Command[] {
+function commandsMatching(word: string, within: Command): Command[] {
   const isNamed = (command: Command) => [command.name(), ...command.aliases()].includes(word);
-  const isMeant = (command: Command) => isNamed(command) || otherWords[command.name()]?.includes(word);
+  const isMeant = (command: Command) => isNamed(command) || synonyms[command.name()]?.includes(word);
   const found = [within.commands, tree(within).slice(1)]
     .map((all) => all.filter(isMeant))
     .find(({ length }) => length > 0);
   if (found || !within.parent) return found ?? [];
   // etcdctl users expect `quorate member add`.
   const cluster = within.name() === 'member' && within.parent.commands.find((each) => each.name() === 'cluster');
-  return commandsCalled(word, cluster || within.parent);
+  return commandsMatching(word, cluster || within.parent);
 }
 
 /** Strips the value from an unknown `--password=…` option, so that it does not end up in a CI log. */
-function withoutValue(complaint: string): string {
-  return complaint.replace(/(unknown option '--[\w-]*(?:password|token))=.*'/s, "$1'");
+function withoutValue(message: string): string {
+  return message.replace(/(unknown option '--[\w-]*(?:password|token))=.*'/s, "$1'");
 }
 
-function withFileHint(complaint: string): string {
-  return complaint.replace(
+function withFileHint(message: string): string {
+  return message.replace(
     /unknown option '--(?:password|token)'/,
     '$&: other users can see command-line arguments, so secrets are read from files; see --help',
   );

@@ -3,9 +3,9 @@
 import { type Address, formatAddress } from '../base/address.js';
 import { ExitCode, FatalError } from '../base/errors.js';
 import type { Credentials } from '../client/credentials.js';
-import type { Joining, Welcome } from '../member/open-member.js';
+import type { Joining, JoinResult } from '../member/open-member.js';
 import { clusterIdOf, memberIdOf } from '../member/settings/identity.js';
-import { invitationIn, type JoinFile } from '../member/settings/join-file.js';
+import { type JoinFile, loadJoinFile } from '../member/settings/join-file.js';
 
 export interface InvitedOptions {
   /** The parent of the member's data directory. */
@@ -24,7 +24,7 @@ export function invited(
   { data, settings, dns, probes, zookeeper, listen, stayLearner }: InvitedOptions,
   credentials: Credentials = {},
 ): Joining {
-  const invitation = { stayLearner, ...invitationIn(file) };
+  const invitation = { stayLearner, ...loadJoinFile(file) };
   const { name, client, peer, members } = invitation;
   const founds = members.length === 0;
   return {
@@ -35,37 +35,38 @@ export function invited(
       zookeeper: zookeeper && formatAddress(zookeeper),
     },
     founds,
-    ask: (known) => (founds ? found(invitation, file, known, listen) : join(invitation, credentials, known)),
+    requestJoin: (storedId) =>
+      founds ? bootstrap(invitation, file, storedId, listen) : join(invitation, credentials, storedId),
   };
 }
 
 async function join(
   { name, client, peer, members, stayLearner, ...tls }: JoinFile,
   credentials: Credentials,
-  known: number | undefined,
+  storedId: number | undefined,
 ) {
-  const { askToJoin } = await import('./join.js');
+  const { joinCluster: askToJoin } = await import('./join.js');
   return askToJoin(
     { ...credentials, endpoints: members, tls },
     { name, clientAddress: client, peerAddress: peer, stayLearner },
-    known,
+    storedId,
   );
 }
 
-async function found(
+async function bootstrap(
   invitation: JoinFile,
   file: string,
-  known: number | undefined,
+  storedId: number | undefined,
   listen: string | undefined,
-): Promise<Welcome> {
+): Promise<JoinResult> {
   const { cluster, name, client, peer, foundsUntil } = invitation;
-  if (known === undefined && Date.now() > Date.parse(foundsUntil ?? ''))
+  if (storedId === undefined && Date.now() > Date.parse(foundsUntil ?? ''))
     throw new FatalError(
       `${file} could bootstrap a cluster only until ${foundsUntil}, and ${name} has no data: if the cluster exists, replace ${name} in it ("quorate cluster replace"); otherwise create a new file with "quorate invite --bootstrap"`,
       ExitCode.SETTINGS,
     );
-  if (known === undefined) {
-    const { refuseSecondFounding } = await import('./founding.js');
+  if (storedId === undefined) {
+    const { assertNotBootstrapped: refuseSecondFounding } = await import('./bootstrap-check.js');
     await refuseSecondFounding(invitation, file, listen);
   }
   const id = memberIdOf(cluster, name);

@@ -3,7 +3,7 @@
 import { present } from '../base/assert.js';
 import { ExitCode, FatalError, isDenial, QuorateError } from '../base/errors.js';
 import { type ClusterMember, type ConnectOptions, connect, type QuorateClient } from '../client/index.js';
-import type { Welcome } from '../member/open-member.js';
+import type { JoinResult } from '../member/open-member.js';
 import { causeIn } from './session.js';
 
 export interface Newcomer {
@@ -26,15 +26,15 @@ const tokenHint =
  * @returns undefined if the member was removed from the cluster
  * @throws FatalError if the cluster is unreachable or rejects the member
  */
-export async function askToJoin(
+export async function joinCluster(
   cluster: ConnectOptions & { readonly endpoints: readonly string[] },
   newcomer: Newcomer,
-  known: number | undefined,
-): Promise<Welcome | undefined> {
+  storedId: number | undefined,
+): Promise<JoinResult | undefined> {
   let client: QuorateClient | undefined;
   try {
     client = connect({ ...cluster, timeoutMs: 30_000 });
-    return await ask(client, cluster, newcomer, known);
+    return await requestJoin(client, cluster, newcomer, storedId);
   } catch (error) {
     if (error instanceof FatalError) throw error;
     const why = error instanceof Error ? error.message : String(error);
@@ -47,24 +47,24 @@ export async function askToJoin(
   }
 }
 
-async function ask(
+async function requestJoin(
   client: QuorateClient,
   cluster: ConnectOptions,
   newcomer: Newcomer,
-  known: number | undefined,
-): Promise<Welcome | undefined> {
+  storedId: number | undefined,
+): Promise<JoinResult | undefined> {
   const { members } = await client.cluster.members();
   const named = members.filter(({ name }) => name === newcomer.name);
-  const self = named.find(known === undefined ? ({ learner }) => learner : ({ id }) => id === known);
-  if (known !== undefined && !self) return undefined;
-  const namesake = self ?? named[0];
-  if (known === undefined && namesake) await refuseRunning(cluster, namesake);
-  if (!self && named.length > 0) throw isVoter(newcomer);
+  const self = named.find(storedId === undefined ? ({ learner }) => learner : ({ id }) => id === storedId);
+  if (storedId !== undefined && !self) return undefined;
+  const sameName = self ?? named[0];
+  if (storedId === undefined && sameName) await assertNotRunning(cluster, sameName);
+  if (!self && named.length > 0) throw emptyVoterError(newcomer);
   if (self && (self.clientAddress !== newcomer.clientAddress || self.peerAddress !== newcomer.peerAddress))
-    throw isElsewhere(newcomer, self);
+    throw addressMismatchError(newcomer, self);
   // Add the member even if it is already listed, because the list may show a change that never commits.
   const added =
-    known === undefined
+    storedId === undefined
       ? await client.cluster.addMember(newcomer, { stayLearner: newcomer.stayLearner ?? false })
       : undefined;
   const [after, { clusterId }] = await Promise.all([client.cluster.members(), client.cluster.status()]);
@@ -73,7 +73,7 @@ async function ask(
   const listed = after.members.find(
     (each) => each.learner && each.name === name && each.clientAddress === clientAddress,
   );
-  const memberId = known ?? present(listed ?? added, 'the new member was added').id;
+  const memberId = storedId ?? present(listed ?? added, 'the new member was added').id;
   return { clusterId, memberId, members: after.members };
 }
 
@@ -82,17 +82,17 @@ async function ask(
  * member that lost its data.
  * @throws FatalError
  */
-export async function refuseRunning(
+export async function assertNotRunning(
   options: Omit<ConnectOptions, 'endpoints'>,
   { name, clientAddress: endpoint }: Pick<Newcomer, 'name' | 'clientAddress'>,
 ): Promise<void> {
   const client = connect({ ...options, endpoints: [endpoint], timeoutMs: probeMs });
-  const runs = await client.cluster.status({ endpoint }).then(
+  const isRunning = await client.cluster.status({ endpoint }).then(
     (status) => status.name === name,
     (error: unknown) => error instanceof QuorateError && isDenial(error.reason),
   );
   await client.close();
-  if (!runs) return;
+  if (!isRunning) return;
   throw new FatalError(
     `${name} is already running at ${endpoint}, and each member needs its own name and join file: use "quorate invite NAME ADDRESS", or another --name`,
     ExitCode.SETTINGS,
@@ -105,14 +105,14 @@ function hintFor(error: unknown): string {
   return /self.signed|unable to (verify|get)|signature failure/.test(error.message) ? authorityHint : '';
 }
 
-function isVoter({ name, clientAddress, peerAddress }: Newcomer): FatalError {
+function emptyVoterError({ name, clientAddress, peerAddress }: Newcomer): FatalError {
   return new FatalError(
     `${name} is a voter, but its data directory is empty, so it may have lost a vote that it cast. Replace it: quorate cluster replace ${name} ${name} --client ${clientAddress} --peer ${peerAddress}; then start it again`,
     ExitCode.DATA,
   );
 }
 
-function isElsewhere({ name }: Newcomer, { clientAddress, peerAddress }: ClusterMember): FatalError {
+function addressMismatchError({ name }: Newcomer, { clientAddress, peerAddress }: ClusterMember): FatalError {
   return new FatalError(
     `${name} is registered in the cluster at ${clientAddress} (client) and ${peerAddress} (peer): start it with those addresses, or remove it and join again`,
     ExitCode.SETTINGS,

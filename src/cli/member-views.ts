@@ -29,15 +29,15 @@ export interface MemberView {
  */
 export async function memberViews(servers: Servers, timeoutMs: number, hash: boolean): Promise<MemberView[]> {
   const { endpoints } = servers;
-  const asked = await askMembers(servers, timeoutMs, hash);
-  const answering = asked.filter(({ status }) => status).map(({ address }) => address);
+  const asked = await queryMembers(servers, timeoutMs, hash);
+  const responding = asked.filter(({ status }) => status).map(({ address }) => address);
   const denial = asked.find((view) => view.denial)?.denial;
-  if (answering.length === 0 && denial) throw denial;
-  if (answering.length === 0) return asked;
-  const members = await knownMembers({ ...servers, endpoints: answering }, timeoutMs);
+  if (responding.length === 0 && denial) throw denial;
+  if (responding.length === 0) return asked;
+  const members = await knownMembers({ ...servers, endpoints: responding }, timeoutMs);
   const started = members.filter(({ name }) => name !== '');
-  const further = started.map(({ clientAddress }) => clientAddress).filter((address) => !endpoints.includes(address));
-  const others = await askMembers({ ...servers, endpoints: further }, timeoutMs, hash);
+  const remaining = started.map(({ clientAddress }) => clientAddress).filter((address) => !endpoints.includes(address));
+  const others = await queryMembers({ ...servers, endpoints: remaining }, timeoutMs, hash);
   const views = new Map([...asked, ...others].map((view) => [view.address, view]));
   const named = started.map(({ name, learner, clientAddress: address }) => ({
     status: undefined,
@@ -58,16 +58,16 @@ export async function memberViews(servers: Servers, timeoutMs: number, hash: boo
 }
 
 /** Queries each of the given endpoints, without discovering other members. */
-export async function askMembers(servers: Servers, timeoutMs: number, hash: boolean): Promise<MemberView[]> {
+export async function queryMembers(servers: Servers, timeoutMs: number, hash: boolean): Promise<MemberView[]> {
   const { endpoints: addresses } = servers;
   if (addresses.length === 0) return [];
   return withConnection(servers, (client) =>
     Promise.all(
       addresses.map(async (address) => {
-        const askedAt = Date.now();
+        const sentAt = Date.now();
         const asked = client.cluster.status({ endpoint: address, timeoutMs, withStateHash: hash });
         return asked.then(
-          (status) => ({ address, name: status.name, status, clockOffsetMs: clockOffset(status, askedAt) }),
+          (status) => ({ address, name: status.name, status, clockOffsetMs: clockOffset(status, sentAt) }),
           (error: QuorateError) => ({
             address,
             name: undefined,
@@ -82,8 +82,8 @@ export async function askMembers(servers: Servers, timeoutMs: number, hash: bool
 }
 
 /** The member read its clock between the request and now, so only skew beyond that interval is certain. */
-function clockOffset({ wallClockMs }: MemberStatus, askedAt: number): number | undefined {
-  return wallClockMs === 0 ? undefined : wallClockMs - Math.min(Math.max(wallClockMs, askedAt), Date.now());
+function clockOffset({ wallClockMs }: MemberStatus, sentAt: number): number | undefined {
+  return wallClockMs === 0 ? undefined : wallClockMs - Math.min(Math.max(wallClockMs, sentAt), Date.now());
 }
 
 /** Sorts members in natural order (n2 before n10), with unnamed members last. */

@@ -21,8 +21,8 @@ export async function loggedIn(servers: Servers, timeoutMs: number): Promise<Ser
   const { endpoints, tls, user } = servers;
   const password = Secret.of(servers);
   if (!user || !password) return servers;
-  const nameless = { endpoints, tls, anonymous: true };
-  const connection = new Connection(nameless, lightTransport, { membersMs: Number.POSITIVE_INFINITY });
+  const anonymous = { endpoints, tls, anonymous: true };
+  const connection = new Connection(anonymous, lightTransport, { membersMs: Number.POSITIVE_INFINITY });
   const options = { timeoutMs: Math.min(timeoutMs, loginMs) };
   try {
     for (const address of endpoints) {
@@ -32,7 +32,7 @@ export async function loggedIn(servers: Servers, timeoutMs: number): Promise<Ser
       } catch (error) {
         const reason = reasonOf(error);
         if (reason === undefined || isDenial(reason)) throw error;
-        if (reason === 'USERS_OFF') return nameless;
+        if (reason === 'USERS_OFF') return anonymous;
       }
     }
     return servers;

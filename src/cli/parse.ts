@@ -3,7 +3,7 @@ import path from 'node:path';
 import { InvalidArgumentError } from 'commander';
 import { type Address, parseAddress } from '../base/address.js';
 import { durationHelp, parseDuration } from '../base/duration.js';
-import { readPeoplePath } from '../base/people-path.js';
+import { resolveUserPath } from '../base/user-path.js';
 import { parseEndpoint, wantTls } from '../client/endpoint-list.js';
 import { parseSize, sizeHelp } from '../member/settings/size.js';
 
@@ -32,7 +32,7 @@ export function documentName(text: string): DocumentName {
 /** Returns the path unchanged, except to expand a `~/` that the shell did not, as in `--data=~/quorate`. */
 export function filePath(text: string): string {
   try {
-    const found = readPeoplePath(text, process.cwd());
+    const found = resolveUserPath(text, process.cwd());
     return found.path === path.resolve(text) ? text : found.path;
   } catch (error) {
     throw new InvalidArgumentError(`The path ${(error as Error).message}.`);

@@ -24,9 +24,9 @@ export function printable(text: string): string {
 
 /** Wraps a terminal so that every string is escaped. Byte arrays are written unchanged. */
 export function withPrintableText(terminal: Terminal): Terminal {
-  const overrides: Pick<Terminal, 'write' | 'complain' | 'ask'> = {
+  const overrides: Pick<Terminal, 'write' | 'writeError' | 'ask'> = {
     write: (text) => terminal.write(typeof text === 'string' ? printable(text) : text),
-    complain: (line) => terminal.complain(printable(line)),
+    writeError: (line) => terminal.writeError(printable(line)),
     ask: (question, echo) => terminal.ask(printable(question), echo),
   };
   return Object.setPrototypeOf(overrides, terminal);

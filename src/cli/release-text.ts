@@ -3,13 +3,13 @@ import type { Release, ReleaseStep } from '../client/index.js';
 import { escapeControls } from './table.js';
 
 /** Formats a duration, such as "41 s" or "5 min". */
-export function span(ms: number): string {
+export function formatSpan(ms: number): string {
   const seconds = Math.max(0, Math.round(ms / 1_000));
   if (seconds < 120) return `${seconds} s`;
   return seconds < 7_200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3_600)} h`;
 }
 
-export function share({ count, percent }: ReleaseStep): string {
+export function formatStepSize({ count, percent }: ReleaseStep): string {
   return percent ? `${percent} %` : `${count ?? 'all matching consumers'}`;
 }
 
@@ -19,14 +19,14 @@ export function releaseText(release: Release): string {
   const by = movedBy && ` by ${movedBy}`;
   const why = release.why && `: ${release.why}`;
   const current = steps[step - 1] ?? {};
-  const at = `step ${step} of ${steps.length}, to ${share(current)}`;
+  const at = `step ${step} of ${steps.length}, to ${formatStepSize(current)}`;
   if (state === 'FOR_ALL') return 'promoted';
   if (state === 'TAKEN_BACK')
-    return `${release.byGuard ? 'rolled back' : 'aborted'}${by} after ${span(release.movedAtMs - release.beganAtMs)}${why}`;
+    return `${release.byGuard ? 'rolled back' : 'aborted'}${by} after ${formatSpan(release.movedAtMs - release.beganAtMs)}${why}`;
   if (state === 'WAITING') return `paused${by} at ${at}${why}`;
   if (!judgement) return release.byHand ? `${at}, manual` : at;
   if (judgement.verdict === 'GOOD')
-    return `${at}, healthy for ${span(judgement.goodMs)} of ${span(current.forMs ?? 0)}`;
+    return `${at}, healthy for ${formatSpan(judgement.goodMs)} of ${formatSpan(current.forMs ?? 0)}`;
   return `${at}, ${judgement.verdict.toLowerCase()}: ${judgement.why}`;
 }
 

@@ -1,7 +1,7 @@
 /** The root command: global options, help, and the mapping of errors to a message and an exit code. */
 import { Command, CommanderError, Help, type HelpConfiguration } from 'commander';
 import { packageVersion } from '../base/package.js';
-import { addCallOptions, prepareCall, sharedGroup } from './call.js';
+import { addCallOptions, globalOptionsGroup, prepareCall } from './call.js';
 import { CommandExit, errorLine, exitCodeHelp, exitCodeOf, nextStep, ProgramExit } from './exit-codes.js';
 import { withHints } from './hints.js';
 import { addOldFlags } from './renamed-option.js';
@@ -14,7 +14,7 @@ import {
   tree,
   withSubcommands,
 } from './subcommands.js';
-import { asTyped, hint, type Terminal } from './terminal.js';
+import { hint, type Terminal, withNpx } from './terminal.js';
 
 const help: HelpConfiguration = {
   subcommandTerm: (command) => [command.name(), ...command.aliases()].join(', '),
@@ -22,17 +22,17 @@ const help: HelpConfiguration = {
   groupItems: (all, visible, groupOf) =>
     new Map(
       [...new Help().groupItems(all, visible, groupOf)].sort(
-        ([a], [b]) => Number(a === sharedGroup) - Number(b === sharedGroup),
+        ([a], [b]) => Number(a === globalOptionsGroup) - Number(b === globalOptionsGroup),
       ),
     ),
 };
 
-class WrongLine extends Error {
+class UsageError extends Error {
   constructor(
-    complaint: string,
+    message: string,
     readonly command: Command,
   ) {
-    super(complaint);
+    super(message);
   }
 }
 
@@ -49,12 +49,12 @@ export async function runWith(root: Command, line: readonly string[], terminal: 
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? CommandExit.OK : CommandExit.USAGE;
     if (error instanceof ProgramExit) return error.exitCode;
-    if (error instanceof WrongLine) {
+    if (error instanceof UsageError) {
       await loadSubcommands(root, [], terminal);
-      terminal.complain(asTyped(terminal, withHints(error.message, error.command)));
+      terminal.writeError(withNpx(terminal, withHints(error.message, error.command)));
       return CommandExit.USAGE;
     }
-    terminal.complain(errorLine(error));
+    terminal.writeError(errorLine(error));
     const next = nextStep(error);
     if (next) hint(terminal, next);
     return exitCodeOf(error);
@@ -112,12 +112,12 @@ Getting started:
     addOldFlags(command);
     command
       .exitOverride((error) => {
-        throw error.message.startsWith('error: ') ? new WrongLine(error.message, command) : error;
+        throw error.message.startsWith('error: ') ? new UsageError(error.message, command) : error;
       })
       .enablePositionalOptions()
       .configureOutput({
-        writeOut: (text) => terminal.write(asTyped(terminal, text)),
-        writeErr: (text) => terminal.complain(asTyped(terminal, text.trimEnd())),
+        writeOut: (text) => terminal.write(withNpx(terminal, text)),
+        writeErr: (text) => terminal.writeError(withNpx(terminal, text.trimEnd())),
         outputError: () => {},
       })
       .configureHelp(help);

@@ -4,17 +4,17 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { asBuffer } from '../base/bytes.js';
-import { markedEncoding, readPeopleText } from '../base/people-text.js';
+import { bomEncoding, decodeTextFile } from '../base/text-file.js';
 import { declaringUtf8 } from './to-utf8.js';
 
 /** Matches control characters that do not occur in text, and the replacement character for undecodable bytes. */
-const noText = /[^\P{Cc}\t\n\f\r]|\uFFFD/u;
+const nonText = /[^\P{Cc}\t\n\f\r]|\uFFFD/u;
 
 /** Returns undefined if the bytes are not text, or their encoding is unknown. */
 function textIn(bytes: Uint8Array): string | undefined {
-  const { text, problem } = readPeopleText(bytes);
-  if (problem !== undefined || noText.test(text)) return undefined;
-  return markedEncoding(bytes) ? declaringUtf8(text) : text;
+  const { text, problem } = decodeTextFile(bytes);
+  if (problem !== undefined || nonText.test(text)) return undefined;
+  return bomEncoding(bytes) ? declaringUtf8(text) : text;
 }
 
 /** Strips the trailing newline from a single line. Multi-line text is returned unchanged. */
@@ -33,9 +33,9 @@ export function possibleOriginals(saved: Uint8Array): Uint8Array[] {
 }
 
 /** Removes the editor artifacts that the previous value did not already have. */
-export function asMeant(saved: Uint8Array, before: Uint8Array | undefined): Uint8Array {
+export function withoutEditorArtifacts(saved: Uint8Array, before: Uint8Array | undefined): Uint8Array {
   const text = textIn(saved);
-  if (text === undefined || (before && (markedEncoding(before) || !isUtf8(before)))) return saved;
+  if (text === undefined || (before && (bomEncoding(before) || !isUtf8(before)))) return saved;
   const had = (end: string) => before !== undefined && asBuffer(before).includes(end);
   const lines = had('\r\n') ? text : text.replaceAll('\r\n', '\n');
   return Buffer.from(before && !had('\n') ? bareLine(lines) : lines);

@@ -4,24 +4,24 @@ import type { Command } from 'commander';
 import { QuorateError } from '../base/errors.js';
 import type { QuorateClient } from '../client/client.js';
 import { reasonOf } from '../client/errors.js';
-import { answer, type CallSettings, callSettings, type Format, type Servers } from './call.js';
+import { type CallSettings, callSettings, type Format, printResult, type Servers } from './call.js';
 import { connect } from './connect/connect.js';
 import { consumerOfCommand } from './consumer-option.js';
 import { escapeControls } from './table.js';
 import type { Terminal } from './terminal.js';
 
-export interface Session extends Pick<Terminal, 'complain'> {
+export interface Session extends Pick<Terminal, 'writeError'> {
   readonly client: QuorateClient;
   readonly format: Format;
   /** The name to record as author or operator: the authenticated user, or else the operating system user. */
-  ownName(): Promise<string>;
+  currentUser(): Promise<string>;
   /**
    * Prints the target cluster, at most once. The first write does this automatically. Call it explicitly before a
    * prompt or a bulk write.
    */
-  tellCluster(): Promise<void>;
+  announceCluster(): Promise<void>;
   /** Prints the result as JSON or YAML if requested, and otherwise as text. */
-  answer(document: object, text: () => string): void;
+  printResult(document: object, text: () => string): void;
 }
 
 /** Connects, runs `work` and closes the connection. */
@@ -32,25 +32,25 @@ export async function withClient<T>(
 ): Promise<T> {
   const settings = callSettings(command, terminal);
   const { endpoints, format } = settings;
-  let told: Promise<void> | undefined;
-  const tellOnce = (): Promise<void> => (told ??= tellCluster(client, settings, terminal));
+  let announced: Promise<void> | undefined;
+  const announceOnce = (): Promise<void> => (announced ??= announceCluster(client, settings, terminal));
   // Identify the cluster before the first write, because the write may invalidate the login.
-  const client = connect({ ...settings, consumer: consumerOfCommand(command, terminal) }, () => void tellOnce());
+  const client = connect({ ...settings, consumer: consumerOfCommand(command, terminal) }, () => void announceOnce());
   try {
     return await work({
-      tellCluster: tellOnce,
-      complain: (line) => terminal.complain(line),
+      announceCluster: announceOnce,
+      writeError: (line) => terminal.writeError(line),
       client,
       format,
-      ownName: async () => (await loginName(client, settings)) ?? terminal.user(),
-      answer: (document, text) => answer(terminal, format, document, text),
+      currentUser: async () => (await loginName(client, settings)) ?? terminal.user(),
+      printResult: (document, text) => printResult(terminal, format, document, text),
     });
   } catch (error) {
     throw error instanceof QuorateError && error.reason === 'UNREACHABLE'
       ? unreachable(error.message, endpoints)
       : error;
   } finally {
-    await told;
+    await announced;
     await client.close();
   }
 }
@@ -59,21 +59,21 @@ export async function withClient<T>(
  * Prints the target cluster, so that the user notices a change to the wrong one. Prints nothing in scripts, and never
  * fails.
  */
-export async function tellCluster(
+export async function announceCluster(
   client: QuorateClient,
   { endpoints, format }: CallSettings,
   terminal: Terminal,
 ): Promise<void> {
   if (!terminal.interactive || format) return;
-  const cluster = await whichCluster(client).catch(() => undefined);
+  const cluster = await clusterIdentity(client).catch(() => undefined);
   if (cluster)
-    terminal.complain(
+    terminal.writeError(
       `${['cluster', escapeControls(cluster.name || cluster.id)].join(' ').trim()} at ${endpoints.join(',')}`,
     );
 }
 
 /** Returns empty strings if the cluster requires a login for this, because anonymous clients may still write. */
-export async function whichCluster(client: QuorateClient): Promise<{ readonly id: string; readonly name: string }> {
+export async function clusterIdentity(client: QuorateClient): Promise<{ readonly id: string; readonly name: string }> {
   try {
     const { id, name } = await client.cluster.identity();
     return { id: id.toString(16), name };

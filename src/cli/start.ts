@@ -1,14 +1,14 @@
 /** The CLI's entry point. The build bundles it and its imports into `dist/bin` (tools/bundle.mjs). */
-import { firstEndSignal, listenForEnd } from '../member/end-signals.js';
+import { installSignalHandlers, onFirstTerminationSignal } from '../member/termination-signals.js';
 
 const line = process.argv.slice(2);
 // Install signal handlers before loading anything else, because PID 1 in a container ignores unhandled signals.
 if (line[0] === 'member' || line[0] === 'up')
-  firstEndSignal(
+  onFirstTerminationSignal(
     () => process.exit(0),
     () => {},
   );
-else listenForEnd();
+else installSignalHandlers();
 
 async function start(): Promise<void> {
   const { processTerminal } = await import('./terminal.js');

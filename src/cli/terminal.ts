@@ -1,7 +1,7 @@
 /** A command's interface to its process: I/O, environment and signals. Tests supply a fake. */
 import { readFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
-import { firstEndSignal } from '../member/end-signals.js';
+import { onFirstTerminationSignal } from '../member/termination-signals.js';
 
 export interface Terminal {
   /**
@@ -9,7 +9,7 @@ export interface Terminal {
    */
   write(text: string | Uint8Array): void;
   /** Writes one line to standard error. */
-  complain(line: string): void;
+  writeError(line: string): void;
   /** True if standard output is a terminal. */
   readonly interactive: boolean;
   readonly colours: boolean;
@@ -36,13 +36,13 @@ export interface Terminal {
 
 /** Prints a suggested next step, but only in a terminal. */
 export function hint(terminal: Terminal, text: string): void {
-  if (terminal.interactive) terminal.complain(`hint: ${asTyped(terminal, text)}`);
+  if (terminal.interactive) terminal.writeError(`hint: ${withNpx(terminal, text)}`);
 }
 
 /**
  * Under npm, `quorate` may not be on the PATH. Prefixes `npx` to commands that are quoted, indented or follow a colon.
  */
-export function asTyped({ interactive, environment }: Terminal, text: string): string {
+export function withNpx({ interactive, environment }: Terminal, text: string): string {
   return interactive && environment.npm_command ? text.replace(/(?<="|: |^ {2})quorate /gm, 'npx $&') : text;
 }
 
@@ -60,7 +60,7 @@ export function processTerminal(): Terminal {
   process.stderr.on('error', () => {});
   return {
     write: (text) => void process.stdout.write(text),
-    complain: (line) => void process.stderr.write(`${line}\n`),
+    writeError: (line) => void process.stderr.write(`${line}\n`),
     interactive,
     colours: interactive && !process.env.NO_COLOR && process.env.TERM !== 'dumb',
     drawable: interactive && process.env.TERM !== 'dumb',
@@ -79,7 +79,7 @@ export function processTerminal(): Terminal {
       if (interrupt) return interrupt.signal;
       const controller = new AbortController();
       interrupt = controller;
-      firstEndSignal(() => controller.abort(), onSentHangup);
+      onFirstTerminationSignal(() => controller.abort(), onSentHangup);
       return controller.signal;
     },
   };

@@ -8,12 +8,12 @@ import { asBuffer } from '../base/bytes.js';
 import {
   candidateEncodings,
   decode,
+  detectUtf16,
   encodingNamed,
+  formatEncodings,
   isWesternText,
-  listOfEncodings,
-  unmarkedUtf16,
 } from '../base/encodings.js';
-import { markedEncoding } from '../base/people-text.js';
+import { bomEncoding } from '../base/text-file.js';
 import { CommandError, CommandExit } from './exit-codes.js';
 import { escapeControls } from './table.js';
 
@@ -43,7 +43,7 @@ export function declaringUtf8(text: string): string {
  * @throws CommandError if the encoding is uncertain, or the bytes are not valid in it
  */
 export function toUtf8(name: string, bytes: Uint8Array, given?: string): Uint8Array {
-  const encoding = markedEncoding(bytes) ?? byteOrderOf(bytes, given) ?? evidentEncoding(name, bytes);
+  const encoding = bomEncoding(bytes) ?? byteOrderOf(bytes, given) ?? detectEncoding(name, bytes);
   const text = decode(bytes, encoding);
   if (text === undefined) throw failure(`${name} is not valid ${encoding}`, candidateEncodings(bytes));
   return Buffer.from(declaringUtf8(text));
@@ -51,11 +51,11 @@ export function toUtf8(name: string, bytes: Uint8Array, given?: string): Uint8Ar
 
 /** The label "utf-16" does not specify a byte order, and ASCII text decodes without error in either order. */
 function byteOrderOf(bytes: Uint8Array, given: string | undefined): string | undefined {
-  return given?.startsWith('utf-16') ? (unmarkedUtf16(bytes) ?? given) : given;
+  return given?.startsWith('utf-16') ? (detectUtf16(bytes) ?? given) : given;
 }
 
-function evidentEncoding(name: string, bytes: Uint8Array): string {
-  const utf16 = unmarkedUtf16(bytes);
+function detectEncoding(name: string, bytes: Uint8Array): string {
+  const utf16 = detectUtf16(bytes);
   if (utf16) return utf16;
   if (isAscii(bytes)) return 'utf-8';
   const label = xmlEncoding.exec(asBuffer(bytes).toString('latin1', 0, 256))?.[2];
@@ -74,22 +74,22 @@ function failure(problem: string, candidates: readonly string[]): CommandError {
   const advice =
     candidates.length === 0
       ? 'if it is text, specify its encoding with --encoding'
-      : `it could be ${listOfEncodings(candidates)}; specify the correct one with --encoding`;
+      : `it could be ${formatEncodings(candidates)}; specify the correct one with --encoding`;
   return new CommandError(escapeControls(`${problem}: ${advice}`), CommandExit.USAGE);
 }
 
 /** Converts one of many files. Directories and archives mix encodings, so UTF-8 and binary files are left unchanged. */
 export function fileToUtf8(name: string, bytes: Uint8Array, given: string | undefined): Uint8Array {
   if (given === undefined) return bytes;
-  const utf16 = unmarkedUtf16(bytes);
-  if (markedEncoding(bytes) ?? utf16) return toUtf8(name, bytes, utf16);
+  const utf16 = detectUtf16(bytes);
+  if (bomEncoding(bytes) ?? utf16) return toUtf8(name, bytes, utf16);
   const isBinary = given.startsWith('utf-16') ? decode(bytes, given) === undefined : bytes.includes(0);
   return isBinary || (isUtf8(bytes) && !bytes.includes(0)) ? bytes : toUtf8(name, bytes, given);
 }
 
 /** True if the bytes are valid both as UTF-8 and in the given encoding, with different results. */
 export function isAlsoUtf8(bytes: Uint8Array, given: string | undefined): boolean {
-  if (given === undefined || given.startsWith('utf') || markedEncoding(bytes)) return false;
+  if (given === undefined || given.startsWith('utf') || bomEncoding(bytes)) return false;
   return !isAscii(bytes) && isUtf8(bytes) && decode(bytes, given) !== undefined;
 }
 

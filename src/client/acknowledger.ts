@@ -3,7 +3,7 @@ import { type AcknowledgeResponse, registryService } from '../wire/proto/gen/quo
 import type { Connection } from './connection.js';
 import type { Endpoint } from './endpoint.js';
 import { messageOf, reasonOf } from './errors.js';
-import type { Feedback } from './follower.js';
+import type { Feedback } from './resumable-watch.js';
 
 const procedure = {
   method: registryService.acknowledge,
@@ -14,9 +14,9 @@ export class Acknowledger implements Feedback {
   /** The member that serves the watch, or undefined while disconnected. */
   private endpoint: Endpoint | undefined;
   /** The latest revision that the consumer has applied. */
-  private acted = 0;
+  private appliedRevision = 0;
   /** The latest revision that the member has received an acknowledgment for. */
-  private told = 0;
+  private acknowledgedRevision = 0;
   /** The ID of the request in flight, or 0. A request to a previous member is abandoned so that it blocks nothing. */
   private call = 0;
   private calls = 0;
@@ -30,7 +30,7 @@ export class Acknowledger implements Feedback {
   /** Called when a member starts serving the watch. That member has received no acknowledgments yet. */
   onOpened(endpoint: Endpoint): void {
     this.endpoint = endpoint;
-    this.told = 0;
+    this.acknowledgedRevision = 0;
     this.call = 0;
     this.sendSoon();
   }
@@ -42,8 +42,8 @@ export class Acknowledger implements Feedback {
   }
 
   /** @param urgent Sends immediately, because a drain may be waiting. Otherwise acknowledgments are batched. */
-  onActed(revision: number, urgent: boolean): void {
-    if (revision > this.acted) this.acted = revision;
+  onApplied(revision: number, urgent: boolean): void {
+    if (revision > this.appliedRevision) this.appliedRevision = revision;
     if (urgent) this.send();
     else this.sendSoon();
   }
@@ -52,40 +52,40 @@ export class Acknowledger implements Feedback {
   leave(): void {
     const request = procedure.method.request.encode({ subscriber: this.subscriber, leaving: true });
     const deadline = Date.now() + this.connection.ring.tuning.closeMs;
-    this.endpoint?.farewell(procedure.method, request, this.connection.identity.metadata, deadline);
+    this.endpoint?.sendFinal(procedure.method, request, this.connection.identity.metadata, deadline);
     this.onLost();
   }
 
   private sendSoon(): void {
-    if (this.timer || this.call !== 0 || !this.endpoint || this.acted <= this.told) return;
+    if (this.timer || this.call !== 0 || !this.endpoint || this.appliedRevision <= this.acknowledgedRevision) return;
     this.timer = setTimeout(() => this.send(), this.connection.ring.tuning.acknowledgeMs).unref();
   }
 
   private send(): void {
-    const { endpoint, acted } = this;
+    const { endpoint, appliedRevision } = this;
     this.stopTimer();
-    if (this.call !== 0 || !endpoint || acted <= this.told) return;
+    if (this.call !== 0 || !endpoint || appliedRevision <= this.acknowledgedRevision) return;
     const call = ++this.calls;
     this.call = call;
-    const request = { subscriber: this.subscriber, revision: acted };
+    const request = { subscriber: this.subscriber, revision: appliedRevision };
     this.connection.unary(procedure, request, {}, endpoint).then(
-      (known) => this.onAnswer(call, known ? acted : this.told),
+      (known) => this.onResponse(call, known ? appliedRevision : this.acknowledgedRevision),
       (error: unknown) => {
         // Older members do not implement Acknowledge and drain without waiting.
-        const heard = reasonOf(error) === 'UNIMPLEMENTED' ? Number.POSITIVE_INFINITY : this.told;
+        const acknowledged = reasonOf(error) === 'UNIMPLEMENTED' ? Number.POSITIVE_INFINITY : this.acknowledgedRevision;
         this.connection.ring.log.debug({ error: messageOf(error) }, 'failed to send a watch acknowledgment');
-        this.onAnswer(call, heard);
+        this.onResponse(call, acknowledged);
       },
     );
   }
 
-  private onAnswer(call: number, told: number): void {
+  private onResponse(call: number, acknowledgedRevision: number): void {
     if (call !== this.call) return;
     this.call = 0;
-    const progress = told > this.told;
-    if (progress) this.told = told;
+    const progress = acknowledgedRevision > this.acknowledgedRevision;
+    if (progress) this.acknowledgedRevision = acknowledgedRevision;
     // Send newer revisions immediately. Delay the retry if the last acknowledgment did not get through.
-    if (progress && this.acted > told) this.send();
+    if (progress && this.appliedRevision > acknowledgedRevision) this.send();
     else this.sendSoon();
   }
 

@@ -6,7 +6,7 @@ import {
   type VerifyAuditResponse,
   type AuditEntry as WireEntry,
 } from '../wire/proto/gen/quorate.js';
-import { wrong } from './checks.js';
+import { invalidArgument } from './checks.js';
 import type { Connection } from './connection.js';
 import type { CallOptions } from './options.js';
 
@@ -106,7 +106,7 @@ export class AuditClient {
    */
   async list(endpoint: string, query: AuditQuery = {}): Promise<AuditList> {
     const { who, what, refused, logins, limit = 100 } = query;
-    if (!Number.isSafeInteger(limit) || limit < 1) throw wrong('limit', 'a positive integer', limit);
+    if (!Number.isSafeInteger(limit) || limit < 1) throw invalidArgument('limit', 'a positive integer', limit);
     const only = this.connection.endpointAt(endpoint);
     const filter = { who, what, refused, logins, sinceMs: sinceMsOf(query) };
     const entries: AuditEntry[] = [];
@@ -128,10 +128,10 @@ export class AuditClient {
     const sinceMs = sinceMsOf(options);
     const next = (after: string) => this.connection.unary(procedures.verify, { after, sinceMs }, options, only);
     const files: VerifyAuditResponse[] = [];
-    let answer = await next('');
-    for (; answer.file !== ''; answer = await next(answer.file)) files.push(answer);
+    let response = await next('');
+    for (; response.file !== ''; response = await next(response.file)) files.push(response);
     return {
-      recording: answer.recording,
+      recording: response.recording,
       files: files.length,
       lines: files.reduce((sum, { lines }) => sum + lines, 0),
       since: files[0] && new Date(files[0].begunAtMs),
@@ -143,7 +143,7 @@ export class AuditClient {
 }
 
 function sinceMsOf({ since = new Date(0) }: AuditOptions): number {
-  if (!(since instanceof Date) || Number.isNaN(since.getTime())) throw wrong('since', 'a Date', since);
+  if (!(since instanceof Date) || Number.isNaN(since.getTime())) throw invalidArgument('since', 'a Date', since);
   return Math.max(0, since.getTime());
 }
 

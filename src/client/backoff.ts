@@ -17,9 +17,9 @@ export class Backoff {
    * @param retryAfterMs The minimum delay that the server requested. Up to 50% jitter is added so that clients do not
    * all retry at once.
    */
-  next(askedMs = 0): number {
-    const chance = this.random();
-    const delay = chance * this.ceilingMs + askedMs * (1 + chance / 2);
+  next(retryAfterMs = 0): number {
+    const jitter = this.random();
+    const delay = jitter * this.ceilingMs + retryAfterMs * (1 + jitter / 2);
     this.ceilingMs = Math.min(this.ceilingMs * 2, this.capMs);
     return delay;
   }

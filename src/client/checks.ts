@@ -7,16 +7,16 @@ import { types } from 'node:util';
 import { stringifyExactJson } from './exact-json.js';
 
 /** @param rule Completes the sentence "FIELD must be …". */
-export function wrong(field: string, rule: string, value: unknown): TypeError {
-  return new TypeError(`${field} must be ${rule}, not ${described(value)}`);
+export function invalidArgument(field: string, rule: string, value: unknown): TypeError {
+  return new TypeError(`${field} must be ${rule}, not ${describeValue(value)}`);
 }
 
-const mostShown = 40;
+const maxShownLength = 40;
 
-function described(value: unknown): string {
+function describeValue(value: unknown): string {
   switch (typeof value) {
     case 'string':
-      return value.length > mostShown
+      return value.length > maxShownLength
         ? `a string of ${value.length} characters`
         : `the string ${JSON.stringify(value)}`;
     case 'object':
@@ -33,23 +33,23 @@ function described(value: unknown): string {
 
 export function text(value: unknown, field: string): string {
   if (typeof value === 'string') return value;
-  throw wrong(field, 'a string', value);
+  throw invalidArgument(field, 'a string', value);
 }
 
 /** @param isValid An additional condition on the number. */
 function number(value: unknown, field: string, rule: string, isValid: (value: number) => boolean): number {
   const found = typeof value === 'string' && value.trim() !== '' ? Number(value) : value;
   if (typeof found === 'number' && isValid(found)) return found;
-  throw wrong(field, rule, value);
+  throw invalidArgument(field, rule, value);
 }
 
-export function wholeNumber(value: unknown, field: string): number {
+export function integer(value: unknown, field: string): number {
   return number(value, field, 'an integer', Number.isSafeInteger);
 }
 
 /** Validates a number that is only used locally, so fractions and Infinity are allowed. */
-export function numberFrom(least: number, value: unknown, field: string): number {
-  return number(value, field, `a number of at least ${least}`, (found) => found >= least);
+export function numberAtLeast(min: number, value: unknown, field: string): number {
+  return number(value, field, `a number of at least ${min}`, (found) => found >= min);
 }
 
 /** Validates a timeout. Zero and negative values are allowed. */
@@ -62,7 +62,7 @@ export function flag(value: unknown, field: string): boolean {
   if (typeof value === 'boolean') return value;
   if (value === 'true' || value === 1) return true;
   if (value === 'false' || value === 0) return false;
-  throw wrong(field, 'true or false', value);
+  throw invalidArgument(field, 'true or false', value);
 }
 
 /** Looks up a value in a table, ignoring case. */
@@ -73,14 +73,14 @@ export function oneOf<T>(table: Readonly<Record<string, T>>, value: unknown, fie
     const found = name === undefined ? undefined : table[name];
     if (found !== undefined) return found;
   }
-  throw wrong(field, `one of ${Object.keys(table).join(', ')}`, value);
+  throw invalidArgument(field, `one of ${Object.keys(table).join(', ')}`, value);
 }
 
 /** Copies an iterable into an array. A string becomes a one-element array instead of being split into characters. */
 export function list<T>(value: Iterable<T> | T, field: string): T[] {
   if (typeof value === 'string') return [value];
   if (isIterable(value)) return [...value];
-  throw wrong(field, 'an array', value);
+  throw invalidArgument(field, 'an array', value);
 }
 
 function isIterable<T>(value: Iterable<T> | T): value is Iterable<T> {
@@ -92,7 +92,7 @@ export function textOrBytes(value: unknown, field: string): string | Uint8Array 
   if (typeof value === 'string' || types.isUint8Array(value)) return value;
   const bytes = bytesOf(value);
   if (bytes) return bytes;
-  throw wrong(field, 'a string or bytes', value);
+  throw invalidArgument(field, 'a string or bytes', value);
 }
 
 /** Returns the bytes of a typed array, DataView or ArrayBuffer, or undefined for any other value. */
@@ -117,7 +117,7 @@ export function content(value: unknown, contentType: string | undefined, field: 
   const bytes = bytesOf(value);
   if (bytes) return { value: bytes, contentType };
   if (typeof value !== 'object' || value === null)
-    throw wrong(field, 'a string, bytes or an object to store as JSON', value);
+    throw invalidArgument(field, 'a string, bytes or an object to store as JSON', value);
   return jsonContent(value, contentType, field);
 }
 
@@ -125,7 +125,8 @@ export function content(value: unknown, contentType: string | undefined, field: 
 export function jsonContent(value: unknown, contentType: string | undefined, field: string): Content {
   const json = stringifyExactJson(value);
   // A Map, Set, Error or unawaited promise would silently serialize as {}.
-  if (json === undefined || (json === '{}' && !isPlain(value))) throw wrong(field, 'serializable as JSON', value);
+  if (json === undefined || (json === '{}' && !isPlain(value)))
+    throw invalidArgument(field, 'serializable as JSON', value);
   return { value: json, contentType: contentType ?? 'application/json' };
 }
 

@@ -7,14 +7,21 @@ import type { SentMetadata } from '../net/grpc/call-headers.js';
 import type { Method } from '../wire/proto/schema.js';
 import type { Backoff } from './backoff.js';
 import type { Endpoint } from './endpoint.js';
-import { cancelled, deniedInDoubt, type Failure, failureOf, leavesDoubt, renamedInDoubt } from './errors.js';
-import { type Identity, nameless } from './identity.js';
-import type { Answer, Ring } from './ring.js';
+import {
+  cancelled,
+  deniedInDoubt,
+  type Failure,
+  failureOf,
+  identityChangedInDoubt,
+  mayHaveBeenApplied,
+} from './errors.js';
+import { anonymousMetadata, type Identity } from './identity.js';
+import type { Ring, RpcResponse } from './ring.js';
 import type { Cancellable } from './transport.js';
 import type { WaitingCall, WaitingCalls } from './waiting.js';
 
 /** Describes how the client calls an RPC method. */
-export interface Procedure<Req extends object, Res extends Answer, Result> {
+export interface Procedure<Req extends object, Res extends RpcResponse, Result> {
   readonly method: Method<Req, object, object, Res>;
   /** Converts the response into the caller's result. */
   convert(response: Res): Result;
@@ -31,12 +38,12 @@ export interface Procedure<Req extends object, Res extends Answer, Result> {
 interface Attempt {
   readonly endpoint: Endpoint;
   /** When the attempt started, by performance.now(). */
-  readonly begun: number;
+  readonly startedAt: number;
   readonly shown: SentMetadata;
   call: Cancellable | undefined;
 }
 
-export class ClientCall<Res extends Answer, Result> implements WaitingCall {
+export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall {
   /** The encoded request, reused for every attempt. */
   private request: Buffer | undefined;
   private timeoutMs = 0;
@@ -49,17 +56,17 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
   /** The number of attempts since the last backoff. */
   private triedInRound = 0;
   /** The number of errors that may or may not be retryable. Such errors are retried once per endpoint. */
-  private doubtful = 0;
+  private ambiguousFailures = 0;
   private hedgeAt = 0;
   private backoff: Backoff | undefined;
   private pause: Timer | undefined;
   /** The most informative error so far, reported if the call times out. */
-  private telling: QuorateError | undefined;
+  private bestError: QuorateError | undefined;
   private done = false;
   private writes = false;
   /** True if a failed attempt may nevertheless have been applied. */
   private hasLostAttempt = false;
-  private wasNameless = true;
+  private wasAnonymous = true;
   private awaitsLogin = false;
   private denials = 0;
 
@@ -130,29 +137,35 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
       void login.then((failure) => this.afterLogin(wasPreferred ? this.ring.preferred : endpoint, failure));
       return;
     }
-    const shown = isLogin ? nameless : this.identity.metadata;
-    if (this.isInDoubt && this.wasNameless !== (shown === nameless)) {
-      this.fail(renamedInDoubt());
+    const credentials = isLogin ? anonymousMetadata : this.identity.metadata;
+    if (this.isInDoubt && this.wasAnonymous !== (credentials === anonymousMetadata)) {
+      this.fail(identityChangedInDoubt());
       return;
     }
-    this.wasNameless = shown === nameless;
+    this.wasAnonymous = credentials === anonymousMetadata;
     const now = performance.now();
-    const attempt: Attempt = { endpoint, begun: now, shown, call: undefined };
+    const attempt: Attempt = { endpoint, startedAt: now, shown: credentials, call: undefined };
     this.attempts.push(attempt);
     this.triedInRound++;
     // Delay hedging for a large request. It may still be uploading over a slow link, where a copy would only compete
     // with it.
-    const travelMs = Math.min(this.timeoutMs / 3, (1_000 * this.request.length) / limits.slowestLineBytes);
-    this.hedgeAt = now + travelMs + (this.procedure.hedgeAfterMs ?? this.ring.tuning.hedgeAfterMs);
+    const uploadMs = Math.min(this.timeoutMs / 3, (1_000 * this.request.length) / limits.minLinkBytesPerSecond);
+    this.hedgeAt = now + uploadMs + (this.procedure.hedgeAfterMs ?? this.ring.tuning.hedgeAfterMs);
     // grpc-js cannot time a distant deadline, and throws an uncatchable error for a very distant one.
     // sweep() enforces such deadlines instead.
     const deadline =
       this.timeoutMs > maxTimerMs ? Number.POSITIVE_INFINITY : Date.now() + Math.max(1, this.deadline - now);
-    attempt.call = endpoint.transport.unary(this.procedure.method, this.request, shown, deadline, (error, response) => {
-      if (this.done) return;
-      if (error) this.onFailure(attempt, failureOf(error, endpoint.address));
-      else if (response) this.onResponse(attempt, response);
-    });
+    attempt.call = endpoint.transport.unary(
+      this.procedure.method,
+      this.request,
+      credentials,
+      deadline,
+      (error, response) => {
+        if (this.done) return;
+        if (error) this.onFailure(attempt, failureOf(error, endpoint.address));
+        else if (response) this.onResponse(attempt, response);
+      },
+    );
   }
 
   private get isInDoubt(): boolean {
@@ -165,8 +178,8 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
     if (!failure) this.attempt(endpoint);
     else if (failure.retry === 'never' || this.only) this.fail(failure.error);
     else {
-      if (!this.telling || !saysMost(this.telling)) this.telling = failure.error;
-      this.pauseRound(failure.retryAfterMs);
+      if (!this.bestError || !isMostInformative(this.bestError)) this.bestError = failure.error;
+      this.backOff(failure.retryAfterMs);
     }
   }
 
@@ -192,7 +205,7 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
   }
 
   /** Handles an error that must not be retried. */
-  private onRefusal(error: QuorateError): void {
+  private onFinalError(error: QuorateError): void {
     if (!this.procedure.recover) {
       this.fail(error);
       return;
@@ -214,22 +227,22 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
     this.remove(attempt);
     if (isDenial(error.reason)) {
       this.onDenial(attempt, error);
-    } else if (retry === 'never' || this.only || (retry === 'once' && ++this.doubtful >= this.ring.size)) {
-      this.onRefusal(error);
+    } else if (retry === 'never' || this.only || (retry === 'once' && ++this.ambiguousFailures >= this.ring.size)) {
+      this.onFinalError(error);
     } else {
-      if (!this.telling || !saysMost(this.telling)) this.telling = error;
-      this.hasLostAttempt ||= leavesDoubt(error);
+      if (!this.bestError || !isMostInformative(this.bestError)) this.bestError = error;
+      this.hasLostAttempt ||= mayHaveBeenApplied(error);
       if (retry === 'elsewhere') this.ring.leave(endpoint, error.message);
       const next = retry === 'later' || this.triedInRound >= this.ring.size ? undefined : this.idleAfter(endpoint);
       if (next) this.attempt(next);
-      else this.pauseRound(retryAfterMs);
+      else this.backOff(retryAfterMs);
     }
   }
 
   /**
    * Backs off before the next round, after all members have been tried or a member has asked the client to retry later.
    */
-  private pauseRound(retryAfterMs: number | undefined): void {
+  private backOff(retryAfterMs: number | undefined): void {
     if (this.pause) return;
     this.backoff ??= this.ring.backoff();
     const delay = this.backoff.next(retryAfterMs);
@@ -269,18 +282,18 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
    * for long.
    */
   private timeOut(): void {
-    const { telling } = this;
+    const { bestError } = this;
     const oldest = this.attempts[0];
-    const silent = oldest !== undefined && performance.now() - oldest.begun > this.timeoutMs / 4;
-    if (telling && (!silent || saysMost(telling))) this.fail(telling);
+    const silent = oldest !== undefined && performance.now() - oldest.startedAt > this.timeoutMs / 4;
+    if (bestError && (!silent || isMostInformative(bestError))) this.fail(bestError);
     else this.fail(new QuorateError('DEADLINE_EXCEEDED', `no response within ${Math.round(this.timeoutMs)} ms`));
   }
 
   private fail(error: QuorateError): void {
     if (this.done) return;
-    const told = isDenial(error.reason) && this.isInDoubt ? deniedInDoubt(error) : error;
+    const reported = isDenial(error.reason) && this.isInDoubt ? deniedInDoubt(error) : error;
     this.end();
-    this.reject(told);
+    this.reject(reported);
   }
 
   private end(): void {
@@ -294,6 +307,6 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
 }
 
 /** Returns true for the retryable errors that are most important to report to the caller. */
-function saysMost(error: QuorateError): boolean {
+function isMostInformative(error: QuorateError): boolean {
   return error.reason === 'NO_QUORUM' || error.reason === 'OUTCOME_UNKNOWN';
 }

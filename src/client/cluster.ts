@@ -15,7 +15,7 @@ import {
 import type { Connection } from './connection.js';
 import { cancelled, failureOf } from './errors.js';
 import type { CallOptions } from './options.js';
-import type { Answer } from './ring.js';
+import type { RpcResponse } from './ring.js';
 
 /** Options for `cluster.status`. */
 export interface StatusOptions extends CallOptions {
@@ -227,14 +227,14 @@ function clusterMember({ id, name, clientAddress, peerAddress, learner }: Member
   return { id, name, clientAddress, peerAddress, learner };
 }
 
-function added({ member }: Answer & { readonly member: Member | null }): ClusterMember {
+function added({ member }: RpcResponse & { readonly member: Member | null }): ClusterMember {
   if (!member)
     throw new QuorateError('UNKNOWN', 'the member was added, but the responding member has not applied the change yet');
   return clusterMember(member);
 }
 
 /** Defaults for the status fields that version 0.1.0 does not send. */
-const unknownSurroundings: Partial<StatusResponse> = {
+const legacyStatusDefaults: Partial<StatusResponse> = {
   wallClockMs: 0,
   syncMeanMs: 0,
   openFilesLimit: 0,
@@ -252,7 +252,7 @@ const procedures = {
     method: clusterService.status,
     convert({ header, ...status }: StatusResponse): MemberStatus {
       return {
-        ...unknownSurroundings,
+        ...legacyStatusDefaults,
         ...status,
         // Version 0.1.0 does not report feature levels.
         level: status.level || since.first,

@@ -2,7 +2,7 @@
 
 import { QuorateError } from '../base/errors.js';
 import type { ConfigChangeIn } from '../wire/proto/gen/quorate.js';
-import { content, list, wrong } from './checks.js';
+import { content, invalidArgument, list } from './checks.js';
 import type { Connection } from './connection.js';
 import { type DocumentName, type DocumentRef, parseDocumentName } from './document.js';
 import { type LayerOptions, layeringMessage } from './layers.js';
@@ -117,7 +117,7 @@ function changeMessage(change: PublishChange, i: number): ConfigChangeIn {
       },
     };
   }
-  if (change.delete !== true) throw wrong(`changes[${i}]`, 'a change with `put` or `delete: true`', change);
+  if (change.delete !== true) throw invalidArgument(`changes[${i}]`, 'a change with `put` or `delete: true`', change);
   return { ...named, delete: true };
 }
 

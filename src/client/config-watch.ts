@@ -9,13 +9,13 @@ import {
   type WatchConfigRequestIn,
   type WatchConfigResponse,
 } from '../wire/proto/gen/quorate.js';
-import { list, wrong } from './checks.js';
+import { invalidArgument, list } from './checks.js';
 import type { Connection } from './connection.js';
-import { type ForAllOption, Holds } from './consumer.js';
+import { type ForAllOption, HeldReleases } from './consumer.js';
 import { ConfigDocument } from './document.js';
 import type { ConfigChangesEvent, ConfigEvent } from './events.js';
-import { Follower, type WatchSink, type WatchSource } from './follower.js';
 import { Reporter } from './reporter.js';
+import { ResumableWatch, type WatchSink, type WatchSource } from './resumable-watch.js';
 import { subscriberPrefix } from './subscriber-prefix.js';
 import type { ViewModel } from './view.js';
 
@@ -36,14 +36,19 @@ export interface ConfigSelection extends ForAllOption {
 /** Watches documents for a consumer, and reports its identity, its releases and the revision that it has applied. */
 export class ConfigSource implements WatchSource<ConfigEvent> {
   readonly reporter: Reporter;
-  private readonly follower: Follower<WatchConfigRequestIn, WatchConfigResponse, ConfigDocument, ConfigChangesEvent>;
+  private readonly follower: ResumableWatch<
+    WatchConfigRequestIn,
+    WatchConfigResponse,
+    ConfigDocument,
+    ConfigChangesEvent
+  >;
   private readonly selection: ConfigSelection & { readonly keys?: string[] };
   private readonly isBound: boolean;
   /**
    * The releases that this watch has received. When resuming, it must not list a release that only another watch
    * received.
    */
-  private held = new Holds();
+  private held = new HeldReleases();
   private inherited: readonly number[] = [];
   private stopListening: (() => void) | undefined;
 
@@ -66,10 +71,10 @@ export class ConfigSource implements WatchSource<ConfigEvent> {
       stable: stable ?? forAll,
     };
     this.reporter = new Reporter(connection, `${subscriberPrefix()}config`);
-    this.follower = new Follower(connection, {
+    this.follower = new ResumableWatch(connection, {
       method: configService.watch,
       feedback: this.reporter,
-      hear: ({ pace }: WatchConfigResponse) => this.reporter.onPace(pace),
+      onResponse: ({ pace }: WatchConfigResponse) => this.reporter.onPace(pace),
       request: (afterRevision) => this.request(afterRevision),
       items: ({ documents, deletions }: ConfigSnapshot) => this.documentsOf([...documents, ...deletions]),
       changes: (revision, { documents, conflated }: ConfigChanges): ConfigChangesEvent => ({
@@ -121,10 +126,10 @@ export class ConfigSource implements WatchSource<ConfigEvent> {
 
   private request(afterRevision: number | undefined): WatchConfigRequestIn {
     const { stable, ...selection } = this.selection;
-    const facts = this.connection.consumer.message(selection.namespace, { stable });
-    const others = afterRevision === undefined ? [...this.inherited, ...(facts?.holds ?? [])] : [];
-    const consumer = facts && {
-      ...facts,
+    const identity = this.connection.consumer.message(selection.namespace, { stable });
+    const others = afterRevision === undefined ? [...this.inherited, ...(identity?.holds ?? [])] : [];
+    const consumer = identity && {
+      ...identity,
       holds: [...new Set([...this.holds, ...others])].slice(0, limits.consumerHolds),
     };
     const { reporter } = this;
@@ -141,9 +146,9 @@ export class ConfigSource implements WatchSource<ConfigEvent> {
 
   private noted(event: ConfigEvent): ConfigEvent {
     if (event.kind === 'progress') return event;
-    this.reporter.onNews(event.revision);
+    this.reporter.onReceived(event.revision);
     if (!this.reporter.isOn) return event;
-    if (event.kind === 'snapshot') this.held = new Holds();
+    if (event.kind === 'snapshot') this.held = new HeldReleases();
     this.held.note(event.items);
     this.connection.consumer.holds.note(event.items);
     if (event.kind === 'changes' || this.isBound) return event;
@@ -154,7 +159,7 @@ export class ConfigSource implements WatchSource<ConfigEvent> {
 function keysOf(given: ConfigSelection['keys']): string[] | undefined {
   const keys = given == null ? undefined : list<string>(given, 'keys');
   // On the wire, an empty list would select every document.
-  if (keys?.length === 0) throw wrong('keys', 'a non-empty array', given);
+  if (keys?.length === 0) throw invalidArgument('keys', 'a non-empty array', given);
   return keys;
 }
 

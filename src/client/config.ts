@@ -17,10 +17,10 @@ import {
   type RollbackResponse,
 } from '../wire/proto/gen/quorate.js';
 import { type BindOptions, ConfigBinding } from './binding/binding.js';
-import type { Place } from './binding/document-tree.js';
+import type { BindingScope } from './binding/document-tree.js';
 import { SecretReferences } from './binding/secret-references.js';
 import type { SchemaOutput, StandardSchema } from './binding/standard-schema.js';
-import { type Content, content, jsonContent, list, text, wrong } from './checks.js';
+import { type Content, content, invalidArgument, jsonContent, list, text } from './checks.js';
 import {
   bytesOf,
   type ConditionalOptions,
@@ -154,7 +154,7 @@ export class ConfigClient {
   /** Reads the latest or a specific version of a document. Returns undefined if it does not exist. */
   async get(name: DocumentName, options?: GetOptions): Promise<ConfigDocument | undefined> {
     const ref = parseDocumentName(name);
-    if (!ref) return refused(name);
+    if (!ref) return rejectInvalidName(name);
     const request = {
       namespace: ref.namespace,
       key: ref.key,
@@ -178,7 +178,7 @@ export class ConfigClient {
 
   private putContent(name: DocumentName, { value, contentType }: Content, options?: PutOptions): Promise<Published> {
     const ref = parseDocumentName(name);
-    if (!ref) return refused(name);
+    if (!ref) return rejectInvalidName(name);
     const request = {
       namespace: ref.namespace,
       key: ref.key,
@@ -227,7 +227,7 @@ export class ConfigClient {
    */
   delete(name: DocumentName, options?: ConditionalOptions): Promise<Published> {
     const ref = parseDocumentName(name);
-    if (!ref) return refused(name);
+    if (!ref) return rejectInvalidName(name);
     const request = {
       namespace: ref.namespace,
       key: ref.key,
@@ -336,7 +336,7 @@ export class ConfigClient {
   /** Lists the consumers that watch a document on any member, and the version that each one uses. */
   async consumers(name: DocumentName, options?: WaitOptions): Promise<Uptake> {
     const ref = parseDocumentName(name);
-    if (!ref) return refused(name);
+    if (!ref) return rejectInvalidName(name);
     return waitingCall(this.connection, procedures.consumers, { namespace: ref.namespace, key: ref.key }, options);
   }
 
@@ -346,7 +346,7 @@ export class ConfigClient {
    */
   async history(name: DocumentName, options?: HistoryOptions): Promise<readonly ConfigDocument[]> {
     const ref = parseDocumentName(name);
-    if (!ref) return refused(name);
+    if (!ref) return rejectInvalidName(name);
     const request = {
       namespace: ref.namespace,
       key: ref.key,
@@ -364,7 +364,7 @@ export class ConfigClient {
    */
   async redact(name: DocumentName, version: number, options?: CallOptions): Promise<Published> {
     const ref = parseDocumentName(name);
-    if (!ref) return refused(name);
+    if (!ref) return rejectInvalidName(name);
     return this.connection.unary(procedures.forget, { namespace: ref.namespace, key: ref.key, version }, options);
   }
 
@@ -387,7 +387,7 @@ export class ConfigClient {
    */
   rollback(name: DocumentName, toVersion: number, options?: ConditionalOptions): Promise<Published> {
     const ref = parseDocumentName(name);
-    if (!ref) return refused(name);
+    if (!ref) return rejectInvalidName(name);
     const request = {
       namespace: ref.namespace,
       key: ref.key,
@@ -428,7 +428,8 @@ export class ConfigClient {
     schema: Schema,
     options: BindOptions = {},
   ): ConfigBinding<SchemaOutput<Schema>> {
-    if (typeof schema?.['~standard']?.validate !== 'function') throw wrong('schema', 'a Standard Schema', schema);
+    if (typeof schema?.['~standard']?.validate !== 'function')
+      throw invalidArgument('schema', 'a Standard Schema', schema);
     const place = placeOf(namespace, at);
     const secrets = this.referencesOf(options);
     const typed = schema as StandardSchema<unknown, SchemaOutput<Schema>>;
@@ -447,11 +448,11 @@ export class ConfigClient {
   }
 }
 
-function refused(name: DocumentName): Promise<never> {
+function rejectInvalidName(name: DocumentName): Promise<never> {
   return Promise.reject(invalidName(name));
 }
 
-function placeOf(namespace: string, at: string | { readonly key: string }): Place {
+function placeOf(namespace: string, at: string | { readonly key: string }): BindingScope {
   if (typeof at === 'object' && at !== null) return { namespace, key: text(at.key, 'key') };
   const prefix = text(at, 'prefix');
   return { namespace, prefix: prefix === '' || prefix.endsWith('/') ? prefix : `${prefix}/` };

@@ -12,9 +12,9 @@ import {
   type ListMembersResponse,
   type LoginResponse,
 } from '../wire/proto/gen/quorate.js';
-import { flag, milliseconds, wrong } from './checks.js';
+import { flag, invalidArgument, milliseconds } from './checks.js';
 import { ClientCall, type Procedure } from './client-call.js';
-import { OwnConsumer } from './consumer.js';
+import { ConsumerIdentity } from './consumer.js';
 import { chooseCredentials } from './credentials.js';
 import type { Endpoint } from './endpoint.js';
 import { parseEndpoint, parseEndpoints, wantTls } from './endpoint-list.js';
@@ -23,7 +23,7 @@ import { Identity } from './identity.js';
 import { opaque } from './opaque.js';
 import { type CallOptions, type ConnectOptions, defaultTuning, type Tuning } from './options.js';
 import { encodeRequest } from './request.js';
-import { type Answer, Ring } from './ring.js';
+import { Ring, type RpcResponse } from './ring.js';
 import { secureContext, tlsFromEnvironment } from './tls.js';
 import type { OpenTransport } from './transport.js';
 import { WaitingCalls } from './waiting.js';
@@ -49,7 +49,7 @@ const login = { method: authService.login, isLogin: true, convert: (response: Lo
 export class Connection {
   readonly ring: Ring;
   readonly identity: Identity;
-  readonly consumer: OwnConsumer;
+  readonly consumer: ConsumerIdentity;
   /** The default timeout of a request. */
   readonly timeoutMs: number;
   /** Called before each unary write. */
@@ -59,9 +59,9 @@ export class Connection {
   private requestPrefix: string | undefined;
   private requests = 0;
   private isClosed = false;
-  private asking = false;
+  private isRefreshingMembers = false;
   /** The earliest time for the next membership refresh, by performance.now(). */
-  private askMembersAt = 0;
+  private nextRefreshAt = 0;
 
   /**
    * @throws QuorateError INVALID_FIELD for invalid endpoints
@@ -71,7 +71,8 @@ export class Connection {
     const fullTuning = { ...defaultTuning, ...tuning };
     const log = options?.log ?? silentLog;
     const addresses = parseEndpoints(options?.endpoints);
-    if (typeof log.warn !== 'function') throw wrong('log', 'a logger with debug, info, warn and error methods', log);
+    if (typeof log.warn !== 'function')
+      throw invalidArgument('log', 'a logger with debug, info, warn and error methods', log);
     const tls = options.tls ?? (wantTls(options.endpoints) ? tlsFromEnvironment(process.env) : undefined);
     const random = options.random ?? Math.random;
     // Fail fast on invalid TLS options.
@@ -82,10 +83,10 @@ export class Connection {
       fullTuning,
       log,
       random,
-      () => this.askMembers(),
+      () => this.refreshMembers(),
     );
     this.timeoutMs = milliseconds(options.timeoutMs ?? 10_000, 'timeoutMs');
-    this.consumer = new OwnConsumer(options.consumer, process.env);
+    this.consumer = new ConsumerIdentity(options.consumer, process.env);
     this.waiting = opaque(new WaitingCalls(fullTuning.sweepMs));
     this.identity = new Identity(
       flag(options.anonymous ?? false, 'anonymous') ? {} : chooseCredentials(options, process.env),
@@ -111,7 +112,7 @@ export class Connection {
    * @param only Sends the request only to this endpoint, without retries.
    * @throws TypeError (as a rejection) if a field of the request or an option has the wrong type
    */
-  unary<Req extends object, Res extends Answer, Result>(
+  unary<Req extends object, Res extends RpcResponse, Result>(
     procedure: Procedure<Req, Res, Result>,
     request: Req,
     options: CallOptions = noOptions,
@@ -123,7 +124,8 @@ export class Connection {
         return;
       }
       const { signal } = options;
-      if (signal && typeof signal.addEventListener !== 'function') throw wrong('signal', 'an AbortSignal', signal);
+      if (signal && typeof signal.addEventListener !== 'function')
+        throw invalidArgument('signal', 'an AbortSignal', signal);
       const timeoutMs = milliseconds(options.timeoutMs ?? this.timeoutMs, 'timeoutMs');
       const call = new ClientCall(this.ring, this.waiting, this.identity, procedure, resolve, reject);
       const writes = procedure.writes ?? 'requestId' in request;
@@ -151,18 +153,19 @@ export class Connection {
    * Refreshes the endpoints from the cluster's membership in the background. Failures are ignored, because the next
    * response triggers another refresh.
    */
-  private askMembers(): void {
+  private refreshMembers(): void {
     const now = performance.now();
     const { membersMs } = this.ring.tuning;
-    if (this.isClosed || this.asking || now < this.askMembersAt || membersMs === Number.POSITIVE_INFINITY) return;
-    this.asking = true;
-    this.askMembersAt = now + membersMs;
+    if (this.isClosed || this.isRefreshingMembers || now < this.nextRefreshAt || membersMs === Number.POSITIVE_INFINITY)
+      return;
+    this.isRefreshingMembers = true;
+    this.nextRefreshAt = now + membersMs;
     const learn = ({ addresses, hash }: ReturnType<typeof listMembers.convert>) => {
-      this.asking = false;
-      this.ring.learn(addresses, hash);
+      this.isRefreshingMembers = false;
+      this.ring.updateMembers(addresses, hash);
     };
     const giveUp = () => {
-      this.asking = false;
+      this.isRefreshingMembers = false;
     };
     // Defer the refresh, so that a client that is closed after one request skips it.
     setImmediate(() => {

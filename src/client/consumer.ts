@@ -3,14 +3,14 @@ import { randomBytes } from 'node:crypto';
 import { QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import type { ConsumerIn, ConsumerInstance } from '../wire/proto/gen/quorate.js';
-import { wrong } from './checks.js';
+import { invalidArgument } from './checks.js';
 import type { ConfigDocument } from './document.js';
 import { messageOf } from './errors.js';
 import type { InstanceData } from './instance.js';
 import type { ConnectOptions, ConsumerOptions } from './options.js';
 
 export const consumerVariable = 'QUORATE_CONSUMER';
-const factNames = ['name', 'service', 'instance', 'zone', 'version', 'labels'];
+const consumerFields = ['name', 'service', 'instance', 'zone', 'version', 'labels'];
 
 /** The option to read the stable version regardless of canary releases. */
 export interface ForAllOption {
@@ -20,11 +20,11 @@ export interface ForAllOption {
   readonly forAll?: boolean | undefined;
 }
 
-export class OwnConsumer {
+export class ConsumerIdentity {
   /** The releases received by any read or watch of this client. */
-  readonly holds = new Holds();
+  readonly holds = new HeldReleases();
   private facts: ConsumerOptions | undefined;
-  private readonly isTold: boolean;
+  private readonly isExplicit: boolean;
   private registration: { readonly state: string } | undefined;
   private readonly registered = new Map<object, ConsumerInstance>();
   private readonly clientId = randomBytes(8).toString('hex');
@@ -33,9 +33,9 @@ export class OwnConsumer {
   /** @throws QuorateError INVALID_FIELD, TypeError */
   constructor(given: ConnectOptions['consumer'], environment: NodeJS.ProcessEnv) {
     const variable = environment[consumerVariable];
-    const told = given ?? (variable ? parseConsumer(variable, consumerVariable) : undefined);
-    this.isTold = told !== undefined;
-    this.facts = told === undefined || told === false ? undefined : checked(told, 'consumer');
+    const explicit = given ?? (variable ? parseConsumer(variable, consumerVariable) : undefined);
+    this.isExplicit = explicit !== undefined;
+    this.facts = explicit === undefined || explicit === false ? undefined : checked(explicit, 'consumer');
   }
 
   /** Returns the consumer identity for a request, or undefined to read the stable version. */
@@ -60,7 +60,7 @@ export class OwnConsumer {
       });
       this.notify('instances');
     }
-    if (this.isTold) return;
+    if (this.isExplicit) return;
     if (!this.registration || this.registration.state === 'closed') this.registration = registration;
     if (this.registration !== registration) return;
     const facts = consumerOf(instance);
@@ -117,15 +117,16 @@ export function parseConsumer(text: string, field: string): ConsumerOptions {
  * values.
  */
 function checked(facts: ConsumerOptions, field: string): ConsumerOptions {
-  if (typeof facts !== 'object') throw wrong(field, "an object such as { name: 'worker-1' }, or false", facts);
-  const unknown = Object.keys(facts).find((name) => !factNames.includes(name));
+  if (typeof facts !== 'object')
+    throw invalidArgument(field, "an object such as { name: 'worker-1' }, or false", facts);
+  const unknown = Object.keys(facts).find((name) => !consumerFields.includes(name));
   if (unknown === undefined) return { ...facts };
-  const text = `${field} has the unknown field ${JSON.stringify(unknown)}; valid fields are ${factNames.join(', ')}`;
+  const text = `${field} has the unknown field ${JSON.stringify(unknown)}; valid fields are ${consumerFields.join(', ')}`;
   throw new QuorateError('INVALID_FIELD', text, { field });
 }
 
 /** Tracks which release each received document belongs to. */
-export class Holds {
+export class HeldReleases {
   /** Keyed by document name. */
   private readonly held = new Map<string, Pick<ConfigDocument, 'namespace' | 'release'>>();
 

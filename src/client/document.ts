@@ -1,7 +1,7 @@
 /** The client's representation of config documents. */
 
 import { QuorateError } from '../base/errors.js';
-import { markedEncoding, readPeopleText } from '../base/people-text.js';
+import { bomEncoding, decodeTextFile } from '../base/text-file.js';
 import type { Document } from '../wire/proto/gen/quorate.js';
 import { parseExactJson } from './exact-json.js';
 
@@ -17,7 +17,7 @@ export interface DocumentRef {
 }
 
 /** The required constructor fields. Applications may construct documents, so fields added later must be optional. */
-type FirstFields =
+type RequiredFields =
   | 'namespace'
   | 'key'
   | 'value'
@@ -35,7 +35,7 @@ export interface Layer extends DocumentRef {
   readonly version: number;
 }
 
-const nothing = Buffer.alloc(0);
+const emptyValue = Buffer.alloc(0);
 
 /** One version of a config document. */
 export class ConfigDocument {
@@ -80,10 +80,10 @@ export class ConfigDocument {
   /** The ID of the open or rolled-back release that this version belongs to. 0 if the version is or was stable. */
   readonly release: number;
 
-  constructor(document: Pick<Document, FirstFields> & Partial<Document>) {
+  constructor(document: Pick<Document, RequiredFields> & Partial<Document>) {
     this.namespace = document.namespace;
     this.key = document.key;
-    this.value = document.value.length === 0 ? nothing : document.value;
+    this.value = document.value.length === 0 ? emptyValue : document.value;
     this.version = document.version;
     this.contentType = document.contentType;
     this.sha256 = document.sha256;
@@ -132,7 +132,7 @@ export class ConfigDocument {
 }
 
 export function jsonTextOf(document: ConfigDocument): string {
-  return markedEncoding(document.value) ? readPeopleText(document.value).text : document.text();
+  return bomEncoding(document.value) ? decodeTextFile(document.value).text : document.text();
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Parses endpoints: `host:port`, `https://host:port`, and unambiguous variants such as `http://host:port/`. */
 import { QuorateError } from '../base/errors.js';
-import { list, text, wrong } from './checks.js';
+import { invalidArgument, list, text } from './checks.js';
 
 /**
  * Splits, validates and deduplicates endpoints.
@@ -8,7 +8,8 @@ import { list, text, wrong } from './checks.js';
  * @throws TypeError if the argument is neither a string nor an array of strings
  */
 export function parseEndpoints(endpoints: readonly string[] | string): string[] {
-  if (endpoints === undefined || endpoints === null) throw wrong('endpoints', 'the host:port of a member', endpoints);
+  if (endpoints === undefined || endpoints === null)
+    throw invalidArgument('endpoints', 'the host:port of a member', endpoints);
   const given = typeof endpoints === 'string' ? endpoints.split(',') : list(endpoints, 'endpoints');
   const named = given.map((endpoint, i) => text(endpoint, `endpoints[${i}]`).trim()).filter((each) => each !== '');
   if (named.length === 0) throw new QuorateError('INVALID_FIELD', 'endpoints is empty');
@@ -32,12 +33,12 @@ export function parseEndpoint(given: string): string {
   const shown = given.trim().replace(/\/\/[^/]*@/, '//…@');
   throw new QuorateError(
     'INVALID_FIELD',
-    `endpoint '${shown}' is not host:port${isKnown ? missing(address) : `: remove the ${scheme}://`}`,
+    `endpoint '${shown}' is not host:port${isKnown ? hintFor(address) : `: remove the ${scheme}://`}`,
   );
 }
 
 /** Returns a hint for fixing an invalid address. */
-function missing(address: string): string {
+function hintFor(address: string): string {
   if (address.includes('/')) return ': remove the path';
   return /^(?:\[[0-9A-Fa-f:.]+\]|[^\s:[\]]+)$/.test(address) ? `: add a port, as in ${address}:7101` : '';
 }

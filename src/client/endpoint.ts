@@ -7,8 +7,8 @@ import type { Transport } from './transport.js';
 export class Endpoint {
   private opened: Transport | undefined;
   /** The number of final requests in flight. */
-  private farewells = 0;
-  private onLastWord: () => void = () => {};
+  private finalRequests = 0;
+  private onFinalRequestsDone: () => void = () => {};
 
   constructor(
     readonly address: string,
@@ -23,16 +23,16 @@ export class Endpoint {
   }
 
   /** Sends a final request that close() waits for. The response is ignored. */
-  farewell<Res extends object>(
+  sendFinal<Res extends object>(
     method: Method<object, object, object, Res>,
     request: Buffer,
     metadata: SentMetadata,
     deadline: number,
   ): void {
-    this.farewells++;
+    this.finalRequests++;
     this.transport.unary(method, request, metadata, deadline, () => {
-      this.farewells--;
-      if (this.farewells === 0) this.onLastWord();
+      this.finalRequests--;
+      if (this.finalRequests === 0) this.onFinalRequestsDone();
     });
   }
 
@@ -40,12 +40,12 @@ export class Endpoint {
   close(): Promise<void> | undefined {
     const { opened } = this;
     this.opened = undefined;
-    if (this.farewells === 0) {
+    if (this.finalRequests === 0) {
       opened?.close();
       return undefined;
     }
     return new Promise((resolve) => {
-      this.onLastWord = () => {
+      this.onFinalRequestsDone = () => {
         opened?.close();
         resolve();
       };

@@ -25,7 +25,7 @@ export interface Failure {
 const errorInfoType = 'type.googleapis.com/google.rpc.ErrorInfo';
 const retryInfoType = 'type.googleapis.com/google.rpc.RetryInfo';
 /** The cap on the retry delay that a member may request. */
-const longestRetryMs = 60_000;
+const maxRetryAfterMs = 60_000;
 
 /** Decodes the error details of a failed call. A failure without details comes from the transport. */
 export function failureOf(failed: CallFailure, address: string): Failure {
@@ -48,7 +48,7 @@ export function failureOf(failed: CallFailure, address: string): Failure {
     case Code.DEADLINE_EXCEEDED:
       return { error: new QuorateError('DEADLINE_EXCEEDED', text), retry: 'never' };
     case Code.UNIMPLEMENTED:
-      return { error: new QuorateError('UNIMPLEMENTED', text + otherPort(failed.details)), retry: 'never' };
+      return { error: new QuorateError('UNIMPLEMENTED', text + peerPortHint(failed.details)), retry: 'never' };
     case Code.INTERNAL:
     case Code.UNKNOWN:
       return { error: unknown(failed.code, text), retry: 'once' };
@@ -61,7 +61,7 @@ export function failureOf(failed: CallFailure, address: string): Failure {
  * Returns a hint if the client seems to have connected to the peer port, which version 0.1.0 does not report itself.
  * Every version implements these methods on the client port.
  */
-function otherPort(details: string): string {
+function peerPortHint(details: string): string {
   return /\/quorate\.v1\.(?:ConfigService|RegistryService|ClusterService)\/(?:Get|Put|Watch|Register|Status|ListMembers)$/.test(
     details,
   )
@@ -105,7 +105,7 @@ function errorOf(failed: CallFailure, info: ErrorInfo): QuorateError | undefined
 
 function retryAfter({ retryDelay: delay }: RetryInfo): number | undefined {
   const ms = delay ? delay.seconds * 1_000 + delay.nanos / 1e6 : 0;
-  return ms > 0 ? Math.min(ms, longestRetryMs) : undefined;
+  return ms > 0 ? Math.min(ms, maxRetryAfterMs) : undefined;
 }
 
 export function isReason(reason: string): reason is Reason {
@@ -143,7 +143,7 @@ export function isDenied({ error, retry }: Failure): boolean {
 }
 
 /** Returns true if a write that failed with this retryable error may have been applied, or may still be. */
-export function leavesDoubt({ reason, message }: QuorateError): boolean {
+export function mayHaveBeenApplied({ reason, message }: QuorateError): boolean {
   // Only the transport's message reveals that the request was never sent.
   if (reason === 'UNREACHABLE') return !/No connection established|Name resolution failed/.test(message);
   return (
@@ -165,7 +165,7 @@ export function deniedInDoubt({ reason, message, metadata }: QuorateError): Quor
 /**
  * Members deduplicate writes per user, so retrying an anonymous write as a user (or vice versa) could apply it twice.
  */
-export function renamedInDoubt(): QuorateError {
+export function identityChangedInDoubt(): QuorateError {
   return new QuorateError(
     'OUTCOME_UNKNOWN',
     'authentication was enabled or disabled during the request; an earlier attempt may have been applied',

@@ -8,10 +8,10 @@ import type { Tuning } from './options.js';
 import { hostOf, pem, secureContext, type TlsOptions } from './tls.js';
 import type { OpenTransport } from './transport.js';
 
-const asIs = (bytes: Buffer): Buffer => bytes;
+const identity = (bytes: Buffer): Buffer => bytes;
 
 /** A ping timeout that allows the largest message to cross the slowest supported link. */
-const slowPingAnswerMs = (1_000 * limits.clientMessageBytes) / limits.slowestLineBytes;
+const slowLinkPingTimeoutMs = (1_000 * limits.clientMessageBytes) / limits.minLinkBytesPerSecond;
 /**
  * Requests whose connection was dropped after a long wait. grpc-js drops a connection when a ping is acknowledged late,
  * even while data is flowing, and on a slow link the ping queues behind a large value. These requests are retried on a
@@ -33,28 +33,28 @@ function openClient(address: string, tls: TlsOptions | undefined, tuning: Tuning
     'grpc.initial_reconnect_backoff_ms': tuning.reconnectStartMs,
     'grpc.max_reconnect_backoff_ms': tuning.reconnectCapMs,
     'grpc.keepalive_time_ms': tuning.pingMs,
-    'grpc.keepalive_timeout_ms': tuning.pingAnswerMs,
+    'grpc.keepalive_timeout_ms': tuning.pingTimeoutMs,
   });
 }
 
 export const grpcJsTransport: OpenTransport = (address, tls, tuning) => {
   const client = openClient(address, tls, tuning);
-  let patient: Client | undefined;
+  let slowLinkClient: Client | undefined;
   const clientFor = (request: Buffer): Client => {
     if (!dropped.has(request)) return client;
-    patient ??= openClient(address, tls, { ...tuning, pingAnswerMs: slowPingAnswerMs });
-    return patient;
+    slowLinkClient ??= openClient(address, tls, { ...tuning, pingTimeoutMs: slowLinkPingTimeoutMs });
+    return slowLinkClient;
   };
   return {
     unary: ({ path, response }, request, sent, deadline, done) => {
-      const lateAt = performance.now() + tuning.pingAnswerMs;
-      const onEnd: typeof done = (failure, answer) => {
+      const lateAt = performance.now() + tuning.pingTimeoutMs;
+      const onEnd: typeof done = (failure, reply) => {
         if (failure?.details === 'Connection dropped' && performance.now() >= lateAt) dropped.add(request);
-        done(failure, answer);
+        done(failure, reply);
       };
       return clientFor(request).makeUnaryRequest(
         path,
-        asIs,
+        identity,
         response.decode,
         request,
         metadataOf(sent),
@@ -76,20 +76,20 @@ export const grpcJsTransport: OpenTransport = (address, tls, tuning) => {
       opaque(client.makeBidiStreamRequest(path, request.encode, response.decode, metadataOf(sent))),
     close: () => {
       client.close();
-      patient?.close();
+      slowLinkClient?.close();
     },
   };
 };
 
 /** Caches Metadata objects. Calls can share one because grpc-js copies the metadata for each call. */
-const known = new WeakMap<SentMetadata, Metadata>();
+const metadataCache = new WeakMap<SentMetadata, Metadata>();
 
 function metadataOf(sent: SentMetadata): Metadata {
-  let metadata = known.get(sent);
+  let metadata = metadataCache.get(sent);
   if (!metadata) {
     metadata = opaque(new Metadata());
     for (const [name, value] of Object.entries(sent)) metadata.set(name, value);
-    known.set(sent, metadata);
+    metadataCache.set(sent, metadata);
   }
   return metadata;
 }

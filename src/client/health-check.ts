@@ -3,7 +3,7 @@ import type {
   HealthCheck as HealthCheckMessage,
   HealthCheckIn as HealthCheckMessageIn,
 } from '../wire/proto/gen/quorate.js';
-import { wrong } from './checks.js';
+import { invalidArgument } from './checks.js';
 
 /** The settings that all kinds of health checks share. */
 interface HealthCheckPace {
@@ -94,31 +94,35 @@ export type ResolvedHealthCheck =
 /** Converts a health check to its protobuf message. */
 export function healthCheckMessage(check: HealthCheck): HealthCheckMessageIn {
   const { port, intervalMs, timeoutMs, rise, fall } = check;
-  const pace = { port, intervalMs, timeoutMs, rise, fall };
+  const timing = { port, intervalMs, timeoutMs, rise, fall };
   switch (check.kind) {
     case 'grpc':
-      return { ...pace, grpc: { service: check.service, tls: check.tls, ...tlsOptions(check) } };
+      return { ...timing, grpc: { service: check.service, tls: check.tls, ...tlsOptions(check) } };
     case 'http': {
       // Passed on as given, so that encoding rejects a Map or Headers object instead of sending no headers.
       const { path, tls, method, headers, body, followRedirects }: HttpHealthCheckWithOptions = check;
-      return { ...pace, http: { path, tls, ...tlsOptions(check), method, headers, body, followRedirects } };
+      return { ...timing, http: { path, tls, ...tlsOptions(check), method, headers, body, followRedirects } };
     }
     case 'tcp':
-      return { ...pace, tcp: {} };
+      return { ...timing, tcp: {} };
     default:
-      throw wrong('the kind of a health check', 'grpc, http or tcp', (check as { readonly kind?: unknown }).kind);
+      throw invalidArgument(
+        'the kind of a health check',
+        'grpc, http or tcp',
+        (check as { readonly kind?: unknown }).kind,
+      );
   }
 }
 
 /** Converts a health check from protobuf. Returns undefined for a kind that this client does not know. */
 export function healthCheckOf(message: HealthCheckMessage): ResolvedHealthCheck | undefined {
   const { port, intervalMs, timeoutMs, rise, fall } = message;
-  const pace = { port, intervalMs, timeoutMs, rise, fall };
+  const timing = { port, intervalMs, timeoutMs, rise, fall };
   const { grpc, http } = message;
-  if (grpc) return { kind: 'grpc', service: grpc.service, tls: grpc.tls, ...tlsOptions(grpc), ...pace };
+  if (grpc) return { kind: 'grpc', service: grpc.service, tls: grpc.tls, ...tlsOptions(grpc), ...timing };
   if (http)
-    return { kind: 'http', path: http.path, tls: http.tls, ...tlsOptions(http), ...requestOptions(http), ...pace };
-  return message.tcp ? { kind: 'tcp', ...pace } : undefined;
+    return { kind: 'http', path: http.path, tls: http.tls, ...tlsOptions(http), ...requestOptions(http), ...timing };
+  return message.tcp ? { kind: 'tcp', ...timing } : undefined;
 }
 
 /** Converts health checks from protobuf, skipping unknown kinds. */

@@ -15,17 +15,17 @@ import { opaque } from './opaque.js';
  */
 export type Login = (user: string, password: string, only: Endpoint | undefined) => Promise<string>;
 
-export const nameless: SentMetadata = {};
+export const anonymousMetadata: SentMetadata = {};
 
 /** Failed logins are retried with exponential backoff, because the user may be created later. */
 const firstWaitMs = 5_000;
-const longestWaitMs = 300_000;
+const maxWaitMs = 300_000;
 
 export class Identity {
   /**
    * The current credentials. The object is replaced, never mutated, so a call can tell whether it used the latest ones.
    */
-  metadata = nameless;
+  metadata = anonymousMetadata;
   private readonly user: string | undefined;
   private readonly secret: Secret | undefined;
   /**
@@ -35,7 +35,7 @@ export class Identity {
   private loginAt = 0;
   /** The logins in flight. A request pinned to one member logs in there, so that any error describes that member. */
   private readonly logins = new Map<Endpoint | undefined, Promise<Failure | undefined>>();
-  private barred: { readonly failure: Failure; readonly until: number } | undefined;
+  private blocked: { readonly failure: Failure; readonly until: number } | undefined;
   private waitMs = firstWaitMs;
 
   /** @throws QuorateError INVALID_FIELD */
@@ -47,8 +47,8 @@ export class Identity {
     this.user = credentials.user;
     this.secret = Secret.of(credentials);
     if (this.user !== undefined && !this.secret) {
-      const ways = `password, passwordFile, ${credentialVariables.password} or ${credentialVariables.passwordFile}`;
-      throw new QuorateError('INVALID_FIELD', `a user requires a password: set ${ways}`);
+      const sources = `password, passwordFile, ${credentialVariables.password} or ${credentialVariables.passwordFile}`;
+      throw new QuorateError('INVALID_FIELD', `a user requires a password: set ${sources}`);
     }
     if (this.secret && this.user === undefined) this.metadata = bearer(this.secret.reveal());
   }
@@ -64,13 +64,13 @@ export class Identity {
   pending(only?: Endpoint): Promise<Failure | undefined> | undefined {
     const { user, secret } = this;
     if (user === undefined || !secret || Date.now() < this.loginAt) return undefined;
-    const begun = this.logins.get(only);
-    if (begun !== undefined) return begun;
-    if (this.reload()) this.barred = undefined;
-    if (this.barred && performance.now() < this.barred.until) return Promise.resolve(this.barred.failure);
+    const inFlight = this.logins.get(only);
+    if (inFlight !== undefined) return inFlight;
+    if (this.reload()) this.blocked = undefined;
+    if (this.blocked && performance.now() < this.blocked.until) return Promise.resolve(this.blocked.failure);
     const login = this.login(user, secret.reveal(), only)
       .then(
-        (session) => this.show(bearer(session)),
+        (session) => this.useMetadata(bearer(session)),
         (error: QuorateError) => this.onLoginFailed(error),
       )
       .finally(() => this.logins.delete(only));
@@ -79,39 +79,39 @@ export class Identity {
   }
 
   /** Renews the credentials after an access error. Returns true if the request should be retried after pending(). */
-  renew({ reason }: QuorateError, shown: SentMetadata): boolean {
+  renew({ reason }: QuorateError, sent: SentMetadata): boolean {
     if (!this.secret || reason === 'LOGIN_FAILED' || reason === 'LOGIN_DELAYED') return false;
     if (this.user === undefined) {
-      if (shown === this.metadata && this.reload()) this.metadata = bearer(this.secret.reveal());
-      return shown !== this.metadata;
+      if (sent === this.metadata && this.reload()) this.metadata = bearer(this.secret.reveal());
+      return sent !== this.metadata;
     }
-    if (reason === 'PERMISSION_DENIED' && shown !== nameless) return false;
-    if (shown === this.metadata) this.loginAt = 0;
+    if (reason === 'PERMISSION_DENIED' && sent !== anonymousMetadata) return false;
+    if (sent === this.metadata) this.loginAt = 0;
     return true;
   }
 
-  private show(metadata: SentMetadata): undefined {
+  private useMetadata(metadata: SentMetadata): undefined {
     this.metadata = metadata;
     this.loginAt = Date.now() + 0.99 * limits.sessionMs;
-    this.barred = undefined;
+    this.blocked = undefined;
     this.waitMs = firstWaitMs;
     return undefined;
   }
 
   private onLoginFailed(error: QuorateError): Failure | undefined {
-    if (error.reason === 'USERS_OFF' || error.reason === 'UNIMPLEMENTED') return this.show(nameless);
+    if (error.reason === 'USERS_OFF' || error.reason === 'UNIMPLEMENTED') return this.useMetadata(anonymousMetadata);
     if (error.reason === 'LOGIN_DELAYED') {
-      const retryAfterMs = Math.min(Number(error.metadata.retryAfterMs) || firstWaitMs, longestWaitMs);
-      return this.bar({ error, retry: 'later', retryAfterMs }, retryAfterMs);
+      const retryAfterMs = Math.min(Number(error.metadata.retryAfterMs) || firstWaitMs, maxWaitMs);
+      return this.block({ error, retry: 'later', retryAfterMs }, retryAfterMs);
     }
-    if (!isDenial(error.reason)) return { error, retry: passes(error) ? 'later' : 'never' };
+    if (!isDenial(error.reason)) return { error, retry: isTransient(error) ? 'later' : 'never' };
     const { waitMs } = this;
-    this.waitMs = Math.min(2 * waitMs, longestWaitMs);
-    return this.bar({ error, retry: 'never' }, waitMs);
+    this.waitMs = Math.min(2 * waitMs, maxWaitMs);
+    return this.block({ error, retry: 'never' }, waitMs);
   }
 
-  private bar(failure: Failure, ms: number): Failure {
-    this.barred = { failure, until: performance.now() + ms };
+  private block(failure: Failure, ms: number): Failure {
+    this.blocked = { failure, until: performance.now() + ms };
     return failure;
   }
 
@@ -135,7 +135,7 @@ export class Identity {
 /**
  * Returns true if a login error may be transient. UNAUTHENTICATED without a reason means that the port requires TLS.
  */
-function passes({ reason, metadata }: QuorateError): boolean {
+function isTransient({ reason, metadata }: QuorateError): boolean {
   return reason !== 'REQUEST_TOO_LARGE' && metadata.code !== 'UNAUTHENTICATED';
 }
 

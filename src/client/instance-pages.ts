@@ -12,13 +12,13 @@ export interface InstancePage {
   readonly paged: boolean;
 }
 
-export interface PageWish {
+export interface PageRequest {
   readonly pageSize: number;
   readonly pageToken: string;
 }
 
 /** How often a listing may restart because its revision was compacted. */
-const restarts = 3;
+const maxRestarts = 3;
 
 export function instancePageOf({ instances, nextPageToken, paged }: ListInstancesResponse): InstancePage {
   return { instances: instances.map(instanceOf), next: nextPageToken || undefined, paged };
@@ -28,20 +28,20 @@ export function instancePageOf({ instances, nextPageToken, paged }: ListInstance
  * Reads all pages as of one revision.
  * @param fetchPage Requests one page from any member.
  */
-export async function allInstances(ask: (wish: PageWish) => Promise<InstancePage>): Promise<Instance[]> {
-  for (let left = restarts; ; left--) {
+export async function allInstances(fetchPage: (request: PageRequest) => Promise<InstancePage>): Promise<Instance[]> {
+  for (let left = maxRestarts; ; left--) {
     try {
-      return await readPages(ask);
+      return await readPages(fetchPage);
     } catch (error) {
       if (left === 0 || !(error instanceof QuorateError) || error.reason !== 'REVISION_COMPACTED') throw error;
     }
   }
 }
 
-async function readPages(ask: (wish: PageWish) => Promise<InstancePage>): Promise<Instance[]> {
+async function readPages(fetchPage: (request: PageRequest) => Promise<InstancePage>): Promise<Instance[]> {
   const all: Instance[] = [];
   for (let pageToken: string | undefined = ''; pageToken !== undefined; ) {
-    const page: InstancePage = await ask({ pageSize: limits.pageItems, pageToken });
+    const page: InstancePage = await fetchPage({ pageSize: limits.pageItems, pageToken });
     // During a rolling upgrade, the next page may come from a member that does not support pagination.
     if (!page.paged) return [...page.instances];
     all.push(...page.instances);

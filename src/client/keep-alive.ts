@@ -73,7 +73,7 @@ export class KeepAlives implements Closable {
     if (this.login.isWaiting) return;
     let next = Number.POSITIVE_INFINITY;
     for (const lease of this.leases.values())
-      next = Math.min(next, lease.sentAt === 0 ? lease.dueAt : lease.sentAt + this.answerLimit(lease));
+      next = Math.min(next, lease.sentAt === 0 ? lease.dueAt : lease.sentAt + this.responseTimeoutMs(lease));
     if (!this.stream) next = Math.max(next, this.reopenAt);
     if (next === Number.POSITIVE_INFINITY) return;
     this.timer = setLongTimeout(() => this.onTimer(), next - performance.now());
@@ -82,8 +82,8 @@ export class KeepAlives implements Closable {
   private onTimer(): void {
     const now = performance.now();
     for (const lease of this.leases.values()) {
-      if (lease.sentAt !== 0 && now - lease.sentAt >= this.answerLimit(lease)) {
-        this.moveOn('the member does not respond to keep-alives');
+      if (lease.sentAt !== 0 && now - lease.sentAt >= this.responseTimeoutMs(lease)) {
+        this.failOver('the member does not respond to keep-alives');
         return;
       }
     }
@@ -112,7 +112,7 @@ export class KeepAlives implements Closable {
       if (this.stream === stream) this.onFailure(failureOf(error, this.endpoint.address));
     });
     stream.on('end', () => {
-      if (this.stream === stream) this.moveOn('the stream ended');
+      if (this.stream === stream) this.failOver('the stream ended');
     });
     return stream;
   }
@@ -138,9 +138,9 @@ export class KeepAlives implements Closable {
   private onFailure(failure: Failure): void {
     const { error, retryAfterMs } = failure;
     if (error.reason === 'LOGIN_DELAYED') this.reopenIn(this.backoff.next(retryAfterMs));
-    else if (!isDenied(failure)) this.moveOn(error.message);
+    else if (!isDenied(failure)) this.failOver(error.message);
     else if (!this.login.renew(error)) this.giveUp(error.message);
-    else if (this.login.doubtsMember) this.moveOn(error.message);
+    else if (this.login.shouldFailOver) this.failOver(error.message);
     else this.reopenIn(0);
   }
 
@@ -153,7 +153,7 @@ export class KeepAlives implements Closable {
   }
 
   /** Fails over to the next member and resends pending keep-alives. */
-  private moveOn(why: string): void {
+  private failOver(why: string): void {
     const { ring } = this.connection;
     ring.log.debug({ from: this.endpoint.address, why }, 'reconnecting the keep-alive stream');
     ring.leave(this.endpoint, why);
@@ -176,7 +176,7 @@ export class KeepAlives implements Closable {
     stream?.cancel();
   }
 
-  private answerLimit(lease: KeptLease): number {
-    return Math.min(lease.ttlMs / 3, this.connection.ring.tuning.keepAliveAnswerMs);
+  private responseTimeoutMs(lease: KeptLease): number {
+    return Math.min(lease.ttlMs / 3, this.connection.ring.tuning.keepAliveTimeoutMs);
   }
 }

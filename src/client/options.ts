@@ -91,7 +91,7 @@ export interface Tuning {
   /** A watch restarts with a snapshot if all members report its revision as in the future for this long. */
   readonly aheadLimitMs: number;
   /** The keep-alive stream fails over if a response takes longer than this. */
-  readonly keepAliveAnswerMs: number;
+  readonly keepAliveTimeoutMs: number;
   /** The batching delay for reports and for non-urgent watch acknowledgments. */
   readonly acknowledgeMs: number;
   /** How often load balancers poll a service's settings, which cannot be watched. */
@@ -103,7 +103,7 @@ export interface Tuning {
   readonly reconnectCapMs: number;
   /** The interval and timeout of HTTP/2 pings on connections that have active calls. */
   readonly pingMs: number;
-  readonly pingAnswerMs: number;
+  readonly pingTimeoutMs: number;
 }
 
 export const defaultTuning: Tuning = {
@@ -116,12 +116,12 @@ export const defaultTuning: Tuning = {
   watchQuietMs: 6_000,
   leaderContactLimitMs: 5_000,
   aheadLimitMs: 10_000,
-  keepAliveAnswerMs: 2_500,
+  keepAliveTimeoutMs: 2_500,
   acknowledgeMs: 250,
   settingsMs: 30_000,
   closeMs: 2_000,
   reconnectStartMs: 50,
   reconnectCapMs: 500,
   pingMs: 5_000,
-  pingAnswerMs: 3_000,
+  pingTimeoutMs: 3_000,
 };

@@ -9,7 +9,7 @@ import { childrenOf, doubleOf, isNonFinite, isNull, isNumber, isScalar, type Nod
 import { readToml } from '../base/formats/toml.js';
 import { Malformed } from '../base/formats/tree.js';
 import { readYaml } from '../base/formats/yaml-reader.js';
-import { readPeopleText } from '../base/people-text.js';
+import { decodeTextFile } from '../base/text-file.js';
 import { type ConfigDocument, checkHasValue } from './document.js';
 import { exactNumber, parseExactJson } from './exact-json.js';
 
@@ -47,7 +47,7 @@ export function parseByFormat(document: ConfigDocument): unknown {
 
 function parsing<Value>(document: ConfigDocument, parse: (text: string) => Value): Value {
   checkHasValue(document);
-  const { text, problem } = readPeopleText(document.value);
+  const { text, problem } = decodeTextFile(document.value);
   if (problem) throw new SyntaxError(`the document ${problem}`);
   try {
     return parse(text);

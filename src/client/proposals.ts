@@ -7,7 +7,7 @@ import {
   proposalService,
 } from '../wire/proto/gen/quorate.js';
 import { type PlainProposal, plainProposal } from '../wire/proto/plain-proposal.js';
-import { wrong } from './checks.js';
+import { invalidArgument } from './checks.js';
 import { type MutationOptions, type PublishChange, type PublishOptions, publishRequest } from './config-changes.js';
 import type { Connection } from './connection.js';
 import { ConfigDocument } from './document.js';
@@ -115,7 +115,7 @@ export class ProposalClient {
 function timeText(time: Date | string | undefined, field: string): string | undefined {
   if (time === undefined || (typeof time === 'string' && time !== '')) return time;
   if (time instanceof Date && !Number.isNaN(time.getTime())) return time.toISOString();
-  throw wrong(field, 'a valid Date or a time string', time);
+  throw invalidArgument(field, 'a valid Date or a time string', time);
 }
 
 function proposalOf(message: ProposalMessage | null): Proposal {

@@ -1,5 +1,5 @@
 import { configService, type PurgeResponse } from '../wire/proto/gen/quorate.js';
-import { flag, text, wholeNumber } from './checks.js';
+import { flag, integer, text } from './checks.js';
 import type { Connection } from './connection.js';
 import type { CallOptions } from './options.js';
 
@@ -31,7 +31,7 @@ export async function purge(connection: Connection, namespace: string, options: 
     namespace: text(namespace, 'namespace'),
     key: text(key ?? '', 'key'),
     prefix: text(prefix, 'prefix'),
-    olderThanMs: wholeNumber(olderThanMs, 'olderThanMs'),
+    olderThanMs: integer(olderThanMs, 'olderThanMs'),
     dryRun: flag(dryRun, 'dryRun'),
   };
   const total = { documents: 0, versions: 0 };

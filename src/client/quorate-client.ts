@@ -54,7 +54,7 @@ export class QuorateClient {
     // Await only if necessary, so that close() completes synchronously when there are no registrations or views.
     const registrations = this.registry.closeRegistrations(this.connection.ring.tuning.closeMs);
     if (registrations !== undefined) await registrations;
-    const partings = this.connection.close();
-    if (partings !== undefined) await partings;
+    const finalRequests = this.connection.close();
+    if (finalRequests !== undefined) await finalRequests;
   }
 }

@@ -56,7 +56,7 @@ export class Registration {
   /** The last data that the cluster accepted. */
   private accepted: InstanceData;
   /** Data that the cluster rejected as invalid during re-registration. */
-  private refused: { readonly data: InstanceData; readonly error: unknown } | undefined;
+  private rejected: { readonly data: InstanceData; readonly error: unknown } | undefined;
   private leaseId: string;
   private readonly ttlMs: number;
   private current: RegistrationState = 'registered';
@@ -84,7 +84,7 @@ export class Registration {
     this.ttlMs = granted.ttlMs;
     connection.consumer.onRegistered(this, instance);
     this.keep();
-    this.tell('registered');
+    this.setState('registered');
   }
 
   /** The desired instance data, including any updates. */
@@ -116,7 +116,7 @@ export class Registration {
 
   /** Drains the instance (see `registry.drain`). It stays registered as DRAINING until the registration is closed. */
   async drain(options?: DrainOptions): Promise<Drained> {
-    this.mustBeOpen();
+    this.assertOpen();
     this.data = { ...this.data, status: 'DRAINING' };
     if (this.restoring === undefined) {
       try {
@@ -145,7 +145,7 @@ export class Registration {
     options: CallOptions | undefined,
     call: (data: InstanceData) => Promise<unknown>,
   ): Promise<void> {
-    this.mustBeOpen();
+    this.assertOpen();
     const before = this.data;
     const data = { ...before, ...changes };
     this.data = data;
@@ -156,14 +156,14 @@ export class Registration {
         return;
       } catch (error) {
         // Revert invalid data, so that it does not break later updates and re-registrations.
-        if (isWrong(error) && this.data === data) this.data = before;
+        if (isInvalidData(error) && this.data === data) this.data = before;
         if (reasonOf(error) === 'LEASE_MISMATCH') this.onReplaced();
         if (reasonOf(error) !== gone) throw error;
         this.onLost();
       }
     }
     await this.restored(options);
-    if (this.refused?.data === data) throw this.refused.error;
+    if (this.rejected?.data === data) throw this.rejected.error;
   }
 
   /**
@@ -197,7 +197,7 @@ export class Registration {
     }
     this.connection.consumer.onClosed(this);
     this.onClosed();
-    this.tell('closed');
+    this.setState('closed');
   }
 
   private accept(data: InstanceData): void {
@@ -218,7 +218,7 @@ export class Registration {
     this.connection.ring.log.warn({ namespace, service, id }, 'a registration was lost; re-registering');
     // Start restoring before notifying, so that a listener that calls update() sees the re-registration in progress.
     this.restoring = this.restore();
-    this.tell('lost');
+    this.setState('lost');
   }
 
   /** Yields to the newer registration. Re-registering would make the two replace each other forever. */
@@ -233,7 +233,7 @@ export class Registration {
     this.connection.ring.log.warn({ namespace, service, id }, 'a newer registration has replaced this instance');
     this.connection.consumer.onClosed(this);
     this.onClosed();
-    this.tell('closed');
+    this.setState('closed');
     this.call(this.options?.onReplaced);
   }
 
@@ -258,8 +258,8 @@ export class Registration {
         }
         if (reasonOf(error) === 'LEASE_NOT_FOUND') lease = undefined;
         if (this.connection.closed) break;
-        if (isWrong(error) && data !== this.accepted) {
-          this.refused = { data, error };
+        if (isInvalidData(error) && data !== this.accepted) {
+          this.rejected = { data, error };
           if (this.data === data) this.data = this.accepted;
           continue;
         }
@@ -270,7 +270,7 @@ export class Registration {
     this.restoring = undefined;
     if (this.ending || sent === undefined) return;
     this.keep();
-    this.tell('reregistered');
+    this.setState('reregistered');
   }
 
   private pause(ms: number): Promise<void> {
@@ -292,12 +292,12 @@ export class Registration {
       throw new QuorateError('DEADLINE_EXCEEDED', `the instance was not re-registered within ${timeoutMs} ms`);
   }
 
-  private mustBeOpen(): void {
+  private assertOpen(): void {
     if (this.isReplaced) throw new QuorateError('LEASE_MISMATCH', 'this registration has been replaced by a newer one');
     if (this.ending) throw cancelled('the registration is closed');
   }
 
-  private tell(state: RegistrationState): void {
+  private setState(state: RegistrationState): void {
     this.current = state;
     this.call(() => this.options?.onStateChange?.(state));
   }
@@ -312,7 +312,7 @@ export class Registration {
 }
 
 /** Returns true if the data itself is invalid, so that retrying cannot succeed. */
-function isWrong(error: unknown): boolean {
+function isInvalidData(error: unknown): boolean {
   return error instanceof TypeError || (error instanceof QuorateError && error.code === Code.INVALID_ARGUMENT);
 }
 

@@ -11,9 +11,9 @@ import { Acknowledger } from './acknowledger.js';
 import { list } from './checks.js';
 import type { Connection } from './connection.js';
 import type { RegistryChangesEvent } from './events.js';
-import { Follower, type WatchProtocol } from './follower.js';
 import { type Instance, type InstanceSelector, instanceOf, selectorMessage } from './instance.js';
-import { InstanceSum } from './instance-sum.js';
+import { InstanceChecksum } from './instance-checksum.js';
+import { ResumableWatch, type WatchProtocol } from './resumable-watch.js';
 import type { ViewModel } from './view.js';
 
 /** Selects the instances to watch. */
@@ -25,7 +25,12 @@ export interface RegistrySelection {
   readonly selector?: InstanceSelector;
 }
 
-export type RegistryFollower = Follower<WatchRegistryRequestIn, WatchRegistryResponse, Instance, RegistryChangesEvent>;
+export type RegistryFollower = ResumableWatch<
+  WatchRegistryRequestIn,
+  WatchRegistryResponse,
+  Instance,
+  RegistryChangesEvent
+>;
 
 /** @param subscriber The name under which the watch acknowledges changes. If undefined, drains do not wait for it. */
 export function registryFollower(
@@ -47,7 +52,7 @@ export function registryFollower(
       removed: changes.removed.map(({ namespace, service, id }) => ({ namespace, service, id })),
       conflated: changes.conflated,
     }),
-    sum: new InstanceSum(),
+    sum: new InstanceChecksum(),
     feedback: subscriber === undefined ? undefined : new Acknowledger(connection, subscriber),
     // Drains wait only for events that may take an instance out of service.
     isAwaited: (event) =>
@@ -55,7 +60,7 @@ export function registryFollower(
         ? event.resync
         : event.removed.length > 0 || event.updated.some(({ status }) => status !== 'UP'),
   };
-  return new Follower(connection, protocol);
+  return new ResumableWatch(connection, protocol);
 }
 
 /** Indexes a view of one service's instances by ID. */

@@ -235,13 +235,13 @@ export class RegistryClient {
     options?: ListInstancesOptions,
   ): Promise<readonly Instance[]> {
     const request = { namespace, service, selector: selectorMessage(options), read: readMessage(options) };
-    const begun = performance.now();
-    return allInstances((wish) => {
+    const startedAt = performance.now();
+    return allInstances((page) => {
       // One timeout covers all pages.
-      const passedMs = wish.pageToken === '' ? 0 : performance.now() - begun;
+      const elapsedMs = page.pageToken === '' ? 0 : performance.now() - startedAt;
       const timeoutMs = options?.timeoutMs ?? this.connection.timeoutMs;
-      const left = passedMs === 0 ? options : { ...options, timeoutMs: Math.max(1, timeoutMs - passedMs) };
-      return this.connection.unary(procedures.listInstances, { ...request, ...wish }, left);
+      const left = elapsedMs === 0 ? options : { ...options, timeoutMs: Math.max(1, timeoutMs - elapsedMs) };
+      return this.connection.unary(procedures.listInstances, { ...request, ...page }, left);
     });
   }
 

@@ -17,7 +17,7 @@ import {
   type RolloutOptions,
   rolloutRequest,
 } from '../wire/proto/plain-release.js';
-import { list, wrong } from './checks.js';
+import { invalidArgument, list } from './checks.js';
 import { type MutationOptions, type PublishChange, type PublishOptions, publishRequest } from './config-changes.js';
 import type { Connection } from './connection.js';
 import type { CallOptions, ReadOptions } from './options.js';
@@ -163,7 +163,7 @@ export class ReleaseClient {
    */
   async ended(release: ReleaseRef, options?: Pick<CallOptions, 'signal'>): Promise<Release> {
     for (;;) {
-      const found = await this.get(release, options).catch(unlessPassing);
+      const found = await this.get(release, options).catch(ignoreTransient);
       if (found && found.state !== 'RUNNING') return found;
       await new Promise((resolve) => setTimeout(resolve, pollMs));
     }
@@ -181,14 +181,14 @@ export class ReleaseClient {
 export function checkedRollout(options: CanaryOptions): RolloutIn {
   for (const [i, step] of list(options.steps ?? [], 'steps').entries())
     if (typeof step !== 'object' || !step || Object.keys(step).some((name) => !stepFields.includes(name)))
-      throw wrong(`steps[${i}]`, `an object with only the fields ${stepFields.join(', ')}`, step);
+      throw invalidArgument(`steps[${i}]`, `an object with only the fields ${stepFields.join(', ')}`, step);
   const { manual = options.byHand, acceptRejections = options.acceptRefusals } = options;
   return rolloutRequest({ ...options, byHand: manual, acceptRefusals: acceptRejections });
 }
 
-function unlessPassing(error: unknown): undefined {
-  const passing: readonly Code[] = [Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED, Code.RESOURCE_EXHAUSTED];
-  if (!(error instanceof QuorateError && passing.includes(error.code))) throw error;
+function ignoreTransient(error: unknown): undefined {
+  const transient: readonly Code[] = [Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED, Code.RESOURCE_EXHAUSTED];
+  if (!(error instanceof QuorateError && transient.includes(error.code))) throw error;
 }
 
 const releaseOf = ({ release }: GetReleaseResponse) => plainRelease(release);

@@ -13,12 +13,12 @@ import {
 import type { Connection } from './connection.js';
 import type { Endpoint } from './endpoint.js';
 import { messageOf, reasonOf } from './errors.js';
-import type { Feedback } from './follower.js';
+import type { Feedback } from './resumable-watch.js';
 
 const procedure = { method: configService.report, convert: ({ known }: ReportResponse): boolean => known };
 const unpaced: ReportPace = { spreadMs: 0, everyMs: 0 };
 /** The largest count that fits into the uint32 fields of a report. */
-const mostCounted = 2 ** 32 - 1;
+const maxCount = 2 ** 32 - 1;
 
 export class Reporter implements Feedback {
   /** True if the watch request set `reports`. */
@@ -27,10 +27,10 @@ export class Reporter implements Feedback {
   private endpoint: Endpoint | undefined;
   private pace = unpaced;
   /** The revision of the last snapshot or change, and when the consumer first had unapplied changes. */
-  private news = 0;
+  private latestRevision = 0;
   private behindSinceMs = 0;
   private resumedAfter = 0;
-  private acted = 0;
+  private appliedRevision = 0;
   private tookMs = 0;
   private heldBack: HeldBack[] = [];
   private calls = 0;
@@ -49,7 +49,7 @@ export class Reporter implements Feedback {
     if (this.isOn) this.endpoint = endpoint;
     this.resumedAfter = after ?? 0;
     // Reset for a new snapshot, whose revision may be lower than before if the cluster was restored.
-    if (after === undefined) [this.acted, this.news] = [0, 0];
+    if (after === undefined) [this.appliedRevision, this.latestRevision] = [0, 0];
     else this.sendSoon();
   }
 
@@ -62,19 +62,19 @@ export class Reporter implements Feedback {
     this.pace = pace ?? unpaced;
   }
 
-  onNews(revision: number): void {
-    if (this.acted >= this.news) this.behindSinceMs = performance.now();
-    this.news = revision;
+  onReceived(revision: number): void {
+    if (this.appliedRevision >= this.latestRevision) this.behindSinceMs = performance.now();
+    this.latestRevision = revision;
   }
 
   /** Sets the rejected documents to include in the next report. */
-  holdBack(heldBack: HeldBack[]): void {
+  setRejected(heldBack: HeldBack[]): void {
     this.heldBack = heldBack;
   }
 
-  onActed(revision: number): void {
-    if (this.acted >= this.news) return;
-    this.acted = Math.min(revision, this.news);
+  onApplied(revision: number): void {
+    if (this.appliedRevision >= this.latestRevision) return;
+    this.appliedRevision = Math.min(revision, this.latestRevision);
     this.earlier = { calls: this.calls, errors: this.errors };
     this.tookMs = Math.floor(performance.now() - this.behindSinceMs);
     this.sendSoon();
@@ -82,8 +82,8 @@ export class Reporter implements Feedback {
 
   count(calls: number, errors: number): void {
     if (this.pace.everyMs === 0 || !this.endpoint) return;
-    this.calls = Math.min(this.calls + calls, mostCounted);
-    this.errors = Math.min(this.errors + errors, mostCounted);
+    this.calls = Math.min(this.calls + calls, maxCount);
+    this.errors = Math.min(this.errors + errors, maxCount);
     this.sendCountsLater();
   }
 
@@ -92,7 +92,7 @@ export class Reporter implements Feedback {
     if (!this.endpoint) return;
     const request = procedure.method.request.encode({ ...this.takeReport(), leaving: true });
     const deadline = Date.now() + this.connection.ring.tuning.closeMs;
-    this.endpoint.farewell(procedure.method, request, this.connection.identity.metadata, deadline);
+    this.endpoint.sendFinal(procedure.method, request, this.connection.identity.metadata, deadline);
     this.onLost();
   }
 
@@ -124,16 +124,17 @@ export class Reporter implements Feedback {
 
   /** Builds the next report. Counts are sent at most once, because losing some does not change the error rate. */
   private takeReport(): ReportRequestIn {
-    const { subscriber, acted, heldBack } = this;
+    const { subscriber, appliedRevision, heldBack } = this;
     // The member attributes counts to the previous revision, so requests since a change go into the next report.
     const { calls, errors } = this.earlier ?? { calls: this.calls, errors: this.errors };
     this.earlier = undefined;
     this.calls -= calls;
     this.errors -= errors;
     // No changes occurred between the last one received and the revision that the watch resumed after.
-    const revision = acted >= this.news ? Math.max(acted, this.resumedAfter) : acted;
+    const revision =
+      appliedRevision >= this.latestRevision ? Math.max(appliedRevision, this.resumedAfter) : appliedRevision;
     const { instances } = this.connection.consumer;
-    return { subscriber, revision, heldBack, calls, errors, instances, tookMs: Math.min(this.tookMs, mostCounted) };
+    return { subscriber, revision, heldBack, calls, errors, instances, tookMs: Math.min(this.tookMs, maxCount) };
   }
 
   private stopTimers(): void {

@@ -4,13 +4,13 @@
  */
 import { nativeSchema } from '../wire/proto/native-schema.js';
 import type { Field, Message } from '../wire/proto/schema.js';
-import { flag, milliseconds, text, wholeNumber, wrong } from './checks.js';
+import { flag, integer, invalidArgument, milliseconds, text } from './checks.js';
 
 /** Validates a value and returns it, coerced if necessary. `path` and `name` identify the field in error messages. */
 type Check = (value: unknown, path: string, name: string) => unknown;
 
 /** Cached checks, by message name. */
-const known = new Map<string, Check>();
+const checksByMessage = new Map<string, Check>();
 
 /** @throws TypeError that names the field */
 export function encodeRequest<Req extends object>(message: Message<Req, object>, request: Req): Buffer {
@@ -18,10 +18,10 @@ export function encodeRequest<Req extends object>(message: Message<Req, object>,
 }
 
 function checkOf(message: string): Check {
-  let check = known.get(message);
+  let check = checksByMessage.get(message);
   if (!check) {
     check = messageCheck(nativeSchema.fields(message));
-    known.set(message, check);
+    checksByMessage.set(message, check);
   }
   return check;
 }
@@ -29,7 +29,7 @@ function checkOf(message: string): Check {
 function messageCheck(fields: readonly Field[]): Check {
   const checks = fields.map((field) => ({ name: field.name, check: fieldCheck(field) }));
   return (value, path, name) => {
-    if (!isRecord(value)) throw wrong(path + name, 'an object', value);
+    if (!isRecord(value)) throw invalidArgument(path + name, 'an object', value);
     const inside = name === '' ? '' : `${path}${name}.`;
     let checked = value;
     for (const field of checks) {
@@ -57,20 +57,20 @@ function fieldCheck({ name, type, message, shape }: Field): Check {
 
 function listCheck(check: Check): Check {
   return (value, path, name) => {
-    if (!Array.isArray(value)) throw wrong(path + name, 'an array', value);
+    if (!Array.isArray(value)) throw invalidArgument(path + name, 'an array', value);
     return value.map((item: unknown, i) => check(item, path, `${name}[${i}]`));
   };
 }
 
 function mapCheck(check: Check): Check {
   return (value, path, name) => {
-    if (!isRecord(value) || Symbol.iterator in value) throw wrong(path + name, 'a plain object', value);
+    if (!isRecord(value) || Symbol.iterator in value) throw invalidArgument(path + name, 'a plain object', value);
     const inside = `${path}${name}.`;
     return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, check(item, inside, key)]));
   };
 }
 
-const mostOf32Bits = 0xffff_ffff;
+const maxUint32 = 0xffff_ffff;
 
 /** @param isTime True for durations, which are truncated to whole milliseconds. */
 function scalarCheck(type: string, isTime: boolean): Check {
@@ -90,13 +90,14 @@ function scalarCheck(type: string, isTime: boolean): Check {
     case 'uint64':
       return (value, path, name) => {
         if (typeof value === 'number' && Number.isSafeInteger(value)) return value;
-        return isLong(value) ? value : wholeNumber(value, path + name);
+        return isLong(value) ? value : integer(value, path + name);
       };
     default:
       // The member decides whether negative values are allowed.
       return (value, path, name) => {
-        const found = wholeNumber(value, path + name);
-        if (Math.abs(found) > mostOf32Bits) throw wrong(path + name, `an integer of at most ${mostOf32Bits}`, value);
+        const found = integer(value, path + name);
+        if (Math.abs(found) > maxUint32)
+          throw invalidArgument(path + name, `an integer of at most ${maxUint32}`, value);
         return found;
       };
   }

@@ -9,14 +9,14 @@ import type { Tuning } from './options.js';
 import type { Transport } from './transport.js';
 
 /** The fields that all responses share. */
-export interface Answer {
+export interface RpcResponse {
   readonly header?: ResponseHeader | null;
 }
 
 export class Ring {
   private endpoints: Endpoint[];
   /** The addresses that the caller configured. They are kept even if the membership does not list them. */
-  private readonly given: ReadonlySet<string>;
+  private readonly configured: ReadonlySet<string>;
   /** Endpoints that receive no new calls. Their calls in flight may still finish. */
   private readonly retired: Endpoint[] = [];
   private position: number;
@@ -31,10 +31,10 @@ export class Ring {
     readonly log: Log,
     readonly random: Random,
     /** Called when a response shows that the membership has changed. */
-    private readonly onOtherMembers: () => void,
+    private readonly onMembershipChange: () => void,
   ) {
     this.endpoints = addresses.map((address, position) => new Endpoint(address, position, open));
-    this.given = new Set(addresses);
+    this.configured = new Set(addresses);
     // Start at a random endpoint, so that clients spread across the members.
     this.position = Math.floor(random() * addresses.length);
   }
@@ -49,17 +49,17 @@ export class Ring {
   }
 
   /** Checks a response's header for a membership change. */
-  hear({ header }: Answer): void {
+  hear({ header }: RpcResponse): void {
     const hash = header?.membersHash ?? 0;
-    if (hash !== 0 && hash !== this.membersHash) this.onOtherMembers();
+    if (hash !== 0 && hash !== this.membersHash) this.onMembershipChange();
   }
 
   /** Updates the endpoints from the membership, adding new members and retiring removed ones. */
-  learn(addresses: readonly string[], membersHash: number): void {
+  updateMembers(addresses: readonly string[], membersHash: number): void {
     if (addresses.length === 0) return;
     this.membersHash = membersHash;
     const { preferred } = this;
-    const kept = this.endpoints.filter(({ address }) => this.given.has(address) || addresses.includes(address));
+    const kept = this.endpoints.filter(({ address }) => this.configured.has(address) || addresses.includes(address));
     this.retired.push(...this.endpoints.filter((endpoint) => !kept.includes(endpoint)));
     for (const address of addresses)
       if (!kept.some((endpoint) => endpoint.address === address)) kept.push(new Endpoint(address, 0, this.open));
@@ -90,8 +90,8 @@ export class Ring {
 
   /** Closes all endpoints. Returns a promise if it must first wait for final requests. */
   close(): Promise<unknown> | undefined {
-    const partings = [...this.endpoints, ...this.retired].flatMap((endpoint) => endpoint.close() ?? []);
-    return partings.length === 0 ? undefined : Promise.all(partings);
+    const finalRequests = [...this.endpoints, ...this.retired].flatMap((endpoint) => endpoint.close() ?? []);
+    return finalRequests.length === 0 ? undefined : Promise.all(finalRequests);
   }
 
   private at(position: number): Endpoint {

@@ -2,31 +2,31 @@
 
 import { closeSync, fstatSync, openSync, readSync, type Stats } from 'node:fs';
 import { QuorateError } from '../base/errors.js';
-import { readPeopleText } from '../base/people-text.js';
 import { shellWord } from '../base/shell-word.js';
+import { decodeTextFile } from '../base/text-file.js';
 import { isTokenSecret } from '../base/token-secret.js';
 import { messageOf } from './errors.js';
 
-export const mostSecretBytes = 16_384;
+export const maxSecretBytes = 16_384;
 
 /**
  * Reads a credentials file. `lasts` is true if the file can be reread, which a pipe cannot.
  * @throws QuorateError INVALID_FIELD
  */
 export function readSecretFile(file: string): { readonly secret: string; readonly lasts: boolean } {
-  if (isTokenSecret(file)) throw refusal('a token', 'was given instead of the path of a token file');
+  if (isTokenSecret(file)) throw invalidSecret('a token', 'was given instead of the path of a token file');
   let descriptor: number | undefined;
   try {
     descriptor = openSync(file, 'r');
     const stats = fstatSync(descriptor);
     if (isExposed(stats))
-      throw refusal(
+      throw invalidSecret(
         file,
         `is accessible to other users: run chmod 600 ${shellWord(file)} (for a Kubernetes secret volume, set defaultMode 0440 and fsGroup)`,
       );
-    return { secret: secretIn(beginningOf(descriptor), file), lasts: stats.isFile() };
+    return { secret: secretIn(readHead(descriptor), file), lasts: stats.isFile() };
   } catch (error) {
-    throw error instanceof QuorateError ? error : refusal(file, `cannot be read: ${messageOf(error)}`);
+    throw error instanceof QuorateError ? error : invalidSecret(file, `cannot be read: ${messageOf(error)}`);
   } finally {
     if (descriptor !== undefined) closeSync(descriptor);
   }
@@ -37,12 +37,12 @@ export function readSecretFile(file: string): { readonly secret: string; readonl
  * @throws QuorateError INVALID_FIELD
  */
 export function secretIn(bytes: Uint8Array, source: string): string {
-  if (bytes.length > mostSecretBytes) throw refusal(source, 'is too long for a password or token');
-  const { text, problem } = readPeopleText(bytes);
-  if (problem !== undefined) throw refusal(source, problem);
+  if (bytes.length > maxSecretBytes) throw invalidSecret(source, 'is too long for a password or token');
+  const { text, problem } = decodeTextFile(bytes);
+  if (problem !== undefined) throw invalidSecret(source, problem);
   const [secret, ...more] = text.split(/[\r\n]/).filter((line) => line.trim() !== '');
-  if (secret === undefined) throw refusal(source, 'is empty');
-  if (more.length > 0) throw refusal(source, 'must contain exactly one line: the password or token');
+  if (secret === undefined) throw invalidSecret(source, 'is empty');
+  if (more.length > 0) throw invalidSecret(source, 'must contain exactly one line: the password or token');
   return secret;
 }
 
@@ -52,14 +52,14 @@ function isExposed(stats: Stats): boolean {
   return (stats.mode & (stats.uid === 0 ? 0o027 : 0o077)) !== 0;
 }
 
-function beginningOf(descriptor: number): Buffer {
-  const bytes = Buffer.alloc(mostSecretBytes + 1);
+function readHead(descriptor: number): Buffer {
+  const bytes = Buffer.alloc(maxSecretBytes + 1);
   let length = 0;
   for (let read = -1; read !== 0 && length < bytes.length; length += read)
     read = readSync(descriptor, bytes, length, bytes.length - length, null);
   return bytes.subarray(0, length);
 }
 
-function refusal(source: string, problem: string): QuorateError {
+function invalidSecret(source: string, problem: string): QuorateError {
   return new QuorateError('INVALID_FIELD', `${source} ${problem}`);
 }

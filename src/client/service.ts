@@ -78,7 +78,7 @@ export function serviceInfoOf(response: GetServiceResponse): ServiceInfo {
   return {
     namespace: settings?.namespace ?? '',
     name: settings?.name ?? '',
-    guard: guardOf(settings),
+    guard: selfPreservationOf(settings),
     policy: settings?.policy ?? '',
     checks: healthChecksOf(settings?.checks ?? []),
     version: settings?.version ?? 0,
@@ -89,7 +89,7 @@ export function serviceInfoOf(response: GetServiceResponse): ServiceInfo {
   };
 }
 
-function guardOf(settings: ServiceSettingsMessage | null): Required<GuardSettings> {
+function selfPreservationOf(settings: ServiceSettingsMessage | null): Required<GuardSettings> {
   const guard = settings?.guard;
   return {
     off: guard?.off ?? false,

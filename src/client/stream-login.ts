@@ -4,11 +4,11 @@ import type { QuorateError } from '../base/errors.js';
 import type { SentMetadata } from '../net/grpc/call-headers.js';
 import type { Connection } from './connection.js';
 import type { Failure } from './errors.js';
-import { nameless } from './identity.js';
+import { anonymousMetadata } from './identity.js';
 
 export class StreamLogin {
   /** The credentials that the latest stream was opened with. */
-  shown = nameless;
+  sentMetadata = anonymousMetadata;
   /** Identifies the current wait for a login, so that superseded waits are ignored. */
   private wait: object | undefined;
   /** The number of access errors since the last response. */
@@ -21,7 +21,7 @@ export class StreamLogin {
   }
 
   /** True if a renewed session was also rejected. The member may be partitioned and not know the session. */
-  get doubtsMember(): boolean {
+  get shouldFailOver(): boolean {
     return this.denials > 1;
   }
 
@@ -34,8 +34,8 @@ export class StreamLogin {
     const { identity } = this.connection;
     const pending = identity.pending();
     if (!pending) {
-      this.shown = identity.metadata;
-      return this.shown;
+      this.sentMetadata = identity.metadata;
+      return this.sentMetadata;
     }
     const wait = {};
     this.wait = wait;
@@ -51,7 +51,7 @@ export class StreamLogin {
   renew(denial: QuorateError): boolean {
     const { ring, identity } = this.connection;
     // Allow one more retry than there are members, because an idle stream may outlive two sessions.
-    return this.denials++ <= ring.size && identity.renew(denial, this.shown);
+    return this.denials++ <= ring.size && identity.renew(denial, this.sentMetadata);
   }
 
   /** Call after each response and when the stream is closed. */

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { QuorateError } from '../base/errors.js';
-import { wrong } from './checks.js';
+import { invalidArgument } from './checks.js';
 
 /** TLS certificates and keys. Each value is PEM content, not a file path. */
 export interface TlsOptions {
@@ -42,7 +42,7 @@ export function readPem(file: string, name: string): Buffer {
  */
 export function secureContext(tls: TlsOptions | undefined): SecureContext | undefined {
   if (tls === undefined) return undefined;
-  if (typeof tls !== 'object' || tls === null) throw wrong('tls', 'an object with ca, cert and key', tls);
+  if (typeof tls !== 'object' || tls === null) throw invalidArgument('tls', 'an object with ca, cert and key', tls);
   if ((tls.cert === undefined) !== (tls.key === undefined))
     throw new QuorateError('INVALID_FIELD', 'tls needs both cert and key, or neither');
   try {

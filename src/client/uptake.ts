@@ -4,7 +4,7 @@ import { milliseconds } from './checks.js';
 import type { Procedure } from './client-call.js';
 import type { Connection } from './connection.js';
 import type { CallOptions } from './options.js';
-import type { Answer } from './ring.js';
+import type { RpcResponse } from './ring.js';
 
 /** Options for waiting until consumers adopt a change. */
 export interface WaitOptions extends CallOptions {
@@ -72,7 +72,7 @@ function stateOf({ name, member, current, version, release, refusal, tookMs }: C
 }
 
 /** Sends a request that may wait for consumers. `waitMs` is added to the timeout and the hedging delay. */
-export function waitingCall<Req extends object, Res extends Answer, Result>(
+export function waitingCall<Req extends object, Res extends RpcResponse, Result>(
   connection: Connection,
   procedure: Procedure<Req, Res, Result>,
   request: Req,

@@ -3,7 +3,7 @@ import type { QuorateError } from '../base/errors.js';
 import type { Log } from '../base/log.js';
 import { cancelled, messageOf } from './errors.js';
 import type { SnapshotEvent } from './events.js';
-import type { ChangesEvent, WatchEvent, WatchSource } from './follower.js';
+import type { ChangesEvent, WatchEvent, WatchSource } from './resumable-watch.js';
 
 /** Defines how snapshots and changes update a view's map. */
 export interface ViewModel<Item, Changes extends ChangesEvent> {
@@ -44,7 +44,7 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
   private readonly listeners = new Set<(change: ViewChange<Item>) => void>();
   private readonly waiters: Waiter[] = [];
   private state: 'loading' | 'live' | 'closed' = 'loading';
-  private reached = 0;
+  private latestRevision = 0;
   private failure: QuorateError | undefined;
 
   /** @internal Created by `config.view()` and `registry.view()`. */
@@ -62,7 +62,7 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
     source.start(
       {
         onEvent: (event) => this.onEvent(event),
-        outlasts: (denial) => this.outlasts(denial),
+        retriesAfter: (denial) => this.outlasts(denial),
         onEnd: (error) => this.end(error),
       },
       undefined,
@@ -76,7 +76,7 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
 
   /** The store revision that `current` reflects, or 0 before the view is ready. */
   get revision(): number {
-    return this.reached;
+    return this.latestRevision;
   }
 
   /**
@@ -102,7 +102,7 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
    * @throws QuorateError CANCELLED if the view is closed first, or the error that ended the view
    */
   ready(): Promise<void> {
-    if (this.reached > 0) return Promise.resolve();
+    if (this.latestRevision > 0) return Promise.resolve();
     if (this.state === 'closed') return Promise.reject(this.failure ?? cancelled('the view is closed'));
     return new Promise((resolve, reject) => this.waiters.push({ resolve, reject }));
   }
@@ -137,7 +137,7 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
 
   private onEvent(event: WatchEvent<Item, Changes>): void {
     this.failure = undefined;
-    this.reached = event.revision;
+    this.latestRevision = event.revision;
     if (isSnapshot(event)) this.onSnapshot(event);
     else if (event.kind === 'changes') this.onChanges(event);
   }
@@ -156,7 +156,7 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
     for (const key of gone.keys()) this.items.delete(key);
     this.state = 'live';
     for (const waiter of this.waiters.splice(0)) waiter.resolve();
-    this.tell(event.revision, updated, [...gone.values()]);
+    this.notify(event.revision, updated, [...gone.values()]);
     this.source.acknowledge(event.revision);
   }
 
@@ -169,11 +169,11 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
     }
     const updated = this.model.updated(event);
     for (const item of updated) this.items.set(this.model.keyOf(item), item);
-    this.tell(event.revision, updated, removed);
+    this.notify(event.revision, updated, removed);
     this.source.acknowledge(event.revision);
   }
 
-  private tell(revision: number, updated: readonly Item[], removed: readonly Item[]): void {
+  private notify(revision: number, updated: readonly Item[], removed: readonly Item[]): void {
     if (updated.length === 0 && removed.length === 0) return;
     for (const listener of this.listeners) {
       try {

@@ -1,9 +1,9 @@
 /** A watch as an async iterable with a bounded queue. */
 import type { QuorateError } from '../base/errors.js';
-import { wholeNumber } from './checks.js';
+import { integer } from './checks.js';
 import type { Closable } from './connection.js';
 import type { WatchOptions } from './events.js';
-import type { WatchSink, WatchSource } from './follower.js';
+import type { WatchSink, WatchSource } from './resumable-watch.js';
 
 /** The queue's high- and low-water marks, at which the stream is paused and resumed. */
 const queueHigh = 16;
@@ -38,7 +38,7 @@ export class Watch<Event extends { readonly kind: string; readonly revision: num
     private readonly options: WatchOptions = {},
   ) {
     const { afterRevision } = options;
-    this.afterRevision = afterRevision == null ? undefined : wholeNumber(afterRevision, 'afterRevision');
+    this.afterRevision = afterRevision == null ? undefined : integer(afterRevision, 'afterRevision');
   }
 
   [Symbol.asyncIterator](): this {

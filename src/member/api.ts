@@ -3,23 +3,23 @@
  */
 import type { Socket } from 'node:net';
 import { type ConfiguredLimits, callerLimits } from '../base/caller-limits.js';
-import { Complaints } from '../base/complaints.js';
 import type { Component } from '../base/components.js';
 import type { FatalError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
 import type { EnabledProtocols } from '../base/optional-protocols.js';
+import { ThrottledLog } from '../base/throttled-log.js';
 import type { Connections } from '../net/connections/connections.js';
 import { PortSecurity, type PortTls } from '../net/tls/port-security.js';
 import { serveConsole } from '../protocols/console/console.js';
 import { type ConsulSettings, serveConsul } from '../protocols/consul/consul.js';
+import { DedicatedPort } from '../protocols/consul/dedicated-port.js';
 import { consulRecordRules } from '../protocols/consul/invalid-records.js';
-import { OwnPort } from '../protocols/consul/own-port.js';
 import {
-  rejectBelow,
   rejectConsole,
   rejectEtcdGateway,
   rejectingEtcd,
+  rejectPrefix,
   rejectZooKeeper,
 } from '../protocols/disabled.js';
 import { type EtcdSettings, serveEtcd, serveEtcdGateway } from '../protocols/etcd/etcd.js';
@@ -42,11 +42,11 @@ import { RecordScan } from '../server/call/record-scan.js';
 import { HealthService } from '../server/grpc/health-service.js';
 import { Readiness } from '../server/grpc/readiness.js';
 import { addReflection } from '../server/grpc/reflection.js';
-import type { HttpSide } from '../server/http/http-side.js';
+import type { HttpServer } from '../server/http/http-server.js';
 import { type SnapshotReport, serveMetrics } from '../server/http/metrics.js';
-import { answerInquiries } from '../server/inquiry/answers.js';
-import { ClusterSurvey } from '../server/inquiry/cluster-survey.js';
 import { Listener } from '../server/listener.js';
+import { ClusterSurvey } from '../server/peer-query/cluster-survey.js';
+import { servePeerQueries } from '../server/peer-query/handlers.js';
 import type { HealthChecks } from '../server/registry/checks/health-checks.js';
 import type { InstanceMirror } from '../server/registry/mirror.js';
 import { Keyring } from '../server/secrets/keyring.js';
@@ -135,7 +135,7 @@ export function assembleApi(options: ApiOptions): Api {
   const records = new RecordScan(calls, consulRecordRules, log, options.alarms);
 
   serveQuorate(port.grpc, port.http, calls, { ...options, tls, records });
-  answerInquiries(calls, options.checks, enabled?.consul === false);
+  servePeerQueries(calls, options.checks, enabled?.consul === false);
   mountEtcd(mount);
   mountConsole(mount);
   const zookeeper = mountZooKeeper(mount);
@@ -165,11 +165,11 @@ function mountConsole({ port, log, enabled }: Mount): void {
 function mountConsul(mount: Mount): void {
   const { port, calls, enabled, consul = { datacenter: 'dc1', namespace: 'default' } } = mount;
   if (enabled?.consul === false) {
-    rejectBelow(port.http, '/v1/', 'consul');
+    rejectPrefix(port.http, '/v1/', 'consul');
     return;
   }
-  const { address, connections: mostConnections = limits.consulConnections } = consul;
-  const own = address === undefined ? undefined : new OwnPort({ ...mount, address, mostConnections });
+  const { address, connections: maxConnections = limits.consulConnections } = consul;
+  const own = address === undefined ? undefined : new DedicatedPort({ ...mount, address, maxConnections });
   if (own) port.add(own);
   const survey = new ClusterSurvey(mount.replica, mount.clusterName);
   serveConsul(own ? [port.http, own.side] : [port.http], calls, consul, survey, mount.log);
@@ -177,20 +177,20 @@ function mountConsul(mount: Mount): void {
 
 function mountEureka({ port, calls, instances, log, eureka, enabled }: Mount): Component {
   if (enabled?.eureka !== false) return lazyEureka(port.http, calls, instances, log, eureka);
-  rejectBelow(port.http, '/eureka/', 'eureka');
+  rejectPrefix(port.http, '/eureka/', 'eureka');
   return {};
 }
 
 function mountZooKeeper(mount: Mount): ReturnType<typeof lazyZooKeeper> {
   const { port, calls, log, connections, security, readiness, enabled, zookeeper: address } = mount;
   if (enabled?.zookeeper === false) {
-    const complaints = new Complaints(log);
-    return { accept: (socket: Socket) => rejectZooKeeper(socket, complaints) };
+    const throttledLog = new ThrottledLog(log);
+    return { accept: (socket: Socket) => rejectZooKeeper(socket, throttledLog) };
   }
   const zookeeper = lazyZooKeeper(calls, log, readiness.isReady);
   if (address === undefined) return zookeeper;
   const listener = new Listener(address, connections, (accepted, slot) =>
-    security.take(accepted, (socket, protocol) => {
+    security.accept(accepted, (socket, protocol) => {
       if (protocol === 'zookeeper') zookeeper.accept(socket, slot, false);
       else socket.destroy();
     }),
@@ -206,7 +206,7 @@ function mountZooKeeper(mount: Mount): ReturnType<typeof lazyZooKeeper> {
 /** Health endpoints, metrics, and Prometheus' service discovery. */
 function mountMonitoring(mount: Mount): Component {
   const { port, calls, replica, connections, readiness, enabled, probes } = mount;
-  const metrics = (side: HttpSide): void =>
+  const metrics = (side: HttpServer): void =>
     serveMetrics(side, calls, {
       connections: () => port.listener.connections,
       all: connections,
@@ -219,7 +219,7 @@ function mountMonitoring(mount: Mount): Component {
     });
   metrics(port.http);
   serveStatusPaths(port.http, calls, readiness.isReady);
-  if (enabled?.prometheus === false) rejectBelow(port.http, prometheusPath, 'prometheus');
+  if (enabled?.prometheus === false) rejectPrefix(port.http, prometheusPath, 'prometheus');
   else servePrometheus(port.http, calls);
   if (probes !== undefined)
     port.add(new ProbePort({ ...mount, address: probes, serveMetrics: metrics }, calls, readiness.isReady));

@@ -11,9 +11,9 @@ import type { MemberId } from '../base/ids.js';
 import type { Log } from '../base/log.js';
 import { packageVersion } from '../base/package.js';
 import type { Release } from '../core/model/release.js';
-import { OtherHistory } from '../core/raft/accepted-loss.js';
+import { DivergedLog } from '../core/raft/accepted-loss.js';
 import type { Connections } from '../net/connections/connections.js';
-import { shareFiles } from '../net/connections/files.js';
+import { allocateFileDescriptors } from '../net/connections/file-descriptors.js';
 import type { MemberTls } from '../net/tls/member-tls.js';
 import { CheckSource } from '../protocols/consul/check-source.js';
 import { DnsServer } from '../protocols/dns/server.js';
@@ -23,28 +23,28 @@ import { MemberReplica } from '../replica/replica.js';
 import { Ticker } from '../replica/ticker.js';
 import { GrpcTransport } from '../replica/transport/grpc.js';
 import { Audit } from '../server/audit/audit.js';
-import { ReleaseGuard } from '../server/config/canary/guard.js';
+import { CanaryAnalyzer } from '../server/config/canary/analyzer.js';
 import { noteMove } from '../server/config/canary/notice.js';
 import { HistoryRetention } from '../server/config/history-retention.js';
 import { ProposalSchedule } from '../server/config/proposal-schedule.js';
-import { censusOf } from '../server/inquiry/census.js';
-import { ConsulCheckers } from '../server/inquiry/consul-checkers.js';
-import { Inquirer } from '../server/inquiry/inquirer.js';
+import { clusterConsumers } from '../server/peer-query/cluster-consumers.js';
+import { ConsulCheckers } from '../server/peer-query/consul-checkers.js';
+import { PeerQuerier } from '../server/peer-query/peer-querier.js';
 import { HealthChecks } from '../server/registry/checks/health-checks.js';
 import { InstanceMirror } from '../server/registry/mirror.js';
-import { leftBehind, unrecoverable } from '../storage/lost-data.js';
+import { divergedError, unrecoverable } from '../storage/lost-data.js';
 import { lastRunOf, markOutdated } from '../storage/outdated.js';
-import { answerParent } from './answer-parent.js';
 import { type Api, assembleApi } from './api.js';
-import type { Start } from './open-member.js';
+import type { StartupState } from './open-member.js';
+import { serveParentReadiness } from './parent-readiness.js';
 import { ResetListener } from './reset-listener.js';
 import { auditDirectoryOf } from './settings/audit-directory.js';
-import type { Holding } from './settings/holding.js';
 import { boundAddress } from './settings/listening.js';
+import type { MemoryBudget } from './settings/memory-budget.js';
 import type { MemberSettings, Settings } from './settings/settings.js';
 
 /** How long a stopping leader waits for the leadership transfer. */
-const handOverLimitMs = 2_500;
+const transferTimeoutMs = 2_500;
 /** How often a member checks that its files still exist: open files can be written long after they were deleted. */
 const filesCheckMs = 5_000;
 /** Ticks per heartbeat interval. One tick is the resolution of all timers. */
@@ -58,9 +58,9 @@ export interface MemberContext {
   readonly self: MemberSettings;
   readonly log: Log;
   readonly tls: MemberTls | undefined;
-  readonly holding: Holding;
+  readonly memoryBudget: MemoryBudget;
   /** The opened data directory. */
-  readonly start: Start;
+  readonly start: StartupState;
   /** Stops the member with an error. */
   readonly fail: (error: unknown) => void;
   readonly onRemoved: () => void;
@@ -70,7 +70,10 @@ export interface MemberContext {
 /** Returns the components in the order in which they start. They stop in reverse. */
 export async function assemble(context: MemberContext): Promise<readonly Component[]> {
   const { settings, self, log, start, fail } = context;
-  const { connections, probes } = shareFiles(log, { heapBytes, perAddress: settings.limits.connectionsPerAddress });
+  const { connections, probes } = allocateFileDescriptors(log, {
+    heapBytes,
+    perAddress: settings.limits.connectionsPerAddress,
+  });
   const { replica, transport } = await openReplica(context, connections);
   const audit = new Audit(replica, log, { ...settings.audit, directory: auditDirectoryOf(settings, self) });
   const backups = await backupSchedule(context, replica);
@@ -110,7 +113,7 @@ export async function assemble(context: MemberContext): Promise<readonly Compone
     checks,
     settings.enabled.consul ? consulChecks : {},
     { start: () => backups?.start() },
-    { start: () => answerParent(replica) },
+    { start: () => serveParentReadiness(replica) },
   ];
 }
 
@@ -138,10 +141,10 @@ async function openReplica(
       .map(({ id, name, peerAddress }) => ({ id, name, address: peerAddress })),
     clusterId: identity.clusterId,
     incarnation: stored.incarnation,
-    standing: () => replica.standing,
+    peerStatus: () => replica.peerStatus,
     lastRun: lastRunOf(stored),
     onOutdated: (witness) => fail(markOutdated(self.dataDirectory, witness)),
-    onDuplicate: (sentence) => fail(new FatalError(sentence, ExitCode.SETTINGS)),
+    onDuplicate: (message) => fail(new FatalError(message, ExitCode.SETTINGS)),
     log,
     connections,
     tls: context.tls?.peers,
@@ -159,15 +162,15 @@ async function openReplica(
     electionTicks: Math.round(settings.raft.electionMs / tickMs),
     retentionMs: settings.retention.compactionMs,
     keepLogBytes: settings.retention.logBytes,
-    quotaBytes: context.holding.quotaBytes,
-    mostBytes: context.holding.mostBytes,
+    quotaBytes: context.memoryBudget.quotaBytes,
+    maxBytes: context.memoryBudget.maxBytes,
     comparesClocks: true,
     bounds: boundsFor(heapBytes),
     random: Math.random,
-    scheduler: { ...clock, defer: setImmediate, afterAnswers: process.nextTick },
+    scheduler: { ...clock, defer: setImmediate, afterResponses: process.nextTick },
     log,
-    onFatal: (error) => fail(error instanceof OtherHistory ? leftBehind(self.dataDirectory, error.message) : error),
-    onHopeless: (others) => fail(unrecoverable(self.dataDirectory, stored.loss, others)),
+    onFatal: (error) => fail(error instanceof DivergedLog ? divergedError(self.dataDirectory, error.message) : error),
+    onUnrecoverable: (others) => fail(unrecoverable(self.dataDirectory, stored.loss, others)),
     onRemoved: context.onRemoved,
   });
   return { replica, transport };
@@ -197,12 +200,12 @@ function apiSettings({ settings, self, log, tls, fail }: MemberContext) {
 /** Drives Raft's timers and the leader's periodic tasks. */
 function ticks(context: MemberContext, replica: MemberReplica, audit: Audit, { calls }: Api): Component {
   const { settings, self, log, start, fail } = context;
-  const askClocks = async () => (await new Inquirer(replica, 'wallClock').askAll(null)).answers;
+  const queryClocks = async () => (await new PeerQuerier(replica, 'wallClock').queryAll(null)).answers;
   const onMoved = (release: Release) => noteMove(release, log, audit);
   const tasks = [
-    new ReleaseGuard({ replica, census: censusOf(replica), clock, onMoved }),
-    new ProposalSchedule({ replica, audit, log, askClocks, alarms: replica.warnings }),
-    new HistoryRetention({ replica, audit, log, askClocks, retentionMs: settings.retention.deletedDocumentsMs }),
+    new CanaryAnalyzer({ replica, consumers: clusterConsumers(replica), clock, onMoved }),
+    new ProposalSchedule({ replica, audit, log, queryClocks, alarms: replica.warnings }),
+    new HistoryRetention({ replica, audit, log, queryClocks, retentionMs: settings.retention.deletedDocumentsMs }),
   ];
   const tickMs = tickMsOf(settings);
   const ticker = new Ticker(tickMs, heartbeatTicks, performance.now());
@@ -210,7 +213,7 @@ function ticks(context: MemberContext, replica: MemberReplica, audit: Audit, { c
     for (let due = ticker.due(performance.now(), replica.status().role === 'leader'); due > 0; due--) replica.tick();
     for (const task of tasks) if (task.isDue && !calls.stopping) void task.round();
     const latest = replica.machine.originState(start.identity.memberId)?.incarnation ?? 0;
-    if (latest > start.stored.incarnation) fail(superseded(self, latest));
+    if (latest > start.stored.incarnation) fail(supersededError(self, latest));
   });
 }
 
@@ -263,7 +266,7 @@ async function leave({ log, isRemoved }: MemberContext, replica: MemberReplica, 
   if (replica.status().role !== 'leader' || !hasSuccessor) return;
   try {
     // With slow disks the transfer may take longer than a stop should. The others then hold an election.
-    await Promise.race([replica.transferLeadership(undefined), pause(handOverLimitMs, undefined, { ref: false })]);
+    await Promise.race([replica.transferLeadership(undefined), pause(transferTimeoutMs, undefined, { ref: false })]);
   } catch (error) {
     log.info({ why: error instanceof Error ? error.message : String(error) }, 'leadership transfer failed');
   }
@@ -273,7 +276,7 @@ async function leave({ log, isRemoved }: MemberContext, replica: MemberReplica, 
  * The cluster accepts writes only from a member's latest incarnation. A new data directory derives its incarnation from
  * the wall clock, so a clock that is behind makes the member look outdated.
  */
-function superseded({ name }: MemberSettings, incarnation: number): FatalError {
-  const sentence = `the cluster has seen ${name} start at ${new Date(incarnation).toISOString()}, which is later than this start, so it rejects writes from this process: correct this host's clock and restart the member; if the clock is correct, restart it after that time, or use "quorate cluster replace"`;
-  return new FatalError(sentence, ExitCode.SETTINGS);
+function supersededError({ name }: MemberSettings, incarnation: number): FatalError {
+  const message = `the cluster has seen ${name} start at ${new Date(incarnation).toISOString()}, which is later than this start, so it rejects writes from this process: correct this host's clock and restart the member; if the clock is correct, restart it after that time, or use "quorate cluster replace"`;
+  return new FatalError(message, ExitCode.SETTINGS);
 }

@@ -7,8 +7,8 @@ import { GrpcServer } from '../net/grpc/server.js';
 import type { PortSecurity } from '../net/tls/port-security.js';
 import { type Calls, stoppingError } from '../server/call/calls.js';
 import { grpcMemory } from '../server/grpc/grpc-memory.js';
-import { HttpSide } from '../server/http/http-side.js';
-import { PageGuard } from '../server/http/page-guard.js';
+import { HttpServer } from '../server/http/http-server.js';
+import { OriginCheck } from '../server/http/origin-check.js';
 import { Listener } from '../server/listener.js';
 
 export interface ClientPortOptions {
@@ -45,7 +45,7 @@ const pollMs = 10;
  */
 export class ClientPort implements Component {
   readonly grpc: GrpcServer;
-  readonly http: HttpSide;
+  readonly http: HttpServer;
   readonly listener: Listener;
   private readonly calls: Calls;
   private readonly ports: ExtraPort[];
@@ -62,13 +62,13 @@ export class ClientPort implements Component {
       slowPeerMs,
       onBug: (thrown) => void calls.errorOf(thrown, 'a gRPC call'),
     });
-    this.http = new HttpSide(new PageGuard(address, hosts, () => this.listener.onLoopback), calls);
+    this.http = new HttpServer(new OriginCheck(address, hosts, () => this.listener.onLoopback), calls);
     this.listener = new Listener(address, connections, (accepted, slot) =>
-      security.take(accepted, (socket, protocol) => {
+      security.accept(accepted, (socket, protocol) => {
         if (protocol === 'http2')
           this.grpc.accept(
             socket,
-            (connection) => slot.ask(connection),
+            (connection) => slot.activate(connection),
             () => slot.rejection(),
           );
         else if (protocol === 'http1') this.http.accept(socket, slot);

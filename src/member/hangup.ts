@@ -11,23 +11,23 @@ import { isatty } from 'node:tty';
 export type Hangup = 'left' | 'kept' | 'sent';
 
 /** An exiting shell may send SIGHUP shortly before its terminal closes. */
-const patienceMs = 500;
+const terminalCloseDelayMs = 500;
 
 /**
  * Node.js resets the ignored SIGHUP that nohup sets up. The only remaining sign of nohup is that stdout and stderr are
  * not terminals. On Linux, nohup also redirects stdin.
  */
-const tied = (process.platform === 'linux' ? [0, 1, 2] : [1, 2]).some((fd) => isatty(fd));
+const attachedToTerminal = (process.platform === 'linux' ? [0, 1, 2] : [1, 2]).some((fd) => isatty(fd));
 const hadTerminal = hasTerminal();
 
 /** Classifies the SIGHUP that was just received. */
-export async function hangup(): Promise<Hangup> {
+export async function classifyHangup(): Promise<Hangup> {
   // Windows terminates the process soon after its console window closes, regardless of any handler.
   if (process.platform === 'win32') return 'left';
   if (!hadTerminal) return 'sent';
-  if (hasTerminal()) await pause(patienceMs);
+  if (hasTerminal()) await pause(terminalCloseDelayMs);
   if (hasTerminal()) return 'sent';
-  return tied ? 'left' : 'kept';
+  return attachedToTerminal ? 'left' : 'kept';
 }
 
 function hasTerminal(): boolean {

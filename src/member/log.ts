@@ -39,7 +39,7 @@ export function createLog({ level, format, name, fd = 1 }: LogOptions): ProcessL
       state = 'unread';
     } else if (error.code !== 'EPIPE' && state === 'open') throw error;
   });
-  const forPeople = format === 'pretty' || (format === 'auto' && fd === 1 && process.stdout.isTTY === true);
+  const isPretty = format === 'pretty' || (format === 'auto' && fd === 1 && process.stdout.isTTY === true);
   const logger = pino(
     {
       level,
@@ -50,7 +50,7 @@ export function createLog({ level, format, name, fd = 1 }: LogOptions): ProcessL
       hooks: { streamWrite: escapeTerminalControls },
       formatters: { level: (label) => ({ level: label }) },
     },
-    forPeople ? prettied(file, fd) : file,
+    isPretty ? prettyStream(file, fd) : file,
   );
   return {
     debug: (fields, message) => logger.debug(fields, message),
@@ -76,7 +76,7 @@ export function createLog({ level, format, name, fd = 1 }: LogOptions): ProcessL
   };
 }
 
-function prettied(file: { write(line: string): unknown }, fd: number): { write(line: string): void } {
+function prettyStream(file: { write(line: string): unknown }, fd: number): { write(line: string): void } {
   const format = prettyFormatter(fd === 1 && process.stdout.isTTY === true);
   return { write: (line) => void file.write(format(line)) };
 }

@@ -6,11 +6,11 @@ import { ExitCode, FatalError } from '../base/errors.js';
 import type { Log } from '../base/log.js';
 import { openMemberTls } from '../net/tls/member-tls.js';
 import type { Verified } from '../storage/leveldb-files/open-files.js';
-import { refuseOutdated } from '../storage/outdated.js';
+import { assertNotOutdated } from '../storage/outdated.js';
 import { assemble } from './assemble.js';
-import { type Joining, openJoining, openOwn } from './open-member.js';
+import { type Joining, openConfigured, openJoining } from './open-member.js';
 import { notifyReady } from './service-manager.js';
-import { holdingOf } from './settings/holding.js';
+import { holdingOf } from './settings/memory-budget.js';
 import type { MemberSettings, Settings } from './settings/settings.js';
 
 /** How long a graceful stop waits for in-flight requests. */
@@ -26,7 +26,7 @@ export class Member {
   private onRemoved: () => void = () => {};
   private isRemoved = false;
   /** True once the components are starting. From then on a signal triggers a graceful stop. */
-  hasBegun = false;
+  hasStarted = false;
 
   constructor(
     private readonly settings: Settings,
@@ -56,19 +56,19 @@ export class Member {
 
   async run(): Promise<ExitCode> {
     const { settings, self, log, fail, onRemoved } = this;
-    const holding = holdingOf(settings.quotaBytes, getHeapStatistics().heap_size_limit);
+    const memoryBudget = holdingOf(settings.quotaBytes, getHeapStatistics().heap_size_limit);
     const tls = settings.tls && openMemberTls(settings.tls, settings.clusterName, self.name, log);
-    refuseOutdated(self.dataDirectory);
+    assertNotOutdated(self.dataDirectory);
     const opening = { onFatal: fail, verified: this.files };
     const start = await (this.joining
       ? openJoining(this.joining, self, opening)
-      : openOwn(settings, self, opening, log));
+      : openConfigured(settings, self, opening, log));
     if (!start) return this.logRemoval();
     if (start.stored.loss) log.warn({}, `data directory ${self.dataDirectory}: ${start.stored.loss.what}`);
     const isRemoved = () => this.isRemoved;
-    const components = await assemble({ settings, self, log, tls, holding, start, fail, onRemoved, isRemoved });
+    const components = await assemble({ settings, self, log, tls, memoryBudget, start, fail, onRemoved, isRemoved });
 
-    this.hasBegun = true;
+    this.hasStarted = true;
     await startInOrder(components);
     log.info({ client: self.clientAddress, peer: self.peerAddress, pid: process.pid }, 'member is up');
     // Do not wait for a leader: after a power outage, systemd on the first host would time out waiting for the second.
@@ -78,9 +78,9 @@ export class Member {
     const signal = await Promise.race([this.stop, this.removal, this.failure]);
     if (signal === 'removed') this.logRemoval();
     else log.info({ signal }, 'stopping');
-    const late = setTimeout(() => fail(stuck(self)), stopLimitMs);
+    const stopTimer = setTimeout(() => fail(diskStuckError(self)), stopLimitMs);
     await Promise.race([stopInReverse(components, stopGraceMs), this.failure]);
-    clearTimeout(late);
+    clearTimeout(stopTimer);
     log.info({}, 'stopped');
     return ExitCode.OK;
   }
@@ -95,7 +95,7 @@ export class Member {
   }
 }
 
-function stuck({ dataDirectory }: MemberSettings): FatalError {
-  const sentence = `writes to data directory ${dataDirectory} are not completing: stopping without them; all acknowledged writes are stored on a quorum`;
-  return new FatalError(sentence, ExitCode.DISK);
+function diskStuckError({ dataDirectory }: MemberSettings): FatalError {
+  const message = `writes to data directory ${dataDirectory} are not completing: stopping without them; all acknowledged writes are stored on a quorum`;
+  return new FatalError(message, ExitCode.DISK);
 }

@@ -9,12 +9,12 @@ import { LevelStore } from '../storage/leveldb.js';
 import type { Verified } from '../storage/leveldb-files/open-files.js';
 import { openStore } from '../storage/member-store.js';
 import type { Identity, StoredState } from '../storage/store.js';
-import type { Newcomer } from './settings/join.js';
+import type { JoinOptions } from './settings/join.js';
 import type { MemberSettings, Settings } from './settings/settings.js';
 
 /** A member that joins a running cluster. */
 export interface Joining {
-  readonly newcomer: Newcomer;
+  readonly newcomer: JoinOptions;
   /** True if there is no cluster yet, and this member bootstraps one on its own. */
   readonly founds?: boolean;
   /**
@@ -22,11 +22,11 @@ export interface Joining {
    * @param known the member ID stored in the data directory
    * @throws FatalError
    */
-  ask(known: MemberId | undefined): Promise<Welcome | undefined>;
+  requestJoin(known: MemberId | undefined): Promise<JoinResult | undefined>;
 }
 
 /** The cluster's response to a join request. */
-export interface Welcome {
+export interface JoinResult {
   readonly clusterId: number;
   readonly memberId: number;
   readonly members: readonly {
@@ -38,7 +38,7 @@ export interface Welcome {
 }
 
 /** The state that a member needs in order to start. */
-export interface Start {
+export interface StartupState {
   readonly identity: Identity;
   /** True if `members` is the initial membership of a new cluster. */
   readonly bootstraps: boolean;
@@ -47,13 +47,18 @@ export interface Start {
   readonly stored: StoredState;
 }
 
-interface Opening {
+interface OpenOptions {
   readonly onFatal: (error: FatalError) => void;
   readonly verified: Promise<Verified>;
 }
 
 /** Opens a member that is listed in the settings file. */
-export async function openOwn(settings: Settings, self: MemberSettings, opening: Opening, log: Log): Promise<Start> {
+export async function openConfigured(
+  settings: Settings,
+  self: MemberSettings,
+  opening: OpenOptions,
+  log: Log,
+): Promise<StartupState> {
   const identity = { clusterId: settings.clusterId, memberId: self.id, memberName: self.name };
   const { store, stored } = await openStore(self.dataDirectory, identity, {
     ...opening,
@@ -76,12 +81,12 @@ export async function openOwn(settings: Settings, self: MemberSettings, opening:
 export async function openJoining(
   joining: Joining,
   self: MemberSettings,
-  opening: Opening,
-): Promise<Start | undefined> {
+  opening: OpenOptions,
+): Promise<StartupState | undefined> {
   const { name, dataDirectory } = self;
   const store = new LevelStore(dataDirectory, opening);
   let identity: Identity | undefined;
-  let welcome: Welcome | undefined;
+  let joinResult: JoinResult | undefined;
   const stored = await store.open(async (found) => {
     if (found && found.memberName !== name)
       throw new FatalError(
@@ -90,20 +95,20 @@ export async function openJoining(
       );
     identity = found;
     if (identity) return identity;
-    welcome = present(await joining.ask(undefined), 'a new member cannot have been removed');
-    const { clusterId, memberId } = welcome;
+    joinResult = present(await joining.requestJoin(undefined), 'a new member cannot have been removed');
+    const { clusterId, memberId } = joinResult;
     identity = { clusterId: clusterId as ClusterId, memberId: memberId as MemberId, memberName: name };
     return identity;
   });
   const known = present(identity, 'an open store has an identity');
   const knowsMembers = stored.machine?.membership.records !== undefined || stored.laterMemberships.length > 0;
-  if (!knowsMembers && !welcome) {
-    welcome = await joining.ask(known.memberId);
-    if (!welcome) {
+  if (!knowsMembers && !joinResult) {
+    joinResult = await joining.requestJoin(known.memberId);
+    if (!joinResult) {
       await store.close();
       return undefined;
     }
   }
-  const members = (welcome?.members ?? []).map((member) => ({ ...member, id: member.id as MemberId }));
+  const members = (joinResult?.members ?? []).map((member) => ({ ...member, id: member.id as MemberId }));
   return { identity: known, bootstraps: joining.founds === true && !knowsMembers, members, store, stored };
 }

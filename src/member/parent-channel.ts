@@ -1,9 +1,9 @@
 /**
  * The readiness query that `quorate up` sends to its members. It uses IPC because the client port may require a login.
  */
-export const readyQuestion = 'quorate: ready?';
+export const readyQuery = 'quorate: ready?';
 
-export interface ReadyAnswer {
+export interface ReadyResponse {
   readonly term: number;
   /** The leader's name. Present only if a linearizable read has just succeeded. */
   readonly leader?: string | undefined;

@@ -1,8 +1,8 @@
 import type { Connections } from '../net/connections/connections.js';
 import { serveProbes } from '../protocols/etcd/json/status-paths.js';
 import type { Calls } from '../server/call/calls.js';
-import { HttpSide } from '../server/http/http-side.js';
-import { PageGuard } from '../server/http/page-guard.js';
+import { HttpServer } from '../server/http/http-server.js';
+import { OriginCheck } from '../server/http/origin-check.js';
 import { Listener } from '../server/listener.js';
 
 export interface ProbePortOptions {
@@ -12,7 +12,7 @@ export interface ProbePortOptions {
   readonly hosts: readonly string[];
   readonly connections: Connections;
   /** Adds `/metrics`. */
-  readonly serveMetrics: (side: HttpSide) => void;
+  readonly serveMetrics: (side: HttpServer) => void;
 }
 
 /**
@@ -20,11 +20,11 @@ export interface ProbePortOptions {
  * and `/metrics`.
  */
 export class ProbePort {
-  private readonly side: HttpSide;
+  private readonly side: HttpServer;
   private readonly listener: Listener;
 
   constructor({ address, hosts, connections, serveMetrics }: ProbePortOptions, calls: Calls, isServing: () => boolean) {
-    this.side = new HttpSide(new PageGuard(address, hosts, () => this.listener.onLoopback), calls);
+    this.side = new HttpServer(new OriginCheck(address, hosts, () => this.listener.onLoopback), calls);
     serveProbes(this.side, calls, isServing);
     serveMetrics(this.side);
     this.listener = new Listener(address, connections, (socket, slot) => this.side.accept(socket, slot));

@@ -14,16 +14,16 @@ import { checkAuthName } from '../core/model/validate.js';
 import type { OutcomeCallback } from '../replica/types.js';
 import { newSigningKey } from '../server/auth/sessions.js';
 import type { Calls } from '../server/call/calls.js';
-import { readMessage, resetFolder, withSocketPath } from './reset-socket.js';
+import { readMessage, resetDirectory, withSocketPath } from './reset-socket.js';
 
 const quorumMs = 10_000;
 const idleMs = 60_000;
-const mostConnections = 4;
+const maxConnections = 4;
 
 /** Listens while authentication is enabled. */
 export class ResetListener {
   private server: Server | undefined;
-  private isWanted: boolean | undefined;
+  private shouldListen: boolean | undefined;
   private changes = Promise.resolve();
 
   /** @param dataDirectory must be locked by this process, so that any existing socket in it is known to be stale */
@@ -35,23 +35,23 @@ export class ResetListener {
 
   /** Never rejects, because the member can run without the socket. */
   start(): Promise<void> {
-    this.calls.replica.rightsListeners.add(this.follow);
-    this.follow();
+    this.calls.replica.permissionListeners.add(this.onAuthChange);
+    this.onAuthChange();
     return this.changes;
   }
 
   stop(): Promise<void> {
-    this.calls.replica.rightsListeners.delete(this.follow);
-    this.want(false);
+    this.calls.replica.permissionListeners.delete(this.onAuthChange);
+    this.setListening(false);
     return this.changes;
   }
 
-  private readonly follow = (): void => this.want(this.calls.replica.machine.auth.enabled);
+  private readonly onAuthChange = (): void => this.setListening(this.calls.replica.machine.auth.enabled);
 
-  private want(isWanted: boolean): void {
-    if (isWanted === this.isWanted) return;
-    this.isWanted = isWanted;
-    this.changes = this.changes.then(() => (isWanted ? this.open() : this.close())).catch(this.onError);
+  private setListening(shouldListen: boolean): void {
+    if (shouldListen === this.shouldListen) return;
+    this.shouldListen = shouldListen;
+    this.changes = this.changes.then(() => (shouldListen ? this.open() : this.close())).catch(this.onError);
   }
 
   private readonly onError = ({ message }: Error): void => {
@@ -61,9 +61,9 @@ export class ResetListener {
   private async open(): Promise<void> {
     if (process.platform === 'win32') throw new Error('Node.js does not support Unix sockets on Windows');
     await this.close();
-    await mkdir(resetFolder(this.dataDirectory), { mode: 0o700 });
+    await mkdir(resetDirectory(this.dataDirectory), { mode: 0o700 });
     const server = createServer({ allowHalfOpen: true }, (socket) => void this.serve(socket));
-    server.maxConnections = mostConnections;
+    server.maxConnections = maxConnections;
     this.server = server;
     await withSocketPath(this.dataDirectory, (socket) => once(server.listen(socket), 'listening'));
     server.on('error', this.onError);
@@ -72,7 +72,7 @@ export class ResetListener {
   private async close(): Promise<void> {
     this.server?.close();
     this.server = undefined;
-    await rm(resetFolder(this.dataDirectory), { recursive: true, force: true });
+    await rm(resetDirectory(this.dataDirectory), { recursive: true, force: true });
   }
 
   private async serve(socket: Socket): Promise<void> {
@@ -94,8 +94,8 @@ export class ResetListener {
     const admin = { user, passwordHash: await authenticator.hasher.hash(password) };
     const deadline = performance.now() + quorumMs;
     // Without a read barrier, a lagging member could re-enable authentication that was just disabled.
-    const unread = await new Promise<QuorateError | undefined>((resolve) => replica.readBarrier(deadline, resolve));
-    if (unread) throw unread;
+    const readError = await new Promise<QuorateError | undefined>((resolve) => replica.readBarrier(deadline, resolve));
+    if (readError) throw readError;
     if (!replica.machine.auth.enabled)
       throw new QuorateError('USERS_OFF', 'authentication is disabled, so there is nothing to reset');
     this.log.warn(
@@ -104,11 +104,11 @@ export class ResetListener {
     );
     const change = { action: 'enable', signingKey: newSigningKey(), admin } as const;
     const [error, outcome] = await new Promise<Parameters<OutcomeCallback>>((resolve) =>
-      replica.submit({ kind: 'changeAuth', change }, '', deadline, (...told) => resolve(told), undefined, MEMBER),
+      replica.submit({ kind: 'changeAuth', change }, '', deadline, (...result) => resolve(result), undefined, MEMBER),
     );
-    const refusal = outcome?.result.kind === 'error' ? asError(outcome.result) : undefined;
-    const what = { action: 'auth reset', name: user };
-    audit.note({ via: 'local' }, what, error ? 'unknown' : (refusal?.reason ?? 'ok'), outcome?.revision);
-    if (error ?? refusal) throw error ?? refusal;
+    const rejection = outcome?.result.kind === 'error' ? asError(outcome.result) : undefined;
+    const event = { action: 'auth reset', name: user };
+    audit.note({ via: 'local' }, event, error ? 'unknown' : (rejection?.reason ?? 'ok'), outcome?.revision);
+    if (error ?? rejection) throw error ?? rejection;
   }
 }

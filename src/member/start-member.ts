@@ -3,14 +3,14 @@
 import { ExitCode, FatalError } from '../base/errors.js';
 import type { Log } from '../base/log.js';
 import { VerifiedFiles } from '../storage/leveldb-files/open-files.js';
-import { firstEndSignal } from './end-signals.js';
 import { createLog, type ProcessLog } from './log.js';
 import type { Member } from './member.js';
 import type { Joining } from './open-member.js';
 import { withoutDisabledProtocols } from './settings/disabled-protocols.js';
 import { joinSettings } from './settings/join.js';
-import { listeningOn } from './settings/listening.js';
+import { withListenHost } from './settings/listening.js';
 import { loadSettings, type Settings } from './settings/settings.js';
+import { onFirstTerminationSignal } from './termination-signals.js';
 
 /** The member to start: one listed in a settings file, or one that joins a cluster. */
 export type MemberStart =
@@ -35,12 +35,12 @@ export type RunOptions = MemberStart & {
 export async function runMember(options: RunOptions): Promise<ExitCode> {
   let log: ProcessLog | undefined;
   let member: Member | undefined;
-  const stop = new Promise<string>((resolve) => firstEndSignal(resolve, ignore));
+  const stop = new Promise<string>((resolve) => onFirstTerminationSignal(resolve, ignore));
   try {
     const joining = 'newcomer' in options ? options : undefined;
     const found = 'newcomer' in options ? joinSettings(options.newcomer) : loadSettings(options.settingsPath);
     const settings = {
-      ...withoutDisabledProtocols(listeningOn(options.listenHost, found)),
+      ...withoutDisabledProtocols(withListenHost(options.listenHost, found)),
       quotaBytes: options.quotaBytes ?? found.quotaBytes,
     };
     const wanted = 'newcomer' in options ? options.newcomer.name : options.name;
@@ -58,7 +58,7 @@ export async function runMember(options: RunOptions): Promise<ExitCode> {
       return member.run();
     });
     const early = stop.then((signal) => {
-      if (member?.hasBegun) return run;
+      if (member?.hasStarted) return run;
       opened.info({ signal }, 'stopped during startup');
       return ExitCode.OK;
     });

@@ -4,8 +4,8 @@ import { ExitCode, FatalError } from '../base/errors.js';
 import type { Boundary, Faults } from '../base/faults.js';
 import type { Index, MemberId, Revision } from '../base/ids.js';
 import { KNOWN_LEVEL } from '../base/levels.js';
-import type { Machine } from '../core/machine/machine.js';
-import type { MachineMeta } from '../core/machine/types.js';
+import type { StateMachine } from '../core/machine/state-machine.js';
+import type { StateMachineMeta } from '../core/machine/types.js';
 import type { ZnodeEvent } from '../core/model/znode.js';
 import type { Entry, HardState, SnapshotMeta } from '../core/raft/types.js';
 import { replicaBounds } from './bounds.js';
@@ -17,11 +17,11 @@ import type { ReplicaOptions } from './options.js';
 import type { Persister } from './persister.js';
 import { Installer } from './snapshots/installer.js';
 import type { Trimmer } from './snapshots/trimmer.js';
-import { tooOld } from './transport/handshake.js';
+import { tooOldMessage } from './transport/handshake.js';
 import type { IncomingSnapshot } from './transport/transport.js';
 import type { ZnodeListener } from './types.js';
 import type { Hub } from './watch/hub.js';
-import type { Proposals } from './writes/proposals.js';
+import type { PendingWrites } from './writes/pending-writes.js';
 
 /** Applying yields to the event loop after this long, so that heartbeats and requests are not starved. */
 const applySliceMs = 5;
@@ -30,7 +30,7 @@ const applySliceMs = 5;
 export interface ApplierParts {
   readonly persister: Persister;
   readonly peers: Peers;
-  readonly proposals: Proposals;
+  readonly proposals: PendingWrites;
   readonly trimmer: Trimmer;
   readonly stages: Stages;
   readonly faults: Faults;
@@ -38,13 +38,13 @@ export interface ApplierParts {
 
 export class Applier {
   /** Replaced when a Raft snapshot is installed. */
-  machine: Machine;
+  machine: StateMachine;
   readonly hub: Hub;
-  readonly rightsListeners = new Set<() => void>();
+  readonly permissionListeners = new Set<() => void>();
   readonly znodeListeners = new Set<ZnodeListener>();
   /** Metadata of the persisted state machine. Undefined if nothing has been persisted yet. */
-  private meta: MachineMeta | undefined;
-  private waiting: Entry[] = [];
+  private meta: StateMachineMeta | undefined;
+  private committed: Entry[] = [];
   private replacing = false;
   /** Sorted by index. */
   private readonly awaitingStore: { readonly index: Index; readonly resolve: () => void }[] = [];
@@ -53,13 +53,13 @@ export class Applier {
 
   constructor(
     private readonly options: ReplicaOptions,
-    machine: Machine,
+    machine: StateMachine,
     private readonly parts: ApplierParts,
   ) {
     const { store, stored, bounds = replicaBounds, boundsAt, log } = options;
     this.machine = machine;
     this.meta = stored.machine;
-    this.installer = new Installer(store, bounds.valueCacheBytes, log, boundsAt, options.mostBytes);
+    this.installer = new Installer(store, bounds.valueCacheBytes, log, boundsAt, options.maxBytes);
     this.watches = parts.faults.boundary('watches');
     this.hub = createHub(
       options,
@@ -80,7 +80,7 @@ export class Applier {
   }
 
   add(committed: readonly Entry[]): void {
-    for (const entry of committed) this.waiting.push(entry);
+    for (const entry of committed) this.committed.push(entry);
   }
 
   /**
@@ -89,15 +89,15 @@ export class Applier {
    * @returns whether anything was applied
    */
   run(turnStart: number): boolean {
-    if (this.replacing || this.waiting.length === 0) return false;
+    if (this.replacing || this.committed.length === 0) return false;
     const { scheduler } = this.options;
     let applied = 0;
-    for (const entry of this.waiting) {
+    for (const entry of this.committed) {
       this.apply(entry, turnStart);
       applied++;
       if (scheduler.now() - turnStart > applySliceMs) break;
     }
-    this.waiting = this.waiting.slice(applied);
+    this.committed = this.committed.slice(applied);
     return true;
   }
 
@@ -105,48 +105,48 @@ export class Applier {
     const { persister, peers, proposals, trimmer, stages } = this.parts;
     const { scheduler } = this.options;
     const machine = this.machine;
-    const begunAt = scheduler.now();
+    const startedAt = scheduler.now();
     const compacted = machine.compactedRevision;
-    const rights = machine.auth.revision;
+    const authRevision = machine.auth.revision;
     peers.onEntry(entry);
     const batch = decodeBatch(entry);
-    if (batch.level !== undefined) this.mustKnow(batch.level);
+    if (batch.level !== undefined) this.assertSupported(batch.level);
     const applied = machine.apply(batch, this.isOwn);
     persister.addApplied(applied.writes, applied.meta, peers.applied, now);
     trimmer.onApplied(entry, peers.applied);
-    if (entry.kind === 'membership') peers.spread();
-    if (machine.auth.revision !== rights) this.onRightsChanged();
+    if (entry.kind === 'membership') peers.propagate();
+    if (machine.auth.revision !== authRevision) this.onPermissionsChanged();
     if (applied.changes.length > 0) this.hub.publish(applied.changes, machine.revision);
     if (machine.compactedRevision !== compacted) this.hub.compacted(machine.compactedRevision);
     for (const listener of this.znodeListeners) this.publishZnodeEvents(listener, applied.znodeEvents);
     const appliedAt = scheduler.now();
     for (const { sequence, outcome } of applied.outcomes) proposals.settle(sequence, outcome);
-    stages.onApplied(begunAt, appliedAt, applied.outcomes.length > 0);
+    stages.onApplied(startedAt, appliedAt, applied.outcomes.length > 0);
   }
 
   private publishZnodeEvents(listener: ZnodeListener, events: readonly ZnodeEvent[]): void {
-    if (!this.watches.guard('znode events', () => listener.onEvents(events))) this.dropZnodeEvents(listener);
+    if (!this.watches.attempt('znode events', () => listener.onEvents(events))) this.dropZnodeEvents(listener);
   }
 
   private dropZnodeEvents(listener: ZnodeListener): void {
-    this.watches.guard('znode events', () => listener.onEventsLost());
+    this.watches.attempt('znode events', () => listener.onEventsLost());
   }
 
-  private onRightsChanged(): void {
-    for (const listener of this.rightsListeners) listener();
+  private onPermissionsChanged(): void {
+    for (const listener of this.permissionListeners) listener();
   }
 
   /** A last line of defense: a member should never receive a feature level that it does not support. */
-  private mustKnow(level: number): void {
+  private assertSupported(level: number): void {
     const { knownLevel = KNOWN_LEVEL, identity } = this.options;
-    if (level > knownLevel) throw new FatalError(tooOld(identity.memberName, knownLevel, level), ExitCode.DATA);
+    if (level > knownLevel) throw new FatalError(tooOldMessage(identity.memberName, knownLevel, level), ExitCode.DATA);
   }
 
   private readonly isOwn = (member: MemberId, incarnation: number): boolean =>
     member === this.options.identity.memberId && incarnation === this.options.incarnation;
 
   /** Called when the state machine has been persisted up to `meta`. */
-  onPersisted(meta: MachineMeta): void {
+  onPersisted(meta: StateMachineMeta): void {
     this.meta = meta;
     this.machine.persisted(meta.appliedIndex);
     this.release(meta.appliedIndex);
@@ -178,7 +178,7 @@ export class Applier {
   async install(meta: SnapshotMeta, hardState: HardState, onInstalled: () => void): Promise<void> {
     const { persister, peers, trimmer } = this.parts;
     this.replacing = true;
-    this.waiting = [];
+    this.committed = [];
     persister.dropForInstall();
     this.hub.replacing();
     const { stored, machine, done } = await this.installer.install(meta, hardState, persister.idle(), this.machine);
@@ -190,14 +190,14 @@ export class Applier {
     this.replacing = false;
     this.release(machine.appliedIndex);
     this.settleOwn(machine);
-    this.onRightsChanged();
+    this.onPermissionsChanged();
     this.hub.reset(machine.revision, machine.compactedRevision);
     onInstalled();
     return done();
   }
 
   /** Settles this member's pending writes that the Raft snapshot already includes. Their outcomes are unknown. */
-  private settleOwn(machine: Machine): void {
+  private settleOwn(machine: StateMachine): void {
     const { identity, incarnation } = this.options;
     const origin = machine.originState(identity.memberId);
     if (origin?.incarnation === incarnation) this.parts.proposals.settleUnknown(origin.lastSequence);

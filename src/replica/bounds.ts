@@ -3,14 +3,14 @@
  * rare paths.
  */
 import { limits } from '../base/limits.js';
-import type { ProposalBounds } from './writes/proposals.js';
+import type { PendingWriteBounds } from './writes/pending-writes.js';
 
-export interface ReplicaBounds extends ProposalBounds {
+export interface ReplicaBounds extends PendingWriteBounds {
   readonly appendBytes: number;
   readonly inflightAppends: number;
   readonly inflightBytes: number;
   readonly logTailBytes: number;
-  readonly wholeLogBytes: number;
+  readonly untruncatedLogBytes: number;
   readonly recentChangesBytes: number;
   readonly valueCacheBytes: number;
   readonly compareBytes: number;
@@ -29,11 +29,11 @@ export const replicaBounds: ReplicaBounds = { ...limits, trimEntries: 256, trimB
 
 /** Shrinks the caches to fit a small heap. */
 export function boundsFor(heapBytes: number): ReplicaBounds {
-  const most = Math.floor(heapBytes / 16);
+  const max = Math.floor(heapBytes / 16);
   return {
     ...replicaBounds,
-    valueCacheBytes: Math.min(replicaBounds.valueCacheBytes, most),
-    recentChangesBytes: Math.min(replicaBounds.recentChangesBytes, most),
-    logTailBytes: Math.max(2 * replicaBounds.inflightBytes, Math.min(replicaBounds.logTailBytes, most)),
+    valueCacheBytes: Math.min(replicaBounds.valueCacheBytes, max),
+    recentChangesBytes: Math.min(replicaBounds.recentChangesBytes, max),
+    logTailBytes: Math.max(2 * replicaBounds.inflightBytes, Math.min(replicaBounds.logTailBytes, max)),
   };
 }

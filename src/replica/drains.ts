@@ -7,11 +7,11 @@ import type { MemberId, Revision } from '../base/ids.js';
 import { limits } from '../base/limits.js';
 import { SubscribersQuery as Query, SubscribersState as State } from '../wire/proto/gen/internal.js';
 import type { SubscribersMessage, Transport } from './transport/transport.js';
-import type { SubscribersKnown, Waiting } from './types.js';
+import type { SubscriberProgress, Waiting } from './types.js';
 import type { Subscribers, SubscribersQuery, SubscribersState } from './watch/subscribers.js';
 
 /** A query is resent if its response takes longer than this. */
-const patienceMs = 250;
+const responseTimeoutMs = 250;
 
 /** The part of the member that drains use. */
 export interface DrainsHost {
@@ -21,15 +21,15 @@ export interface DrainsHost {
 }
 
 /** The most recent disconnect from a member, which may have reconnected since. */
-interface Loss {
+interface Disconnect {
   readonly since: number;
   /** The connection was refused, so the member's process is not running. */
   readonly refused: boolean;
 }
 
-type Done = (error: QuorateError | undefined, known: SubscribersKnown | undefined) => void;
+type Done = (error: QuorateError | undefined, known: SubscriberProgress | undefined) => void;
 
-interface Answer {
+interface PeerResponse {
   readonly state: SubscribersState;
   readonly at: number;
 }
@@ -40,18 +40,18 @@ interface Pending {
   readonly deadline: number;
   readonly done: Done;
   /** The latest response from each peer, and when each peer was last queried. */
-  readonly answers: Map<MemberId, Answer>;
-  readonly askedAt: Map<MemberId, number>;
+  readonly answers: Map<MemberId, PeerResponse>;
+  readonly queriedAt: Map<MemberId, number>;
 }
 
 export class Drains {
   private readonly pending = new Map<number, Pending>();
-  private newest = 0;
-  private readonly losses = new Map<MemberId, Loss>();
+  private lastToken = 0;
+  private readonly disconnects = new Map<MemberId, Disconnect>();
   /** The member list at the last check, and the removed members with the time until which each still counts. */
   private listed: DrainsHost['members'];
   private readonly former = new Map<MemberId, number>();
-  private readonly began: number;
+  private readonly startedAt: number;
 
   /**
    * @param now a monotonic clock in milliseconds
@@ -61,19 +61,19 @@ export class Drains {
     private readonly host: DrainsHost,
     private readonly transport: Pick<Transport, 'isConnected' | 'send'>,
     private readonly now: () => number,
-    livedBefore: boolean,
+    restarted: boolean,
   ) {
-    this.began = now();
+    this.startedAt = now();
     this.listed = host.members;
-    if (livedBefore) this.losses.set(host.memberId, { since: this.began, refused: true });
+    if (restarted) this.disconnects.set(host.memberId, { since: this.startedAt, refused: true });
   }
 
   /** @param deadline when `done` is called with a partial result, on the `now` clock */
   add(query: Omit<SubscribersQuery, 'sought'>, deadline: number, done: Done): Waiting {
-    const token = ++this.newest;
-    const pending: Pending = { token, query, deadline, done, answers: new Map(), askedAt: new Map() };
+    const token = ++this.lastToken;
+    const pending: Pending = { token, query, deadline, done, answers: new Map(), queriedAt: new Map() };
     this.pending.set(token, pending);
-    this.look(pending);
+    this.poll(pending);
     return { cancel: () => void this.pending.delete(token) };
   }
 
@@ -91,24 +91,24 @@ export class Drains {
   }
 
   onConnected(peer: MemberId): void {
-    const loss = this.losses.get(peer);
-    if (loss) this.losses.set(peer, { ...loss, refused: false });
+    const loss = this.disconnects.get(peer);
+    if (loss) this.disconnects.set(peer, { ...loss, refused: false });
   }
 
   onDisconnected(peer: MemberId, refused: boolean): void {
     const now = this.now();
-    this.losses.set(peer, { since: now, refused });
+    this.disconnects.set(peer, { since: now, refused });
     if (refused && this.former.has(peer)) this.former.set(peer, now + limits.subscriberReturnMs);
     // The peer's responses are now stale, because its clients will reconnect to other members.
-    for (const { answers, askedAt } of this.pending.values()) {
+    for (const { answers, queriedAt } of this.pending.values()) {
       answers.delete(peer);
-      askedAt.delete(peer);
+      queriedAt.delete(peer);
     }
   }
 
   tick(): void {
     this.noteMembers();
-    for (const pending of this.pending.values()) this.look(pending);
+    for (const pending of this.pending.values()) this.poll(pending);
   }
 
   failAll(error: QuorateError): void {
@@ -119,14 +119,14 @@ export class Drains {
   }
 
   /** Queries the peers whose next poll is due. */
-  private look(pending: Pending): void {
+  private poll(pending: Pending): void {
     const now = this.now();
     const sought = vanishedIn(this.states(pending));
     for (const peer of this.peers) {
-      const askedAt = pending.askedAt.get(peer);
-      const pause = askedAt !== undefined && !pending.answers.has(peer) ? patienceMs : limits.drainPollMs;
-      if (askedAt !== undefined && now - askedAt < pause) continue;
-      pending.askedAt.set(peer, now);
+      const queriedAt = pending.queriedAt.get(peer);
+      const pause = queriedAt !== undefined && !pending.answers.has(peer) ? responseTimeoutMs : limits.drainPollMs;
+      if (queriedAt !== undefined && now - queriedAt < pause) continue;
+      pending.queriedAt.set(peer, now);
       this.send(peer, pending.token, false, Query.encode({ ...pending.query, sought }));
     }
     this.settle(pending);
@@ -142,7 +142,10 @@ export class Drains {
     const now = this.now();
     for (const { id } of this.listed) {
       if (members.some((member) => member.id === id)) continue;
-      this.former.set(id, now + (this.losses.get(id)?.refused ? limits.subscriberReturnMs : limits.memberAwayMs));
+      this.former.set(
+        id,
+        now + (this.disconnects.get(id)?.refused ? limits.subscriberReturnMs : limits.memberUnreachableMs),
+      );
     }
     for (const { id } of members) this.former.delete(id);
     this.listed = members;
@@ -161,7 +164,7 @@ export class Drains {
     pending.done(undefined, known);
   }
 
-  private known(pending: Pending, members: readonly MemberId[], now: number): SubscribersKnown {
+  private known(pending: Pending, members: readonly MemberId[], now: number): SubscriberProgress {
     const states = this.states(pending);
     const found = new Set(states.flatMap((state) => state.found));
     const vanished = vanishedIn(states).filter((name) => !found.has(name));
@@ -171,8 +174,8 @@ export class Drains {
       subscribers += state.subscribers + state.unnamed;
       acknowledged += state.acknowledged;
     }
-    const missing = [...states.flatMap((state) => state.missing), ...vanished].slice(0, limits.subscribersNamed);
-    const silent = members.filter((id) => !this.hasAnswered(id, pending, now) || this.isLost(id, now));
+    const missing = [...states.flatMap((state) => state.missing), ...vanished].slice(0, limits.drainSubscribersListed);
+    const silent = members.filter((id) => !this.hasResponded(id, pending, now) || this.isLost(id, now));
     return { subscribers, acknowledged, missing, silent };
   }
 
@@ -185,10 +188,10 @@ export class Drains {
   /** A member that has long been unreachable is not waited for, because its clients have moved to other members. */
   private isAwaited(id: MemberId, pending: Pending, now: number): boolean {
     if (this.isLost(id, now)) return true;
-    if (this.hasAnswered(id, pending, now)) return false;
+    if (this.hasResponded(id, pending, now)) return false;
     if (this.transport.isConnected(id)) return true;
-    const { since, refused } = this.losses.get(id) ?? { since: this.began, refused: false };
-    return !refused && now - since < limits.memberAwayMs;
+    const { since, refused } = this.disconnects.get(id) ?? { since: this.startedAt, refused: false };
+    return !refused && now - since < limits.memberUnreachableMs;
   }
 
   /**
@@ -197,15 +200,15 @@ export class Drains {
    */
   private isLost(id: MemberId, now: number): boolean {
     if (this.former.has(id)) return true;
-    const loss = this.losses.get(id);
+    const loss = this.disconnects.get(id);
     return loss !== undefined && now - loss.since < limits.subscriberReturnMs;
   }
 
   /** Only a recent response counts, because a subscriber may have moved between members since an older one. */
-  private hasAnswered(id: MemberId, { answers }: Pending, now: number): boolean {
+  private hasResponded(id: MemberId, { answers }: Pending, now: number): boolean {
     if (id === this.host.memberId) return true;
     const answer = answers.get(id);
-    return answer !== undefined && now - answer.at < limits.drainAnswerMs;
+    return answer !== undefined && now - answer.at < limits.drainResponseMs;
   }
 
   /** Returns the current members, plus removed members whose clients may not have reconnected elsewhere yet. */

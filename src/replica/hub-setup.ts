@@ -1,7 +1,7 @@
 /** Creates a replica's watch hub and connects it to the state machine and the store. */
 import type { Boundary } from '../base/faults.js';
 import type { Revision } from '../base/ids.js';
-import type { Machine } from '../core/machine/machine.js';
+import type { StateMachine } from '../core/machine/state-machine.js';
 import { replicaBounds } from './bounds.js';
 import type { ReplicaOptions } from './options.js';
 import { StoredHistory } from './watch/history.js';
@@ -10,7 +10,7 @@ import { Hub } from './watch/hub.js';
 /** @param machine returns the current state machine, which installing a Raft snapshot replaces */
 export function createHub(
   { store, bounds = replicaBounds, scheduler, log }: ReplicaOptions,
-  machine: () => Machine,
+  machine: () => StateMachine,
   persistedRevision: () => Revision,
   boundary: Boundary,
 ): Hub {

@@ -30,7 +30,7 @@ export class Loop {
   private readonly runTurn = (): void => {
     this.scheduled = false;
     this.attempt(this.turn);
-    this.scheduler.afterAnswers(this.runPersist);
+    this.scheduler.afterResponses(this.runPersist);
   };
 
   private readonly runPersist = (): void => this.attempt(this.persist);

@@ -16,7 +16,7 @@ export interface Scheduler {
   /** Runs the callback after pending I/O events have been handled (setImmediate). */
   defer(callback: () => void): void;
   /** Runs the callback after the responses so far have been written to their sockets (process.nextTick). */
-  afterAnswers(callback: () => void): void;
+  afterResponses(callback: () => void): void;
   /** Runs the callback after a delay, and returns a function that cancels it. Defaults to the runtime's timers. */
   readonly after?: (milliseconds: number, callback: () => void) => () => void;
 }
@@ -42,7 +42,7 @@ export interface ReplicaOptions {
   /** This member's memory quota, in estimated bytes (core/machine/footprint.ts). Undefined means unlimited. */
   readonly quotaBytes?: number | undefined;
   /** The maximum data size that this member's heap can hold. */
-  readonly mostBytes?: number | undefined;
+  readonly maxBytes?: number | undefined;
   /** Enables the clock skew alarm (wall-clocks.ts). */
   readonly comparesClocks?: boolean;
   readonly random: Random;
@@ -58,7 +58,7 @@ export interface ReplicaOptions {
    * Called when this member has lost data and no intact majority remains to recover from; `others` have also lost data.
    * It is called repeatedly until the member stops.
    */
-  readonly onHopeless?: (others: readonly string[]) => void;
+  readonly onUnrecoverable?: (others: readonly string[]) => void;
   /** Called, possibly more than once, when this member has been removed from the cluster and should stop. */
   readonly onRemoved?: () => void;
 }

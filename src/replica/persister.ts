@@ -3,18 +3,18 @@
  * sync. State machine writes can be replayed from the log, so they are deferred and do not delay log entries.
  */
 import type { Index } from '../base/ids.js';
-import type { MachineMeta, Write } from '../core/machine/types.js';
+import type { StateMachineMeta, Write } from '../core/machine/types.js';
 import type { Entry, HardState, Membership, RaftMessage, Ready } from '../core/raft/types.js';
 import type { AppliedWrites, Store } from '../storage/store.js';
 
 /** Deferred state machine writes join a log batch once there are this many, or the oldest has waited this long. */
-const companyWrites = 64;
-const companyMs = 25;
+const piggybackWrites = 64;
+const piggybackMs = 25;
 /** Without a log batch, deferred writes are flushed on their own at these thresholds. */
-const aloneWrites = 2_000;
-const aloneMs = 50;
+const standaloneWrites = 2_000;
+const standaloneMs = 50;
 
-interface Gathered {
+interface PendingBatch {
   entries: Entry[];
   hardState: HardState | undefined;
   syncHardState: boolean;
@@ -30,14 +30,14 @@ export interface PersisterEvents {
   /** Called when all Ready batches up to `token` are on disk. */
   onPersisted(token: number | undefined, messages: readonly RaftMessage[]): void;
   /** Called when the state machine's writes up to this index are readable from the store. */
-  onAppliedPersisted(meta: MachineMeta): void;
+  onAppliedPersisted(meta: StateMachineMeta): void;
   /** Called when a disk write completes, with its start time. */
   onSynced?(startedAt: number): void;
 }
 
 export class Persister {
-  private next = gather();
-  private writing: Gathered | undefined;
+  private next = emptyBatch();
+  private writing: PendingBatch | undefined;
   private startedAt = 0;
   private whenIdle: (() => void)[] = [];
   /** If set, a batch ends at this applied index, so that the store can be read exactly as of that index. */
@@ -88,7 +88,7 @@ export class Persister {
     for (const message of ready.messagesAfterPersist) next.messages.push(message);
   }
 
-  addApplied(writes: readonly Write[], meta: MachineMeta, membership: Membership, now: number): void {
+  addApplied(writes: readonly Write[], meta: StateMachineMeta, membership: Membership, now: number): void {
     const next = this.next;
     if (next.applied.length === 0) next.appliedSince = now;
     next.applied.push({ writes, meta, membership });
@@ -101,14 +101,14 @@ export class Persister {
     const batch = this.next;
     const urgent = batch.entries.length > 0 || batch.syncHardState;
     const waited = now - batch.appliedSince;
-    const mostWrites = urgent ? companyWrites : aloneWrites;
-    const mostMs = urgent ? companyMs : aloneMs;
-    const lazy = batch.applied.length > 0 && (force || batch.appliedWrites >= mostWrites || waited >= mostMs);
+    const maxWrites = urgent ? piggybackWrites : standaloneWrites;
+    const maxMs = urgent ? piggybackMs : standaloneMs;
+    const lazy = batch.applied.length > 0 && (force || batch.appliedWrites >= maxWrites || waited >= maxMs);
     if (!urgent && !lazy) {
       if (batch.token !== undefined || batch.messages.length > 0) this.finishWithoutWrite(batch);
       return;
     }
-    this.next = gather();
+    this.next = emptyBatch();
     if (!lazy) this.keepApplied(batch);
     else if (this.endAt !== undefined) this.keepAfter(this.endAt, batch);
     this.writing = batch;
@@ -120,7 +120,7 @@ export class Persister {
    * Defers the state machine writes to a later batch. The commit index moves with them, so that on disk it never lags
    * behind the applied index.
    */
-  private keepApplied(batch: Gathered): void {
+  private keepApplied(batch: PendingBatch): void {
     const { next } = this;
     next.applied = batch.applied;
     next.appliedWrites = batch.appliedWrites;
@@ -132,7 +132,7 @@ export class Persister {
   }
 
   /** Defers the writes applied after `endAt` to the next batch. */
-  private keepAfter(endAt: Index, batch: Gathered): void {
+  private keepAfter(endAt: Index, batch: PendingBatch): void {
     const end = batch.applied.findIndex(({ meta }) => meta.appliedIndex > endAt);
     if (end <= 0) return;
     const { next } = this;
@@ -142,14 +142,14 @@ export class Persister {
   }
 
   /** Releases messages that depend only on data that is already on disk. */
-  private finishWithoutWrite(batch: Gathered): void {
+  private finishWithoutWrite(batch: PendingBatch): void {
     const { token, messages } = batch;
     batch.token = undefined;
     batch.messages = [];
     this.events.onPersisted(token, messages);
   }
 
-  private onWritten(batch: Gathered): void {
+  private onWritten(batch: PendingBatch): void {
     this.writing = undefined;
     this.events.onSynced?.(this.startedAt);
     const applied = batch.applied.at(-1);
@@ -172,11 +172,11 @@ export class Persister {
    * too, because they may acknowledge entries that will never be written. Raft resends what it needs.
    */
   dropForInstall(): void {
-    this.next = gather();
+    this.next = emptyBatch();
   }
 }
 
-function gather(): Gathered {
+function emptyBatch(): PendingBatch {
   return {
     entries: [],
     hardState: undefined,

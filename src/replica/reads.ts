@@ -41,7 +41,7 @@ const roundsPerIncarnation = 1_024;
 
 export class Reads {
   private arriving: Reader[] = [];
-  private asked: { token: number; readers: Reader[] } | undefined;
+  private inFlight: { token: number; readers: Reader[] } | undefined;
   /** Rounds whose index is confirmed but not applied yet. */
   private confirmed: { index: Index; readers: Reader[] }[] = [];
   private forRevision: { revision: Revision; reader: Reader }[] = [];
@@ -56,7 +56,7 @@ export class Reads {
   ) {}
 
   /** Creates the read tracker for one incarnation of a member. */
-  static ofRun(incarnation: number): Reads {
+  static forIncarnation(incarnation: number): Reads {
     return new Reads(incarnation * roundsPerIncarnation);
   }
 
@@ -68,18 +68,18 @@ export class Reads {
   /** Adds a linearizable read. It fails immediately with OVERLOADED if too many reads are waiting. */
   add(deadline: number, done: ReadCallback): Waiting {
     const reader = new Reader(this.count, deadline, done);
-    if (this.refuse(reader)) return reader;
+    if (this.rejectIfFull(reader)) return reader;
     this.arriving.push(reader);
     return reader;
   }
 
   addForRevision(revision: Revision, deadline: number, done: ReadCallback): Waiting {
     const reader = new Reader(this.count, deadline, done);
-    if (!this.refuse(reader)) this.forRevision.push({ revision, reader });
+    if (!this.rejectIfFull(reader)) this.forRevision.push({ revision, reader });
     return reader;
   }
 
-  private refuse(reader: Reader): boolean {
+  private rejectIfFull(reader: Reader): boolean {
     if (this.count.waiting <= this.bound) return false;
     this.shedCalls++;
     reader.finish(tooMany);
@@ -88,17 +88,17 @@ export class Reads {
 
   /** Returns the token for the next read index round, or undefined if no read is waiting or a round is in flight. */
   nextRound(): number | undefined {
-    if (this.asked || this.arriving.length === 0) return undefined;
-    this.asked = { token: this.nextToken++, readers: this.arriving };
+    if (this.inFlight || this.arriving.length === 0) return undefined;
+    this.inFlight = { token: this.nextToken++, readers: this.arriving };
     this.arriving = [];
-    return this.asked.token;
+    return this.inFlight.token;
   }
 
   /** Handles the result of a read index round. The reads of a failed round are retried in the next one. */
   onReadState(token: number, at: Index, failed: boolean, applied: Index): void {
-    const round = this.asked;
+    const round = this.inFlight;
     if (round?.token !== token) return;
-    this.asked = undefined;
+    this.inFlight = undefined;
     if (failed) this.arriving = round.readers.concat(this.arriving);
     else if (at <= applied) finishAll(round.readers);
     else this.confirmed.push({ index: at, readers: round.readers });
@@ -124,7 +124,7 @@ export class Reads {
 
   expire(now: number): void {
     this.arriving = expired(this.arriving, now);
-    if (this.asked) this.asked = { token: this.asked.token, readers: expired(this.asked.readers, now) };
+    if (this.inFlight) this.inFlight = { token: this.inFlight.token, readers: expired(this.inFlight.readers, now) };
     if (this.confirmed.length > 0) {
       for (const round of this.confirmed) for (const reader of round.readers) expireOne(reader, now);
       this.confirmed = this.confirmed.filter(({ readers }) => readers.some(({ done }) => done !== undefined));
@@ -137,11 +137,11 @@ export class Reads {
   }
 
   failAll(error: QuorateError): void {
-    const readers = [...this.arriving, ...(this.asked?.readers ?? [])];
+    const readers = [...this.arriving, ...(this.inFlight?.readers ?? [])];
     for (const round of this.confirmed) readers.push(...round.readers);
     for (const { reader } of this.forRevision) readers.push(reader);
     this.arriving = [];
-    this.asked = undefined;
+    this.inFlight = undefined;
     this.confirmed = [];
     this.forRevision = [];
     for (const reader of readers) reader.finish(error);

@@ -4,16 +4,16 @@
  */
 import type { Index, MemberId } from '../base/ids.js';
 import { MEMBER } from '../base/ids.js';
-import type { Machine } from '../core/machine/machine.js';
+import type { StateMachine } from '../core/machine/state-machine.js';
 import type { EntriesWanted, RaftMessage, Ready, SnapshotMeta } from '../core/raft/types.js';
 import { replicaBounds } from './bounds.js';
 import { SlowDisk } from './monitor/slow-disk.js';
 import { WallClocks } from './monitor/wall-clocks.js';
 import type { ReplicaOptions } from './options.js';
 import { createRaft } from './raft-setup.js';
-import { ServingReplica, stopping } from './serving.js';
+import { ServingReplica, stoppingError } from './serving.js';
 import { loadMachine } from './snapshots/installer.js';
-import type { IncomingSnapshot, PeerMessage, Standing } from './transport/transport.js';
+import type { IncomingSnapshot, PeerMessage, PeerStatus } from './transport/transport.js';
 import { Forwarding } from './writes/forwarding.js';
 
 export class MemberReplica extends ServingReplica {
@@ -23,13 +23,13 @@ export class MemberReplica extends ServingReplica {
 
   /** Loads the state machine from the store. Call start() afterwards. */
   static async open(options: ReplicaOptions): Promise<MemberReplica> {
-    const { store, stored, bounds = replicaBounds, boundsAt, mostBytes } = options;
-    return new MemberReplica(options, await loadMachine(store, stored, bounds.valueCacheBytes, boundsAt, mostBytes));
+    const { store, stored, bounds = replicaBounds, boundsAt, maxBytes } = options;
+    return new MemberReplica(options, await loadMachine(store, stored, bounds.valueCacheBytes, boundsAt, maxBytes));
   }
 
-  private constructor(options: ReplicaOptions, machine: Machine) {
+  private constructor(options: ReplicaOptions, machine: StateMachine) {
     super(options, machine);
-    this.forwarding = new Forwarding(options, this.proposals, this.leadership, this.persister);
+    this.forwarding = new Forwarding(options, this.pendingWrites, this.leadership, this.persister);
     this.slowDisk = new SlowDisk(options, this.persister, this.leadership);
     if (options.comparesClocks) this.clocks = new WallClocks(this.memberId, options, this.peers, this.warnings);
   }
@@ -37,7 +37,7 @@ export class MemberReplica extends ServingReplica {
   /** Connects to the peers. The owner must call tick() every tickMs from now on. */
   async start(): Promise<void> {
     const { loop } = this;
-    this.peers.upgrade.speak(this.machine);
+    this.peers.upgrade.announce(this.machine);
     await this.options.transport.start({
       onMessage: (message) => loop.attempt(() => this.onMessage(message)),
       // No turn is scheduled, because any resulting Raft output can wait for the next tick.
@@ -47,7 +47,7 @@ export class MemberReplica extends ServingReplica {
       onSnapshot: (snapshot) => this.onSnapshot(snapshot),
       onRemoved: () => this.options.onRemoved?.(),
     });
-    this.peers.spread();
+    this.peers.propagate();
     this.schedule();
   }
 
@@ -58,13 +58,13 @@ export class MemberReplica extends ServingReplica {
   async stop(): Promise<void> {
     if (this.stopped) return;
     this.loop.stopped = true;
-    const error = stopping();
-    this.proposals.failAll(error);
+    const error = stoppingError();
+    this.pendingWrites.failAll(error);
     this.reads.failAll(error);
     this.transfers.failAll('this member is stopping');
     this.peers.failAll(error);
     this.drains.failAll(error);
-    this.inquiries.expire(Number.POSITIVE_INFINITY);
+    this.peerQueries.expire(Number.POSITIVE_INFINITY);
     this.applier.release(Number.POSITIVE_INFINITY);
     this.hub.close();
     await this.persister.idle();
@@ -83,18 +83,18 @@ export class MemberReplica extends ServingReplica {
   private onTick(): void {
     const now = this.now();
     this.raft.tick();
-    this.proposals.expire(now);
+    this.pendingWrites.expire(now);
     this.reads.expire(now);
     this.transfers.expire(now);
     this.peers.expire(now);
     this.drains.tick();
-    this.inquiries.expire(now);
-    this.contents.tick(this.raftStatus.role === 'leader');
+    this.peerQueries.expire(now);
+    this.consistencyCheck.tick(this.raftStatus.role === 'leader');
     this.peers.upgrade.run(this.raft, this.machine, now);
     if (this.raftStatus.recovering) this.recovery.tick(now, this.raft.status());
     if (!this.transfers.isEmpty && !this.peers.hasConnectedPeer)
       this.transfers.failAll('no other member can be reached');
-    if (this.proposals.isOverdue(now, this.electionMs)) this.proposals.sendAgain();
+    if (this.pendingWrites.isOverdue(now, this.electionMs)) this.pendingWrites.resendAll();
     if (this.persister.busy) this.slowDisk.onTick(this.raft, this.raftStatus, this.machine, now);
     if (this.raftStatus.role === 'leader') this.leaderTick(now);
     this.clocks?.tick(now);
@@ -102,7 +102,7 @@ export class MemberReplica extends ServingReplica {
     this.compactOld(now);
     this.trim();
     // Schedule a turn only if there is work, so that an idle member uses almost no CPU time.
-    const busy = this.raft.hasReady() || this.proposals.hasUnsent || this.persister.isWaiting;
+    const busy = this.raft.hasReady() || this.pendingWrites.hasUnsent || this.persister.isWaiting;
     if (busy || this.peers.isBusy) this.schedule();
   }
 
@@ -125,8 +125,8 @@ export class MemberReplica extends ServingReplica {
   private onMessage(message: PeerMessage): void {
     if (this.firstContact.isStranger(message.from)) return;
     if (message.kind === 'subscribers') this.drains.onMessage(message);
-    else if (message.kind === 'inquiry') this.inquiries.onMessage(message);
-    else if (message.kind === 'contents') this.contents.onMessage(message);
+    else if (message.kind === 'inquiry') this.peerQueries.onMessage(message);
+    else if (message.kind === 'contents') this.consistencyCheck.onMessage(message);
     else if (message.kind === 'change') this.peers.onMessage(this.raft, this.machine, message, this.now());
     else if (message.kind === 'clock') this.clocks?.onMessage(message);
     else if (message.kind !== 'forward') {
@@ -139,8 +139,8 @@ export class MemberReplica extends ServingReplica {
     this.schedule();
   }
 
-  private onConnected(peer: MemberId, standing: Standing): void {
-    if (this.firstContact.onConnected(peer, standing.founded) && !this.raftStatus.recovering) {
+  private onConnected(peer: MemberId, standing: PeerStatus): void {
+    if (this.firstContact.onConnected(peer, standing.bootstrapped) && !this.raftStatus.recovering) {
       this.options.log.info({}, 'empty data directory in an existing cluster: catching up before voting');
       this.raft = createRaft(this.options, { ...this.options.stored.hardState, recovering: true });
       this.raftStatus = this.raft.status();
@@ -151,16 +151,16 @@ export class MemberReplica extends ServingReplica {
     this.clocks?.onConnected(this.now());
     this.raft.peerConnected(peer);
     this.drains.onConnected(peer);
-    this.inquiries.onConnected(peer);
-    this.contents.onConnected(peer);
+    this.peerQueries.onConnected(peer);
+    this.consistencyCheck.onConnected(peer);
     this.peers.upgrade.run(this.raft, this.machine, this.now());
-    if (peer === this.raftStatus.leader) this.proposals.sendAgain();
+    if (peer === this.raftStatus.leader) this.pendingWrites.resendAll();
     this.schedule();
   }
 
   private onDisconnected(peer: MemberId, refused: boolean): void {
     this.drains.onDisconnected(peer, refused);
-    this.inquiries.onDisconnected(peer, refused);
+    this.peerQueries.onDisconnected(peer, refused);
     if (refused) this.raft.peerGone(peer);
     this.schedule();
   }
@@ -182,7 +182,7 @@ export class MemberReplica extends ServingReplica {
   protected turn(): void {
     const now = this.now();
     this.forwarding.run(this.raft, this.raftStatus, this.machine, now);
-    this.peers.ask(this.raft, this.machine, now);
+    this.peers.sendRequests(this.raft, this.machine, now);
     const token = this.reads.nextRound();
     if (token !== undefined) this.raft.readIndex(token);
     while (this.raft.hasReady()) this.handleReady(this.raft.ready());
@@ -226,7 +226,7 @@ export class MemberReplica extends ServingReplica {
     if (status.leader === undefined || (status.leader === before.leader && !newTerm)) return;
     this.leadersSeen++;
     this.options.log.info({ leader: this.peers.nameOf(status.leader), term: status.term }, 'leader elected');
-    this.proposals.sendAgain();
+    this.pendingWrites.resendAll();
     this.peers.onLeader();
     this.transfers.onLeader(status.leader);
     this.schedule();
@@ -250,7 +250,7 @@ export class MemberReplica extends ServingReplica {
 
   private onApplied(): void {
     const { appliedIndex, revision } = this.machine;
-    this.peers.upgrade.speak(this.machine);
+    this.peers.upgrade.announce(this.machine);
     this.quota.onApplied(this.machine);
     this.raft.applied(appliedIndex);
     this.reads.onApplied(appliedIndex, revision);
@@ -298,7 +298,7 @@ export class MemberReplica extends ServingReplica {
       .install(meta, this.hardState, () => {
         this.onPersisted(token, []);
         this.reads.onApplied(this.machine.appliedIndex, this.machine.revision);
-        this.peers.upgrade.speak(this.machine);
+        this.peers.upgrade.announce(this.machine);
       })
       .catch((error: unknown) => this.options.onFatal(error));
   }

@@ -1,12 +1,12 @@
 /** Builds the status and load reports that a replica exposes to the protocols. */
-import type { Machine } from '../core/machine/machine.js';
+import type { StateMachine } from '../core/machine/state-machine.js';
 import type { RaftStatus } from '../core/raft/types.js';
 import type { Stages } from './monitor/stages.js';
 import type { Reads } from './reads.js';
 import type { ReplicaLoad, ReplicaStatus } from './types.js';
-import type { Proposals } from './writes/proposals.js';
+import type { PendingWrites } from './writes/pending-writes.js';
 
-export function statusOf(raft: RaftStatus, machine: Machine, tickMs: number): ReplicaStatus {
+export function statusOf(raft: RaftStatus, machine: StateMachine, tickMs: number): ReplicaStatus {
   const { role, term, leader, lastIndex, commit, firstIndex, recovering, leaderSilenceTicks } = raft;
   return {
     role,
@@ -23,16 +23,16 @@ export function statusOf(raft: RaftStatus, machine: Machine, tickMs: number): Re
   };
 }
 
-export function loadOf(proposals: Proposals, reads: Reads, stages: Stages, leadersSeen: number): ReplicaLoad {
+export function loadOf(pendingWrites: PendingWrites, reads: Reads, stages: Stages, leadersSeen: number): ReplicaLoad {
   return {
-    writesWaiting: proposals.waiting,
-    writesWaitingBytes: proposals.waitingBytes,
-    writesUnderWay: proposals.sequenced,
-    writesApplied: proposals.applied,
-    writesExpired: proposals.expired,
+    writesWaiting: pendingWrites.waiting,
+    writesWaitingBytes: pendingWrites.queuedBytes,
+    writesInFlight: pendingWrites.sequenced,
+    writesApplied: pendingWrites.applied,
+    writesExpired: pendingWrites.expired,
     leadersSeen,
     readsWaiting: reads.waiting,
-    shedCalls: { ...proposals.shedCalls, reads: reads.shedCalls },
+    shedCalls: { ...pendingWrites.shedCalls, reads: reads.shedCalls },
     stages,
   };
 }

@@ -8,27 +8,27 @@ import type { Boundary, Faults } from '../base/faults.js';
 import { ANONYMOUS, type ClusterId, type MemberId, type Revision, type Term } from '../base/ids.js';
 import { since } from '../base/levels.js';
 import type { Command } from '../core/machine/commands/all.js';
-import type { Machine } from '../core/machine/machine.js';
+import type { StateMachine } from '../core/machine/state-machine.js';
 import type { Raft } from '../core/raft/raft.js';
 import type { HardState, RaftMessage, RaftStatus } from '../core/raft/types.js';
-import type { Image } from '../storage/store.js';
+import type { Snapshot } from '../storage/store.js';
 import { Applier } from './applier.js';
 import { replicaBounds } from './bounds.js';
 import { encodeCommand } from './codec/command-codec.js';
 import { Drains } from './drains.js';
 import { createFaults } from './faults-setup.js';
-import { Inquiries } from './inquiries.js';
-import { Contents } from './integrity/contents.js';
+import { ConsistencyCheck } from './integrity/consistency-check.js';
 import { corruptAlarms } from './integrity/corrupt-alarm.js';
 import { Loop } from './loop.js';
 import { FirstContact } from './membership/first-contact.js';
 import { Peers } from './membership/peers.js';
-import { behind, RecoveryWatch } from './membership/recovery-watch.js';
+import { catchingUpError, RecoveryWatch } from './membership/recovery-watch.js';
 import { Transfers } from './membership/transfers.js';
 import { type Alarm, Alarms } from './monitor/alarms.js';
 import { Quota, type Space } from './monitor/quota.js';
 import { Stages } from './monitor/stages.js';
 import type { ReplicaOptions } from './options.js';
+import { PeerQueries } from './peer-queries.js';
 import { Persister } from './persister.js';
 import { createRaft } from './raft-setup.js';
 import { type ReadCallback, Reads } from './reads.js';
@@ -36,7 +36,7 @@ import { loadOf, statusOf } from './report.js';
 import { Retention } from './retention.js';
 import { SnapshotSender } from './snapshots/snapshots.js';
 import { Trimmer } from './snapshots/trimmer.js';
-import type { Standing } from './transport/transport.js';
+import type { PeerStatus } from './transport/transport.js';
 import type {
   MemberChange,
   MemberInfo,
@@ -49,14 +49,14 @@ import type {
 } from './types.js';
 import type { Hub } from './watch/hub.js';
 import { Subscribers } from './watch/subscribers.js';
-import { CommandQueue, type Pending } from './writes/command-queue.js';
+import { CommandQueue, type PendingWrite } from './writes/command-queue.js';
 import { Leadership } from './writes/leadership.js';
-import { Proposals } from './writes/proposals.js';
+import { PendingWrites } from './writes/pending-writes.js';
 import { maxGrowthOf, QuotaGate, type Rejection } from './writes/quota-gate.js';
-import { refuseUnlessKnown } from './writes/refusal.js';
+import { rejectUnlessRetry } from './writes/quota-rejection.js';
 
 /** Number of election timeouts for which a member that has lost data waits for an intact majority. */
-const patienceElections = 5;
+const giveUpElections = 5;
 
 export abstract class ServingReplica implements Replica {
   readonly clusterId: ClusterId;
@@ -64,7 +64,7 @@ export abstract class ServingReplica implements Replica {
   readonly memberName: string;
   readonly hub: Hub;
   readonly subscribers: Subscribers;
-  readonly inquiries: Inquiries;
+  readonly peerQueries: PeerQueries;
   leadsSinceMs: number | undefined;
   protected readonly drains: Drains;
   protected raft: Raft;
@@ -74,7 +74,7 @@ export abstract class ServingReplica implements Replica {
   protected readonly electionMs: number;
   protected readonly leadership: Leadership;
   protected readonly persister: Persister;
-  protected readonly proposals: Proposals;
+  protected readonly pendingWrites: PendingWrites;
   protected readonly stages = new Stages(() => this.now());
   /** The queue for the member's own commands. */
   protected readonly ownQueue = new CommandQueue(true);
@@ -86,7 +86,7 @@ export abstract class ServingReplica implements Replica {
   /** An error boundary for request callbacks. They run inside the loop, where an exception would stop the member. */
   private readonly callbacks: Boundary;
   protected readonly quota: Quota;
-  protected readonly contents: Contents;
+  protected readonly consistencyCheck: ConsistencyCheck;
   protected readonly retention: Retention | undefined;
   protected readonly sender: SnapshotSender;
   protected readonly trimmer: Trimmer;
@@ -97,7 +97,7 @@ export abstract class ServingReplica implements Replica {
 
   protected constructor(
     protected readonly options: ReplicaOptions,
-    machine: Machine,
+    machine: StateMachine,
   ) {
     const { identity, stored, store, bounds = replicaBounds, log } = options;
     this.clusterId = identity.clusterId;
@@ -115,25 +115,25 @@ export abstract class ServingReplica implements Replica {
     this.faults = createFaults(options, this.warnings);
     this.callbacks = this.faults.boundary('requests');
     const wall = (): number => options.scheduler.wall();
-    const { quotaBytes, mostBytes: maxBytes } = options;
+    const { quotaBytes, maxBytes } = options;
     this.quota = new Quota(identity.memberId, { log, wall, maxBytes }, quotaBytes, this.warnings, nameOf);
     const gate = new QuotaGate(this.quota, () => this.machine);
     this.electionMs = options.electionTicks * options.tickMs;
     this.recovery = new RecoveryWatch({
       log,
-      patienceMs: patienceElections * this.electionMs,
+      giveUpMs: giveUpElections * this.electionMs,
       silenceTicks: 2 * options.electionTicks,
       nameOf,
       isConnected: (id) => options.transport.isConnected(id),
-      onHopeless: (others) => options.onHopeless?.(others),
+      onUnrecoverable: (others) => options.onUnrecoverable?.(others),
     });
-    this.proposals = new Proposals(
+    this.pendingWrites = new PendingWrites(
       bounds,
       () => this.now(),
       (waitMs) => this.stages.queue.record(waitMs),
       { gate, onRejected: (pending, rejection) => this.onRejected(pending, rejection) },
     );
-    this.reads = Reads.ofRun(options.incarnation);
+    this.reads = Reads.forIncarnation(options.incarnation);
     this.leadership = new Leadership(this.electionMs, bounds.inflightBytes, wall, this.stages);
     this.transfers = new Transfers(this.electionMs);
     this.retention = options.retentionMs === undefined ? undefined : new Retention(options.retentionMs);
@@ -141,7 +141,7 @@ export abstract class ServingReplica implements Replica {
     this.trimmer = new Trimmer(store, this.sender, options.keepLogBytes, bounds);
     this.subscribers = new Subscribers(() => this.now());
     this.drains = new Drains(this, options.transport, () => this.now(), !stored.fresh);
-    this.inquiries = new Inquiries({
+    this.peerQueries = new PeerQueries({
       memberId: this.memberId,
       incarnation: options.incarnation,
       transport: options.transport,
@@ -152,19 +152,26 @@ export abstract class ServingReplica implements Replica {
       onPersisted: (token, messages) => this.onPersisted(token, messages),
       onAppliedPersisted: (meta) => {
         this.applier.onPersisted(meta);
-        this.contents.onPersisted(meta.appliedIndex);
+        this.consistencyCheck.onPersisted(meta.appliedIndex);
       },
       onSynced: (startedAt) => this.stages.onSynced(startedAt),
     });
-    const { persister, peers, proposals, trimmer, stages, faults } = this;
-    this.contents = new Contents(
+    const { persister, peers, pendingWrites, trimmer, stages, faults } = this;
+    this.consistencyCheck = new ConsistencyCheck(
       options,
       peers,
       () => this.raft.status(),
       persister,
       (differences) => this.warnings.set('corrupt', corruptAlarms(differences, nameOf)),
     );
-    this.applier = new Applier(options, machine, { persister, peers, proposals, trimmer, stages, faults });
+    this.applier = new Applier(options, machine, {
+      persister,
+      peers,
+      proposals: pendingWrites,
+      trimmer,
+      stages,
+      faults,
+    });
     this.hub = this.applier.hub;
   }
 
@@ -188,12 +195,12 @@ export abstract class ServingReplica implements Replica {
 
   // ---- the API for protocols ----
 
-  get machine(): Machine {
+  get machine(): StateMachine {
     return this.applier.machine;
   }
 
-  get rightsListeners(): Set<() => void> {
-    return this.applier.rightsListeners;
+  get permissionListeners(): Set<() => void> {
+    return this.applier.permissionListeners;
   }
 
   get znodeListeners(): Set<ZnodeListener> {
@@ -216,14 +223,14 @@ export abstract class ServingReplica implements Replica {
    * True once the cluster has had a leader, which means that a peer with an empty data directory may have lost a vote.
    * A candidacy alone does not count, because that would keep the other members out of a new cluster's first election.
    */
-  get founded(): boolean {
+  get bootstrapped(): boolean {
     return this.raft.status().lastIndex > 0;
   }
 
   /** The status that this member sends to peers in the handshake. */
-  get standing(): Standing {
-    const { founded, raftStatus, peers, quota } = this;
-    return { founded, recovering: raftStatus.recovering, ...peers.upgrade.version, quota: quota.own };
+  get peerStatus(): PeerStatus {
+    const { bootstrapped, raftStatus, peers, quota } = this;
+    return { bootstrapped, recovering: raftStatus.recovering, ...peers.upgrade.version, quota: quota.own };
   }
 
   submit(
@@ -247,12 +254,12 @@ export abstract class ServingReplica implements Replica {
     return this.propose(command, deadlineMs, done, queue, maxGrowthOf(this.machine, 'bulk', command));
   }
 
-  private onRejected(pending: Pending, { error, requestId, principal }: Rejection): void {
+  private onRejected(pending: PendingWrite, { error, requestId, principal }: Rejection): void {
     const { bytes, deadline } = pending;
     // `pending.done` is read at call time, because the caller may cancel in the meantime.
-    const done: OutcomeCallback = (...answer) => pending.done?.(...answer);
+    const done: OutcomeCallback = (...result) => pending.done?.(...result);
     const repeat = (): Waiting => this.propose(bytes, deadline, done, undefined, 0);
-    refuseUnlessKnown(this, error, requestId, deadline, done, repeat, principal);
+    rejectUnlessRetry(this, error, requestId, deadline, done, repeat, principal);
   }
 
   private propose(
@@ -262,8 +269,8 @@ export abstract class ServingReplica implements Replica {
     queue: CommandQueue | undefined,
     maxGrowth: number,
   ): Waiting {
-    const waiting = this.proposals.add(command, deadlineMs, this.callbacks.wrap('a write', done), queue, maxGrowth);
-    if (this.stopped) this.proposals.failAll(stopping());
+    const waiting = this.pendingWrites.add(command, deadlineMs, this.callbacks.wrap('a write', done), queue, maxGrowth);
+    if (this.stopped) this.pendingWrites.failAll(stoppingError());
     else this.schedule();
     return waiting;
   }
@@ -274,21 +281,21 @@ export abstract class ServingReplica implements Replica {
 
   readBarrier(deadlineMs: number, callback: ReadCallback): Waiting {
     const done = this.callbacks.wrap('a read', callback);
-    const waiting = this.isBehind ? this.readSoon(deadlineMs, done) : this.reads.add(deadlineMs, done);
-    if (this.stopped) this.reads.failAll(stopping());
+    const waiting = this.isBehind ? this.readWithShortDeadline(deadlineMs, done) : this.reads.add(deadlineMs, done);
+    if (this.stopped) this.reads.failAll(stoppingError());
     else this.schedule();
     return waiting;
   }
 
   /** Recovery can take long, so the read fails after one election timeout and the client can try another member. */
-  private readSoon(deadlineMs: number, done: ReadCallback): Waiting {
+  private readWithShortDeadline(deadlineMs: number, done: ReadCallback): Waiting {
     const soon = Math.min(deadlineMs, this.now() + this.electionMs);
-    return this.reads.add(soon, (error) => done(error?.reason === 'NO_QUORUM' ? behind() : error));
+    return this.reads.add(soon, (error) => done(error?.reason === 'NO_QUORUM' ? catchingUpError() : error));
   }
 
   waitForRevision(revision: Revision, deadlineMs: number, done: (error: QuorateError | undefined) => void): Waiting {
     const waiting = this.reads.addForRevision(revision, deadlineMs, this.callbacks.wrap('a read', done));
-    if (this.stopped) this.reads.failAll(stopping());
+    if (this.stopped) this.reads.failAll(stoppingError());
     else this.reads.onApplied(this.machine.appliedIndex, this.machine.revision);
     return waiting;
   }
@@ -306,7 +313,7 @@ export abstract class ServingReplica implements Replica {
   }
 
   get differsFromMajority(): boolean {
-    return this.contents.differsFromMajority;
+    return this.consistencyCheck.differsFromMajority;
   }
 
   get space(): Space {
@@ -314,35 +321,35 @@ export abstract class ServingReplica implements Replica {
   }
 
   load(): ReplicaLoad {
-    return loadOf(this.proposals, this.reads, this.stages, this.leadersSeen);
+    return loadOf(this.pendingWrites, this.reads, this.stages, this.leadersSeen);
   }
 
   transferLeadership(to: MemberId | undefined): Promise<MemberId> {
     const disksMs = this.raft.pace().patience * this.options.tickMs;
-    const handedOver = this.transfers.ask(this.raft, to, this.now(), disksMs);
+    const transferred = this.transfers.request(this.raft, to, this.now(), disksMs);
     this.schedule();
-    return handedOver;
+    return transferred;
   }
 
   changeMembership(change: MemberChange, deadlineMs: number): Promise<MemberId> {
-    if (this.stopped) return Promise.reject(stopping());
+    if (this.stopped) return Promise.reject(stoppingError());
     const changed = this.peers.add(change, deadlineMs, this.now());
     this.schedule();
     return changed;
   }
 
   raiseLevel(deadlineMs: number): Promise<number> {
-    if (this.stopped) return Promise.reject(stopping());
+    if (this.stopped) return Promise.reject(stoppingError());
     const raised = this.peers.raiseLevel(this.raft, this.machine, deadlineMs, this.now());
     this.schedule();
     return raised;
   }
 
-  async openImage(): Promise<Image> {
+  async openSnapshot(): Promise<Snapshot> {
     if (!this.stopped) await this.applier.stored();
-    if (this.stopped) throw stopping();
-    if (this.isBehind) throw behind();
-    if (this.applier.hasPersisted) return this.options.store.openImage();
+    if (this.stopped) throw stoppingError();
+    if (this.isBehind) throw catchingUpError();
+    if (this.applier.hasPersisted) return this.options.store.openSnapshot();
     throw new QuorateError('MEMBER_STARTING', 'this member has not applied anything yet; try again');
   }
 
@@ -351,6 +358,6 @@ export abstract class ServingReplica implements Replica {
   }
 }
 
-export function stopping(): QuorateError {
+export function stoppingError(): QuorateError {
   return new QuorateError('MEMBER_STOPPING', 'this member is stopping; try another member');
 }

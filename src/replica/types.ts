@@ -4,15 +4,15 @@ import type { QuorateError } from '../base/errors.js';
 import type { Faults } from '../base/faults.js';
 import type { ClusterId, ClusterTime, Index, MemberId, Principal, Revision, Term } from '../base/ids.js';
 import type { Command } from '../core/machine/commands/all.js';
-import type { Machine } from '../core/machine/machine.js';
+import type { StateMachine } from '../core/machine/state-machine.js';
 import type { Outcome } from '../core/machine/types.js';
 import type { ZnodeEvent } from '../core/model/znode.js';
 import type { Role } from '../core/raft/types.js';
-import type { Image } from '../storage/store.js';
-import type { Inquiries } from './inquiries.js';
+import type { Snapshot } from '../storage/store.js';
 import type { Alarm } from './monitor/alarms.js';
 import type { Space } from './monitor/quota.js';
 import type { Stages } from './monitor/stages.js';
+import type { PeerQueries } from './peer-queries.js';
 import type { Subscribers } from './watch/subscribers.js';
 import type { WatchHub } from './watch/types.js';
 import type { CommandQueue } from './writes/command-queue.js';
@@ -75,7 +75,7 @@ export interface ReplicaLoad {
   /** This member's writes: queued for the leader (count and bytes), in flight, and applied since startup. */
   readonly writesWaiting: number;
   readonly writesWaitingBytes: number;
-  readonly writesUnderWay: number;
+  readonly writesInFlight: number;
   readonly writesApplied: number;
   /** Writes that timed out, and leader changes seen, since startup. */
   readonly writesExpired: number;
@@ -102,7 +102,7 @@ export interface Waiting {
 export type OutcomeCallback = (error: QuorateError | undefined, outcome: Outcome | undefined) => void;
 
 /** The progress of a service's subscribers. */
-export interface SubscribersKnown {
+export interface SubscriberProgress {
   /** Number of live subscribers, and how many of them have acknowledged the requested revision. */
   readonly subscribers: number;
   readonly acknowledged: number;
@@ -131,10 +131,10 @@ export interface Replica {
   /**
    * This member's applied state. Do not keep a reference across turns, because installing a Raft snapshot replaces it.
    */
-  readonly machine: Machine;
+  readonly machine: StateMachine;
   readonly hub: WatchHub;
   /** Called when users or permissions may have changed, before watches receive any later change. */
-  readonly rightsListeners: Set<() => void>;
+  readonly permissionListeners: Set<() => void>;
   readonly znodeListeners: Set<ZnodeListener>;
   /**
    * True while this member is recovering from data loss. Its state may be older than what it served before, so every
@@ -177,9 +177,9 @@ export interface Replica {
   awaitSubscribers(
     query: { readonly namespace: string; readonly service: string; readonly revision: Revision },
     deadlineMs: number,
-    done: (error: QuorateError | undefined, known: SubscribersKnown | undefined) => void,
+    done: (error: QuorateError | undefined, known: SubscriberProgress | undefined) => void,
   ): Waiting;
-  readonly inquiries: Pick<Inquiries, 'ask' | 'answer' | 'linkTo' | 'reachOthers'>;
+  readonly peerQueries: Pick<PeerQueries, 'query' | 'handler' | 'linkTo' | 'isSupported'>;
   /** When this member became leader, by the wall clock. Undefined if it is not the leader. */
   readonly leadsSinceMs?: number;
   status(): ReplicaStatus;
@@ -209,6 +209,6 @@ export interface Replica {
    * Opens a Raft snapshot that includes everything applied so far. Rejects with MEMBER_STARTING if nothing is applied
    * yet.
    */
-  openImage(): Promise<Image>;
+  openSnapshot(): Promise<Snapshot>;
   diskBytes(): Promise<number>;
 }

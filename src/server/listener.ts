@@ -54,7 +54,7 @@ export class Listener {
     return new Promise((resolve, reject) => {
       const onError = (error: NodeJS.ErrnoException): void => reject(portError(name, this.address, error));
       this.server.once('error', onError);
-      this.server.listen({ host, port, backlog: limits.waitingConnections }, () => {
+      this.server.listen({ host, port, backlog: limits.listenBacklog }, () => {
         this.server.off('error', onError);
         // An accept error, such as EMFILE, loses one connection but leaves the port open.
         this.server.on('error', (error) => this.all.onPortError(error));

@@ -12,9 +12,9 @@ import { RecordBuffer } from './record-buffer.js';
 import {
   encodeBulk,
   encodeHardState,
-  encodeMachineState,
   encodeRequest,
-  type MachineState,
+  encodeStoredMeta,
+  type StoredMeta,
   writeEntry,
   writeLease,
   writeOrigin,
@@ -33,7 +33,7 @@ export class BatchEncoder {
   private generation = 0;
 
   /** Resumes from the state on disk. */
-  reset(generation: number, machine: MachineState | undefined): void {
+  reset(generation: number, machine: StoredMeta | undefined): void {
     this.generation = generation;
     this.versions = machine?.versions ?? 0;
     this.chain.set(machine?.chainHash);
@@ -69,7 +69,7 @@ export class BatchEncoder {
   }
 
   /** Adds the state machine's writes and the resulting state record to the batch. Returns that state. */
-  applied(batch: DiskBatch, applied: readonly AppliedWrites[]): MachineState | undefined {
+  applied(batch: DiskBatch, applied: readonly AppliedWrites[]): StoredMeta | undefined {
     let last: AppliedWrites | undefined;
     for (const step of applied) {
       for (const write of step.writes) this.write(batch, write);
@@ -79,14 +79,14 @@ export class BatchEncoder {
     }
     if (!last) return undefined;
     assert(this.versions >= 0, 'more versions were dropped than written');
-    const state: MachineState = {
+    const state: StoredMeta = {
       ...last.meta,
       membership: last.membership,
       chainHash: this.chain.toString(),
       versions: this.versions,
     };
     begin.state(this.out, this.generation);
-    this.out.bytes(encodeMachineState(state));
+    this.out.bytes(encodeStoredMeta(state));
     this.out.finish();
     batch.put(this.out.key, this.out.value);
     return state;

@@ -20,7 +20,7 @@ export interface Disk {
    */
   check(): Promise<string | undefined>;
   /** Deletes the corrupt files that an earlier start set aside. Call this once the member has fully recovered. */
-  forgetDamage(): Promise<void>;
+  deleteQuarantined(): Promise<void>;
   get(key: Buffer): Buffer | undefined;
   /** Creates a batch. It holds native memory until it is written or the disk is closed. */
   batch(): DiskBatch;
@@ -38,7 +38,7 @@ export interface Disk {
    * Like scan(), for a machineRange (schema.ts) that has not been written since the disk was opened. The first call can
    * be much faster, which speeds up startup.
    */
-  scanFound(from: Buffer, to: Buffer): Scan<FoundPage>;
+  scanAtStartup(from: Buffer, to: Buffer): Scan<StartupPage>;
   bytes(): Promise<number>;
 }
 
@@ -55,10 +55,10 @@ export interface DiskSnapshot {
 
 export type DiskRecord = readonly [key: Buffer, value: Buffer];
 
-export type FoundPage = readonly DiskRecord[] | FoundVersions;
+export type StartupPage = readonly DiskRecord[] | DecodedVersions;
 
 /** Key versions of one generation, already verified and decoded. Values are included only under the reserved prefix. */
-export interface FoundVersions {
+export interface DecodedVersions {
   readonly generation: number;
   readonly versions: readonly KeyVersion[];
   readonly length: number;

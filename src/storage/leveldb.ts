@@ -4,8 +4,8 @@ import path from 'node:path';
 import { Level } from 'level';
 import { assert } from '../base/assert.js';
 import { type FatalError, QuorateError } from '../base/errors.js';
-import { damage, diskFailure } from './damage.js';
-import type { Disk, DiskBatch, DiskRecord, DiskSnapshot, FoundPage, Scan } from './disk.js';
+import { corruption, diskFailure } from './corruption.js';
+import type { Disk, DiskBatch, DiskRecord, DiskSnapshot, Scan, StartupPage } from './disk.js';
 import { DataFiles } from './leveldb-files/data-files.js';
 import type { Files, Verified } from './leveldb-files/open-files.js';
 import { UnreadableFile } from './leveldb-files/unreadable.js';
@@ -95,12 +95,12 @@ class LevelDisk implements Disk {
     }
   }
 
-  forgetDamage(): Promise<void> {
-    return this.files.forgetAside();
+  deleteQuarantined(): Promise<void> {
+    return this.files.deleteQuarantined();
   }
 
   private failure(doing: string, error: unknown): FatalError {
-    if (error instanceof UnreadableFile) return damage(this.directory, error.message, error);
+    if (error instanceof UnreadableFile) return corruption(this.directory, error.message, error);
     return diskFailure(this.directory, doing, error);
   }
 
@@ -175,7 +175,7 @@ class LevelDisk implements Disk {
     );
   }
 
-  scanFound(from: Buffer, to: Buffer): Scan<FoundPage> {
+  scanAtStartup(from: Buffer, to: Buffer): Scan<StartupPage> {
     const { found } = this;
     this.found = undefined;
     return found ? new FoundScan(this, found.scan(from, to)) : this.scan(from, to);
@@ -235,12 +235,12 @@ class LevelScan implements Scan {
   }
 }
 
-class FoundScan implements Scan<FoundPage> {
+class FoundScan implements Scan<StartupPage> {
   constructor(
     private readonly disk: LevelDisk,
-    private readonly records: Scan<FoundPage>,
+    private readonly records: Scan<StartupPage>,
   ) {}
-  next(): Promise<FoundPage> {
+  next(): Promise<StartupPage> {
     return this.disk.read('read', () => this.records.next());
   }
   close(): Promise<void> {

@@ -1,17 +1,17 @@
 /** Handles a member that has lost data, including the case where no majority has intact data to restore it from. */
 import { readdir, rename } from 'node:fs/promises';
 import path from 'node:path';
-import { AUDIT_FOLDER } from '../base/audit-folder.js';
+import { AUDIT_DIRECTORY } from '../base/audit-directory.js';
 import { ExitCode, FatalError } from '../base/errors.js';
 import { syncDirectory } from '../base/sync-directory.js';
 import { termAfterLoss } from '../core/raft/accepted-loss.js';
-import type { DamagedDirectory } from './damage.js';
-import { foreign } from './damage.js';
+import type { CorruptDirectory } from './corruption.js';
+import { foreign } from './corruption.js';
 import { LevelStore } from './leveldb.js';
 import type { Loss, Store, StoredState } from './store.js';
 
 /** Returns the sibling path to which a corrupt data directory is moved. */
-function asideOf(directory: string): string {
+function quarantinePathOf(directory: string): string {
   return `${path.resolve(directory)}.damaged`;
 }
 
@@ -29,7 +29,7 @@ export function unrecoverable(directory: string, loss: Loss | undefined, others:
 }
 
 /** The error for a member whose applied changes the cluster discarded when it accepted data loss. */
-export function leftBehind(directory: string, why: string): FatalError {
+export function divergedError(directory: string, why: string): FatalError {
   return foreign(
     directory,
     `contains changes that the cluster discarded when data loss was accepted (${why}): move it aside and restart this member, which will then catch up from the others`,
@@ -41,10 +41,10 @@ export function leftBehind(directory: string, why: string): FatalError {
  * @returns the directory's new path
  * @throws CorruptDirectory if an earlier one is still there
  */
-export async function setAside(damaged: DamagedDirectory): Promise<string> {
-  const aside = asideOf(damaged.directory);
+export async function quarantine(damaged: CorruptDirectory): Promise<string> {
+  const aside = quarantinePathOf(damaged.directory);
   if (await holdsFiles(aside))
-    throw damaged.advise(
+    throw damaged.withAdvice(
       `${aside} was already moved aside because it was corrupt, and repeated corruption suggests a failing disk: check or replace the disk, then remove ${aside} and restart this member`,
     );
   await rename(damaged.directory, aside);
@@ -53,8 +53,10 @@ export async function setAside(damaged: DamagedDirectory): Promise<string> {
 }
 
 /** Moves the audit log back from a corrupt directory, because the other members have no copy of it. Best effort. */
-export async function takeAuditBack(directory: string): Promise<void> {
-  await rename(path.join(asideOf(directory), AUDIT_FOLDER), path.join(directory, AUDIT_FOLDER)).catch(() => {});
+export async function restoreAuditLog(directory: string): Promise<void> {
+  await rename(path.join(quarantinePathOf(directory), AUDIT_DIRECTORY), path.join(directory, AUDIT_DIRECTORY)).catch(
+    () => {},
+  );
 }
 
 /**
@@ -62,7 +64,7 @@ export async function takeAuditBack(directory: string): Promise<void> {
  * steps.
  */
 export async function lossOf(directory: string): Promise<Loss | undefined> {
-  const aside = asideOf(directory);
+  const aside = quarantinePathOf(directory);
   if (!(await holdsFiles(aside))) return undefined;
   return { what: `it was recreated because the previous data was corrupt and was moved to ${aside}` };
 }
@@ -90,7 +92,7 @@ export async function acceptLoss(directory: string): Promise<Loss | undefined> {
   });
   try {
     if (!stored.hardState.recovering) return undefined;
-    await Promise.race([goOn(store, stored), failure]);
+    await Promise.race([endRecovery(store, stored), failure]);
     return stored.loss ?? { what: 'it was empty' };
   } finally {
     await store.close();
@@ -98,7 +100,7 @@ export async function acceptLoss(directory: string): Promise<Loss | undefined> {
 }
 
 /** Clears the store's recovering flag and moves it to a term in which the member cannot have voted. */
-export function goOn(store: Store, { hardState }: StoredState): Promise<void> {
+export function endRecovery(store: Store, { hardState }: StoredState): Promise<void> {
   const term = termAfterLoss(hardState.term);
   const after = { ...hardState, term, votedFor: undefined, recovering: false };
   return new Promise((resolve) => {

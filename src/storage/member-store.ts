@@ -1,9 +1,9 @@
 /** Opens a member's store, and handles a corrupt or lost data directory. */
 import type { Log } from '../base/log.js';
-import { DamagedDirectory } from './damage.js';
+import { CorruptDirectory } from './corruption.js';
 import { LevelStore } from './leveldb.js';
 import type { Verified } from './leveldb-files/open-files.js';
-import { lossOf, setAside, takeAuditBack } from './lost-data.js';
+import { lossOf, quarantine, restoreAuditLog } from './lost-data.js';
 import type { Identity, StoredState, StoreOptions } from './store.js';
 
 export interface OpenedStore {
@@ -11,7 +11,7 @@ export interface OpenedStore {
   readonly stored: StoredState;
 }
 
-interface Opening extends StoreOptions {
+interface OpenOptions extends StoreOptions {
   readonly verified: Promise<Verified>;
   /** True if the settings list other members, which have a copy of this member's data. */
   readonly hasOthers: boolean;
@@ -26,27 +26,27 @@ interface Opening extends StoreOptions {
 export async function openStore(
   directory: string,
   identity: Identity,
-  { verified, hasOthers, log, ...options }: Opening,
+  { verified, hasOthers, log, ...options }: OpenOptions,
 ): Promise<OpenedStore> {
   const lost = hasOthers ? await lossOf(directory) : undefined;
   const store = new LevelStore(directory, { ...options, verified, lost });
   try {
     return { store, stored: await store.open(identity) };
   } catch (error) {
-    if (!(error instanceof DamagedDirectory)) throw error;
-    if (!hasOthers) throw error.advise(rescue(directory));
-    const aside = await setAside(error);
+    if (!(error instanceof CorruptDirectory)) throw error;
+    if (!hasOthers) throw error.withAdvice(rescueAdvice(directory));
+    const aside = await quarantine(error);
     log.warn(
       { directory: aside },
       `${error.what}: moved the data directory to ${aside}; this member will start empty and catch up from the others; delete ${aside} once the member has recovered`,
     );
   }
-  const anew = new LevelStore(directory, { ...options, lost: await lossOf(directory) });
-  const stored = await anew.open(identity);
-  await takeAuditBack(directory);
-  return { store: anew, stored };
+  const emptyStore = new LevelStore(directory, { ...options, lost: await lossOf(directory) });
+  const stored = await emptyStore.open(identity);
+  await restoreAuditLog(directory);
+  return { store: emptyStore, stored };
 }
 
-function rescue(directory: string): string {
+function rescueAdvice(directory: string): string {
   return `the settings list no other member with a copy of this data, so keep the directory: "quorate data check ${directory}" reports what is intact, and "quorate data rescue ${directory} FILE" saves that as a backup from which a new cluster can be restored; if other members have joined since, they have all the data: run "quorate cluster replace" against them instead`;
 }

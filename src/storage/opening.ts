@@ -3,9 +3,9 @@ import { type Index, index, type Term, term } from '../base/ids.js';
 import { limits } from '../base/limits.js';
 import type { Entry, HardState, SnapshotMeta } from '../core/raft/types.js';
 import * as wire from '../wire/proto/gen/internal.js';
-import { foreign } from './damage.js';
+import { clearRange } from './clear-range.js';
+import { foreign } from './corruption.js';
 import { type Disk, type DiskBatch, forEachPage } from './disk.js';
-import { clearRange } from './leftovers.js';
 import { RecordBuffer } from './record-buffer.js';
 import type { RecordVerifier } from './record-verifier.js';
 import {
@@ -13,11 +13,11 @@ import {
   decodeHardState,
   decodeIdentity,
   decodeLogStart,
-  decodeMachineState,
+  decodeStoredMeta,
   encodeHardState,
   encodeIdentity,
   encodeLogStart,
-  type MachineState,
+  type StoredMeta,
 } from './records.js';
 import { begin, describe, emptyRanges, generationKey, keys, logKey, Prefix, stateKey } from './schema.js';
 import type { Identity, IdentityChoice, Loss } from './store.js';
@@ -29,7 +29,7 @@ export interface Owner extends Identity {
 }
 
 /** The store's state after open() or a snapshot install. */
-export interface Found {
+export interface OpenedState {
   readonly owner: Owner;
   readonly generation: number;
   readonly boots: number;
@@ -42,7 +42,7 @@ export interface Found {
   readonly lastTerm: Term;
   readonly tail: readonly Entry[];
   readonly laterMemberships: readonly Entry[];
-  readonly machine: MachineState | undefined;
+  readonly machine: StoredMeta | undefined;
   /** The data loss that the member is recovering from, if any. */
   readonly loss: Loss | undefined;
 }
@@ -55,7 +55,7 @@ const EMPTY_START: SnapshotMeta = {
 const FIRST_GENERATION = 1;
 export const NEVER_VOTED: HardState = { term: term(0), votedFor: undefined, commit: index(0), recovering: false };
 
-interface Circumstances {
+interface OpenContext {
   /** The wall-clock time, from which the incarnation is derived. */
   readonly nowMs: number;
   /** Data loss found while opening the disk. It puts the member in recovery mode, which persists across restarts. */
@@ -70,8 +70,8 @@ export async function openDirectory(
   writer: Writer,
   verifier: RecordVerifier,
   wanted: Identity | IdentityChoice,
-  circumstances: Circumstances,
-): Promise<Found> {
+  circumstances: OpenContext,
+): Promise<OpenedState> {
   const { nowMs, loss, knownLevel } = circumstances;
   const stored = disk.get(keys.identity);
   const found = stored && verifier.decode(keys.identity, stored, decodeIdentity);
@@ -85,7 +85,7 @@ export async function openDirectory(
   const start = required(disk, verifier, generationKey(Prefix.start, generation), decodeLogStart);
   const written = optional(disk, verifier, keys.hardState, decodeHardState);
   const hardState = loss ? recovering(written) : written;
-  const machine = optional(disk, verifier, stateKey(generation), decodeMachineState);
+  const machine = optional(disk, verifier, stateKey(generation), decodeStoredMeta);
   if (
     !machine &&
     (await firstKey(disk, generationKey(Prefix.machine, generation), generationKey(Prefix.machine, generation + 1)))
@@ -121,8 +121,8 @@ async function create(
   writer: Writer,
   verifier: RecordVerifier,
   identity: Identity,
-  { nowMs, loss, knownLevel }: Circumstances,
-): Promise<Found> {
+  { nowMs, loss, knownLevel }: OpenContext,
+): Promise<OpenedState> {
   const incarnation = Math.max(1, nowMs);
   if (disk.get(keys.boots) || disk.get(keys.generation))
     throw verifier.inconsistent(`${describe(keys.identity)} is missing`);
@@ -272,7 +272,7 @@ async function readLog(
   start: SnapshotMeta,
   settled: Index,
   applied: Index,
-): Promise<Pick<Found, 'lastIndex' | 'lastTerm' | 'tail' | 'laterMemberships'>> {
+): Promise<Pick<OpenedState, 'lastIndex' | 'lastTerm' | 'tail' | 'laterMemberships'>> {
   const tail: Entry[] = [];
   const laterMemberships: Entry[] = [];
   let first = 0;

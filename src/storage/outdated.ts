@@ -5,7 +5,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { FatalError } from '../base/errors.js';
-import { foreign } from './damage.js';
+import { foreign } from './corruption.js';
 import type { StoredState } from './store.js';
 
 const MARK = 'outdated';
@@ -23,7 +23,7 @@ export function markOutdated(directory: string, witness: string): FatalError {
 }
 
 /** @throws FatalError with exit code DATA if the directory is marked as outdated */
-export function refuseOutdated(directory: string): void {
+export function assertNotOutdated(directory: string): void {
   if (existsSync(path.join(directory, MARK))) throw outdated(directory);
 }
 

@@ -8,22 +8,30 @@ import type { KeyVersion } from '../core/model/key-version.js';
 import type { Entry, HardState, SnapshotMeta } from '../core/raft/types.js';
 import { BatchEncoder } from './batch-encoder.js';
 import { EMPTY_CHAIN } from './chain.js';
-import type { Disk, DiskBatch, FoundPage, Scan } from './disk.js';
-import { ImageIn, type Installer } from './image-in.js';
-import { ImageOut } from './image-out.js';
-import { clearRange } from './leftovers.js';
-import { type Found, NEVER_VOTED, type Owner, openDirectory, putGeneration, putLogStart, putOwner } from './opening.js';
+import { clearRange } from './clear-range.js';
+import type { Disk, DiskBatch, Scan, StartupPage } from './disk.js';
+import {
+  NEVER_VOTED,
+  type OpenedState,
+  type Owner,
+  openDirectory,
+  putGeneration,
+  putLogStart,
+  putOwner,
+} from './opening.js';
 import { RecordVerifier } from './record-verifier.js';
-import { decodeMachineState, type MachineState } from './records.js';
+import { decodeStoredMeta, type StoredMeta } from './records.js';
 import { loadMachine, readEntries, scanVersions } from './scans.js';
 import { after, generationKey, keys, logKey, machineRange, Prefix, stateKey, versionKey } from './schema.js';
+import { type Installer, SnapshotReceiver } from './snapshot-receiver.js';
+import { SnapshotStream } from './snapshot-stream.js';
 import type {
   Identity,
   IdentityChoice,
-  Image,
-  ImageRecord,
   Loss,
-  StagedImage,
+  Snapshot,
+  SnapshotRecord,
+  StagedSnapshot,
   Store,
   StoreBatch,
   StoredState,
@@ -39,14 +47,14 @@ export class RecordStore implements Store {
   private readonly verifier: RecordVerifier;
   private readonly encoder = new BatchEncoder();
   /** The state as of the last submitted write. Undefined until open(). */
-  private at: Pick<Found, 'owner' | 'generation' | 'boots' | 'incarnation' | 'start' | 'lastIndex'> | undefined;
+  private at: Pick<OpenedState, 'owner' | 'generation' | 'boots' | 'incarnation' | 'start' | 'lastIndex'> | undefined;
   /** The state machine's metadata as of the last completed write. */
-  private machine: MachineState | undefined;
+  private machine: StoredMeta | undefined;
   private synced = index(0);
   private writing = false;
   private nextGeneration = 0;
   private replaced: number | undefined;
-  private staged: ImageIn | undefined;
+  private staged: SnapshotReceiver | undefined;
   /** True if nothing has been written since open(). */
   private untouched = true;
 
@@ -61,10 +69,10 @@ export class RecordStore implements Store {
     this.now = now;
     this.knownLevel = knownLevel;
     this.lost = lost;
-    let told = false;
+    let reported = false;
     const fatal = (error: FatalError): void => {
-      if (!told) onFatal(error);
-      told = true;
+      if (!reported) onFatal(error);
+      reported = true;
     };
     this.writer = new Writer(disk, fatal);
     // During open(), the caller gets the exception. After that, corruption is always fatal, even if the reader catches
@@ -101,11 +109,11 @@ export class RecordStore implements Store {
         lostBefore: this.lost,
         knownLevel: this.knownLevel,
       });
-      const state = this.take(found);
-      if (!loss && !state.hardState.recovering) await this.disk.forgetDamage();
+      const state = this.adopt(found);
+      if (!loss && !state.hardState.recovering) await this.disk.deleteQuarantined();
       // An empty state machine is never loaded, so close the files opened for it. An aborted snapshot may have left
       // some.
-      if (!state.machine) await this.disk.scanFound(...machineRange).close();
+      if (!state.machine) await this.disk.scanAtStartup(...machineRange).close();
       return state;
     } catch (error) {
       await this.disk.close().catch(() => undefined);
@@ -127,7 +135,7 @@ export class RecordStore implements Store {
         'new entries must be contiguous with the log',
       );
       const level = this.encoder.entries(ops, entries, at.lastIndex);
-      const owner = this.ownerFrom(ops, level);
+      const owner = this.raiseFormat(ops, level);
       this.at = { ...at, owner, lastIndex: index(first.index + entries.length - 1) };
     }
     if (hardState) this.encoder.hardState(ops, hardState);
@@ -160,7 +168,7 @@ export class RecordStore implements Store {
     try {
       return decodeVersion(value, ref);
     } catch (error) {
-      throw this.verifier.damaged(key, error);
+      throw this.verifier.corrupt(key, error);
     }
   }
 
@@ -168,16 +176,16 @@ export class RecordStore implements Store {
     return scanVersions(this.disk, this.verifier, this.opened().generation, after, upTo, maxBytes);
   }
 
-  async loadMachine(visit: (record: ImageRecord) => void): Promise<void> {
+  async loadMachine(visit: (record: SnapshotRecord) => void): Promise<void> {
     const { generation } = this.opened();
     if (!this.machine) return;
     const { appliedIndex } = this.machine;
     const from = generationKey(Prefix.machine, generation);
     const to = machineRange[1];
-    const load = (scan: Scan<FoundPage>) => loadMachine(scan, this.verifier, generation, appliedIndex, visit);
+    const load = (scan: Scan<StartupPage>) => loadMachine(scan, this.verifier, generation, appliedIndex, visit);
     // The directly read files may be stale, because the member's previous process could write until it released the
     // lock.
-    if (this.untouched && (await load(this.disk.scanFound(from, to)))) return;
+    if (this.untouched && (await load(this.disk.scanAtStartup(from, to)))) return;
     if (!(await load(this.disk.scan(from, to))))
       throw this.verifier.inconsistent("the state machine's first record is not its latest metadata");
   }
@@ -207,19 +215,21 @@ export class RecordStore implements Store {
     this.synced = this.chainIndex;
   }
 
-  async openImage(): Promise<Image> {
+  async openSnapshot(): Promise<Snapshot> {
     const { generation } = this.opened();
     const snapshot = this.disk.snapshot();
     const key = stateKey(generation);
     const stored = snapshot.get(key);
     if (stored === undefined) await snapshot.close();
     assert(stored !== undefined, 'a snapshot requires at least one applied entry');
-    const state = this.verifier.decode(key, stored, decodeMachineState);
+    const state = this.verifier.decode(key, stored, decodeStoredMeta);
     const meta = { index: state.appliedIndex, term: state.appliedTerm, membership: state.membership };
-    return new ImageOut(meta, this.disk, generation, snapshot, (record) => this.verifier.value(record[0], record[1]));
+    return new SnapshotStream(meta, this.disk, generation, snapshot, (record) =>
+      this.verifier.value(record[0], record[1]),
+    );
   }
 
-  async stageImage(): Promise<StagedImage> {
+  async stageSnapshot(): Promise<StagedSnapshot> {
     this.opened();
     await this.staged?.abort();
     await this.clearReplaced();
@@ -228,7 +238,7 @@ export class RecordStore implements Store {
       install: (...image) => this.install(...image),
       discard: (generation) => this.clearGeneration(generation),
     };
-    this.staged = new ImageIn(this.nextGeneration++, this.disk, this.writer, installer);
+    this.staged = new SnapshotReceiver(this.nextGeneration++, this.disk, this.writer, installer);
     return this.staged;
   }
 
@@ -254,7 +264,7 @@ export class RecordStore implements Store {
 
   private async install(
     generation: number,
-    machine: MachineState,
+    machine: StoredMeta,
     start: SnapshotMeta,
     hardState: HardState,
   ): Promise<StoredState> {
@@ -265,14 +275,14 @@ export class RecordStore implements Store {
     this.writing = true;
     this.untouched = false;
     const batch = this.disk.batch();
-    const owner = this.ownerFrom(batch, machine.level);
+    const owner = this.raiseFormat(batch, machine.level);
     putGeneration(batch, generation, start);
     this.encoder.hardState(batch, hardState);
     await this.writer.write(batch, true);
     this.writing = false;
     this.replaced = replaced;
     const { index: lastIndex, term: lastTerm } = start;
-    return this.take({
+    return this.adopt({
       owner,
       generation,
       boots,
@@ -289,7 +299,7 @@ export class RecordStore implements Store {
   }
 
   /** Raises the directory's format to `level` in the same batch, so that older versions can no longer open it. */
-  private ownerFrom(batch: DiskBatch, level: number): Owner {
+  private raiseFormat(batch: DiskBatch, level: number): Owner {
     const { owner } = this.opened();
     if (level <= owner.format) return owner;
     const raised = { ...owner, format: level };
@@ -298,7 +308,7 @@ export class RecordStore implements Store {
   }
 
   /** Resets the in-memory state to match what is on disk. */
-  private take(found: Found): StoredState {
+  private adopt(found: OpenedState): StoredState {
     const { generation, hardState, start, lastIndex, lastTerm, tail, laterMemberships, machine, boots, incarnation } =
       found;
     this.at = found;

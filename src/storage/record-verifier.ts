@@ -1,7 +1,7 @@
 /** Verifies and decodes records. Any failure becomes a corruption error that names the record. */
 import type { FatalError } from '../base/errors.js';
 import { DecodeError } from '../wire/proto/decode-error.js';
-import { damage } from './damage.js';
+import { corruption } from './corruption.js';
 import { checkedValue } from './records.js';
 import { describe } from './schema.js';
 
@@ -9,7 +9,7 @@ export class RecordVerifier {
   /** @param onCorruption called for every corruption found, in addition to the exception */
   constructor(
     readonly directory: string,
-    private readonly onDamage: (error: FatalError) => void = () => {},
+    private readonly onCorruption: (error: FatalError) => void = () => {},
   ) {}
 
   /**
@@ -20,7 +20,7 @@ export class RecordVerifier {
     try {
       return checkedValue(key, stored);
     } catch (error) {
-      throw this.damaged(key, error);
+      throw this.corrupt(key, error);
     }
   }
 
@@ -32,23 +32,23 @@ export class RecordVerifier {
     try {
       return decode(checkedValue(key, stored));
     } catch (error) {
-      throw this.damaged(key, error);
+      throw this.corrupt(key, error);
     }
   }
 
   /** Converts a DecodeError to a corruption error for the record. Returns any other error unchanged. */
-  damaged(key: Buffer, error: unknown): unknown {
+  corrupt(key: Buffer, error: unknown): unknown {
     if (!(error instanceof DecodeError)) return error;
-    return this.found(damage(this.directory, `${describe(key)} is corrupt (${error.message})`, error));
+    return this.report(corruption(this.directory, `${describe(key)} is corrupt (${error.message})`, error));
   }
 
   /** Returns the error for records that are individually valid but inconsistent with each other. */
   inconsistent(what: string): FatalError {
-    return this.found(damage(this.directory, `${what}, which indicates lost or corrupt data`));
+    return this.report(corruption(this.directory, `${what}, which indicates lost or corrupt data`));
   }
 
-  private found(error: FatalError): FatalError {
-    this.onDamage(error);
+  private report(error: FatalError): FatalError {
+    this.onCorruption(error);
     return error;
   }
 }

@@ -6,7 +6,7 @@
 import { clusterTime, index, keyOf, type LeaseId, type MemberId, type Principal, revision, term } from '../base/ids.js';
 import { since } from '../base/levels.js';
 import type { Command } from '../core/machine/commands/all.js';
-import type { BulkState, LeaseState, MachineMeta, OriginState, RequestState } from '../core/machine/types.js';
+import type { BulkState, LeaseState, OriginState, RequestState, StateMachineMeta } from '../core/machine/types.js';
 import { type Entry, entryKinds, type HardState, type Membership, type SnapshotMeta } from '../core/raft/types.js';
 import { DecodeError } from '../wire/proto/decode-error.js';
 import * as wire from '../wire/proto/gen/internal.js';
@@ -15,12 +15,12 @@ import { CHECKSUM_BYTES, intactValue } from './checksum.js';
 import type { RecordBuffer } from './record-buffer.js';
 import { bulkFromRecord, bulkToRecord, outcomeFromRecord, outcomeToRecord } from './results.js';
 import { GENERATION_BYTES, indexOf, Kind, originOf, versionRefOf } from './schema.js';
-import type { Identity, ImageRecord } from './store.js';
+import type { Identity, SnapshotRecord } from './store.js';
 import { decodeVersion } from './version-record.js';
 import { decodeZnode } from './znode-record.js';
 
 /** The state machine's metadata, plus the fields that storage adds. */
-export type MachineState = MachineMeta & {
+export type StoredMeta = StateMachineMeta & {
   readonly membership: Membership;
   readonly chainHash: string;
   /** The number of stored key versions. */
@@ -79,7 +79,7 @@ function decodeMembership(record: wire.Membership | null): Membership {
   return membershipOf(record);
 }
 
-export function encodeMachineState(state: MachineState): Buffer {
+export function encodeStoredMeta(state: StoredMeta): Buffer {
   return wire.MachineRecord.encode({
     appliedIndex: state.appliedIndex,
     appliedTerm: state.appliedTerm,
@@ -96,7 +96,7 @@ export function encodeMachineState(state: MachineState): Buffer {
     ...(state.level >= since.level && { level: state.level }),
   });
 }
-export function decodeMachineState(value: Buffer): MachineState {
+export function decodeStoredMeta(value: Buffer): StoredMeta {
   const record = wire.MachineRecord.decode(value);
   return {
     appliedIndex: index(record.appliedIndex),
@@ -150,7 +150,7 @@ export function writeOrigin(out: RecordBuffer, origin: OriginState): void {
  * Decodes any state machine record except the metadata record.
  * @throws DecodeError
  */
-export function decodeImageRecord(key: Buffer, value: Buffer): ImageRecord {
+export function decodeSnapshotRecord(key: Buffer, value: Buffer): SnapshotRecord {
   switch (key[GENERATION_BYTES]) {
     case Kind.version: {
       const ref = versionRefOf(key);

@@ -3,11 +3,11 @@ import type { Index, Revision } from '../base/ids.js';
 import type { KeyVersion } from '../core/model/key-version.js';
 import type { Entry } from '../core/raft/types.js';
 import { DecodeError } from '../wire/proto/decode-error.js';
-import { type Disk, type FoundPage, forEachPage, type Scan } from './disk.js';
+import { type Disk, forEachPage, type Scan, type StartupPage } from './disk.js';
 import type { RecordVerifier } from './record-verifier.js';
-import { decodeEntry, decodeImageRecord, decodeMachineState } from './records.js';
+import { decodeEntry, decodeSnapshotRecord, decodeStoredMeta } from './records.js';
 import { GENERATION_BYTES, isOf, Kind, logKey, Prefix, versionKey } from './schema.js';
-import type { ImageRecord } from './store.js';
+import type { SnapshotRecord } from './store.js';
 
 export async function readEntries(
   disk: Disk,
@@ -61,7 +61,7 @@ export async function scanVersions(
 }
 
 function versionOf(key: Buffer, value: Buffer): KeyVersion {
-  const record = decodeImageRecord(key, value);
+  const record = decodeSnapshotRecord(key, value);
   if (record.kind !== 'version') throw new DecodeError('it is not a version');
   return record.version;
 }
@@ -73,11 +73,11 @@ function versionOf(key: Buffer, value: Buffer): KeyVersion {
  * @returns false if there is no such metadata record, in which case nothing was visited
  */
 export async function loadMachine(
-  scan: Scan<FoundPage>,
+  scan: Scan<StartupPage>,
   verifier: RecordVerifier,
   generation: number,
   known: Index,
-  visit: (record: ImageRecord) => void,
+  visit: (record: SnapshotRecord) => void,
 ): Promise<boolean> {
   let expected: number | undefined;
   let versions = 0;
@@ -100,7 +100,7 @@ export async function loadMachine(
       try {
         if (expected === undefined) {
           if (key.length !== GENERATION_BYTES + 1 || key[GENERATION_BYTES] !== Kind.state) return false;
-          const state = decodeMachineState(value);
+          const state = decodeStoredMeta(value);
           if (state.appliedIndex < known) return false;
           expected = state.versions;
           continue;
@@ -108,11 +108,11 @@ export async function loadMachine(
         // Copy all records except versions, because a retained view would pin the page. Versions are copied when
         // retained.
         const isVersion = key[GENERATION_BYTES] === Kind.version;
-        const record = decodeImageRecord(key, isVersion ? value : Buffer.from(value));
+        const record = decodeSnapshotRecord(key, isVersion ? value : Buffer.from(value));
         if (isVersion) versions++;
         visit(record);
       } catch (error) {
-        throw verifier.damaged(key, error);
+        throw verifier.corrupt(key, error);
       }
     }
     return true;

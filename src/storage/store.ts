@@ -4,7 +4,7 @@
  */
 import type { FatalError } from '../base/errors.js';
 import type { ClusterId, Index, MemberId, Revision } from '../base/ids.js';
-import type { MachineMeta, VersionReader, VersionRef, Write } from '../core/machine/types.js';
+import type { StateMachineMeta, VersionReader, VersionRef, Write } from '../core/machine/types.js';
 import type { KeyVersion } from '../core/model/key-version.js';
 import type { Entry, HardState, Membership, SnapshotMeta } from '../core/raft/types.js';
 
@@ -33,7 +33,7 @@ export interface StoreBatch {
 }
 export interface AppliedWrites {
   readonly writes: readonly Write[];
-  readonly meta: MachineMeta;
+  readonly meta: StateMachineMeta;
   readonly membership: Membership;
 }
 
@@ -60,7 +60,7 @@ export interface StoredState {
   /** All membership entries after the applied index, in order. */
   readonly laterMemberships: readonly Entry[];
   /** The state machine's metadata, or undefined if nothing has been applied. */
-  readonly machine: (MachineMeta & { readonly membership: Membership; readonly chainHash: string }) | undefined;
+  readonly machine: (StateMachineMeta & { readonly membership: Membership; readonly chainHash: string }) | undefined;
   /** The number of times this directory has been opened, including this one. open() syncs the new count. */
   readonly boots: number;
   /**
@@ -92,7 +92,7 @@ export interface StoreOptions {
 }
 
 /** A state machine record, as loaded at startup or from a snapshot. */
-export type ImageRecord = Exclude<Write, { kind: 'dropVersion' }>;
+export type SnapshotRecord = Exclude<Write, { kind: 'dropVersion' }>;
 
 export interface Store extends VersionReader {
   /**
@@ -120,7 +120,7 @@ export interface Store extends VersionReader {
    * Calls `visit` for every state machine record, yielding to the event loop between pages. Key versions come last, in
    * revision order. Versions outside the reserved prefix may omit their values, which read() can fetch.
    */
-  loadMachine(visit: (record: ImageRecord) => void): Promise<void>;
+  loadMachine(visit: (record: SnapshotRecord) => void): Promise<void>;
   /** Compacts the log up to and including `start.index`. The state machine must be synced up to that index. */
   trimLog(start: SnapshotMeta): Promise<void>;
   /** Makes all earlier writes durable, using an empty synced write. */
@@ -144,9 +144,9 @@ export interface Store extends VersionReader {
    */
   chainAt(index: Index): string | undefined;
   /** Opens a consistent snapshot of the state machine as of the last completed write. The caller must close() it. */
-  openImage(): Promise<Image>;
+  openSnapshot(): Promise<Snapshot>;
   /** Starts receiving a snapshot from another member. Aborts any unfinished one. */
-  stageImage(): Promise<StagedImage>;
+  stageSnapshot(): Promise<StagedSnapshot>;
   /**
    * Deletes the data that the last installed snapshot replaced. Until then, read() still finds the old versions, so the
    * old state machine can keep serving while the new one loads. The next stageSnapshot() or open() also deletes it.
@@ -171,7 +171,7 @@ export interface Store extends VersionReader {
 }
 
 /** A readable Raft snapshot. At the same index, it is byte-identical on every member. */
-export interface Image {
+export interface Snapshot {
   readonly start: SnapshotMeta;
   /** @param use 'file' omits the session signing key, which hash() then also excludes */
   chunks(use?: 'member' | 'file'): AsyncIterable<Uint8Array>;
@@ -192,12 +192,12 @@ export interface Image {
 }
 
 /** A received snapshot is invalid or does not match its metadata. */
-export class ImageError extends Error {
+export class SnapshotError extends Error {
   override readonly name = 'SnapshotError';
 }
 
 /** A snapshot that is being received. It is invisible until commit(). */
-export interface StagedImage {
+export interface StagedSnapshot {
   write(chunk: Uint8Array): Promise<void>;
   /**
    * Replaces the log and the state machine with the snapshot in one atomic synced write. The log then starts and ends

@@ -1,6 +1,6 @@
 /** Serializes all writes: one batch at a time, and none after a failure. */
 import { FatalError } from '../base/errors.js';
-import { diskFailure } from './damage.js';
+import { diskFailure } from './corruption.js';
 import type { Disk, DiskBatch } from './disk.js';
 
 interface Job {

@@ -27,7 +27,7 @@ function fail(): never {
 it('logs, counts and reports an exception, until it has not recurred for a while', () => {
   const { clock, logged, onChange, faults } = setup();
   const boundary = faults.boundary('requests');
-  expect([boundary.guard('/a', () => {}), boundary.guard('/a', fail)]).toEqual([true, false]);
+  expect([boundary.attempt('/a', () => {}), boundary.attempt('/a', fail)]).toEqual([true, false]);
   expect(logged).toEqual([{ task: 'requests', subject: '/a', err: bug }]);
   expect(onChange).toHaveBeenLastCalledWith(['requests']);
   clock.advance(faultExpiryMs - 1);
@@ -41,9 +41,9 @@ it('logs, counts and reports an exception, until it has not recurred for a while
 it('logs each subject, but a recurring fault only once a minute', () => {
   const { clock, logged, faults } = setup();
   const boundary = faults.boundary('dns');
-  for (let i = 0; i < 1_000; i++) for (const subject of ['a', 'b']) boundary.guard(subject, fail);
+  for (let i = 0; i < 1_000; i++) for (const subject of ['a', 'b']) boundary.attempt(subject, fail);
   clock.advance(60_000);
-  for (let i = 0; i < 1_000; i++) boundary.guard('a', fail);
+  for (let i = 0; i < 1_000; i++) boundary.attempt('a', fail);
   expect(logged.map(({ subject }) => subject)).toEqual(['a', 'b', 'a']);
   expect(faults.counts.get('dns')).toBe(3_000);
 });
@@ -94,7 +94,7 @@ it('skips the rounds of a failed subject while it backs off, and not those of ot
 it('keeps a task failing until all its boundaries have recovered', () => {
   const { faults } = setup();
   const boundaries = [faults.boundary('dns'), faults.boundary('dns')];
-  for (const boundary of boundaries) boundary.guard('a', fail);
+  for (const boundary of boundaries) boundary.attempt('a', fail);
   boundaries[0]?.clear('a');
   expect(faults.failingTasks).toEqual(['dns']);
 });

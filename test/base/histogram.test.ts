@@ -4,7 +4,7 @@ import { Histogram } from '../../src/base/histogram.js';
 const counts = (...values: number[]): readonly number[] => {
   const histogram = new Histogram();
   for (const ms of values) histogram.record(ms);
-  return histogram.inBuckets;
+  return histogram.bucketCounts;
 };
 
 test('a value is in the first bucket whose bound is not below it', () => {

@@ -2,11 +2,11 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import {
+  availableMemory,
   heapMiBFor,
-  heapOfEach,
+  heapPerMember,
+  maxStartupDataOf,
   memberGcFlags,
-  memoryThere,
-  mostDataOf,
   quotaOf,
   withHeap,
 } from '../../src/base/memory.js';
@@ -19,13 +19,13 @@ test.each([
   ['the machine when there is no limit', 0, 16 * GiB],
   ['the machine when the limit is beyond it, as cgroup v1 says "none"', 2 ** 64 - 4096, 16 * GiB],
 ])('memory is that of %s', (_what, constrained, there) => {
-  expect(memoryThere(16 * GiB, constrained)).toBe(there);
+  expect(availableMemory(16 * GiB, constrained)).toBe(there);
 });
 
 test('members that are started together share it', () => {
-  expect(heapOfEach(1, 10 * GiB)).toBe(6 * GiB);
-  expect(heapOfEach(3, 10 * GiB)).toBe(2 * GiB);
-  expect(heapOfEach(7, 512 * MiB)).toBe(128 * MiB);
+  expect(heapPerMember(1, 10 * GiB)).toBe(6 * GiB);
+  expect(heapPerMember(3, 10 * GiB)).toBe(2 * GiB);
+  expect(heapPerMember(7, 512 * MiB)).toBe(128 * MiB);
 });
 
 test('who says how large the heap is to be, wins', () => {
@@ -47,7 +47,7 @@ test.each([250 * MiB, 1 * GiB, 4 * GiB, 64 * GiB])(
     const quota = quotaOf(heap);
     expect(quota).toBeGreaterThan(heap / 6);
     expect(2 * 1.25 * quota).toBeLessThan(heap);
-    expect(mostDataOf(heap)).toBeGreaterThan(2 * quota);
+    expect(maxStartupDataOf(heap)).toBeGreaterThan(2 * quota);
     // The heap that is asked for has the room.
     expect(quotaOf((heapMiBFor(quota) + 48) * MiB)).toBeGreaterThanOrEqual(quota);
     expect(heapMiBFor(quota) * MiB).toBeLessThan(heap + 65 * MiB);

@@ -35,7 +35,7 @@ export class FakeTerminal implements Terminal {
     this.chunks.push(Buffer.from(text));
   }
 
-  complain(line: string): void {
+  writeError(line: string): void {
     this.errors.push(line);
   }
 

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import { paint } from '../../src/cli/colours.js';
+import { paint } from '../../src/cli/colors.js';
 import { Screen } from '../../src/cli/live/screen.js';
 import { printable } from '../../src/cli/printable.js';
 import { connect } from '../../src/client/index.js';

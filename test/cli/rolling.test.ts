@@ -48,7 +48,7 @@ class Played {
       this.steps.push(name);
       this.answers.set(name, [...after]);
     };
-    const rolling = new RollingRestart(new Observer(this, members), { waitMs, settleMs: 0, restart, say() {} });
+    const rolling = new RollingRestart(new Observer(this, members), { waitMs, settleMs: 0, restart, report() {} });
     return rolling.run(inRestartOrder(chosen, this.leaderId));
   }
 }

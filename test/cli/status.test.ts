@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { alarmLines, alarmsOf, levelNote, memberJson, spaceNote, statusTable } from '../../src/cli/commands/status.js';
+import { alarmLines, alarmsOf, levelNote, memberJson, quotaNote, statusTable } from '../../src/cli/commands/status.js';
 import { leaderOf, type MemberView } from '../../src/cli/member-views.js';
 import type { MemberStatus } from '../../src/client/index.js';
 
@@ -54,14 +54,14 @@ it('is noted from 80 % on how much of the memory the data take, until an alarm s
     const space = { dataBytes, alarms, quotaBytes: 100 * 1024 * 1024, quotaMember: 'n2' };
     return { ...view, status: view.status && { ...view.status, ...space } };
   };
-  const notes = [70, 85, 120].map((share) => spaceNote([filled(share * 1024 * 1024), member('n3', 'n1')]));
+  const notes = [70, 85, 120].map((share) => quotaNote([filled(share * 1024 * 1024), member('n3', 'n1')]));
   expect(notes).toEqual([
     [],
     ['Data size is at 85% of the memory quota of n2 (100 MiB). At 100%, new data is rejected.'],
     [expect.stringContaining('Large records bring the data size to 120% of the memory quota of n2')],
   ]);
   const alarm = { kind: 'nospace', member: 'n2', memberId: 2, sinceMs: 0, message: 'full' };
-  expect(spaceNote([filled(100 * 1024 * 1024, [alarm])])).toEqual([]);
+  expect(quotaNote([filled(100 * 1024 * 1024, [alarm])])).toEqual([]);
 });
 
 describe('the leader of a cluster', () => {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { silentLog } from '../../src/base/log.js';
-import { askToJoin } from '../../src/cli/join.js';
+import { joinCluster } from '../../src/cli/join.js';
 import { run } from '../../src/cli/program.js';
 import { inheritedCredentials } from '../../src/cli/run/inherited.js';
 import { ResetListener } from '../../src/member/reset-listener.js';
@@ -201,7 +201,7 @@ describe('with users on', () => {
 
   it('a newcomer without a token is told how to get one', async () => {
     const newcomer = { name: 'n4', clientAddress: '127.0.0.1:1', peerAddress: '127.0.0.1:2' };
-    await expect(askToJoin({ endpoints: [addressOf(api)] }, newcomer, undefined)).rejects.toThrow('--grant members');
+    await expect(joinCluster({ endpoints: [addressOf(api)] }, newcomer, undefined)).rejects.toThrow('--grant members');
   });
 
   it('a program that is run inherits the login, but no secret that was typed', () => {

@@ -228,7 +228,7 @@ export const fastTuning: Partial<Tuning> = {
   watchQuietMs: 60_000,
   leaderContactLimitMs: 5_000,
   aheadLimitMs: 60,
-  keepAliveAnswerMs: 60_000,
+  keepAliveTimeoutMs: 60_000,
   closeMs: 500,
   reconnectStartMs: 5,
   reconnectCapMs: 20,

@@ -12,6 +12,6 @@ test('a call gets across a line on which pings are answered too late', async () 
   onTestFinished(() => link.close());
   link.slow(100, 0);
   const endpoints = `127.0.0.1:${await link.open()}`;
-  const { config } = cluster.client({ endpoints, timeoutMs: 30_000 }, { pingMs: 10, pingAnswerMs: 20 });
+  const { config } = cluster.client({ endpoints, timeoutMs: 30_000 }, { pingMs: 10, pingTimeoutMs: 20 });
   expect(await config.put('prod/far', 'x')).toEqual({ version: 3, revision: 7 });
 });

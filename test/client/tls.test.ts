@@ -25,7 +25,7 @@ afterEach(async () => {
 
 async function serve(certificates: PortTls['certificates'] = 'none'): Promise<string> {
   const credentials = credentialsOf(await memberTexts(ca, 'n1'));
-  const tls: PortTls = { credentials, minVersion: 'TLSv1.2', certificates, takesPlain: () => false };
+  const tls: PortTls = { credentials, minVersion: 'TLSv1.2', certificates, allowsPlaintext: () => false };
   api = await startApi(undefined, { tls });
   return `127.0.0.1:${api.server.port}`;
 }

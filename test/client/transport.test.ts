@@ -14,7 +14,7 @@ import type { AddressInfo } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Code } from '../../src/base/errors.js';
 import { lightTransport } from '../../src/cli/connect/light-transport.js';
-import { type CallFailure, failureOf, leavesDoubt } from '../../src/client/errors.js';
+import { type CallFailure, failureOf, mayHaveBeenApplied } from '../../src/client/errors.js';
 import { grpcJsTransport } from '../../src/client/grpc-js-transport.js';
 import { defaultTuning } from '../../src/client/options.js';
 import type { TlsOptions } from '../../src/client/tls.js';
@@ -79,7 +79,7 @@ describe.each([
   ['the light transport', lightTransport],
 ])('%s', (_name, openTransport) => {
   function open(address: string, tls?: TlsOptions, tuning = {}): Transport {
-    const transport = openTransport(address, tls, { ...defaultTuning, pingAnswerMs: 60_000, ...tuning });
+    const transport = openTransport(address, tls, { ...defaultTuning, pingTimeoutMs: 60_000, ...tuning });
     onTestFinished(() => transport.close());
     return transport;
   }
@@ -158,7 +158,8 @@ describe.each([
   });
 
   it('tells a call that was never sent from one that was lost, and finds a server that comes later', async () => {
-    const inDoubt = async (transport: Transport) => leavesDoubt(failureOf(await failing(call(transport)), '').error);
+    const inDoubt = async (transport: Transport) =>
+      mayHaveBeenApplied(failureOf(await failing(call(transport)), '').error);
     const [port] = await freePorts(1);
     const transport = open(`127.0.0.1:${port}`);
     expect([await inDoubt(transport), await inDoubt(transport)]).toEqual([false, false]);
@@ -176,7 +177,7 @@ describe.each([
         .resume()
         .write(emptySettings),
     );
-    const transport = open(await serve(echo, server), undefined, { pingMs: 20, pingAnswerMs: 20 });
+    const transport = open(await serve(echo, server), undefined, { pingMs: 20, pingTimeoutMs: 20 });
     await expect(call(transport)).rejects.toMatchObject({ code: Code.UNAVAILABLE });
   });
 

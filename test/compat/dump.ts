@@ -6,7 +6,7 @@ import type { Raw } from './raw.js';
 /** All keys, as etcd's clients ask for them. */
 const everything = { key: Buffer.of(0), range_end: Buffer.of(0) };
 /** Longer values are compared by their hash. */
-const mostBytes = 80;
+const maxBytes = 80;
 
 interface WireKey {
   readonly key: Buffer;
@@ -144,7 +144,7 @@ function keyOf({ key, value, create_revision, mod_revision, version, lease }: Wi
 
 function textOf(bytes: Buffer): string {
   const plain = bytes.toString();
-  if (bytes.length <= mostBytes && Buffer.from(plain).equals(bytes)) return plain;
+  if (bytes.length <= maxBytes && Buffer.from(plain).equals(bytes)) return plain;
   return `${bytes.length} bytes ${createHash('sha256').update(bytes).digest('hex').slice(0, 24)}`;
 }
 

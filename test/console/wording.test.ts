@@ -2,9 +2,15 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { shellWord } from '../../src/base/shell-word.js';
+import {
+  alarmsOf,
+  catchUpText,
+  clusterHeading,
+  faultToleranceText,
+  quorumText,
+} from '../../src/console/members/status-text.js';
 import { successorOf } from '../../src/console/members/successor.js';
-import { alarmsOf, catchUpText, clusterHeading, marginText, quorumText } from '../../src/console/members/verdict.js';
-import { marksOf } from '../../src/console/services/states.js';
+import { ticksOf } from '../../src/console/services/states.js';
 import { ago } from '../../src/console/text/times.js';
 import type { Cluster, Member } from '../../src/wire/http/cluster.js';
 
@@ -42,7 +48,9 @@ it.each([
   [['upToDate', 'silent'], /^No quorum.*: n2 must come back/],
   [['upToDate', 'silent', 'silent', 'silent', 'silent'], /2 of n2, n3, n4 and n5 must come back/],
 ] as const)('says of members that are %j whether the cluster is safe', (states, expected) => {
-  expect([clusterHeading, quorumText, marginText].map((text) => text(clusterOf(states))).join(' ')).toMatch(expected);
+  expect([clusterHeading, quorumText, faultToleranceText].map((text) => text(clusterOf(states))).join(' ')).toMatch(
+    expected,
+  );
 });
 
 it('promises no end of a lag that does not shrink', () => {
@@ -67,12 +75,12 @@ it('proposes a successor whose name and addresses are free', () => {
 });
 
 it('has 60 marks at most, and never rounds the bad ones away', () => {
-  expect(Object.fromEntries(marksOf({ instances: 12, states: { usable: 9, failing: 3 } }))).toEqual({
+  expect(Object.fromEntries(ticksOf({ instances: 12, states: { usable: 9, failing: 3 } }))).toEqual({
     failing: 3,
     usable: 9,
   });
   const states = { usable: 9998, failing: 1, draining: 1 };
-  expect(Object.fromEntries(marksOf({ instances: 10_000, states }))).toEqual({ failing: 1, draining: 1, usable: 58 });
+  expect(Object.fromEntries(ticksOf({ instances: 10_000, states }))).toEqual({ failing: 1, draining: 1, usable: 58 });
 });
 
 it('tells how long ago up to a day, then the date', () => {

@@ -178,7 +178,7 @@ describe('a stream to the peer port', () => {
     from: idOf('n2'),
     to: idOf('n1'),
     incarnation: 1,
-    founded: true,
+    bootstrapped: true,
     recovering: false,
     address: '',
     knows: KNOWN_LEVEL,

@@ -48,7 +48,7 @@ async function renewAll(folder: CertificateFolder): Promise<void> {
 it('under load', { timeout: 240_000 }, async () => {
   cluster = await TestCluster.start();
   const folder = new CertificateFolder(path.join(cluster.directory, 'certs'));
-  await folder.found('test');
+  await folder.createAuthority('test');
   await certifyAll(folder);
   const loads = [new Workload([cluster.client()], 4, 'plain')];
   const encrypt = () => {
@@ -66,14 +66,14 @@ it('under load', { timeout: 240_000 }, async () => {
     await restartAll();
   }
   await renewAll(folder);
-  await folder.beginChange();
+  await folder.startRotation();
   await renewAll(folder);
   // It connects to all, and all to it.
   await restart('n1');
   // Programs have the new CA before the old one goes.
   encrypt();
   await early.stop();
-  await folder.endChange();
+  await folder.finishRotation();
   await renewAll(folder);
   await restart('n2');
   for (const load of loads) {

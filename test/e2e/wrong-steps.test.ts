@@ -96,7 +96,7 @@ describe('a wrong step', { timeout: 120_000 }, () => {
 
   it('certificates of another cluster: the member stays outside', async () => {
     const other = new CertificateFolder(path.join(cluster.directory, 'other'));
-    await other.found('test');
+    await other.createAuthority('test');
     await other.addMember(follower);
     const tls = { cert: `other/${follower}.crt`, key: `other/${follower}.key`, ca: 'other/ca.crt' };
     const settings = await otherSettings((text) => text.replace('tls: {}', `tls: ${JSON.stringify(tls)}`));

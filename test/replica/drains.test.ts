@@ -4,7 +4,7 @@ import { type MemberId, revision } from '../../src/base/ids.js';
 import { limits } from '../../src/base/limits.js';
 import { Drains, type DrainsHost } from '../../src/replica/drains.js';
 import type { SubscribersMessage } from '../../src/replica/transport/transport.js';
-import type { SubscribersKnown } from '../../src/replica/types.js';
+import type { SubscriberProgress } from '../../src/replica/types.js';
 import { Subscribers } from '../../src/replica/watch/subscribers.js';
 
 const ids = [1, 2, 3] as MemberId[];
@@ -47,7 +47,7 @@ class Trio {
 
   /** A watch that was told of revision 9. */
   watch(i: number, name: string): () => void {
-    return this.of(i).add(name, web, { told: 9, news: 9 });
+    return this.of(i).add(name, web, { told: 9, lastChange: 9 });
   }
 
   die(id: MemberId, refused: boolean): void {
@@ -62,7 +62,7 @@ class Trio {
     }
   }
 
-  wait(deadline = 60_000): { known: SubscribersKnown | undefined; error: QuorateError | undefined; cancel(): void } {
+  wait(deadline = 60_000): { known: SubscriberProgress | undefined; error: QuorateError | undefined; cancel(): void } {
     const result = { known: undefined, error: undefined } as ReturnType<Trio['wait']>;
     const waiting = this.drains[0]?.add(query, deadline, (error, known) => Object.assign(result, { error, known }));
     return Object.assign(result, { cancel: () => waiting?.cancel() });
@@ -158,7 +158,7 @@ test('one that does not come back is waited for only so long', () => {
 
 test.each([
   [true, limits.subscriberReturnMs],
-  [false, limits.memberAwayMs],
+  [false, limits.memberUnreachableMs],
 ])('a dead member is waited for while its clients may be on their way (refused: %s)', (refused, ms) => {
   trio.watch(2, 'a');
   const result = trio.wait();
@@ -218,7 +218,7 @@ test('neither does a member that has just started know of its own', () => {
 });
 
 test('when more vanish than are named, those without a name are waited for as well', () => {
-  const count = limits.subscribersNamed + 1;
+  const count = limits.drainSubscribersListed + 1;
   const ends = Array.from({ length: count }, (_, i) => trio.watch(1, `s${i}`));
   for (const end of ends) end();
   for (let i = 0; i < count - 1; i++) {
@@ -259,7 +259,7 @@ test.each([true, false])(
     const [hasty, patient] = [trio.wait(8_000), trio.wait()];
     trio.pass(limits.subscriberReturnMs * 2);
     expect(hasty.known).toMatchObject({ silent: [3] });
-    trio.pass(limits.memberAwayMs - limits.subscriberReturnMs * 2 - 100);
+    trio.pass(limits.memberUnreachableMs - limits.subscriberReturnMs * 2 - 100);
     expect(patient.known).toBeUndefined();
     trio.pass(200);
     expect(patient.known).toEqual({ subscribers: 0, acknowledged: 0, missing: [], silent: [] });
@@ -281,14 +281,14 @@ test('a member that hears of its removal leaves its clients to the others', () =
 
 test('that a member was dead once says nothing of it when it is back', () => {
   trio.die(3 as MemberId, true);
-  trio.pass(limits.memberAwayMs);
+  trio.pass(limits.memberUnreachableMs);
   trio.dead.clear();
   for (const drains of trio.drains) drains.onConnected(3 as MemberId);
   trio.watch(2, 'a');
   trio.dead.add(3 as MemberId);
   trio.members = trio.members.slice(0, 2);
   const result = trio.wait();
-  trio.pass(limits.memberAwayMs - 100);
+  trio.pass(limits.memberUnreachableMs - 100);
   expect(result.known).toBeUndefined();
   trio.pass(200);
   expect(result.known).toEqual({ subscribers: 0, acknowledged: 0, missing: [], silent: [] });

@@ -10,7 +10,7 @@ import type { KeyVersion } from '../../src/core/model/key-version.js';
 import { type ReplicaBounds, replicaBounds } from '../../src/replica/bounds.js';
 import { MemberReplica } from '../../src/replica/replica.js';
 import type { Waiting } from '../../src/replica/types.js';
-import { goOn } from '../../src/storage/lost-data.js';
+import { endRecovery } from '../../src/storage/lost-data.js';
 import type { Identity } from '../../src/storage/store.js';
 import { MemoryDisk, MemoryStore } from '../support/memory-store.js';
 import { type Delivery, MemoryNetwork, type MemoryTransport } from '../support/memory-transport.js';
@@ -108,7 +108,7 @@ export class TestMember {
     this.hopeless = undefined;
     const stored = await cluster.during(store.open(identity));
     const peers = infos.map((other) => other.id).filter((other) => other !== id);
-    const transport = cluster.network.create({ self: id, peers, standing: () => replica.standing });
+    const transport = cluster.network.create({ self: id, peers, standing: () => replica.peerStatus });
     const alive = (): boolean => this.starts === run && this.replica === replica;
     const replica = await cluster.during(
       MemberReplica.open({
@@ -130,12 +130,12 @@ export class TestMember {
           now: () => cluster.now,
           wall: () => 1_700_000_000_000 + cluster.now,
           defer: (callback) => cluster.later(() => alive() && callback()),
-          afterAnswers: (callback) => callback(),
+          afterResponses: (callback) => callback(),
         },
         knownLevel,
         log: silentLog,
         onFatal,
-        onHopeless: (others) => {
+        onUnrecoverable: (others) => {
           this.hopeless = others;
         },
       }),
@@ -186,7 +186,7 @@ export class TestMember {
     const { cluster } = this;
     const store = new MemoryStore(this.disk, { onFatal: () => {} });
     const stored = await cluster.during(store.open(async (found) => present(found, 'it had data')));
-    await cluster.during(goOn(store, stored));
+    await cluster.during(endRecovery(store, stored));
     await cluster.during(store.close());
   }
 

@@ -10,7 +10,7 @@ it('takes no step after one that failed, also one that was due before', () => {
     now: () => 0,
     wall: () => 0,
     defer: (callback: () => void) => void due.push(callback),
-    afterAnswers: (callback: () => void) => callback(),
+    afterResponses: (callback: () => void) => callback(),
   };
   const loop = new Loop(
     scheduler,

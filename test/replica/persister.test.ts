@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { clusterTime, index, revision, term } from '../../src/base/ids.js';
-import type { MachineMeta, Write } from '../../src/core/machine/types.js';
+import type { StateMachineMeta, Write } from '../../src/core/machine/types.js';
 import type { Entry, HardState, Membership, Ready } from '../../src/core/raft/types.js';
 import { Persister } from '../../src/replica/persister.js';
 import type { StoreBatch } from '../../src/storage/store.js';
@@ -8,7 +8,7 @@ import type { StoreBatch } from '../../src/storage/store.js';
 const members: Membership = { voters: [], outgoing: [], learners: [] };
 const write: Write = { kind: 'lease', id: '1' as never, lease: undefined };
 
-function metaAt(at: number): MachineMeta {
+function metaAt(at: number): StateMachineMeta {
   return {
     appliedIndex: index(at),
     appliedTerm: term(1),

@@ -7,7 +7,7 @@ import { Listener } from '../../src/server/listener.js';
 
 const systemAllows = process.platform === 'linux' ? Number(readFileSync('/proc/sys/net/core/somaxconn', 'utf8')) : 0;
 
-it.skipIf(systemAllows < limits.waitingConnections)(
+it.skipIf(systemAllows < limits.listenBacklog)(
   'loses no connection of a burst that comes while the member is busy',
   async () => {
     const listener = new Listener('127.0.0.1:0', Connections.unbounded(), (socket) => socket.end('welcome'));

@@ -3,7 +3,7 @@ import { FatalError, type QuorateError } from '../../src/base/errors.js';
 import type { Principal, Revision } from '../../src/base/ids.js';
 import type { Command } from '../../src/core/machine/commands/all.js';
 import type { BulkCommand } from '../../src/core/machine/commands/bulk.js';
-import type { Machine } from '../../src/core/machine/machine.js';
+import type { StateMachine } from '../../src/core/machine/state-machine.js';
 import type { Outcome } from '../../src/core/machine/types.js';
 import type { MemberReplica } from '../../src/replica/replica.js';
 import type { OutcomeCallback } from '../../src/replica/types.js';
@@ -148,7 +148,7 @@ export class Calls {
   }
 
   /** A linearizable read: `look` sees the machine when it may. */
-  read(member: SimMember, deadlineMs: number, look: (machine: Machine) => void, failed: () => void): void {
+  read(member: SimMember, deadlineMs: number, look: (machine: StateMachine) => void, failed: () => void): void {
     const { replica } = member;
     if (!replica) {
       failed();
@@ -169,7 +169,7 @@ export class Calls {
   }
 
   /** A read of this member's own state, that must have reached a revision. */
-  readAt(member: SimMember, revision: Revision, deadlineMs: number, look: (machine: Machine) => void): void {
+  readAt(member: SimMember, revision: Revision, deadlineMs: number, look: (machine: StateMachine) => void): void {
     const { replica } = member;
     if (!replica) return;
     const answered = this.expectAnswer(member, deadlineMs, 'read at a revision');

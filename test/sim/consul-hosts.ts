@@ -2,9 +2,9 @@
 import { since } from '../../src/base/levels.js';
 import type { Random } from '../../src/base/random.js';
 import type { CheckRecord, CheckStatus } from '../../src/core/model/agent-record.js';
-import { addChecks, removeCheck, replaceCheck, reported } from '../../src/protocols/consul/check-writes.js';
+import { addChecks, removeCheck, replaceCheck, withResult } from '../../src/protocols/consul/check-writes.js';
 import { instanceId } from '../../src/protocols/consul/names.js';
-import { ownerIn, placeOn, registrationOf } from '../../src/protocols/consul/registrations.js';
+import { findCheck, ownerIn, registrationOf } from '../../src/protocols/consul/registrations.js';
 import { deregisterNode, deregisterService, registerService } from '../../src/protocols/consul/service-writes.js';
 import { createSession } from '../../src/protocols/consul/sessions.js';
 import type { RecordTxn } from '../../src/server/call/record-txn.js';
@@ -84,8 +84,8 @@ export class ConsulHost {
     }
     if (dice < 0.88)
       return (txn) => {
-        const place = placeOn(txn, node, check.id);
-        if (place && dice < 0.8) replaceCheck(txn, place, reported(place, { ...check, output: '' }, now), now);
+        const place = findCheck(txn, node, check.id);
+        if (place && dice < 0.8) replaceCheck(txn, place, withResult(place, { ...check, output: '' }, now), now);
         else if (place) removeCheck(txn, place, now);
       };
     if (dice < 0.9) return (txn) => deregisterNode(txn, node);
@@ -114,7 +114,7 @@ export class ConsulHost {
       serviceChecks: null,
     } as const;
     return (txn) => {
-      const status = placeOn(txn, node, checkId)?.check.status ?? 'critical';
+      const status = findCheck(txn, node, checkId)?.check.status ?? 'critical';
       if (status !== 'critical') createSession(txn, session, 2_000);
     };
   }

@@ -22,7 +22,7 @@ export function crowded(swarm: Swarm, random: Random): Swarm {
       queueCommands: Math.floor(pendingCommands / (1 + Math.floor(random() * 3))),
       queueBytes: log(20_000, 200_000),
       slowWaitMs: log(5, 1_000),
-      slowPatienceMs: log(5, 500),
+      slowGraceMs: log(5, 500),
       forwardBytes: log(300, 20_000),
       forwardCommands: Math.floor(log(1, 64)),
     },

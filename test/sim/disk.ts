@@ -129,8 +129,8 @@ export class SimDisk implements Disk {
   check(): Promise<string | undefined> {
     return this.inner.check();
   }
-  forgetDamage(): Promise<void> {
-    return this.inner.forgetDamage();
+  deleteQuarantined(): Promise<void> {
+    return this.inner.deleteQuarantined();
   }
   get(key: Buffer): Buffer | undefined {
     const value = this.inner.get(key);
@@ -155,7 +155,7 @@ export class SimDisk implements Disk {
   scan(from: Buffer, to: Buffer, snapshot?: DiskSnapshot): Scan {
     return new SlowScan(this.inner.scan(from, to, snapshot), this.platter);
   }
-  scanFound(from: Buffer, to: Buffer): Scan {
+  scanAtStartup(from: Buffer, to: Buffer): Scan {
     return this.scan(from, to);
   }
   bytes(): Promise<number> {

@@ -18,7 +18,7 @@ import type { SimMember } from './members.js';
 import type { World } from './world.js';
 
 // It looks at real time.
-progressClock.heard = () => {};
+progressClock.touch = () => {};
 
 /**
  * Opens a watch at a member that runs.

@@ -2,8 +2,8 @@
 import { since } from '../../src/base/levels.js';
 import type { Random } from '../../src/base/random.js';
 import type { MemberReplica } from '../../src/replica/replica.js';
-import type { Census, Follower } from '../../src/server/config/canary/census.js';
-import { ReleaseGuard } from '../../src/server/config/canary/guard.js';
+import { CanaryAnalyzer } from '../../src/server/config/canary/analyzer.js';
+import type { ConsumerSource, ReleaseConsumer } from '../../src/server/config/canary/consumer-list.js';
 import { begin, step } from '../core/machine/release-words.js';
 import { guardedNamespace as namespace, stepMs } from './checkers/judgements.js';
 import type { SimMember } from './members.js';
@@ -13,13 +13,13 @@ export function drawGuardedReleases(random: Random): boolean {
   return random() < 0.15;
 }
 
-const times = { judgeEveryMs: 150, youngLeaderMs: 300 };
+const times = { analysisIntervalMs: 150, leaderWarmupMs: 300 };
 /** How likely the one who has a release fails, by the release's id. */
 const failureRates = [0, 0.4, 1];
 
 export class GuardedReleases {
   private readonly random: Random;
-  private readonly guards = new WeakMap<MemberReplica, ReleaseGuard>();
+  private readonly guards = new WeakMap<MemberReplica, CanaryAnalyzer>();
   private readonly halfJudged = new Set<number>();
   private made = 0;
 
@@ -42,7 +42,7 @@ export class GuardedReleases {
 
   private act(member: SimMember): void {
     const { replica } = member;
-    if (!replica || this.isOver || replica.machine.level < since.releaseGuard) return;
+    if (!replica || this.isOver || replica.machine.level < since.canaryAnalysis) return;
     const { releases } = replica.machine;
     const [release] = releases.open(namespace);
     if (!release) {
@@ -51,7 +51,7 @@ export class GuardedReleases {
     }
     if (
       replica.leadsSinceMs !== undefined &&
-      releases.judgementOf(release)?.verdict === 'BAD' &&
+      releases.analysisResultOf(release)?.verdict === 'BAD' &&
       this.strikes(release.id)
     ) {
       member.crash(this.random() < 0.5);
@@ -75,15 +75,15 @@ export class GuardedReleases {
     calls.write(member, { tag: nextTag(), command: { ...command, changes }, requestId: '' }, 2_000, () => {});
   }
 
-  private guardOf(member: SimMember, replica: MemberReplica): ReleaseGuard {
+  private guardOf(member: SimMember, replica: MemberReplica): CanaryAnalyzer {
     const clock = { now: () => member.clock.now(), wall: () => member.wallMs };
     const guard =
-      this.guards.get(replica) ?? new ReleaseGuard({ replica, census: this.censusAt(member), clock, times });
+      this.guards.get(replica) ?? new CanaryAnalyzer({ replica, consumers: this.censusAt(member), clock, times });
     this.guards.set(replica, guard);
     return guard;
   }
 
-  private censusAt({ scope }: SimMember): Census {
+  private censusAt({ scope }: SimMember): ConsumerSource {
     const whole = { tooMany: false, silent: [] };
     return {
       places: async (query) => ({
@@ -103,7 +103,7 @@ export class GuardedReleases {
   }
 }
 
-function consumer(has: boolean, fails: boolean): Follower {
+function consumer(has: boolean, fails: boolean): ReleaseConsumer {
   return {
     name: 'c',
     service: '',

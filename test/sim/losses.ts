@@ -50,7 +50,7 @@ export class Losses {
   }
 
   /** It refuses to go on: right only when no majority has everything. */
-  onHopeless(member: SimMember): void {
+  onUnrecoverable(member: SimMember): void {
     this.refused.add(member);
     if (!this.most) this.world.violated('losses', `member ${member.id} gives up, and a majority has lost nothing`);
   }

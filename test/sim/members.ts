@@ -29,7 +29,7 @@ export interface MemberEvents {
   /** Its machine or its data are lost. `told`: its disk will say so. */
   onLoss(member: SimMember, told: boolean): void;
   /** It refuses to go on, as too many have lost data. */
-  onHopeless(member: SimMember): void;
+  onUnrecoverable(member: SimMember): void;
   /** A write to its disk has ended. */
   onWritten(member: SimMember): void;
 }
@@ -117,7 +117,7 @@ export class SimMember {
   }
   /** Runs, has taken part in the cluster and does not have to get over the loss of its data. */
   get isWhole(): boolean {
-    if (!this.replica?.founded) return false;
+    if (!this.replica?.bootstrapped) return false;
     // A crash before its disk says so takes it back.
     const { term, recovering } = this.replica['raft'].state.persistence;
     return term > 0 && !recovering;
@@ -130,7 +130,7 @@ export class SimMember {
 
   /** The same, but over as soon as it knows that it is whole, which its disk says a little later. */
   get recovers(): boolean {
-    return this.lacksData && !(this.replica?.founded === true && !this.replica.status().recovering);
+    return this.lacksData && !(this.replica?.bootstrapped === true && !this.replica.status().recovering);
   }
 
   /** Whether one of these can tell it, when it comes without its data, that the cluster has lived; else it would found one anew. */
@@ -142,7 +142,7 @@ export class SimMember {
 
   /** The highest level of which another one has told this one that it knows it; 0: they are not connected. */
   toldLevel(by: MemberId): number {
-    return this.transport?.standingOf(by)?.knows ?? 0;
+    return this.transport?.statusOf(by)?.knows ?? 0;
   }
 
   start(): void {
@@ -186,7 +186,7 @@ export class SimMember {
     const transport = network.memory.create({
       self: id,
       peers: members.map((member) => member.id).filter((other) => other !== id),
-      standing: () => replica.standing,
+      standing: () => replica.peerStatus,
     });
     this.newestWallTime = Math.max(this.newestWallTime, stored.incarnation);
     const replica = await MemberReplica.open({
@@ -211,8 +211,8 @@ export class SimMember {
       onRemoved: () => {
         if (scope.alive) this.onRemoved();
       },
-      onHopeless: () => {
-        if (scope.alive) world.after(0, scope, () => this.onHopeless());
+      onUnrecoverable: () => {
+        if (scope.alive) world.after(0, scope, () => this.onUnrecoverable());
       },
     });
     this.booting = false;
@@ -255,9 +255,9 @@ export class SimMember {
   }
 
   /** It has lost data, and finds no majority that has not. */
-  private onHopeless(): void {
+  private onUnrecoverable(): void {
     this.world.trace.note('gives up', this.id);
-    this.events.onHopeless(this);
+    this.events.onUnrecoverable(this);
     this.end(false);
   }
 
@@ -350,7 +350,7 @@ export class SimMember {
       now: () => clock.now(),
       wall: () => this.wallTime(),
       defer: (callback) => world.after(0, scope, callback),
-      afterAnswers: (callback) => callback(),
+      afterResponses: (callback) => callback(),
       after: (milliseconds, callback) => {
         let wanted = true;
         world.after(clock.worldTime(milliseconds), scope, () => {

@@ -118,7 +118,7 @@ export class SimNetwork {
       flush: () => transport.flush(),
       setPeers: (peers, removed) => transport.setPeers(peers, removed),
       setLevel: (level) => transport.setLevel(level),
-      standingOf: (peer) => transport.standingOf(peer),
+      statusOf: (peer) => transport.statusOf(peer),
       isConnected: (peer) => transport.isConnected(peer),
       stop: () => transport.stop(),
       sendSnapshot: (to, term, meta, chunks, sha256) =>

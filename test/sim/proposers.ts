@@ -6,7 +6,7 @@ import { since } from '../../src/base/levels.js';
 import { silentLog } from '../../src/base/log.js';
 import type { Random } from '../../src/base/random.js';
 import type { Command } from '../../src/core/machine/commands/all.js';
-import type { Machine } from '../../src/core/machine/machine.js';
+import type { StateMachine } from '../../src/core/machine/state-machine.js';
 import type { MemberReplica } from '../../src/replica/replica.js';
 import { LayerGraph } from '../../src/server/config/layer-graph.js';
 import type { mergeAndCheck } from '../../src/server/config/merge-and-check.js';
@@ -64,7 +64,7 @@ export class Proposers {
   }
 
   /** Made from the member's own state, which may be old. */
-  private async commandFor(member: SimMember, machine: Machine): Promise<Command | undefined> {
+  private async commandFor(member: SimMember, machine: StateMachine): Promise<Command | undefined> {
     const { random } = this;
     const [release] = machine.releases.open(namespace);
     if (release && random() < 0.3) return { ...move(release.id, random() < 0.5 ? 'FINISH' : 'BACK'), namespace };
@@ -101,7 +101,7 @@ export class Proposers {
         replica,
         audit: { note() {} },
         log: silentLog,
-        askClocks: async () => this.readClocks(replica),
+        queryClocks: async () => this.readClocks(replica),
         now: () => member.clock.now(),
         merge: this.mergeAt(member),
       });
@@ -133,7 +133,7 @@ export class Proposers {
 }
 
 /** Merges a change of the layer or of one dependent. */
-function concatenate(machine: Machine, requested: readonly RequestedChange[]): RequestedChange[] {
+function concatenate(machine: StateMachine, requested: readonly RequestedChange[]): RequestedChange[] {
   const ofLayer = requested.find(({ key }) => key === layerKey)?.content;
   const current = machine.config(namespace, layerKey);
   const base = ofLayer && ofLayer !== 'delete' ? ofLayer : current;

@@ -2,7 +2,7 @@
 
 import { present } from '../../src/base/assert.js';
 import { ANONYMOUS, MEMBER, type MemberId } from '../../src/base/ids.js';
-import type { Machine } from '../../src/core/machine/machine.js';
+import type { StateMachine } from '../../src/core/machine/state-machine.js';
 import type { Raft } from '../../src/core/raft/raft.js';
 import { Aimed } from './aimed.js';
 import { BulkSender, drawSenders } from './bulk-sender.js';
@@ -145,7 +145,7 @@ export class Simulation {
   private readonly invariants: Invariants;
   private readonly exactlyOnce: ExactlyOnce;
   private readonly healths: Healths;
-  private readonly machines = new WeakSet<Machine>();
+  private readonly machines = new WeakSet<StateMachine>();
   private tags = 0;
 
   constructor(seed: number, { verbose = false, users = false }: SimulationOptions = {}) {
@@ -211,8 +211,8 @@ export class Simulation {
     const events = {
       onUp: (member: SimMember) => this.observe(member),
       onDown: (member: SimMember) => this.states.onDown(member),
-      onHopeless: (member: SimMember) => {
-        if (this.losses) this.losses.onHopeless(member);
+      onUnrecoverable: (member: SimMember) => {
+        if (this.losses) this.losses.onUnrecoverable(member);
         else world.violated('losses', `member ${member.id} gives up, and nobody loses files`);
       },
       onLoss: (member: SimMember, told: boolean) => {

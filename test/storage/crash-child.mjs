@@ -145,8 +145,8 @@ async function main() {
 
   /** Replaces everything by an image of itself. */
   async function install() {
-    const image = await store.openImage();
-    const staged = await store.stageImage();
+    const image = await store.openSnapshot();
+    const staged = await store.stageSnapshot();
     for await (const chunk of image.chunks()) await staged.write(chunk);
     const sha256 = await image.hash();
     await image.close();

@@ -26,7 +26,7 @@ class FlippingDisk extends MemoryDisk {
 
 const reads: [string, (store: Store) => Promise<unknown>][] = [
   ['history', (store) => store.scanVersions(0 as Revision, 9 as Revision, 1_000)],
-  ['an image', async (store) => (await store.openImage()).hash()],
+  ['an image', async (store) => (await store.openSnapshot()).hash()],
   [
     'the log',
     (store) => store.readEntries(entries(1, 1)[0]?.index ?? never(), entries(2, 2)[0]?.index ?? never(), 1_000),

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { FatalError } from '../../src/base/errors.js';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
-import { ImageError } from '../../src/storage/store.js';
+import { SnapshotError } from '../../src/storage/store.js';
 import { Level } from '../../src/wire/proto/gen/internal.js';
 import { MemoryDisk, MemoryStore } from '../support/memory-store.js';
 import { applied, entry, hardState, identity, put, start, write } from './samples.js';
@@ -19,7 +19,7 @@ async function open(disk: MemoryDisk, knownLevel?: number): Promise<MemoryStore>
 async function imageOf(level: number): Promise<{ bytes: Buffer; sha256: string }> {
   const store = await open(new MemoryDisk(), level);
   await write(store, { entries: [entry(1)], applied: [applied(1, [put(2)], { level })] });
-  const image = await store.openImage();
+  const image = await store.openSnapshot();
   const chunks: Uint8Array[] = [];
   for await (const chunk of image.chunks()) chunks.push(chunk);
   const sha256 = await image.hash();
@@ -71,7 +71,7 @@ test('an image raises the format, and is refused by a version that does not know
   const disk = new MemoryDisk();
   await (await open(disk, 1)).close();
   const store = await open(disk, 3);
-  const staged = await store.stageImage();
+  const staged = await store.stageSnapshot();
   await staged.write(bytes);
   const { machine } = await staged.commit(start(1), sha256, hardState(1, undefined, 1));
   expect(machine?.level).toBe(3);
@@ -79,8 +79,8 @@ test('an image raises the format, and is refused by a version that does not know
   await expect(open(disk.crash(), 2)).rejects.toThrow(/written by a newer version/);
 
   const older = await open(new MemoryDisk(), 2);
-  const refused = await (await older.stageImage()).write(bytes).catch((error: unknown) => error);
-  expect(refused).toBeInstanceOf(ImageError);
+  const refused = await (await older.stageSnapshot()).write(bytes).catch((error: unknown) => error);
+  expect(refused).toBeInstanceOf(SnapshotError);
   expect(String(refused)).toContain(
     'the cluster is at feature level 3, but this version of Quorate supports only up to 2: upgrade this member',
   );

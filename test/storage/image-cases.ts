@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { clusterTime, type Index, index, keyOfText, type LeaseId, revision } from '../../src/base/ids.js';
 import { limits } from '../../src/base/limits.js';
 import type { Outcome, Write } from '../../src/core/machine/types.js';
-import { ImageError, type ImageRecord, type Store, type StoredState } from '../../src/storage/store.js';
+import { SnapshotError, type SnapshotRecord, type Store, type StoredState } from '../../src/storage/store.js';
 import {
   applied,
   drop,
@@ -23,7 +23,7 @@ export interface Cases {
   store(): Store;
   /** A second member, empty. */
   another(): Promise<Store>;
-  load(from?: Store): Promise<ImageRecord[]>;
+  load(from?: Store): Promise<SnapshotRecord[]>;
   reopen(): Promise<StoredState>;
 }
 
@@ -74,7 +74,7 @@ const outcomes: Outcome[] = (
 ).map((result, i) => ({ result, revision: revision(i) }));
 
 async function read(store: Store): Promise<{ chunks: Buffer[]; sha256: string; at: Index }> {
-  const image = await store.openImage();
+  const image = await store.openSnapshot();
   const chunks: Buffer[] = [];
   for await (const chunk of image.chunks()) chunks.push(Buffer.from(chunk));
   const sha256 = await image.hash();
@@ -134,7 +134,7 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
   describe('slices of an image', () => {
     /** Reads slice after slice. */
     async function slices(of: Store, maxBytes: number): Promise<[string, string][]> {
-      const image = await of.openImage();
+      const image = await of.openSnapshot();
       const found: [string, string][] = [];
       for (let from: Uint8Array | undefined = Buffer.alloc(0); from; ) {
         const { hash, to }: { hash: string; to: Uint8Array | undefined } = await image.hashSlice(
@@ -208,7 +208,7 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       await write(store(), { entries: entries(1, 3), applied: steps.slice(0, 2) });
       const image = await read(store());
       const third = await another();
-      const staged = await third.stageImage();
+      const staged = await third.stageSnapshot();
       for (const chunk of image.chunks) await staged.write(chunk);
       await staged.commit(start(2), image.sha256, hardState(1, undefined, 2));
       await reopen();
@@ -241,7 +241,7 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       const [one, two] = [await read(store()), await read(other)];
       expect(two.sha256).toBe(one.sha256);
       expect(Buffer.concat(two.chunks)).toEqual(Buffer.concat(one.chunks));
-      const staged = await (await another()).stageImage();
+      const staged = await (await another()).stageSnapshot();
       for (const chunk of one.chunks) await staged.write(chunk);
       await staged.commit(start(3), one.sha256, hardState(1, undefined, 3));
     });
@@ -249,7 +249,7 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
     test('show the machine at one index while writes go on', async () => {
       await write(store(), { entries: entries(1, 9), applied: [applied(1, writes)] });
       const before = await read(store());
-      const image = await store().openImage();
+      const image = await store().openSnapshot();
       await write(store(), { applied: [applied(2, [put(9), drop(2)])] });
       const chunks: Buffer[] = [];
       for await (const chunk of image.chunks()) chunks.push(Buffer.from(chunk));
@@ -266,7 +266,7 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       const { chunks, sha256 } = await read(store());
       expect(chunks.length).toBeGreaterThan(3);
       for (const chunk of chunks.slice(0, -1)) expect(chunk.length).toBe(limits.snapshotChunkBytes);
-      const image = await store().openImage();
+      const image = await store().openSnapshot();
       expect(await image.hash()).toBe(sha256);
       await image.close();
     });
@@ -280,7 +280,7 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
         hardState: hardState(2, 1, 1),
         applied: [applied(1, [put(7), leaseWrite(lease('old'))])],
       });
-      const staged = await other.stageImage();
+      const staged = await other.stageSnapshot();
       const bytes = Buffer.concat(image.chunks);
       // Any cut must do, not only the sender's.
       for (let at = 0; at < bytes.length; at += 7) await staged.write(bytes.subarray(at, at + 7));
@@ -310,7 +310,7 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       await write(other, { entries: entries(1, 5), applied: [applied(5, writes)] });
       const image = await read(other);
       for (let round = 1; round <= 2; round++) {
-        const staged = await store().stageImage();
+        const staged = await store().stageSnapshot();
         for (const chunk of image.chunks) await staged.write(chunk);
         await staged.commit(start(5), image.sha256, hardState(round, undefined, 5));
         const state = await reopen();
@@ -328,18 +328,18 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       await write(store(), { entries: entries(1, 2), applied: [onePut(1)] });
       const before = await read(store());
       const attempt = async (data: Buffer, sha256: string, at: number): Promise<unknown> => {
-        const staged = await store().stageImage();
+        const staged = await store().stageSnapshot();
         await staged.write(data);
         return staged.commit(start(at), sha256, hardState(1, undefined, at));
       };
       const flipped = Buffer.from(bytes);
       flipped.writeUInt8(flipped.readUInt8(60) ^ 1, 60);
-      await expect(attempt(bytes, 'f'.repeat(64), 5)).rejects.toThrow(ImageError);
-      await expect(attempt(flipped, image.sha256, 5)).rejects.toThrow(ImageError);
-      await expect(attempt(bytes.subarray(0, -1), image.sha256, 5)).rejects.toThrow(ImageError);
-      await expect(attempt(bytes, image.sha256, 4)).rejects.toThrow(ImageError);
-      await expect(attempt(Buffer.alloc(100, 0xff), image.sha256, 5)).rejects.toThrow(ImageError);
-      await expect(attempt(Buffer.alloc(0), image.sha256, 5)).rejects.toThrow(ImageError);
+      await expect(attempt(bytes, 'f'.repeat(64), 5)).rejects.toThrow(SnapshotError);
+      await expect(attempt(flipped, image.sha256, 5)).rejects.toThrow(SnapshotError);
+      await expect(attempt(bytes.subarray(0, -1), image.sha256, 5)).rejects.toThrow(SnapshotError);
+      await expect(attempt(bytes, image.sha256, 4)).rejects.toThrow(SnapshotError);
+      await expect(attempt(Buffer.alloc(100, 0xff), image.sha256, 5)).rejects.toThrow(SnapshotError);
+      await expect(attempt(Buffer.alloc(0), image.sha256, 5)).rejects.toThrow(SnapshotError);
       expect((await read(store())).sha256).toBe(before.sha256);
       expect(await reopen()).toMatchObject({ lastIndex: 2, machine: { appliedIndex: 1 } });
       expect(await load()).toEqual([put(2)]);
@@ -349,11 +349,11 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       const other = await another();
       await write(other, { entries: entries(1, 5), applied: [applied(5, writes)] });
       const image = await read(other);
-      const first = await store().stageImage();
+      const first = await store().stageSnapshot();
       await first.write(Buffer.concat(image.chunks));
-      const second = await store().stageImage();
-      await expect(first.write(Buffer.alloc(10))).rejects.toThrow(ImageError);
-      await expect(first.commit(start(5), image.sha256, hardState(1, undefined, 5))).rejects.toThrow(ImageError);
+      const second = await store().stageSnapshot();
+      await expect(first.write(Buffer.alloc(10))).rejects.toThrow(SnapshotError);
+      await expect(first.commit(start(5), image.sha256, hardState(1, undefined, 5))).rejects.toThrow(SnapshotError);
       for (const chunk of image.chunks) await second.write(chunk);
       await second.commit(start(5), image.sha256, hardState(1, undefined, 5));
       expect(await load()).toHaveLength(writes.length);
@@ -364,10 +364,10 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       await write(other, { entries: entries(1, 5), applied: [applied(5, writes)] });
       const { chunks } = await read(other);
       await write(store(), { entries: entries(1, 1), applied: [onePut(1)] });
-      const first = await store().stageImage();
+      const first = await store().stageSnapshot();
       for (const chunk of chunks) await first.write(chunk);
       await first.abort();
-      const second = await store().stageImage();
+      const second = await store().stageSnapshot();
       for (const chunk of chunks) await second.write(chunk);
       expect(await reopen()).toMatchObject({ lastIndex: 1, machine: { appliedIndex: 1 } });
       expect(await load()).toEqual([put(2)]);

@@ -3,7 +3,7 @@ import { readdir, readFile, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { LevelStore } from '../../src/storage/leveldb.js';
-import type { Image, Store } from '../../src/storage/store.js';
+import type { Snapshot, Store } from '../../src/storage/store.js';
 import { MemoryDisk, MemoryStore } from '../support/memory-store.js';
 import { Directories, levelStore } from './directories.js';
 import { applied, drop, hardState, identity, put, write } from './samples.js';
@@ -36,10 +36,10 @@ async function filled(store: (directory: string) => Store = levelStore) {
   const level = await opened(store(directory));
   const memory = await opened(new MemoryStore(new MemoryDisk(), { onFatal: () => {} }));
   for (let at = 1; at <= batches; at++) for (const each of [level, memory]) await write(each, batchAt(at));
-  return { directory, level, memory, expected: await hashOf(await memory.openImage()) };
+  return { directory, level, memory, expected: await hashOf(await memory.openSnapshot()) };
 }
 
-async function hashOf(image: Image): Promise<string> {
+async function hashOf(image: Snapshot): Promise<string> {
   try {
     return await image.hash();
   } finally {
@@ -55,9 +55,9 @@ describe('a large image of a running database', () => {
   it('has what is in tables and in the write-ahead log, and nothing that was written or dropped after it was opened', async () => {
     const { level, memory } = await filled();
     for (const each of [level, memory]) await write(each, batchAt(batches + 1, 10));
-    const image = await level.openImage();
+    const image = await level.openSnapshot();
     await write(level, batchAt(batches + 2, 10));
-    expect(await hashOf(image)).toBe(await hashOf(await memory.openImage()));
+    expect(await hashOf(image)).toBe(await hashOf(await memory.openSnapshot()));
   });
 
   it('has all of a batch that was under way, or none of it', async () => {
@@ -65,11 +65,11 @@ describe('a large image of a running database', () => {
     const hashes = new Map([[batches, expected]]);
     for (let at = batches + 1; at <= batches + 4; at++) {
       await write(memory, batchAt(at, 10));
-      hashes.set(at, await hashOf(await memory.openImage()));
+      hashes.set(at, await hashOf(await memory.openSnapshot()));
       const written = write(level, batchAt(at, 10));
       // The database's thread gets the time to write it; this one has not heard of that yet.
       if (at % 2 === 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
-      const image = await level.openImage();
+      const image = await level.openSnapshot();
       await written;
       expect(await hashOf(image)).toBe(hashes.get(image.start.index));
     }
@@ -79,13 +79,13 @@ describe('a large image of a running database', () => {
     const { memory, expected } = await filled();
     const directory = await directories.make();
     const receiver = await opened(levelStore(directory));
-    const [sent, staged] = [await memory.openImage(), await receiver.stageImage()];
+    const [sent, staged] = [await memory.openSnapshot(), await receiver.stageSnapshot()];
     for await (const chunk of sent.chunks()) await staged.write(chunk);
     await staged.commit(sent.start, await sent.hash(), hardState(1, undefined, batches));
-    expect(await hashOf(await receiver.openImage())).toBe(expected);
+    expect(await hashOf(await receiver.openSnapshot())).toBe(expected);
     await receiver.close();
     const again = await opened(levelStore(directory));
-    const image = await again.openImage();
+    const image = await again.openSnapshot();
     await write(again, batchAt(batches + 1, 10));
     expect(await hashOf(image)).toBe(expected);
   });
@@ -94,7 +94,7 @@ describe('a large image of a running database', () => {
     const { directory, level, memory } = await filled();
     for (const each of [level, memory]) await write(each, batchAt(batches + 1, 10));
     for (const log of await filesIn(directory, '.log')) await truncate(log);
-    expect(await hashOf(await level.openImage())).toBe(await hashOf(await memory.openImage()));
+    expect(await hashOf(await level.openSnapshot())).toBe(await hashOf(await memory.openSnapshot()));
   });
 
   it('names a record that is damaged', async () => {
@@ -107,7 +107,7 @@ describe('a large image of a running database', () => {
       const at = bytes.indexOf('<7.3>');
       if (at >= 0) await writeFile(table, bytes.fill(0, at, at + 1), { flag: 'r+' });
     }
-    await expect(hashOf(await level.openImage())).rejects.toThrow('the version of revision 8 (change 3) is corrupt');
+    await expect(hashOf(await level.openSnapshot())).rejects.toThrow('the version of revision 8 (change 3) is corrupt');
     expect(onFatal).toHaveBeenCalledOnce();
   });
 });

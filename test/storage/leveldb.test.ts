@@ -32,7 +32,7 @@ it('leaves no batch of LevelDB open for a chunk of an image that ends no record'
   for (const store of [sender, receiver]) await store.open(identity);
   const large = [0, 1, 2].map((sub) => put(2, sub, { value: Buffer.alloc(1024 * 1024) }));
   await write(sender, { applied: [applied(1, large)] });
-  const [image, staged] = [await sender.openImage(), await receiver.stageImage()];
+  const [image, staged] = [await sender.openSnapshot(), await receiver.stageSnapshot()];
   const made = vi.spyOn(Level.prototype, 'batch');
   for await (const chunk of image.chunks()) await staged.write(chunk);
   await image.close();

@@ -2,7 +2,7 @@
 import { copyFile, cp, mkdir, open, readdir, readFile, rename, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { DamagedDirectory } from '../../src/storage/damage.js';
+import { CorruptDirectory } from '../../src/storage/corruption.js';
 import { readManifest } from '../../src/storage/leveldb-files/manifest.js';
 import type { StoredState } from '../../src/storage/store.js';
 import { noted } from '../support/noted.js';
@@ -20,12 +20,12 @@ async function start(directory: string): Promise<StoredState> {
   return state;
 }
 
-async function refusal(directory: string): Promise<DamagedDirectory> {
+async function refusal(directory: string): Promise<CorruptDirectory> {
   const before = await listing(directory);
   const error: unknown = await start(directory).catch((reason: unknown) => reason);
-  expect(error).toBeInstanceOf(DamagedDirectory);
+  expect(error).toBeInstanceOf(CorruptDirectory);
   expect(await listing(directory)).toEqual(before);
-  return error as DamagedDirectory;
+  return error as CorruptDirectory;
 }
 
 /** Names and contents of database files. */

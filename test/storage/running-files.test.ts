@@ -3,7 +3,7 @@ import { readdir, readFile, rename, rm, stat, truncate, writeFile } from 'node:f
 import path from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { ExitCode } from '../../src/base/errors.js';
-import { DamagedDirectory } from '../../src/storage/damage.js';
+import { CorruptDirectory } from '../../src/storage/corruption.js';
 import type { LevelStore } from '../../src/storage/leveldb.js';
 import { Directories, fill, largestFile, levelStore } from './directories.js';
 import { entry, identity, onePut, write } from './samples.js';
@@ -94,7 +94,7 @@ test('a deleted table stops the member', async () => {
   const table = (await largestFile(directory, '.ldb')).file;
   await rename(table, `${directory}.ldb`);
   const error: unknown = await store.check().catch((reason: unknown) => reason);
-  expect(error).toBeInstanceOf(DamagedDirectory);
+  expect(error).toBeInstanceOf(CorruptDirectory);
   expect(error).toMatchObject({ what: expect.stringContaining(path.basename(table)) });
 });
 

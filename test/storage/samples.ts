@@ -10,7 +10,7 @@ import {
   revision,
   term,
 } from '../../src/base/ids.js';
-import type { MachineMeta, Write } from '../../src/core/machine/types.js';
+import type { StateMachineMeta, Write } from '../../src/core/machine/types.js';
 import type { KeyVersion } from '../../src/core/model/key-version.js';
 import type { Entry, HardState, Membership, SnapshotMeta } from '../../src/core/raft/types.js';
 import type { AppliedWrites, Identity, Store, StoreBatch } from '../../src/storage/store.js';
@@ -56,7 +56,7 @@ export const put = (at: number, sub = 0, fields: Partial<KeyVersion> = {}): Writ
 });
 export const drop = (at: number, sub = 0): Write => ({ kind: 'dropVersion', ref: { revision: revision(at), sub } });
 
-export function meta(at: number, fields: Partial<MachineMeta> = {}): MachineMeta {
+export function meta(at: number, fields: Partial<StateMachineMeta> = {}): StateMachineMeta {
   return {
     appliedIndex: index(at),
     appliedTerm: term(1),
@@ -68,7 +68,7 @@ export function meta(at: number, fields: Partial<MachineMeta> = {}): MachineMeta
     ...fields,
   };
 }
-export function applied(at: number, writes: readonly Write[], fields: Partial<MachineMeta> = {}): AppliedWrites {
+export function applied(at: number, writes: readonly Write[], fields: Partial<StateMachineMeta> = {}): AppliedWrites {
   return { writes, meta: meta(at, fields), membership };
 }
 /** Entry `at` applied with one put at revision at + 1. */

@@ -2,8 +2,8 @@ import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { damage } from '../../src/storage/damage.js';
-import { setAside } from '../../src/storage/lost-data.js';
+import { corruption } from '../../src/storage/corruption.js';
+import { quarantine } from '../../src/storage/lost-data.js';
 
 it('A damaged directory is put aside once; a second one stays where it is, and so does the first', async () => {
   const parent = await mkdtemp(path.join(tmpdir(), 'quorate-'));
@@ -14,9 +14,9 @@ it('A damaged directory is put aside once; a second one stays where it is, and s
     await writeFile(path.join(directory, file), '');
   };
   await fill('first');
-  const damaged = damage(directory, 'a table is damaged');
-  const aside = await setAside(damaged);
+  const damaged = corruption(directory, 'a table is damaged');
+  const aside = await quarantine(damaged);
   await fill('second');
-  await expect(setAside(damaged)).rejects.toThrow('repeated corruption suggests a failing disk');
+  await expect(quarantine(damaged)).rejects.toThrow('repeated corruption suggests a failing disk');
   expect([await readdir(aside), await readdir(directory)]).toEqual([['first'], ['second']]);
 });

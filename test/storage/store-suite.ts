@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { index, type Revision, revision } from '../../src/base/ids.js';
 import { limits } from '../../src/base/limits.js';
 import { entryKinds } from '../../src/core/raft/types.js';
-import type { ImageRecord, Store, StoredState } from '../../src/storage/store.js';
+import type { SnapshotRecord, Store, StoredState } from '../../src/storage/store.js';
 import { Level } from '../../src/wire/proto/gen/internal.js';
 import { imageCases } from './image-cases.js';
 import { applied, drop, entries, entry, hardState, identity, onePut, put, start, version, write } from './samples.js';
@@ -39,8 +39,8 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
       store = first;
       return second;
     }
-    async function load(from: Store = store): Promise<ImageRecord[]> {
-      const records: ImageRecord[] = [];
+    async function load(from: Store = store): Promise<SnapshotRecord[]> {
+      const records: SnapshotRecord[] = [];
       await from.loadMachine((record) => records.push(record));
       return records;
     }
@@ -203,7 +203,7 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
           await write(store, { entries: [entry(at, 1, value)], applied: [applied(at, versions)] });
         }
         const failed: unknown[] = [];
-        const image = await store.openImage();
+        const image = await store.openSnapshot();
         const readers = [
           image.hash(),
           image.hash().finally(() => image.close()),
@@ -211,7 +211,7 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
           store.scanVersions(revision(0), revision(100), 1e9),
           store.loadMachine(() => {}),
           store.diskBytes(),
-          store.openImage().then((another) => another.hash()),
+          store.openSnapshot().then((another) => another.hash()),
         ];
         for (const reader of readers) reader.catch((error: unknown) => failed.push(error));
         await reopen();

@@ -124,7 +124,7 @@ export class TestCluster {
     const cluster = new TestCluster(
       ...([directory, members, detours, changedLimits, canBeSlow, openFiles, certificates, faults] as const),
     );
-    await certificates?.found(clusterName);
+    await certificates?.createAuthority(clusterName);
     for (const { name } of members) await certificates?.addMember(name);
     await cluster.syncsTake(0);
     if (faults) await cluster.injectFaults([]);

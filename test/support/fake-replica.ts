@@ -21,16 +21,16 @@ import {
 import { silentLog } from '../../src/base/log.js';
 import type { Request, Run } from '../../src/core/machine/batch.js';
 import type { Command } from '../../src/core/machine/commands/all.js';
-import { Machine } from '../../src/core/machine/machine.js';
+import { StateMachine } from '../../src/core/machine/state-machine.js';
 import type { Outcome, VersionRef, Write } from '../../src/core/machine/types.js';
 import type { KeyVersion } from '../../src/core/model/key-version.js';
 import { decodeCommand } from '../../src/replica/codec/command-codec.js';
 import { Drains } from '../../src/replica/drains.js';
 import { createFaults } from '../../src/replica/faults-setup.js';
-import { Inquiries } from '../../src/replica/inquiries.js';
 import type { Alarm, AlarmKind } from '../../src/replica/monitor/alarms.js';
 import { Quota, type Space } from '../../src/replica/monitor/quota.js';
 import { Stages } from '../../src/replica/monitor/stages.js';
+import { PeerQueries } from '../../src/replica/peer-queries.js';
 import type {
   MemberChange,
   MemberInfo,
@@ -46,8 +46,8 @@ import { Hub } from '../../src/replica/watch/hub.js';
 import { Subscribers } from '../../src/replica/watch/subscribers.js';
 import type { CommandQueue } from '../../src/replica/writes/command-queue.js';
 import { QuotaGate } from '../../src/replica/writes/quota-gate.js';
-import { refuseUnlessKnown } from '../../src/replica/writes/refusal.js';
-import type { Image } from '../../src/storage/store.js';
+import { rejectUnlessRetry } from '../../src/replica/writes/quota-rejection.js';
+import type { Snapshot } from '../../src/storage/store.js';
 
 const incarnation = 1;
 
@@ -106,13 +106,13 @@ export class FakeReplica implements Replica {
   /** Every change of the membership that was asked for; answered by `onChange`. */
   readonly changes: MemberChange[] = [];
   onChange: () => Promise<void> = () => Promise.resolve();
-  readonly machine: Machine;
+  readonly machine: StateMachine;
   readonly hub: Hub;
-  readonly rightsListeners = new Set<() => void>();
+  readonly permissionListeners = new Set<() => void>();
   readonly znodeListeners = new Set<ZnodeListener>();
   readonly subscribers = new Subscribers(() => performance.now());
   /** The other members are silent. */
-  readonly inquiries = new Inquiries({
+  readonly peerQueries = new PeerQueries({
     memberId: this.memberId,
     incarnation,
     transport: { isConnected: () => false, send: () => {} },
@@ -170,7 +170,7 @@ export class FakeReplica implements Replica {
 
   /** @param recentBytes of changes that the hub keeps in memory: few let its watchers read history */
   constructor({ recentBytes = 1 << 20 } = {}) {
-    this.machine = new Machine({ reader: { read: (ref) => this.version(ref) }, cacheBytes: 1 << 20 });
+    this.machine = new StateMachine({ reader: { read: (ref) => this.version(ref) }, cacheBytes: 1 << 20 });
     this.machine.finishLoad(undefined);
     const watches = this.faults.boundary('watches');
     this.hub = new Hub({
@@ -237,7 +237,7 @@ export class FakeReplica implements Replica {
       command.kind === 'bulk'
         ? undefined
         : this.quota.rejectionOf(this.machine.growthOf(command), 0, principal === MEMBER);
-    return refusal ? refuseUnlessKnown(this, refusal, requestId, deadlineMs, done, take, principal) : take();
+    return refusal ? rejectUnlessRetry(this, refusal, requestId, deadlineMs, done, take, principal) : take();
   }
 
   private take(request: Request, deadlineMs: number, done: OutcomeCallback): Waiting {
@@ -302,7 +302,7 @@ export class FakeReplica implements Replica {
 
   load(): ReplicaLoad {
     const shedCalls = { wait: 0, connection: 0, member: 0, displaced: 0, reads: 0 };
-    const writes = { writesWaiting: 0, writesWaitingBytes: 0, writesUnderWay: 0, writesApplied: this.submitted.length };
+    const writes = { writesWaiting: 0, writesWaitingBytes: 0, writesInFlight: 0, writesApplied: this.submitted.length };
     return { ...writes, writesExpired: 0, leadersSeen: 1, readsWaiting: 0, shedCalls, stages: this.stages };
   }
 
@@ -341,7 +341,7 @@ export class FakeReplica implements Replica {
     return refusedLevel ? Promise.reject(refusedLevel) : Promise.resolve(machine.level);
   }
 
-  openImage(): Promise<Image> {
+  openSnapshot(): Promise<Snapshot> {
     this.openImages++;
     const chunks = this.imageChunks;
     const appliedIndex: Index = this.machine.appliedIndex;
@@ -400,7 +400,7 @@ export class FakeReplica implements Replica {
     for (const write of applied.writes) this.write(write);
     this.quota.onApplied(this.machine);
     this.machine.persisted(at);
-    if (this.machine.auth.revision !== rights) for (const listener of this.rightsListeners) listener();
+    if (this.machine.auth.revision !== rights) for (const listener of this.permissionListeners) listener();
     this.hub.publish(applied.changes, this.machine.revision);
     for (const listener of this.znodeListeners) listener.onEvents(applied.znodeEvents);
     this.hub.compacted(this.machine.compactedRevision);

@@ -1,7 +1,7 @@
 /** A disk in memory with the behaviour of the real one, for tests and the simulator. */
 import sortedBtree from 'sorted-btree';
 import { assert } from '../../src/base/assert.js';
-import { diskFailure } from '../../src/storage/damage.js';
+import { diskFailure } from '../../src/storage/corruption.js';
 import type { Disk, DiskBatch, DiskRecord, DiskSnapshot, Scan } from '../../src/storage/disk.js';
 import { RecordStore } from '../../src/storage/record-store.js';
 import type { Loss, StoreOptions } from '../../src/storage/store.js';
@@ -103,7 +103,7 @@ export class MemoryDisk implements Disk {
   }
 
   async check(): Promise<undefined> {}
-  async forgetDamage(): Promise<void> {}
+  async deleteQuarantined(): Promise<void> {}
 
   get(key: Buffer): Buffer | undefined {
     return this.records.get(key.toString('latin1'));
@@ -148,7 +148,7 @@ export class MemoryDisk implements Disk {
     return new MemoryScan(snapshot?.records ?? this.records.clone(), from, to);
   }
 
-  scanFound(from: Buffer, to: Buffer): Scan {
+  scanAtStartup(from: Buffer, to: Buffer): Scan {
     return this.scan(from, to);
   }
 

@@ -7,7 +7,7 @@ import type { SnapshotMeta } from '../../src/core/raft/types.js';
 import type {
   PeerAddress,
   PeerMessage,
-  Standing,
+  PeerStatus,
   Transport,
   TransportHandlers,
 } from '../../src/replica/transport/transport.js';
@@ -28,7 +28,7 @@ export type Scheduler = (delivery: Delivery) => void;
 export interface MemoryTransportOptions {
   readonly self: MemberId;
   readonly peers: readonly MemberId[];
-  readonly standing: () => Standing;
+  readonly standing: () => PeerStatus;
 }
 
 /** Where the transports of one cluster meet. */
@@ -129,7 +129,7 @@ export class MemoryNetwork {
 export class MemoryTransport implements Transport {
   private handlers: TransportHandlers | undefined;
   /** Open streams to peers. A peer that starts again is another transport, and a reset stream another stream. */
-  private readonly streams = new Map<MemberId, { readonly to: MemoryTransport; readonly standing: Standing }>();
+  private readonly streams = new Map<MemberId, { readonly to: MemoryTransport; readonly standing: PeerStatus }>();
   /** @internal Peers that are there, and not talked to because of their level or ours. */
   readonly left = new Set<MemoryTransport>();
   private level: number = since.first;
@@ -266,7 +266,7 @@ export class MemoryTransport implements Transport {
     this.network.onLevel(this);
   }
 
-  standingOf(peer: MemberId): Standing | undefined {
+  statusOf(peer: MemberId): PeerStatus | undefined {
     return this.streams.get(peer)?.standing;
   }
 
@@ -289,7 +289,7 @@ export class MemoryTransport implements Transport {
   /** @internal Whether it connects to the other, and that one lets it. */
   calls(other: MemoryTransport): boolean {
     if (!this.peers.has(other.self)) return false;
-    return other.peers.has(this.self) || (this.options.standing().founded && !other.removed.has(this.self));
+    return other.peers.has(this.self) || (this.options.standing().bootstrapped && !other.removed.has(this.self));
   }
 
   /** @internal */

@@ -20,7 +20,7 @@ export function streamingCall(
     deadline: Number.POSITIVE_INFINITY,
     socket: new Socket(),
     isEncrypted: false,
-    onOver() {},
+    onClose() {},
   };
   const output: MessageStream & { close(): void } = {
     write: (message) => stream.write(message),

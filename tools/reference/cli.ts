@@ -1,6 +1,6 @@
 /** The CLI reference: the help of every command. */
 import type { Command } from 'commander';
-import { sharedGroup } from '../../src/cli/call.js';
+import { globalOptionsGroup } from '../../src/cli/call.js';
 import { program } from '../../src/cli/program.js';
 import { pathOf, tree } from '../../src/cli/subcommands.js';
 import { FakeTerminal } from '../../test/cli/fake-terminal.js';
@@ -27,6 +27,6 @@ function help(command: Command): string {
 function withoutSharedOptions(help: string): string {
   return help
     .split('\n\n')
-    .filter((paragraph) => !paragraph.startsWith(sharedGroup))
+    .filter((paragraph) => !paragraph.startsWith(globalOptionsGroup))
     .join('\n\n');
 }

@@ -4,7 +4,7 @@
  */
 import type { Format } from '../content-type.js';
 import { limits } from '../limits.js';
-import { below, branchOf, cut, Malformed, type Tree } from './tree.js';
+import { branchOf, childPointer, Malformed, type Tree, truncate } from './tree.js';
 
 export type Node = Scalar | Node[] | Mapping;
 export type Mapping = Map<string, Entry>;
@@ -85,7 +85,7 @@ export function findScalar(node: Node, test: (scalar: Scalar) => boolean): strin
   if (isScalar(node)) return test(node) ? '' : undefined;
   for (const [key, value] of childrenOf(node)) {
     const rest = findScalar(value, test);
-    if (rest !== undefined) return below('', key) + rest;
+    if (rest !== undefined) return childPointer('', key) + rest;
   }
   return undefined;
 }
@@ -112,5 +112,5 @@ export function previewNode(node: Node): string {
     if (each.type === 'string') return JSON.stringify(each.text);
     return isNumber(each) ? (each.source?.text ?? each.text) : each.text;
   };
-  return cut(compact(node), 64);
+  return truncate(compact(node), 64);
 }

@@ -26,7 +26,7 @@ export function readToml(text: string): Node {
     if (!(error instanceof TomlError)) throw error;
     throw new Malformed(`is not valid TOML at line ${error.line}`, /: (.*)/.exec(error.message)?.[1]);
   }
-  return nodeOf(parse(disguised(text)), 0);
+  return nodeOf(parse(protectLiterals(text)), 0);
 }
 
 const strings = /"""(?:[^\\]|\\[\s\S])*?"{3,5}|'''[\s\S]*?'{3,5}|"(?:[^"\\]|\\.)*"|'[^']*'/;
@@ -34,7 +34,7 @@ const bareWords = /\d{4}-\d\d-\d\d \d\d:[\w:.+-]+|[\w:.+-]+/;
 const tokens = new RegExp(`#[^\\n]*|${strings.source}|${bareWords.source}|[=,[\\]{}\\n]`, 'g');
 
 /** Prefixes every key with `_`, and turns every unquoted value into `{literal = "…"}`. */
-function disguised(text: string): string {
+function protectLiterals(text: string): string {
   const open: string[] = [];
   let inValue = false;
   return text.replace(tokens, (token) => {

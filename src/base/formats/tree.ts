@@ -31,7 +31,7 @@ export function branchOf(entries: Iterable<readonly [string, Tree]>): Branch {
   return branch;
 }
 
-export function below(pointer: string, key: string | number): string {
+export function childPointer(pointer: string, key: string | number): string {
   return `${pointer}/${String(key).replaceAll('~', '~0').replaceAll('/', '~1')}`;
 }
 
@@ -54,12 +54,12 @@ export function valueAt(tree: Tree, pointer: string): Tree | undefined {
 /**
  * Truncates text and replaces control characters, because error messages are sent in headers and printed to terminals.
  */
-export function cut(text: string, most = 128): string {
+export function truncate(text: string, maxLength = 128): string {
   const kept = text
-    .slice(0, most)
+    .slice(0, maxLength)
     .replace(/[\t\r\n]/g, ' ')
     .replace(/[\p{Cc}\p{Cs}]/gu, '\uFFFD');
-  return text.length > most ? `${kept}…` : kept;
+  return text.length > maxLength ? `${kept}…` : kept;
 }
 
 /** Returns a truncated JSON preview of a value. */
@@ -68,5 +68,5 @@ export function preview(tree: Tree | undefined, numberText: (value: number) => s
   const exact = json.replace(/"(?:[^"\\]|\\.)*"|(-?\d[\de.+-]*)/g, (token, number) =>
     number ? numberText(Number(number)) : token,
   );
-  return cut(typeof tree === 'number' ? numberText(tree) : exact, 64);
+  return truncate(typeof tree === 'number' ? numberText(tree) : exact, 64);
 }

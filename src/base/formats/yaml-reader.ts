@@ -47,7 +47,7 @@ interface Anchored {
  * can expand to gigabytes or form a cycle.
  */
 class Reader {
-  private room: number = limits.expandedCharacters;
+  private remainingCharacters: number = limits.expandedCharacters;
   /** The deepest level reached within the current anchor. */
   private deepest = 0;
   /** Anchors by name. `value` is undefined while the anchored node is still being read. */
@@ -67,10 +67,10 @@ class Reader {
     if (parsed.anchor === undefined) return this.content(parsed, depth);
     const anchor: { value?: Anchored } = {};
     this.anchors.set(parsed.anchor, anchor);
-    const { room, deepest } = this;
+    const { remainingCharacters, deepest } = this;
     this.deepest = depth;
     const node = this.content(parsed, depth);
-    anchor.value = { node, size: room - this.room, height: this.deepest - depth };
+    anchor.value = { node, size: remainingCharacters - this.remainingCharacters, height: this.deepest - depth };
     this.reach(deepest);
     return node;
   }
@@ -142,8 +142,8 @@ class Reader {
   }
 
   private spend(characters: number): void {
-    this.room -= characters;
-    if (this.room < 0)
+    this.remainingCharacters -= characters;
+    if (this.remainingCharacters < 0)
       throw new Malformed(`has more than ${limits.expandedCharacters} characters when its aliases are expanded`);
   }
 }

@@ -6,9 +6,9 @@ import { withConnection } from '../member-views.js';
 import { causeIn } from '../session.js';
 import { table, time } from '../table.js';
 import { lines } from './names.js';
-import { type OpenGrants, openGrantLines, openGrants } from './roles.js';
+import { type AnonymousGrants, anonymousGrantLines, anonymousGrants } from './roles.js';
 
-export interface AnonymousReport extends OpenGrants {
+export interface AnonymousReport extends AnonymousGrants {
   readonly callers: readonly AnonymousCaller[];
   readonly members: readonly MemberCount[];
 }
@@ -21,13 +21,13 @@ interface MemberCount {
 }
 
 /** One day, minus an allowance for clock skew. */
-const wholeDayMs = 86_100_000;
+const fullDayMs = 86_100_000;
 /** RPCs to ignore: those of the auth commands themselves, and the member list that every client requests. */
-const ownCalls = /^\/quorate\.v1\.(?:AuthService\/|ClusterService\/ListMembers$)/;
+const ignoredCalls = /^\/quorate\.v1\.(?:AuthService\/|ClusterService\/ListMembers$)/;
 
 export async function anonymousReport(client: QuorateClient, settings: CallSettings): Promise<AnonymousReport> {
   const started = (await client.cluster.members()).members.filter(({ clientAddress }) => clientAddress !== '');
-  const answers = await withConnection(
+  const responses = await withConnection(
     { ...settings, endpoints: started.map(({ clientAddress }) => clientAddress) },
     ({ auth }) =>
       Promise.all(
@@ -43,13 +43,13 @@ export async function anonymousReport(client: QuorateClient, settings: CallSetti
       ),
   );
   return {
-    callers: summed(answers.flatMap(({ callers }) => callers).filter(({ call }) => !ownCalls.test(call))),
-    members: answers.map(({ member }) => member),
-    ...(await openGrants(client)),
+    callers: mergeCallers(responses.flatMap(({ callers }) => callers).filter(({ call }) => !ignoredCalls.test(call))),
+    members: responses.map(({ member }) => member),
+    ...(await anonymousGrants(client)),
   };
 }
 
-function summed(callers: readonly AnonymousCaller[]): AnonymousCaller[] {
+function mergeCallers(callers: readonly AnonymousCaller[]): AnonymousCaller[] {
   const rows = new Map<string, AnonymousCaller>();
   for (const caller of callers) {
     const key = `${caller.address} ${caller.protocol} ${caller.call}`;
@@ -72,11 +72,11 @@ export function reportText(report: AnonymousReport): string {
     rows.length === 0
       ? 'No member reports an anonymous request in the last 24 hours.'
       : `These clients sent anonymous requests in the last 24 hours. With authentication enabled they are denied, unless a role below allows them:\n${table(['ADDRESS', 'PROTOCOL', 'CALL', 'COUNT', 'LAST (UTC)'], rows)}`;
-  return `${callers}\n${lines(...report.members.flatMap(gapOf), '', ...openGrantLines(report))()}`;
+  return `${callers}\n${lines(...report.members.flatMap(coverageWarning), '', ...anonymousGrantLines(report))()}`;
 }
 
-function gapOf({ name, since, failure }: MemberCount): string[] {
+function coverageWarning({ name, since, failure }: MemberCount): string[] {
   if (!since) return [`${name} did not respond, so its clients are not listed: ${failure}`];
-  if (Date.now() - since.getTime() >= wholeDayMs) return [];
+  if (Date.now() - since.getTime() >= fullDayMs) return [];
   return [`${name} has counted requests only since it started at ${time(since.getTime())} UTC`];
 }

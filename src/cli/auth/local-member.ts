@@ -7,11 +7,11 @@ import { readMessage, withSocketPath } from '../../member/reset-socket.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 
 /** Longer than the member's own timeout. */
-const answerMs = 30_000;
+const responseTimeoutMs = 30_000;
 
 /** Returns the first data directory in which a member is listening on the socket. */
 export async function findListening(directories: readonly string[], where: string): Promise<string> {
-  let refusal: CommandError | undefined;
+  let failure: CommandError | undefined;
   for (const directory of directories) {
     try {
       (await open(directory)).destroy();
@@ -19,15 +19,15 @@ export async function findListening(directories: readonly string[], where: strin
     } catch (error) {
       const { code = '', message } = error as NodeJS.ErrnoException;
       if (code === 'EACCES')
-        refusal = new CommandError(
+        failure = new CommandError(
           `${directory} belongs to another user: run this command as the member's user, or as root`,
           CommandExit.DENIED,
         );
-      else if (!['ENOENT', 'ENOTDIR', 'ECONNREFUSED'].includes(code)) refusal ??= new CommandError(message);
+      else if (!['ENOENT', 'ENOTDIR', 'ECONNREFUSED'].includes(code)) failure ??= new CommandError(message);
     }
   }
   throw (
-    refusal ??
+    failure ??
     new CommandError(
       `no member of ${where} is listening: it must be running on this host with authentication enabled; specify its data directory with --data, and check its log`,
       CommandExit.UNAVAILABLE,
@@ -36,9 +36,9 @@ export async function findListening(directories: readonly string[], where: strin
 }
 
 /** @returns the name of the member */
-export async function askForReset(directory: string, user: string, password: string): Promise<string> {
+export async function requestReset(directory: string, user: string, password: string): Promise<string> {
   const socket = await open(directory);
-  socket.setTimeout(answerMs, () => socket.destroy());
+  socket.setTimeout(responseTimeoutMs, () => socket.destroy());
   const { member, reason = '', message } = await readMessage(socket.end(JSON.stringify({ user, password })));
   if (member !== undefined) return member;
   throw new QuorateError(

@@ -41,4 +41,4 @@ export function roleTable(roles: readonly RoleInfo[]): string {
   );
 }
 
-export const usersOff = 'authentication is disabled: anyone who can connect has full access';
+export const authDisabledText = 'authentication is disabled: anyone who can connect has full access';

@@ -21,17 +21,17 @@ export async function roleNamed(client: QuorateClient, name: string): Promise<Ro
 }
 
 /** The grants that apply to unauthenticated clients. */
-export interface OpenGrants {
+export interface AnonymousGrants {
   readonly anonymous: readonly string[];
   readonly dns: readonly string[];
 }
 
-export async function openGrants(client: QuorateClient): Promise<OpenGrants> {
+export async function anonymousGrants(client: QuorateClient): Promise<AnonymousGrants> {
   const [anonymous, dns] = await Promise.all([roleNamed(client, 'anonymous'), roleNamed(client, 'dns')]);
   return { anonymous: anonymous.grants, dns: dns.grants };
 }
 
-export function openGrantLines({ anonymous, dns }: OpenGrants): string[] {
+export function anonymousGrantLines({ anonymous, dns }: AnonymousGrants): string[] {
   return [
     `allowed without authentication (role anonymous): ${anonymous.join(', ') || 'nothing'}`,
     `visible through DNS (role dns): ${dns.join(', ') || `nothing; to expose all services: quorate grant dns service read '*'`}`,

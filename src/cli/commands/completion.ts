@@ -1,5 +1,5 @@
 import { Argument, Command } from 'commander';
-import { offersFor } from '../completion/offers.js';
+import { completionsFor } from '../completion/completions.js';
 import { scripts } from '../completion/scripts.js';
 import type { Terminal } from '../terminal.js';
 
@@ -28,7 +28,7 @@ Examples:
       const words = shell === 'bash' ? rejoined(given) : given;
       const root = await program(terminal, words.slice(0, -1));
       if (words.length === 0) terminal.write(scripts[shell](root));
-      else for (const offer of await offersFor(root, words, terminal)) terminal.write(`${offer}\n`);
+      else for (const offer of await completionsFor(root, words, terminal)) terminal.write(`${offer}\n`);
     });
 }
 

@@ -1,21 +1,21 @@
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { loadSettings, parseSettings, type Settings } from '../../member/settings/settings.js';
-import { certificatesIn, endOf } from '../../net/tls/credentials.js';
-import { answer, type CallSettings, callCommand, callSettings } from '../call.js';
-import { paintRows } from '../colours.js';
+import { certificatesIn, expiryOf } from '../../net/tls/credentials.js';
+import { type CallSettings, callCommand, callSettings, printResult } from '../call.js';
+import { paintRows } from '../colors.js';
 import { examineCluster, isOutOfConnections } from '../doctor/cluster.js';
-import { type Finding, finding, judgeCertificate } from '../doctor/findings.js';
-import { examineMachine, membersHere, thisMachine } from '../doctor/machine.js';
+import { checkCertificate, type Finding, finding } from '../doctor/findings.js';
+import { examineHost, membersHere, thisHost } from '../doctor/host.js';
 import { examineRecords } from '../doctor/records.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
-import { settingsText, usualSettings } from '../first-settings.js';
+import { defaultSettings, settingsText } from '../initial-settings.js';
 import { memberViews, probeMs } from '../member-views.js';
 import { loggedIn } from '../one-login.js';
 import { counted, escapeControls, table } from '../table.js';
 import type { Terminal } from '../terminal.js';
 
-const colourOf = { ok: undefined, warning: 'yellow', failure: 'red' } as const;
+const colorOf = { ok: undefined, warning: 'yellow', failure: 'red' } as const;
 
 export function doctorCommand(terminal: Terminal): Command {
   return callCommand(
@@ -37,7 +37,7 @@ Examples:
       const findings = [...(await examine(call)), ...ownCertificate(call)].sort((a, b) =>
         a.check.localeCompare(b.check),
       );
-      answer(terminal, call.format, { findings }, () => report(findings, terminal));
+      printResult(terminal, call.format, { findings }, () => report(findings, terminal));
       const failures = findings.filter(({ state }) => state === 'failure').length;
       if (failures > 0) throw new CommandError(`${counted(failures, 'check')} failed`, CommandExit.PRECONDITION);
     });
@@ -48,29 +48,29 @@ async function examine(call: CallSettings): Promise<Finding[]> {
   const servers = await loggedIn(call, call.timeoutMs);
   const members = await memberViews(servers, Math.min(call.timeoutMs, probeMs), false);
   const cluster = [...examineCluster(members), ...(await examineRecords(servers, members, call.timeoutMs))];
-  const here = settings ? await membersHere(settings) : [];
-  if (!settings || here.length === 0) return cluster;
-  const stopped = here.filter(
+  const localMembers = settings ? await membersHere(settings) : [];
+  if (!settings || localMembers.length === 0) return cluster;
+  const stopped = localMembers.filter(
     ({ name, clientAddress }) =>
       !members.some(
         (view) => view.status?.name === name || (view.address === clientAddress && isOutOfConnections(view)),
       ),
   );
-  const machine = await examineMachine(settings, stopped);
+  const hostFindings = await examineHost(settings, stopped);
   const isUnstarted = members.every(({ failure }) => failure?.includes('ECONNREFUSED'));
-  if (!isUnstarted) return [...machine, ...cluster];
+  if (!isUnstarted) return [...hostFindings, ...cluster];
   const advice = 'start the members with "quorate up" or "quorate member"; their clocks can then be compared too';
-  return [...machine, finding('members', 'cluster', 'warning', 'none is running', advice)];
+  return [...hostFindings, finding('members', 'cluster', 'warning', 'none is running', advice)];
 }
 
 /** Loads the settings file, or the defaults that `quorate up` would write if it does not exist. */
 function settingsIn(file: string): Settings {
-  return existsSync(file) ? loadSettings(file) : parseSettings(settingsText(usualSettings), file);
+  return existsSync(file) ? loadSettings(file) : parseSettings(settingsText(defaultSettings), file);
 }
 
 function ownCertificate({ tls }: CallSettings): Finding[] {
   const [own] = tls?.cert ? certificatesIn(Buffer.from(tls.cert).toString(), '--cert') : [];
-  return own ? [judgeCertificate(thisMachine, 'client', endOf(own))] : [];
+  return own ? [checkCertificate(thisHost, 'client', expiryOf(own))] : [];
 }
 
 function report(findings: readonly Finding[], { colours }: Terminal): string {
@@ -83,7 +83,7 @@ function report(findings: readonly Finding[], { colours }: Terminal): string {
   );
   const painted = paintRows(
     rows,
-    findings.map(({ state }) => colourOf[state]),
+    findings.map(({ state }) => colorOf[state]),
     colours,
   );
   return [...painted, '', advice.size > 0 ? 'What to do:' : 'Nothing to do.', ...advice].join('\n');

@@ -71,9 +71,9 @@ async function runExport(options: ExportOptions, command: Command, terminal: Ter
   try {
     // Check both permissions before printing anything, so that a partial export is not mistaken for a complete one.
     let revision = '0';
-    if (withKeys) revision = await readable(cluster, prefix ?? '', `key read ${prefix ?? ''}*`);
+    if (withKeys) revision = await checkReadable(cluster, prefix ?? '', `key read ${prefix ?? ''}*`);
     if (withDocuments)
-      revision = await readable(cluster, documentsRoot + (documents ?? ''), `config read ${documents ?? ''}*`);
+      revision = await checkReadable(cluster, documentsRoot + (documents ?? ''), `config read ${documents ?? ''}*`);
     if (withKeys)
       for await (const line of exportKeys(cluster, prefix ?? '', revision, exported))
         writeContent(terminal, `${line}\n`);
@@ -81,13 +81,13 @@ async function runExport(options: ExportOptions, command: Command, terminal: Ter
       for await (const line of exportDocuments(cluster, client.config, documents ?? '', revision, exported))
         writeContent(terminal, `${line}\n`);
     const { leased, secrets } = exported;
-    const left = leased.count > 0 ? `; omitted: ${leased.count} keys attached to leases` : '';
-    const sealed = secrets.count > 0 ? `; secrets without their values: ${secrets.count}` : '';
-    terminal.complain(
-      `exported: ${exported.keys} keys, ${exported.documents} documents, at revision ${revision}${left}${sealed}`,
+    const leasedNote = leased.count > 0 ? `; omitted: ${leased.count} keys attached to leases` : '';
+    const secretsNote = secrets.count > 0 ? `; secrets without their values: ${secrets.count}` : '';
+    terminal.writeError(
+      `exported: ${exported.keys} keys, ${exported.documents} documents, at revision ${revision}${leasedNote}${secretsNote}`,
     );
     for await (const line of omissions({ cluster, auth: client.auth, revision }, options, exported))
-      terminal.complain(line);
+      terminal.writeError(line);
   } catch (error) {
     throw error instanceof Refused ? new CommandError(error.message) : error;
   } finally {
@@ -97,7 +97,7 @@ async function runExport(options: ExportOptions, command: Command, terminal: Ter
 }
 
 /** Checks that the prefix may be read. Returns the current revision. */
-async function readable(cluster: EtcdServer, prefix: string, grant: string): Promise<string> {
+async function checkReadable(cluster: EtcdServer, prefix: string, grant: string): Promise<string> {
   try {
     return (await countKeys(cluster, rangeOf(prefix))).revision;
   } catch (error) {

@@ -11,7 +11,7 @@ import { importZooKeeper, type ZooKeeperOptions } from '../import/zookeeper/impo
 import { importLines } from '../lines/import-lines.js';
 import { withConnection } from '../member-views.js';
 import { endpoints, filePath } from '../parse.js';
-import { tellCluster, withClient } from '../session.js';
+import { announceCluster, withClient } from '../session.js';
 import type { Terminal } from '../terminal.js';
 import { encodingOption } from '../to-utf8.js';
 
@@ -107,7 +107,7 @@ Examples:
       }
       if (file !== undefined) return importFile(file, options, self, terminal);
       const settings = callSettings(self, terminal);
-      if (terminal.interactive) await withConnection(settings, (client) => tellCluster(client, settings, terminal));
+      if (terminal.interactive) await withConnection(settings, (client) => announceCluster(client, settings, terminal));
       if (options.fromZookeeper) return importZooKeeper(options, settings, terminal);
       if (options.fromConsulExport !== undefined) {
         const { importConsulExport } = await import('../import/consul/export-file.js');
@@ -118,11 +118,11 @@ Examples:
       const { fromEtcd, prefix = '' } = options;
       if (fromEtcd) return importEtcd({ ...options, fromEtcd, prefix }, settings, terminal);
       const { importConsul } = await import('../import/consul/import-consul.js');
-      return importConsul(ofConsul(options, terminal), settings, terminal);
+      return importConsul(consulOptions(options, terminal), settings, terminal);
     });
 }
 
-function ofConsul(options: ImportOptions, terminal: Terminal): ConsulOptions {
+function consulOptions(options: ImportOptions, terminal: Terminal): ConsulOptions {
   const { follow = false, state, keepExtra } = options;
   return {
     servers: consulServers(options, terminal.environment),
@@ -142,11 +142,11 @@ function importFile(file: string, options: ImportOptions, self: Command, termina
   const { author, comment = '' } = options;
   const { timeoutMs } = callSettings(self, terminal);
   return withClient(self, terminal, async (session) => {
-    await session.tellCluster();
+    await session.announceCluster();
     await importLines(
       session,
       { file, encoding: options.encoding },
-      { author: author ?? (await session.ownName()), comment },
+      { author: author ?? (await session.currentUser()), comment },
       timeoutMs,
       terminal,
     );

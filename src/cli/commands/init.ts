@@ -1,8 +1,14 @@
 import type { Command } from 'commander';
 import { shellWord } from '../../base/shell-word.js';
-import { answer, defaultSettingsFile, formatOf, localCommand, settingsFileOf } from '../call.js';
+import { defaultSettingsFile, formatOf, localCommand, printResult, settingsFileOf } from '../call.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
-import { type FirstSettings, peerPortOffset, settingsText, usualSettings, writeSettings } from '../first-settings.js';
+import {
+  defaultSettings,
+  type InitialSettings,
+  peerPortOffset,
+  settingsText,
+  writeSettings,
+} from '../initial-settings.js';
 import { port, positive } from '../parse.js';
 import { counted } from '../table.js';
 import type { Terminal } from '../terminal.js';
@@ -10,9 +16,9 @@ import { nodeName } from './certs/folder.js';
 
 export function initCommand(terminal: Terminal): Command {
   return localCommand('init', 'generate a commented cluster.yml for a cluster on this host')
-    .option('--cluster <name>', 'name of the cluster', nodeName, usualSettings.cluster)
-    .option('--members <n>', 'number of members, 1 to 7', positive, usualSettings.members)
-    .option('--port <port>', `first client port; peer ports are ${peerPortOffset} higher`, port, usualSettings.port)
+    .option('--cluster <name>', 'name of the cluster', nodeName, defaultSettings.cluster)
+    .option('--members <n>', 'number of members, 1 to 7', positive, defaultSettings.members)
+    .option('--port <port>', `first client port; peer ports are ${peerPortOffset} higher`, port, defaultSettings.port)
     .addHelpText(
       'after',
       `
@@ -22,7 +28,7 @@ Examples:
   quorate init
   quorate init --cluster staging --members 1 --port 8101 --settings staging.yml`,
     )
-    .action((options: FirstSettings, self: Command) => {
+    .action((options: InitialSettings, self: Command) => {
       const { cluster, members } = options;
       if (members > 7) throw new CommandError('a cluster can have at most 7 members', CommandExit.USAGE);
       if (options.port + peerPortOffset + members > 65_536)
@@ -30,7 +36,7 @@ Examples:
       const file = settingsFileOf(self);
       writeSettings(file, settingsText(options));
       const named = file === defaultSettingsFile ? '' : ` --settings ${shellWord(file)}`;
-      answer(
+      printResult(
         terminal,
         formatOf(self),
         { file, cluster, members },

@@ -3,13 +3,13 @@ import type { Command } from 'commander';
 import { formatAddress } from '../../base/address.js';
 import { replaceFile } from '../../base/replace-file.js';
 import { joinFileText } from '../../member/settings/join-file.js';
-import { answer, formatOf, localCommand } from '../call.js';
+import { formatOf, localCommand, printResult } from '../call.js';
 import { endpoints, filePath, port } from '../parse.js';
 import { RenamedOption } from '../renamed-option.js';
 import type { Terminal } from '../terminal.js';
-import { host, type LastingOptions, nodeName, openAuthority, withDays } from './certs/folder.js';
+import { host, nodeName, openAuthority, type ValidityOptions, withDays } from './certs/folder.js';
 
-interface Options extends LastingOptions {
+interface Options extends ValidityOptions {
   readonly clientPort: number;
   readonly peerPort: number;
   readonly members: readonly string[] | undefined;
@@ -19,7 +19,7 @@ interface Options extends LastingOptions {
 }
 
 /** How long the first member's join file can be used to bootstrap the cluster. */
-const foundsWithinMs = 86_400_000;
+const bootstrapWindowMs = 86_400_000;
 
 export function inviteCommand(terminal: Terminal): Command {
   return withDays(
@@ -80,14 +80,14 @@ Examples:
         client,
         peer: formatAddress({ host: address, port: options.peerPort }),
         members: members.map((member) => member.replace(/^https:\/\//, '')),
-        ...(members.length === 0 && { foundsUntil: new Date(Date.now() + foundsWithinMs).toISOString() }),
+        ...(members.length === 0 && { foundsUntil: new Date(Date.now() + bootstrapWindowMs).toISOString() }),
         ...(options.stayLearner && { stayLearner: true }),
         ...{ cert, key, ca: folder.trusted },
       };
       await replaceFile(file, joinFileText(content));
       await folder.invite({ name, client });
       const founds = members.length === 0;
-      answer(terminal, formatOf(command), { file, member: name, founds }, () =>
+      printResult(terminal, formatOf(command), { file, member: name, founds }, () =>
         [
           `${file}  ${founds ? `bootstraps cluster ${authority.cluster}` : `joins through ${content.members.join(', ')}`}${isRenewed ? '; replaces the existing file' : ''}`,
           `next: copy it to ${address} and run there: quorate member --join-file ${name}.join`,

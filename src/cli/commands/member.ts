@@ -108,8 +108,8 @@ async function startOf(
     const { invited } = await import('../invited.js');
     return invited(joinFile, options, credentials);
   }
-  const through = join ?? foundersToJoin(options, name);
-  if (through) return joining(options, name, through, credentials);
+  const endpointsToJoin = join ?? seedEndpoints(options, name);
+  if (endpointsToJoin) return joining(options, name, endpointsToJoin, credentials);
   return { name, settingsPath: options.settings ?? 'cluster.yml' };
 }
 
@@ -117,7 +117,7 @@ async function startOf(
  * Returns the client addresses of the members in the settings file, if this member is not listed there and was given
  * its own addresses.
  */
-function foundersToJoin({ settings, client, peer }: Options, name: string): readonly string[] | undefined {
+function seedEndpoints({ settings, client, peer }: Options, name: string): readonly string[] | undefined {
   if (settings === undefined || !client || !peer) return undefined;
   const { members } = loadSettings(settings);
   return members.some((member) => member.name === name) ? undefined : members.map((member) => member.clientAddress);
@@ -149,8 +149,8 @@ function joining(
       insecure: insecure ?? false,
       settingsPath: settings,
     },
-    ask: async (known: number | undefined) => {
-      const { askToJoin } = await import('../join.js');
+    requestJoin: async (known: number | undefined) => {
+      const { joinCluster: askToJoin } = await import('../join.js');
       return askToJoin(
         { ...credentials, endpoints: join, tls: tlsOf(settings, name) },
         { name, clientAddress, peerAddress, stayLearner },

@@ -14,7 +14,7 @@ import { Program } from '../run/program.js';
 import { killAfterMs, type RunEvent, runRegistered } from '../run/runner.js';
 import { Signals } from '../run/signals.js';
 import { startChecks } from '../run/start-check.js';
-import { tellCluster } from '../session.js';
+import { announceCluster } from '../session.js';
 import type { Terminal } from '../terminal.js';
 
 interface Options extends InstanceOptions {
@@ -40,7 +40,7 @@ export function runCommand(terminal: Terminal): Command {
     .option('--id <id>', 'instance ID (default: derived from the address and port)');
   const command = addInstanceOptions(basics)
     .addOption(
-      duringOption('--ttl <duration>', 'how long the instance stays registered without a heartbeat', 10_000, '10s'),
+      durationOption('--ttl <duration>', 'how long the instance stays registered without a heartbeat', 10_000, '10s'),
     )
     .addOption(
       new RenamedOption(
@@ -50,7 +50,7 @@ export function runCommand(terminal: Terminal): Command {
       ).argParser(duration),
     )
     .addOption(
-      duringOption(
+      durationOption(
         '--drain-wait <duration>',
         'how long to wait on shutdown for consumers to stop sending requests',
         15_000,
@@ -97,15 +97,15 @@ async function run(file: string, arguments_: string[], options: Options, self: C
   const instance = await describe(options, endpoints);
   const { namespace, service, id } = instance;
   const name = `${namespace}/${service}/${id}`;
-  const say = (event: RunEvent, sentence: string) =>
-    terminal.complain(format ? eventText(format, { event, instance: name, text: sentence }) : `${name}: ${sentence}`);
+  const report = (event: RunEvent, message: string) =>
+    terminal.writeError(format ? eventText(format, { event, instance: name, text: message }) : `${name}: ${message}`);
   if (process.pid === 1)
-    say(
+    report(
       'trouble',
       'quorate is running as PID 1 and cannot reap orphaned processes: start the container with an init process (docker run --init)',
     );
   const client = connect(settings);
-  void tellCluster(client, settings, terminal);
+  void announceCluster(client, settings, terminal);
   // Install the signal handlers before starting the program, or a signal in between would orphan it.
   let program: Program | undefined;
   const signals = new Signals((signal) => program?.signal(signal));
@@ -124,9 +124,9 @@ async function run(file: string, arguments_: string[], options: Options, self: C
       instance,
       startChecks: startChecks(instance),
       ttlMs: options.ttl,
-      startWithinMs: options.startWithin,
+      startupTimeoutMs: options.startWithin,
       drainMs: options.drainWait,
-      say,
+      report,
     });
     throw new ProgramExit(code);
   } finally {
@@ -147,6 +147,6 @@ function portOrAuto(text: string): number | 'auto' {
   return text === 'auto' ? text : port(text);
 }
 
-function duringOption(flags: string, description: string, defaultMs: number, shown: string): Option {
+function durationOption(flags: string, description: string, defaultMs: number, shown: string): Option {
   return new Option(flags, description).argParser(duration).default(defaultMs, shown);
 }

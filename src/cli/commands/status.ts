@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Command, Option } from 'commander';
-import { answer, callCommand, callSettings, eventText, type Format, type Servers } from '../call.js';
-import { type Colour, paint, paintRows } from '../colours.js';
+import { callCommand, callSettings, eventText, type Format, printResult, type Servers } from '../call.js';
+import { type Color, paint, paintRows } from '../colors.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import { Screen } from '../live/screen.js';
 import { fitted } from '../live/text-width.js';
@@ -35,16 +35,16 @@ Examples:
       const hash = options.hash === true;
       const members = await memberViews(servers, hash ? timeoutMs : Math.min(timeoutMs, probeMs), hash);
       const leader = leaderOf(members);
-      answer(terminal, format, statusJson(members), () => statusLines(members, hash, terminal).join('\n'));
+      printResult(terminal, format, statusJson(members), () => statusLines(members, hash, terminal).join('\n'));
       if (leader === undefined) {
         const cause = members.some(({ status }) => status)
           ? undefined
           : members.find(({ failure }) => failure)?.failure;
-        const sentence =
+        const message =
           cause === undefined
             ? 'no majority of the members agrees on a leader'
             : `no member responds: ${causeIn(cause)}`;
-        throw new CommandError(sentence, CommandExit.UNAVAILABLE);
+        throw new CommandError(message, CommandExit.UNAVAILABLE);
       }
     });
 }
@@ -64,7 +64,7 @@ async function watch(servers: Servers, timeoutMs: number, format: Format, termin
       else terminal.write(`${format ? eventText(format, statusJson(members)) : `${lines().join('\n')}\n`}\n`);
       await pause(watchEveryMs, undefined, { signal }).catch(() => {});
       if (signal.aborted) return;
-      members = await askAgain(servers, members, timeoutMs);
+      members = await refresh(servers, members, timeoutMs);
     }
   } finally {
     screen?.close();
@@ -72,7 +72,7 @@ async function watch(servers: Servers, timeoutMs: number, format: Format, termin
 }
 
 /** Also queries the members that responded last time, because the given endpoint may be the member that fails. */
-async function askAgain(servers: Servers, before: readonly MemberView[], timeoutMs: number): Promise<MemberView[]> {
+async function refresh(servers: Servers, before: readonly MemberView[], timeoutMs: number): Promise<MemberView[]> {
   const alive = before.filter(({ status }) => status);
   const known = (alive.length > 0 ? alive : before).flatMap(({ address }) => address || []);
   const members = await memberViews(
@@ -91,13 +91,13 @@ function statusLines(all: readonly MemberView[], hash: boolean, { colours }: Ter
   const members = inOrder(all);
   const cut = (line: string) => (columns === undefined ? line : fitted(line, columns).trimEnd());
   return [
-    ...paintRows(statusTable(members, hash).replace(/.+/g, cut), members.map(colourOf), colours),
+    ...paintRows(statusTable(members, hash).replace(/.+/g, cut), members.map(colorOf), colours),
     ...alarmLines(alarmsOf(members)).map((line) => paint(cut(line), 'red', colours)),
-    ...[...spaceNote(members), ...levelNote(members)].map((line) => paint(cut(line), 'yellow', colours)),
+    ...[...quotaNote(members), ...levelNote(members)].map((line) => paint(cut(line), 'yellow', colours)),
   ];
 }
 
-function colourOf({ status }: MemberView): Colour | undefined {
+function colorOf({ status }: MemberView): Color | undefined {
   if (!status) return 'red';
   if (status.role === 'LEADER') return 'green';
   return status.recovering || status.leaderId === 0 ? 'yellow' : undefined;
@@ -176,13 +176,13 @@ export function alarmLines(alarms: readonly AlarmView[]): string[] {
 }
 
 /** Returns a warning if the data size is close to the memory quota. */
-export function spaceNote(members: readonly MemberView[]): readonly string[] {
-  const answered = members.flatMap(({ status }) => status ?? []);
+export function quotaNote(members: readonly MemberView[]): readonly string[] {
+  const statuses = members.flatMap(({ status }) => status ?? []);
   // Use the smallest reported quota, because a recently started member may not know every member's quota yet.
-  const [tightest] = answered.filter(({ quotaBytes }) => quotaBytes > 0).sort((a, b) => a.quotaBytes - b.quotaBytes);
+  const [tightest] = statuses.filter(({ quotaBytes }) => quotaBytes > 0).sort((a, b) => a.quotaBytes - b.quotaBytes);
   if (!tightest) return [];
   const { dataBytes, quotaBytes, quotaMember } = tightest;
-  const isFull = answered.some(({ alarms }) => alarms.some(({ kind }) => kind === 'nospace'));
+  const isFull = statuses.some(({ alarms }) => alarms.some(({ kind }) => kind === 'nospace'));
   if (dataBytes < 0.8 * quotaBytes || isFull) return [];
   const share = Math.floor((100 * dataBytes) / quotaBytes);
   if (share >= 100)
@@ -196,13 +196,13 @@ export function spaceNote(members: readonly MemberView[]): readonly string[] {
 
 /** Returns the remaining steps of an unfinished upgrade, if any. */
 export function levelNote(members: readonly MemberView[]): readonly string[] {
-  const answered = members.flatMap(({ status }) => status ?? []);
-  const level = Math.max(0, ...answered.map((status) => status.level));
-  const highest = Math.max(0, ...answered.map((status) => status.knownLevel));
+  const statuses = members.flatMap(({ status }) => status ?? []);
+  const level = Math.max(0, ...statuses.map((status) => status.level));
+  const highest = Math.max(0, ...statuses.map((status) => status.knownLevel));
   if (highest <= level) return [];
-  const knowing = answered.filter(({ knownLevel }) => knownLevel === highest).map(({ name }) => name);
-  const known = `The cluster is at feature level ${level}; ${knowing.join(', ')} ${knowing.length === 1 ? 'supports' : 'support'} level ${highest}.`;
-  if (knowing.length < members.length)
+  const supporting = statuses.filter(({ knownLevel }) => knownLevel === highest).map(({ name }) => name);
+  const known = `The cluster is at feature level ${level}; ${supporting.join(', ')} ${supporting.length === 1 ? 'supports' : 'support'} level ${highest}.`;
+  if (supporting.length < members.length)
     return [`${known} Upgrade the other members, then run "quorate cluster upgrade".`];
   return [
     `${known} Run "quorate cluster upgrade" to raise it, or it is raised automatically one day after the last member was upgraded. Until then you can downgrade.`,

@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import type { Command } from 'commander';
-import { answer, callCommand, callSettings } from '../call.js';
+import { callCommand, callSettings, printResult } from '../call.js';
 import { consoleAddress } from '../console-address.js';
-import { askMembers, probeMs } from '../member-views.js';
+import { probeMs, queryMembers } from '../member-views.js';
 import { loggedIn } from '../one-login.js';
 import { unreachable } from '../session.js';
 import type { Terminal } from '../terminal.js';
@@ -25,15 +25,15 @@ Examples:
     )
     .action(async ({ open }: { open: boolean }, self: Command) => {
       const { format, timeoutMs, ...servers } = callSettings(self, terminal);
-      const asked = await askMembers(await loggedIn(servers, timeoutMs), Math.min(timeoutMs, probeMs), false);
+      const asked = await queryMembers(await loggedIn(servers, timeoutMs), Math.min(timeoutMs, probeMs), false);
       // A member that denies this request is still usable, because the console has its own login.
       const member =
         asked.find(({ status }) => status?.leaderId) ?? asked.find(({ status, denial }) => status || denial);
       if (!member) throw unreachable(asked[0]?.failure ?? '', servers.endpoints);
       const url = consoleAddress(member.address, servers.tls !== undefined);
-      answer(terminal, format, { url }, () => url);
+      printResult(terminal, format, { url }, () => url);
       if (open && !(await opened(url, terminal.environment)))
-        terminal.complain('could not start a browser: open this URL manually, or set BROWSER');
+        terminal.writeError('could not start a browser: open this URL manually, or set BROWSER');
     });
 }
 

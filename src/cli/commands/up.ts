@@ -5,13 +5,13 @@ import { loadSettings, type Settings } from '../../member/settings/settings.js';
 import { defaultSettingsFile } from '../call.js';
 import { consoleAddress } from '../console-address.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
-import { settingsText, usualSettings, writeSettings } from '../first-settings.js';
+import { defaultSettings, settingsText, writeSettings } from '../initial-settings.js';
 import { filePath } from '../parse.js';
 import { aborted } from '../run/signals.js';
 import { hint, type Terminal } from '../terminal.js';
 import { Fleet } from '../up/fleet.js';
 import { type Ready, ready } from '../up/readiness.js';
-import { refuseTakenAddresses } from '../up/taken-address.js';
+import { assertAddressesFree } from '../up/taken-address.js';
 
 /** Members still running after this time are killed. It is just under Docker's 10-second stop timeout. */
 const graceMs = 9_500;
@@ -39,11 +39,11 @@ async function up(named: string | undefined, terminal: Terminal): Promise<void> 
   const interrupted = terminal.interrupted(() => {});
   const file = named ?? defaultSettingsFile;
   if (named === undefined && !existsSync(file)) {
-    writeSettings(file, settingsText(usualSettings));
-    terminal.complain(`wrote ${file}: three members on this host, with their data in ./data`);
+    writeSettings(file, settingsText(defaultSettings));
+    terminal.writeError(`wrote ${file}: three members on this host, with their data in ./data`);
   }
   const settings = loadSettings(file);
-  await refuseTakenAddresses(settings.members);
+  await assertAddressesFree(settings.members);
   if (interrupted.aborted) return;
   const fleet = new Fleet(settings, terminal);
   const stopped = new AbortController();
@@ -55,18 +55,18 @@ async function up(named: string | undefined, terminal: Terminal): Promise<void> 
     fleet.markReady();
     if (seen) announce(seen, settings, named, terminal);
   });
-  await Promise.race([fleet.over, aborted(interrupted)]);
+  await Promise.race([fleet.finished, aborted(interrupted)]);
   stopped.abort();
   await watching;
   if (interrupted.aborted) {
-    terminal.complain('stopping');
+    terminal.writeError('stopping');
     await fleet.stop(graceMs);
     return;
   }
   await fleet.stop(graceMs);
   const { failure } = fleet;
   throw new CommandError(
-    failure?.sentence ?? 'all members have stopped',
+    failure?.errorMessage ?? 'all members have stopped',
     failure?.code === undefined || failure.code === 0 ? CommandExit.FAILED : failure.code,
   );
 }

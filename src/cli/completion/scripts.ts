@@ -5,7 +5,7 @@
 import type { Command } from 'commander';
 import { tree } from '../subcommands.js';
 
-interface Place {
+interface CommandWords {
   /** For example " config list". Empty for the root command. */
   readonly path: string;
   /** The path with the command's name, and with each alias. */
@@ -14,7 +14,7 @@ interface Place {
   readonly words: string;
 }
 
-function placesOf(root: Command): Place[] {
+function commandWordsOf(root: Command): CommandWords[] {
   const pathOf = (command: Command | null): string =>
     command?.parent ? `${pathOf(command.parent)} ${command.name()}` : '';
   const namesOf = (command: Command) => [command.name(), ...command.aliases()];
@@ -31,7 +31,7 @@ function placesOf(root: Command): Place[] {
 
 /** Generates a bash or zsh function that takes the words after `quorate` and prints completions for the last word. */
 function offersFunction(root: Command, shell: string): string {
-  const places = placesOf(root);
+  const places = commandWordsOf(root);
   return `_quorate_offers() {
   local at='' words='' word last='' before=''
   for word in "$@"; do
@@ -87,7 +87,7 @@ fi
 }
 
 function fish(root: Command): string {
-  const places = placesOf(root);
+  const places = commandWordsOf(root);
   return `function __quorate_offers
   set -l line (commandline -opc)[2..-1]
   set -l last (commandline -ct)

@@ -13,7 +13,7 @@ import { MessageStream } from './message-stream.js';
 
 const connectMs = 20_000;
 
-type Timings = Pick<Tuning, 'reconnectStartMs' | 'reconnectCapMs' | 'pingMs' | 'pingAnswerMs'>;
+type Timings = Pick<Tuning, 'reconnectStartMs' | 'reconnectCapMs' | 'pingMs' | 'pingTimeoutMs'>;
 
 /** @param messageBytes the size limit for responses */
 export function openChannel(
@@ -33,7 +33,7 @@ export function openChannel(
     reconnectStartMs: tuning.reconnectStartMs,
     reconnectCapMs: tuning.reconnectCapMs,
     keepaliveTimeMs: tuning.pingMs,
-    keepaliveTimeoutMs: tuning.pingAnswerMs,
+    keepaliveTimeoutMs: tuning.pingTimeoutMs,
     slowPeerMs: 0,
     onBug: (thrown) =>
       queueMicrotask(() => {
@@ -48,7 +48,7 @@ export const lightTransport: OpenTransport = (address, tls, tuning) => {
     unary: (method, request, metadata, deadline, done) =>
       new MessageStream(channel, method, { metadata, timeoutMs: Math.max(1, deadline - Date.now()) })
         .send(request)
-        .answer(done),
+        .unaryResponse(done),
     serverStream: (method, request, metadata) => new MessageStream(channel, method, { metadata }).send(request),
     duplexStream: (method, metadata) => new MessageStream(channel, method, { metadata }),
     close: () => channel.close(),
@@ -56,11 +56,11 @@ export const lightTransport: OpenTransport = (address, tls, tuning) => {
 };
 
 /** Node's default of 250 ms per resolved address is too short for intercontinental links. */
-const addressMs = 1_000;
+const attemptTimeoutMs = 1_000;
 
 function dial(address: string, context: SecureContext | undefined): Socket {
   const host = hostOf(address);
-  const target = { host, port: Number(address.split(':').at(-1)), autoSelectFamilyAttemptTimeout: addressMs };
+  const target = { host, port: Number(address.split(':').at(-1)), autoSelectFamilyAttemptTimeout: attemptTimeoutMs };
   if (!context) return connect(target);
   // SNI must not be an IP address (RFC 6066 §3). The certificate is still verified against the address.
   const servername = isIP(host) === 0 ? host : undefined;

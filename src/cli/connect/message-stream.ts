@@ -1,7 +1,7 @@
 /** An RPC stream that encodes requests and decodes responses. */
 import { EventEmitter, on } from 'node:events';
 import { messageOf } from '../../client/errors.js';
-import { type CallEnd, ownEnd } from '../../net/grpc/call-headers.js';
+import { type CallEnd, localStatus } from '../../net/grpc/call-headers.js';
 import type { Channel } from '../../net/grpc/channel.js';
 import type { CallRequest, OutgoingCall } from '../../net/grpc/outgoing-call.js';
 import { INTERNAL, OK } from '../../net/grpc/status.js';
@@ -33,7 +33,7 @@ export class MessageStream<Req extends object, Res extends object> extends Event
 
   /** @param request a message, or a Buffer that is already encoded */
   write(request: Req | Buffer): void {
-    const bytes = Buffer.isBuffer(request) ? request : this.coded(() => this.method.request.encode(request));
+    const bytes = Buffer.isBuffer(request) ? request : this.tryCodec(() => this.method.request.encode(request));
     if (bytes) this.#call.write(bytes);
   }
 
@@ -49,12 +49,14 @@ export class MessageStream<Req extends object, Res extends object> extends Event
   }
 
   /** Waits for a single response. */
-  answer(done: (failure: CallEnd | null, response?: Res) => void): this {
-    let answer: Res | undefined;
+  unaryResponse(done: (failure: CallEnd | null, response?: Res) => void): this {
+    let unaryResponse: Res | undefined;
     this.once('data', (response) => {
-      answer = response;
+      unaryResponse = response;
     });
-    this.on('end', () => done(answer ? null : ownEnd(INTERNAL, 'the call ended without a response'), answer));
+    this.on('end', () =>
+      done(unaryResponse ? null : localStatus(INTERNAL, 'the call ended without a response'), unaryResponse),
+    );
     return this.on('error', done);
   }
 
@@ -78,15 +80,15 @@ export class MessageStream<Req extends object, Res extends object> extends Event
   private onMessage(bytes: Buffer): void {
     // Decoded values are views into the buffer. Copy a small message so that it does not retain a large buffer.
     const own = bytes.length * 2 < bytes.buffer.byteLength ? Buffer.from(bytes) : bytes;
-    const response = this.coded(() => this.method.response.decode(own));
+    const response = this.tryCodec(() => this.method.response.decode(own));
     if (response) this.emit('data', response);
   }
 
-  private coded<T>(code: () => T): T | undefined {
+  private tryCodec<T>(code: () => T): T | undefined {
     try {
       return code();
     } catch (error) {
-      this.#call.finish(ownEnd(INTERNAL, messageOf(error)));
+      this.#call.finish(localStatus(INTERNAL, messageOf(error)));
       return undefined;
     }
   }

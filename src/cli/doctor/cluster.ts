@@ -5,13 +5,13 @@ import { alarmsOf, levelNote } from '../commands/status.js';
 import { inOrder, leaderOf, type MemberView } from '../member-views.js';
 import { causeIn } from '../session.js';
 import {
+  checkCertificate,
+  checkFsync,
+  checkMemory,
+  checkOpenFiles,
+  checkPlaintext,
   type Finding,
   finding,
-  judgeCertificate,
-  judgeFiles,
-  judgeMemory,
-  judgePlain,
-  judgeSync,
   stateOf,
 } from './findings.js';
 
@@ -20,8 +20,8 @@ const silenceMs = 10_000;
 
 export function examineCluster(members: readonly MemberView[]): Finding[] {
   const leader = leaderOf(members);
-  const answering = members.flatMap(({ status }) => status ?? []);
-  const found = `${answering.length} of ${members.length} responding, leader: ${leader ?? 'none'}`;
+  const responding = members.flatMap(({ status }) => status ?? []);
+  const found = `${responding.length} of ${members.length} responding, leader: ${leader ?? 'none'}`;
   return [
     finding(
       'members',
@@ -33,15 +33,15 @@ export function examineCluster(members: readonly MemberView[]): Finding[] {
     ...alarmsOf(members).map(({ member, kind, message }) =>
       finding('members', member, 'failure', `alarm ${kind}`, message),
     ),
-    ...judgeVersions(members, answering),
-    ...inOrder(members).flatMap((view) => (view.status ? examineMember(view, view.status) : [judgeSilent(view)])),
+    ...checkVersions(members, responding),
+    ...inOrder(members).flatMap((view) => (view.status ? examineMember(view, view.status) : [checkUnreachable(view)])),
   ];
 }
 
-function judgeVersions(members: readonly MemberView[], answering: readonly MemberStatus[]): Finding[] {
-  if (answering.length === 0) return [];
+function checkVersions(members: readonly MemberView[], responding: readonly MemberStatus[]): Finding[] {
+  if (responding.length === 0) return [];
   const own = packageVersion();
-  const others = answering.filter(({ serverVersion }) => serverVersion !== own);
+  const others = responding.filter(({ serverVersion }) => serverVersion !== own);
   const found =
     others.length === 0
       ? `the members and the CLI run ${own}`
@@ -63,7 +63,7 @@ export function isOutOfConnections({ failure = '' }: MemberView): boolean {
   return /too many connections|connectionsPerAddress/.test(failure);
 }
 
-function judgeSilent(view: MemberView): Finding {
+function checkUnreachable(view: MemberView): Finding {
   const { name, address, failure } = view;
   if (address === '')
     return finding(
@@ -101,22 +101,22 @@ function judgeSilent(view: MemberView): Finding {
 
 function examineMember({ address, clockOffsetMs }: MemberView, status: MemberStatus): Finding[] {
   const { name, syncMeanMs, openFilesLimit, memoryLimitBytes, quotaBytes, certificateEndMs, caEndMs } = status;
-  const isCutOff = status.leaderId === 0 || status.leaderContactAgeMs > silenceMs;
-  const ports = `responds at ${address} ${isCutOff ? 'but has no contact with a leader' : 'and is in contact with the leader'}`;
+  const isPartitioned = status.leaderId === 0 || status.leaderContactAgeMs > silenceMs;
+  const ports = `responds at ${address} ${isPartitioned ? 'but has no contact with a leader' : 'and is in contact with the leader'}`;
   const isPlain = clockOffsetMs !== undefined && certificateEndMs === 0;
   return [
     finding(
       'ports',
       name,
-      stateOf(false, isCutOff),
+      stateOf(false, isPartitioned),
       ports,
       'the members must be able to reach each other\'s peer ports, which "quorate cluster members" lists',
     ),
-    syncMeanMs > 0 && judgeSync(name, syncMeanMs),
-    clockOffsetMs !== undefined && judgeClock(name, clockOffsetMs),
-    openFilesLimit > 0 && judgeFiles(name, openFilesLimit),
+    syncMeanMs > 0 && checkFsync(name, syncMeanMs),
+    clockOffsetMs !== undefined && checkClock(name, clockOffsetMs),
+    openFilesLimit > 0 && checkOpenFiles(name, openFilesLimit),
     memoryLimitBytes > 0 &&
-      judgeMemory(
+      checkMemory(
         name,
         'the process uses',
         status.memoryBytes,
@@ -125,20 +125,20 @@ function examineMember({ address, clockOffsetMs }: MemberView, status: MemberSta
       ),
     quotaBytes > 0 &&
       status.quotaMember === name &&
-      judgeMemory(
+      checkMemory(
         name,
         'the data uses',
         status.dataBytes,
         quotaBytes,
         'delete data and run "quorate cluster compact", or raise "quota"',
       ),
-    certificateEndMs > 0 && judgeCertificate(name, 'member', certificateEndMs),
-    caEndMs > 0 && judgeCertificate(name, 'ca', caEndMs),
-    isPlain && judgePlain(name, address),
+    certificateEndMs > 0 && checkCertificate(name, 'member', certificateEndMs),
+    caEndMs > 0 && checkCertificate(name, 'ca', caEndMs),
+    isPlain && checkPlaintext(name, address),
   ].filter((each) => each !== false);
 }
 
-function judgeClock(of: string, offsetMs: number): Finding {
+function checkClock(of: string, offsetMs: number): Finding {
   const ms = Math.abs(offsetMs);
   const found =
     ms < 100

@@ -1,6 +1,6 @@
 /** Thresholds and advice, shared by the checks of running members and the checks of the local host. */
 import { isLoopback, parseAddress } from '../../base/address.js';
-import { moreFiles } from '../../base/open-files.js';
+import { raiseFileLimitHint } from '../../base/open-files.js';
 import { dayOf, warnBeforeMs } from '../../net/tls/credentials.js';
 import { size } from '../table.js';
 
@@ -31,23 +31,23 @@ export function stateOf(isWarning: boolean, isFailure = false): Finding['state']
   return isWarning ? 'warning' : 'ok';
 }
 
-export function judgeSync(of: string, meanMs: number): Finding {
+export function checkFsync(of: string, meanMs: number): Finding {
   const advice = 'every write waits for fsync: put "data" on a dedicated local SSD';
   return finding('disk', of, stateOf(meanMs > 10, meanMs > 200), `fsync takes ${meanMs.toFixed(1)} ms`, advice);
 }
 
-export function judgeFiles(of: string, limit: number): Finding {
+export function checkOpenFiles(of: string, limit: number): Finding {
   const found = `open file limit: ${Number.isFinite(limit) ? limit : 'unlimited'}`;
   return finding(
     'files',
     of,
     stateOf(limit < 8_192, limit < 256),
     found,
-    `each connection uses a file descriptor: ${moreFiles}`,
+    `each connection uses a file descriptor: ${raiseFileLimitHint}`,
   );
 }
 
-export function judgeMemory(of: string, what: string, bytes: number, limit: number, advice: string): Finding {
+export function checkMemory(of: string, what: string, bytes: number, limit: number, advice: string): Finding {
   return finding(
     'memory',
     of,
@@ -57,7 +57,7 @@ export function judgeMemory(of: string, what: string, bytes: number, limit: numb
   );
 }
 
-export function judgeCertificate(of: string, whose: 'member' | 'ca' | 'client', endMs: number): Finding {
+export function checkCertificate(of: string, owner: 'member' | 'ca' | 'client', endMs: number): Finding {
   const leftMs = endMs - Date.now();
   const [what, advice] = {
     member: [
@@ -66,12 +66,12 @@ export function judgeCertificate(of: string, whose: 'member' | 'ca' | 'client', 
     ],
     ca: ['its CA', 'replace it with "quorate certs rotate-ca"'],
     client: ['your certificate', 'renew it with "quorate certs client NAME"'],
-  }[whose];
+  }[owner];
   const found = `${what} ${leftMs > 0 ? 'is valid until' : 'expired on'} ${dayOf(endMs)}`;
   return finding('certificates', of, stateOf(leftMs < warnBeforeMs, leftMs <= 0), found, advice);
 }
 
-export function judgePlain(of: string, address: string): Finding {
+export function checkPlaintext(of: string, address: string): Finding {
   const isLocal = isLoopback(parseAddress(address)?.host ?? '');
   const found = `no TLS; reachable from ${isLocal ? 'this host only' : 'other hosts'}`;
   return finding(

@@ -2,8 +2,8 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
-import { readPeopleText } from '../../base/people-text.js';
 import { replaceFile } from '../../base/replace-file.js';
+import { decodeTextFile } from '../../base/text-file.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 
 export interface Base {
@@ -27,7 +27,7 @@ const schema = z.object({
 export function readBase(directory: string): Base | undefined {
   const file = path.join(directory, fileName);
   if (!existsSync(file)) return undefined;
-  const { text } = readPeopleText(readFileSync(file));
+  const { text } = decodeTextFile(readFileSync(file));
   try {
     return schema.parse(JSON.parse(text));
   } catch {
@@ -46,7 +46,7 @@ export async function writeBase(directory: string, base: Base): Promise<void> {
 }
 
 /** Records that both sides have this value, or that neither has the document. */
-export function agree({ documents }: Base, name: string, sha256: string | undefined): void {
+export function markSynced({ documents }: Base, name: string, sha256: string | undefined): void {
   if (sha256 === undefined) documents.delete(name);
   else documents.set(name, sha256);
 }

@@ -1,11 +1,11 @@
 /** Formats the changes that pull and push make. */
 import type { Command } from 'commander';
-import { paint } from '../colours.js';
+import { paint } from '../colors.js';
 import { documentFolder, filePath } from '../parse.js';
 import { escapeControls } from '../table.js';
 import type { Terminal } from '../terminal.js';
 
-const colourOf = {
+const colorOf = {
   add: 'green',
   change: 'cyan',
   delete: 'red',
@@ -16,7 +16,7 @@ const colourOf = {
 
 export interface Change {
   readonly name: string;
-  readonly action: keyof typeof colourOf;
+  readonly action: keyof typeof colorOf;
   readonly note?: string | undefined;
 }
 
@@ -36,13 +36,13 @@ export function takesEffect({ action }: Change): boolean {
 }
 
 export function changeLine({ name, action, note }: Change, { colours }: Terminal): string {
-  return `${paint(action.padEnd(8), colourOf[action], colours)}  ${escapeControls(note ? `${name}  (${note})` : name)}`;
+  return `${paint(action.padEnd(8), colorOf[action], colours)}  ${escapeControls(note ? `${name}  (${note})` : name)}`;
 }
 
 export function changeJson({ name, action, note }: Change): object {
   return { name, action, note };
 }
 
-export function warn(sentences: readonly string[], terminal: Terminal): void {
-  for (const sentence of sentences) terminal.complain(`warning: ${escapeControls(sentence)}`);
+export function warn(messages: readonly string[], terminal: Terminal): void {
+  for (const message of messages) terminal.writeError(`warning: ${escapeControls(message)}`);
 }

@@ -7,9 +7,9 @@ import type { ConfigClient, ConfigDocument, ConfigPage, QuorateClient } from '..
 import { CommandError, CommandExit } from '../exit-codes.js';
 import { type DocumentName, documentPrefix } from '../parse.js';
 import { possibleOriginals } from '../saved-text.js';
-import { whichCluster } from '../session.js';
+import { clusterIdentity } from '../session.js';
 import { fileToUtf8, isAlsoUtf8, keptAsUtf8 } from '../to-utf8.js';
-import { agree, type Base, readBase } from './base.js';
+import { type Base, markSynced, readBase } from './base.js';
 import { Folder } from './folder.js';
 
 export interface Differing {
@@ -47,10 +47,10 @@ export async function compare(
 ): Promise<Comparison> {
   if (statSync(directory, { throwIfNoEntry: false })?.isDirectory() === false)
     throw new CommandError(`${directory} is not a directory`, CommandExit.USAGE);
-  const { base, isForeign } = baseOf(directory, await whichCluster(client), given, options);
+  const { base, isForeign } = baseOf(directory, await clusterIdentity(client), given, options);
   const folder = new Folder(directory, base.prefix);
-  const { documents, revision } = await documentsBelow(client.config, base.prefix);
-  if ((revision ?? base.revision) < base.revision || (await hasForgotten(client.config, base, documents))) {
+  const { documents, revision } = await documentsUnder(client.config, base.prefix);
+  if ((revision ?? base.revision) < base.revision || (await hasLostHistory(client.config, base, documents))) {
     if (!options.force)
       throw new CommandError(
         `this cluster does not have the history that ${directory} was pulled from: it is new, restored, or another cluster with the same name; pull into another directory, or push with --force`,
@@ -65,24 +65,24 @@ export async function compare(
   for (const name of [...names].sort()) {
     if (documents.get(name)?.secret) {
       warnings.push(`skipped ${name}: it is a secret`);
-      agree(base, name, undefined);
+      markSynced(base, name, undefined);
       continue;
     }
     if (!folder.canHold(name)) {
       warnings.push(`skipped ${name}: it cannot be stored as a file in ${directory}`);
       continue;
     }
-    const [saved, document, agreed] = [folder.read(name), documents.get(name), base.documents.get(name)];
+    const [saved, document, baseHash] = [folder.read(name), documents.get(name), base.documents.get(name)];
     const file = saved && fileToUtf8(name, saved, options.encoding);
     const hashes: (string | undefined)[] = file
       ? (options.verbatim ? [file] : possibleOriginals(file)).map(sha256)
       : [undefined];
     // A file that is unchanged since the pull has no editor artifacts, so compare it byte for byte.
-    if (hashes[0] === agreed) hashes.length = 1;
-    if (hashes.includes(document?.sha256)) agree(base, name, document?.sha256);
+    if (hashes[0] === baseHash) hashes.length = 1;
+    if (hashes.includes(document?.sha256)) markSynced(base, name, document?.sha256);
     else {
-      const fileChanged = !hashes.includes(agreed);
-      differing.push({ name, file, document, fileChanged, documentChanged: document?.sha256 !== agreed });
+      const fileChanged = !hashes.includes(baseHash);
+      differing.push({ name, file, document, fileChanged, documentChanged: document?.sha256 !== baseHash });
       if (fileChanged && saved && isAlsoUtf8(saved, options.encoding))
         warnings.push(keptAsUtf8(name, options.encoding));
     }
@@ -108,21 +108,22 @@ function baseOf(
   const isForeign = !isSameCluster || known.prefix !== prefix;
   if (isForeign && force) return { base: fresh, isForeign };
   if (!isForeign) return { base: { ...known, cluster: known.cluster.id ? known.cluster : cluster }, isForeign };
-  const told = (base: Base) => `${base.prefix || 'all namespaces'} of cluster ${base.cluster.name || base.cluster.id}`;
+  const describe = (base: Base) =>
+    `${base.prefix || 'all namespaces'} of cluster ${base.cluster.name || base.cluster.id}`;
   throw new CommandError(
-    `${directory} contains ${told(known)}, not ${told(fresh)}: use another directory, or push with --force`,
+    `${directory} contains ${describe(known)}, not ${describe(fresh)}: use another directory, or push with --force`,
     CommandExit.PRECONDITION,
   );
 }
 
-async function documentsBelow(config: ConfigClient, prefix: string) {
-  const places =
+async function documentsUnder(config: ConfigClient, prefix: string) {
+  const prefixes =
     prefix === ''
       ? (await config.namespaces()).filter(({ documents }) => documents > 0).map(({ name }) => name)
       : [prefix];
   const documents = new Map<string, ConfigDocument>();
   let revision: number | undefined;
-  for (const { namespace, key } of places.map(documentPrefix)) {
+  for (const { namespace, key } of prefixes.map(documentPrefix)) {
     let page: ConfigPage | undefined;
     do {
       page = await config.listPage(namespace, { prefix: key, pageToken: page?.nextPageToken });
@@ -137,7 +138,7 @@ async function documentsBelow(config: ConfigClient, prefix: string) {
  * Returns true if a previously synced document has no history in the cluster. A deleted document would still have one,
  * so the directory may hold the only copy.
  */
-async function hasForgotten(
+async function hasLostHistory(
   config: ConfigClient,
   base: Base,
   documents: ReadonlyMap<string, unknown>,

@@ -5,10 +5,10 @@
  */
 
 /** File systems allow 255 bytes, and each file is first written under a longer temporary name. */
-const longestPart = 230;
+const maxSegmentLength = 230;
 
 /** Matches hidden files and the temporary files of editors, merge tools and file managers. */
-export function isClutter(part: string): boolean {
+export function isIgnoredFile(part: string): boolean {
   return /^[.#~]|~$|\.(?:bak|orig|rej|swp|tmp)$|^(?:Thumbs\.db|desktop\.ini|__MACOSX)$/i.test(part);
 }
 
@@ -17,13 +17,13 @@ export function nameOfFile(file: string): string {
 }
 
 export function fitsInPath(name: string): boolean {
-  return name.split('/').every((part) => part.length <= longestPart && /^[\w.-]*$/.test(part));
+  return name.split('/').every((part) => part.length <= maxSegmentLength && /^[\w.-]*$/.test(part));
 }
 
-function harmless(part: string): string {
+function safeSegment(part: string): string {
   // Windows reserves device names such as `con` in every directory, and drops a trailing dot.
-  const begun = /^(?:(?:con|prn|aux|nul|com\d|lpt\d)?(?:\.|$))/i.test(part) ? `%${part}` : part;
-  return isClutter(begun) || begun.endsWith('.') ? `${begun}%` : begun;
+  const escaped = /^(?:(?:con|prn|aux|nul|com\d|lpt\d)?(?:\.|$))/i.test(part) ? `%${part}` : part;
+  return isIgnoredFile(escaped) || escaped.endsWith('.') ? `${escaped}%` : escaped;
 }
 
 /** Tracks the paths in use. Directory paths end with a slash. */
@@ -40,7 +40,7 @@ export class FileNames {
     let path = '';
     for (const [i, part] of parts.entries()) {
       const isFolder = i < parts.length - 1;
-      path += harmless(part);
+      path += safeSegment(part);
       while (!this.isFree(path, isFolder)) path += '%';
       if (isFolder) path += '/';
       this.add(path);

@@ -6,7 +6,7 @@ import { replaceFile } from '../../base/replace-file.js';
 import { messageOf } from '../../client/errors.js';
 import { checkConfigKey, checkNamespace } from '../../core/model/validate.js';
 import { documentPrefix } from '../parse.js';
-import { FileNames, fitsInPath, isClutter, nameOfFile } from './file-names.js';
+import { FileNames, fitsInPath, isIgnoredFile, nameOfFile } from './file-names.js';
 
 export class Folder {
   /** Relative file paths, keyed by document name. */
@@ -14,7 +14,7 @@ export class Folder {
   /** A message for each file that is skipped because it is not meant to be a document. */
   readonly skipped: string[] = [];
   /** A message for each file that looks like a document but is invalid. */
-  readonly faults: string[] = [];
+  readonly errors: string[] = [];
   /** Names that the directory cannot represent. Documents at or under these names do not count as locally deleted. */
   private readonly blocked = new Set<string>();
   private readonly names = new FileNames();
@@ -58,15 +58,15 @@ export class Folder {
 
   private scan(folder: string): void {
     for (const entry of readdirSync(this.at(folder), { withFileTypes: true })) {
-      if (isClutter(entry.name)) continue;
+      if (isIgnoredFile(entry.name)) continue;
       const file = `${folder}${entry.name}${entry.isDirectory() ? '/' : ''}`;
       this.names.add(file);
       if (entry.isDirectory()) this.scan(file);
-      else this.take(file, entry);
+      else this.addFile(file, entry);
     }
   }
 
-  private take(file: string, entry: Dirent): void {
+  private addFile(file: string, entry: Dirent): void {
     const name = this.prefix + nameOfFile(file);
     if (!entry.isFile()) {
       this.blocked.add(name);
@@ -81,7 +81,7 @@ export class Folder {
         this.files.set(name, file);
       } catch (error) {
         this.blocked.add(name);
-        this.faults.push(`${this.at(file)} cannot be a document: ${messageOf(error)}`);
+        this.errors.push(`${this.at(file)} cannot be a document: ${messageOf(error)}`);
       }
     }
   }
@@ -90,8 +90,8 @@ export class Folder {
     const { namespace, key } = documentPrefix(name);
     checkNamespace(namespace);
     checkConfigKey(key);
-    const twin = this.files.get(name);
-    if (twin !== undefined) throw new Error(`${this.at(twin)} already maps to ${name}`);
+    const duplicate = this.files.get(name);
+    if (duplicate !== undefined) throw new Error(`${this.at(duplicate)} already maps to ${name}`);
     if (statSync(this.at(file)).size > limits.configValueBytes)
       throw new Error(`it is larger than ${limits.configValueBytes} bytes`);
   }

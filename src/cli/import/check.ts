@@ -1,8 +1,8 @@
 /** Compares etcd's current state with the cluster's, in both directions. */
 import { createHash } from 'node:crypto';
 import type { KeyValue } from '../../wire/proto/gen/etcd.js';
-import { type CopyParties, sourceNow } from './copy.js';
-import { shown } from './key-range.js';
+import { type CopyContext, sourceNow } from './copy.js';
+import { quoteKey } from './key-range.js';
 import { unknownOrigin } from './ledger.js';
 import { Listing } from './listing.js';
 import { countKeys, pairs, scan } from './pages.js';
@@ -36,12 +36,12 @@ export interface Check {
  * @param keepExtra treat extra keys that the import may not delete as belonging to other clients
  * @throws Refused if the revision is compacted during the comparison
  */
-export async function check(parties: CopyParties, keepExtra: boolean): Promise<Check> {
+export async function check(parties: CopyContext, keepExtra: boolean): Promise<Check> {
   const { etcd, cluster, range, ledger, leases } = parties;
   const { revision } = await sourceNow(parties);
   const { revision: clusterRevision } = await countKeys(cluster, range);
   const sourceLeases = leases.sources;
-  const [there, here] = [new Tally(revision), new Tally(clusterRevision)];
+  const [sourceTally, targetTally] = [new Tally(revision), new Tally(clusterRevision)];
   const differences = {
     missing: new Listing(),
     different: new Listing(),
@@ -51,28 +51,28 @@ export async function check(parties: CopyParties, keepExtra: boolean): Promise<C
   const others = new Listing();
   const both = pairs(scan(etcd, range, { revision }), scan(cluster, range, { revision: clusterRevision }));
   for await (const { key, source, target } of both) {
-    if (source) there.add(source, source.lease);
-    if (!target) differences.missing.add(shown(key));
+    if (source) sourceTally.add(source, source.lease);
+    if (!target) differences.missing.add(quoteKey(key));
     else if (source) {
       const lease = sourceLeases.get(target.lease) ?? target.lease;
-      here.add(target, lease);
-      if (!target.value.equals(source.value) || lease !== source.lease) differences.different.add(shown(key));
+      targetTally.add(target, lease);
+      if (!target.value.equals(source.value) || lease !== source.lease) differences.different.add(quoteKey(key));
     } else {
       if (keepExtra && !ledger.owns(target)) ledger.delete(key);
       const entry = ledger.get(key);
-      if (!entry) others.add(shown(key));
-      else differences[entry.fingerprint === unknownOrigin.fingerprint ? 'unknown' : 'stale'].add(shown(key));
+      if (!entry) others.add(quoteKey(key));
+      else differences[entry.fingerprint === unknownOrigin.fingerprint ? 'unknown' : 'stale'].add(quoteKey(key));
     }
   }
   await ledger.save();
-  const sides = { etcd: there.finish(), cluster: here.finish() };
+  const sides = { etcd: sourceTally.finish(), cluster: targetTally.finish() };
   const changing = await hasChangedSince(sides.etcd, parties);
   const same = !changing && Object.values(differences).every(({ count }) => count === 0);
   return { same, ...sides, ...differences, others, changing };
 }
 
 /** Writes outside the range also advance etcd's revision, so this has to inspect the keys themselves. */
-async function hasChangedSince(compared: Side, parties: CopyParties): Promise<boolean> {
+async function hasChangedSince(compared: Side, parties: CopyContext): Promise<boolean> {
   const { revision } = await sourceNow(parties);
   if (revision === compared.revision) return false;
   let keys = 0;

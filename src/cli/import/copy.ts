@@ -8,7 +8,7 @@ import { CommandError } from '../exit-codes.js';
 import { BulkWrites } from './bulk-writes.js';
 import { type EtcdServer, Refused } from './etcd-server.js';
 import type { ImportState } from './import-state.js';
-import { type KeyRange, shown } from './key-range.js';
+import { type KeyRange, quoteKey } from './key-range.js';
 import type { Leases } from './leases.js';
 import { fingerprintOf, type Ledger, type Put } from './ledger.js';
 import type { Listing } from './listing.js';
@@ -20,7 +20,7 @@ const batchBytes = 8 * 1024 * 1024;
 /** Limits retries, because an etcd that compacts faster than it can be read would restart the scan forever. */
 const maxScans = 5;
 
-export interface CopyParties {
+export interface CopyContext {
   readonly etcd: EtcdServer;
   readonly cluster: EtcdServer;
   /** A native client for the destination cluster. */
@@ -40,19 +40,19 @@ export interface Copied {
 
 export interface CopyListener {
   /** `since` is the revision of the previous copy, or '0'. */
-  onBegin(keys: number, revision: string, since: string): void;
+  onStart(keys: number, revision: string, since: string): void;
   onKeys(keys: number): void;
 }
 
 /** Returns etcd's current revision and the number of keys in the range. */
-export async function sourceNow({ etcd, range, state }: CopyParties): Promise<{ revision: string; count: number }> {
+export async function sourceNow({ etcd, range, state }: CopyContext): Promise<{ revision: string; count: number }> {
   const now = await countKeys(etcd, range);
   if (BigInt(now.clusterId).toString(16) === state.parties.etcd) return now;
   throw new CommandError('the etcd cluster ID changed during the import: check --from-etcd and run the import again');
 }
 
 /** Retries a scan if its revision is compacted while it runs. */
-export async function despiteCompaction<T>(run: () => Promise<T>): Promise<T> {
+export async function retryOnCompaction<T>(run: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
       return await run();
@@ -66,22 +66,22 @@ export async function despiteCompaction<T>(run: () => Promise<T>): Promise<T> {
  * Copies etcd's current state, and records the copied revision in the import state.
  * @throws the abort reason if `signal` is aborted
  */
-export function copy(parties: CopyParties, copied: Copied, listener: CopyListener, signal: AbortSignal): Promise<void> {
-  return despiteCompaction(() => copyOnce(parties, copied, listener, signal));
+export function copy(context: CopyContext, copied: Copied, listener: CopyListener, signal: AbortSignal): Promise<void> {
+  return retryOnCompaction(() => copyOnce(context, copied, listener, signal));
 }
 
 async function copyOnce(
-  parties: CopyParties,
+  context: CopyContext,
   copied: Copied,
   listener: CopyListener,
   signal: AbortSignal,
 ): Promise<void> {
-  const { etcd, cluster, range, state, ledger, leases } = parties;
-  const { revision, count } = await sourceNow(parties);
-  listener.onBegin(count, revision, state.progress.revision);
+  const { etcd, cluster, range, state, ledger, leases } = context;
+  const { revision, count } = await sourceNow(context);
+  listener.onStart(count, revision, state.progress.revision);
   leases.recheck();
-  const puts = new Puts(parties, copied);
-  const deletes = new Writes(parties, copied);
+  const puts = new Puts(context, copied);
+  const deletes = new Writes(context, copied);
   const unseen = ledger.names();
   try {
     let done = 0;
@@ -112,31 +112,31 @@ class Puts {
   private bytes = 0;
 
   constructor(
-    private readonly parties: CopyParties,
+    private readonly context: CopyContext,
     private readonly copied: Copied,
   ) {
-    this.bulk = new BulkWrites(parties.client);
+    this.bulk = new BulkWrites(context.client);
   }
 
   async add({ key, value, lease: sourceLease }: KeyValue, target: KeyValue | undefined): Promise<void> {
-    const { ledger, leases } = this.parties;
+    const { ledger, leases } = this.context;
     const lease = await leases.idFor(sourceLease);
     if (lease === undefined) return;
     const put = { key, value, lease };
-    if (!this.isDue(put, target)) return;
-    if (target && !target.value.equals(value) && !ledger.owns(target)) this.copied.overwritten.add(shown(key));
+    if (!this.needsWrite(put, target)) return;
+    if (target && !target.value.equals(value) && !ledger.owns(target)) this.copied.overwritten.add(quoteKey(key));
     this.batch.push(put);
     this.bytes += key.length + value.length;
     if (this.batch.length >= batchKeys || this.bytes >= batchBytes) await this.flush();
   }
 
   async flush(): Promise<void> {
-    const { batch, parties } = this;
+    const { batch, context } = this;
     if (batch.length === 0) return;
     this.batch = [];
     this.bytes = 0;
-    await parties.leases.save();
-    await parties.ledger.record(batch, () => this.bulk.write(batch));
+    await context.leases.save();
+    await context.ledger.record(batch, () => this.bulk.write(batch));
     this.copied.puts += batch.length;
   }
 
@@ -144,8 +144,8 @@ class Puts {
     this.bulk.close();
   }
 
-  private isDue({ key, value, lease }: Put, target: KeyValue | undefined): boolean {
-    const { ledger, state } = this.parties;
+  private needsWrite({ key, value, lease }: Put, target: KeyValue | undefined): boolean {
+    const { ledger, state } = this.context;
     const entry = ledger.get(key);
     if (entry?.fingerprint !== fingerprintOf(value, lease) || entry.revision === 0) return true;
     if (target?.value.equals(value) && target.lease === lease) return false;

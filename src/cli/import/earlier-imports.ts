@@ -1,5 +1,5 @@
 /** Seeds a new ledger for a cluster that an earlier import may have written to. */
-import type { CopyParties } from './copy.js';
+import type { CopyContext } from './copy.js';
 import { Refused } from './etcd-server.js';
 import { fingerprintOf, unknownOrigin } from './ledger.js';
 import { countKeys, pairs, scan } from './pages.js';
@@ -8,11 +8,11 @@ import { countKeys, pairs, scan } from './pages.js';
  * A state file without a ledger, or an unrecorded key that both sides have, suggests an earlier import. A key that only
  * the cluster has may then be a copy of a key since deleted in etcd, so it is marked as being of unknown origin.
  */
-export async function recordEarlierImports(parties: CopyParties): Promise<void> {
-  const { etcd, cluster, range, state, ledger } = parties;
+export async function recordEarlierImports(context: CopyContext): Promise<void> {
+  const { etcd, cluster, range, state, ledger } = context;
   if ((await countKeys(cluster, range)).count === 0) return;
   const earlier = state.progress.copying?.revision ?? state.progress.revision;
-  if (earlier !== '0') await recordCopyOf(earlier, parties);
+  if (earlier !== '0') await recordCopyOf(earlier, context);
   let wasImported = !state.isNew;
   const unrecorded: Buffer[] = [];
   const options = { revision: '0', keysOnly: true };
@@ -25,7 +25,7 @@ export async function recordEarlierImports(parties: CopyParties): Promise<void> 
 }
 
 /** Versions up to 0.2.0 recorded only the copied revision. Rebuilds the ledger from it, if etcd still has it. */
-async function recordCopyOf(revision: string, { etcd, cluster, range, state, ledger }: CopyParties): Promise<void> {
+async function recordCopyOf(revision: string, { etcd, cluster, range, state, ledger }: CopyContext): Promise<void> {
   const both = pairs(scan(etcd, range, { revision }), scan(cluster, range, { revision: '0' }));
   try {
     for await (const { key, source, target } of both) {

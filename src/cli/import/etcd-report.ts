@@ -1,10 +1,10 @@
 /** Reports the result of an import from etcd, and decides its exit code. */
 import { RESERVED_ROOT } from '../../base/ranges.js';
-import { answer, type Format } from '../call.js';
+import { type Format, printResult } from '../call.js';
 import { CommandError } from '../exit-codes.js';
 import type { Terminal } from '../terminal.js';
 import type { Check } from './check.js';
-import type { Copied, CopyParties } from './copy.js';
+import type { Copied, CopyContext } from './copy.js';
 import type { Listing } from './listing.js';
 import type { ImportedUsers } from './users.js';
 
@@ -21,15 +21,15 @@ export interface Outcome {
 }
 
 /** @throws CommandError unless both sides are equal */
-export function report(outcome: Outcome, parties: CopyParties, format: Format, terminal: Terminal): void {
+export function report(outcome: Outcome, context: CopyContext, format: Format, terminal: Terminal): void {
   const { check } = outcome;
-  answer(terminal, format, documentOf(outcome, parties), () => linesOf(outcome, parties).join('\n'));
+  printResult(terminal, format, documentOf(outcome, context), () => linesOf(outcome, context).join('\n'));
   if (check.same) return;
-  if (format === undefined) for (const line of differenceLines(check)) terminal.complain(line);
-  throw new CommandError(`the sides differ: ${problemsOf(check, parties.state.file).join('; ')}`);
+  if (format === undefined) for (const line of differenceLines(check)) terminal.writeError(line);
+  throw new CommandError(`the sides differ: ${problemsOf(check, context.state.file).join('; ')}`);
 }
 
-function documentOf({ check, copied, skipped, skippedLeases, auth }: Outcome, { leases, state }: CopyParties) {
+function documentOf({ check, copied, skipped, skippedLeases, auth }: Outcome, { leases, state }: CopyContext) {
   const { same, etcd, cluster, changing, missing, different, stale, unknown, others } = check;
   const { puts, deletes, overwritten } = copied;
   const listings = Object.entries({ missing, different, stale, unknown, others, overwritten, skipped, skippedLeases });
@@ -56,7 +56,7 @@ function documentOf({ check, copied, skipped, skippedLeases, auth }: Outcome, { 
   };
 }
 
-function linesOf({ check, copied, skipped, skippedLeases }: Outcome, { leases, state }: CopyParties): string[] {
+function linesOf({ check, copied, skipped, skippedLeases }: Outcome, { leases, state }: CopyContext): string[] {
   const { etcd, cluster, others } = check;
   const { puts, deletes, overwritten } = copied;
   const lines = [

@@ -15,11 +15,11 @@ const pauseMs = 200;
 const attemptMs = 5_000;
 /** etcd returns most of these errors as INVALID_ARGUMENT, so they can only be recognized by their text. */
 const needsLogin = /^etcdserver: (user name is empty|invalid auth token|revision of auth store is old)/;
-const isRefusedForGood = /^(etcdserver|auth): (permission denied|authentication failed|too many wrong passwords)/;
+const permanentAuthError = /^(etcdserver|auth): (permission denied|authentication failed|too many wrong passwords)/;
 /** Maximum logins per request. A role change can invalidate a new etcd token immediately. */
-const mostLogins = 3;
+const maxLogins = 3;
 
-const timings = { reconnectStartMs: 100, reconnectCapMs: 1_000, pingMs: 10_000, pingAnswerMs: 5_000 };
+const timings = { reconnectStartMs: 100, reconnectCapMs: 1_000, pingMs: 10_000, pingTimeoutMs: 5_000 };
 /** etcd's own limit for responses: a page or a watch response may hold many large values. */
 const maxResponseBytes = 2 ** 31 - 1;
 
@@ -85,15 +85,15 @@ export class EtcdServer {
         const until = Math.min(deadline, Date.now() + attemptMs);
         return await this.attempt(method, request, await this.loggedIn(until), until);
       } catch (error) {
-        const { message: text } = refusal(error);
-        if (needsLogin.test(text) && logins++ < mostLogins) {
+        const { message: text } = toError(error);
+        if (needsLogin.test(text) && logins++ < maxLogins) {
           this.login = undefined;
           continue;
         }
-        if (needsLogin.test(text) || isRefusedForGood.test(text)) throw this.denied(text);
-        if (this.closed || signal?.aborted || !isTransient(error)) throw refusal(error);
+        if (needsLogin.test(text) || permanentAuthError.test(text)) throw this.denied(text);
+        if (this.closed || signal?.aborted || !isTransient(error)) throw toError(error);
         if (Date.now() + pauseMs >= deadline) throw this.unreachable(error);
-        this.moveOn();
+        this.failOver();
         await pause(pauseMs);
       }
     }
@@ -109,7 +109,7 @@ export class EtcdServer {
   }
 
   /** Switches to the next endpoint. The next request logs in there. */
-  moveOn(): void {
+  failOver(): void {
     this.login = undefined;
     this.current = (this.current + 1) % this.channels.length;
   }
@@ -128,9 +128,9 @@ export class EtcdServer {
       (token) => this.metadata(token),
       (error: unknown) => {
         this.login = undefined;
-        const { message } = refusal(error);
+        const { message } = toError(error);
         if (message === 'etcdserver: authentication is not enabled') return this.metadata();
-        throw isRefusedForGood.test(message) ? this.denied(message) : error;
+        throw permanentAuthError.test(message) ? this.denied(message) : error;
       },
     );
     return this.login;
@@ -165,12 +165,12 @@ export class EtcdServer {
     return new Promise((resolve, reject) => {
       new MessageStream(this.channel, method, { metadata, timeoutMs: Math.max(1, deadline - Date.now()) })
         .send(request)
-        .answer((failure, response) => (response ? resolve(response) : reject(refusal(failure))));
+        .unaryResponse((failure, response) => (response ? resolve(response) : reject(toError(failure))));
     });
   }
 
   private unreachable(error: unknown): CommandError {
-    const { message } = refusal(error);
+    const { message } = toError(error);
     const [, cause = message] = /Last error: (.+)/.exec(message) ?? [];
     return new CommandError(
       `${this.role} does not respond at ${this.endpoints.join(', ')} (${cause})`,
@@ -197,7 +197,7 @@ function isTransient(error: unknown): boolean {
 }
 
 /** Converts a failed gRPC status to a Refused error. Other errors pass through unchanged. */
-export function refusal(error: unknown): Error {
+export function toError(error: unknown): Error {
   if (isCallEnd(error)) return new Refused(error.code, error.details);
   return error instanceof Error ? error : new Error(String(error));
 }

@@ -62,7 +62,7 @@ export function checkImportFlags(command: Command, terminal: Terminal): void {
     if (!allowed || allowed.includes(source)) continue;
     const message = `${flag} is only for ${listOf(allowed, 'conjunction')}`;
     if (!tolerated.test(flag)) throw usage(message);
-    terminal.complain(`warning: ${message}, and is ignored`);
+    terminal.writeError(`warning: ${message}, and is ignored`);
   }
 }
 

@@ -1,8 +1,8 @@
 /** Replicates changes from etcd through a watch. */
 import { type WatchResponse, watchService } from '../../wire/proto/gen/etcd.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
-import type { Copied, CopyParties } from './copy.js';
-import { pause, Refused, refusal } from './etcd-server.js';
+import type { Copied, CopyContext } from './copy.js';
+import { pause, Refused, toError } from './etcd-server.js';
 import { isReserved } from './key-range.js';
 import { Writes } from './writes.js';
 
@@ -13,7 +13,7 @@ const DELETE = 1;
 
 export interface FollowListener {
   /** Called when the connection is lost. The import keeps retrying. */
-  onTrouble(sentence: string): void;
+  onError(message: string): void;
   onRecovered(): void;
   onChanges(changes: number, revision: string): void;
 }
@@ -23,34 +23,34 @@ export interface FollowListener {
  * @returns 'missed' if etcd was compacted or restored, so a full copy is needed; 'stopped' if aborted
  */
 export async function follow(
-  parties: CopyParties,
+  context: CopyContext,
   copied: Copied,
   listener: FollowListener,
   signal: AbortSignal,
 ): Promise<'missed' | 'stopped'> {
-  let troubled = false;
+  let isFailing = false;
   while (!signal.aborted) {
-    const watch = new Watch(parties, copied, listener, () => {
-      if (troubled) listener.onRecovered();
-      troubled = false;
+    const watch = new Watch(context, copied, listener, () => {
+      if (isFailing) listener.onRecovered();
+      isFailing = false;
     });
     try {
       if ((await watch.run(signal)) === 'missed') return 'missed';
     } catch (thrown) {
-      const error = refusal(thrown);
+      const error = toError(thrown);
       if (signal.aborted) break;
-      const passes =
+      const isTransient =
         error instanceof Refused || (error instanceof CommandError && error.exitCode === CommandExit.UNAVAILABLE);
-      if (!passes) throw error;
-      if (!troubled)
-        listener.onTrouble(error instanceof Refused ? `etcd does not respond (${error.message})` : error.message);
-      troubled = true;
-      parties.etcd.moveOn();
+      if (!isTransient) throw error;
+      if (!isFailing)
+        listener.onError(error instanceof Refused ? `etcd does not respond (${error.message})` : error.message);
+      isFailing = true;
+      context.etcd.failOver();
       await pause(pauseMs, signal);
     }
   }
-  await parties.ledger.save();
-  await parties.state.save(parties.state.progress);
+  await context.ledger.save();
+  await context.state.save(context.state.progress);
   return 'stopped';
 }
 
@@ -58,7 +58,7 @@ class Watch {
   private savedAt = Date.now();
 
   constructor(
-    private readonly parties: CopyParties,
+    private readonly context: CopyContext,
     private readonly copied: Copied,
     private readonly listener: FollowListener,
     private readonly onCreated: () => void,
@@ -66,7 +66,7 @@ class Watch {
 
   /** Runs until `signal` is aborted. Throws if the stream fails. */
   async run(signal: AbortSignal): Promise<'missed' | 'ended'> {
-    const { etcd, range, state } = this.parties;
+    const { etcd, range, state } = this.context;
     const stream = await etcd.stream(watchService.watch);
     const cancel = () => stream.cancel();
     signal.addEventListener('abort', cancel, { once: true });
@@ -95,8 +95,8 @@ class Watch {
 
   /** Applies one watch response. etcd never splits a revision across responses. */
   private async apply({ events }: WatchResponse): Promise<void> {
-    const { leases, ledger, state } = this.parties;
-    const writes = new Writes(this.parties, this.copied);
+    const { leases, ledger, state } = this.context;
+    const writes = new Writes(this.context, this.copied);
     leases.recheck();
     let { revision } = state.progress;
     for (const { type, kv } of events) {

@@ -9,14 +9,14 @@ import { CommandError, CommandExit, exitCodeOf } from '../exit-codes.js';
 import { escapeControls } from '../table.js';
 import type { Terminal } from '../terminal.js';
 import { type Check, check } from './check.js';
-import { type Copied, type CopyParties, copy, despiteCompaction } from './copy.js';
+import { type Copied, type CopyContext, copy, retryOnCompaction } from './copy.js';
 import { recordEarlierImports } from './earlier-imports.js';
 import { type EtcdLoginOptions, etcdCredentials } from './etcd-credentials.js';
 import { report } from './etcd-report.js';
 import { EtcdServer, Refused } from './etcd-server.js';
 import { follow } from './follow.js';
 import { ImportState } from './import-state.js';
-import { rangeOf, shown } from './key-range.js';
+import { quoteKey, rangeOf } from './key-range.js';
 import { Leases, leaseHex } from './leases.js';
 import { Ledger } from './ledger.js';
 import { Listing } from './listing.js';
@@ -62,7 +62,7 @@ export async function importEtcd(options: EtcdOptions, settings: CallSettings, t
   const etcd = new EtcdServer('etcd', source, settings.timeoutMs, '--etcd-user');
   const cluster = new EtcdServer('the cluster', settings, settings.timeoutMs);
   const client = connect(settings);
-  const leasesEnd = new AbortController();
+  const stopKeepAlive = new AbortController();
   try {
     const range = rangeOf(options.prefix);
     const [{ clusterId: from }, { clusterId: to }] = [await countKeys(etcd, range), await countKeys(cluster, range)];
@@ -71,12 +71,12 @@ export async function importEtcd(options: EtcdOptions, settings: CallSettings, t
     const state = await ImportState.open(options.state ?? stateFile(parties.etcd, options.prefix), parties);
     const ledger = await Ledger.open(state.file, parties);
     const leases = new Leases(etcd, cluster, state, options.follow === true);
-    void leases.keepUp(leasesEnd.signal);
+    void leases.keepAllAlive(stopKeepAlive.signal);
     await new Import({ etcd, cluster, client, range, state, ledger, leases }, options, settings.format, terminal).run();
   } catch (error) {
     throw error instanceof Refused ? new CommandError(error.message) : error;
   } finally {
-    leasesEnd.abort();
+    stopKeepAlive.abort();
     etcd.close();
     cluster.close();
     await client.close();
@@ -99,7 +99,7 @@ class Import {
   private auth: ImportedUsers | undefined;
 
   constructor(
-    private readonly parties: CopyParties,
+    private readonly parties: CopyContext,
     private readonly options: EtcdOptions,
     private readonly format: Format,
     private readonly terminal: Terminal,
@@ -124,7 +124,7 @@ class Import {
     const keys = new Listing();
     if (!reservedRoot.startsWith(this.options.prefix)) return keys;
     const options = { revision: '0', keysOnly: true, reserved: true };
-    for await (const { key } of scan(this.parties.etcd, rangeOf(reservedRoot), options)) keys.add(shown(key));
+    for await (const { key } of scan(this.parties.etcd, rangeOf(reservedRoot), options)) keys.add(quoteKey(key));
     return keys;
   }
 
@@ -138,7 +138,7 @@ class Import {
       for (const { ID } of leases) if (!state.leases.has(ID)) ids.add(leaseHex(ID));
     } catch (error) {
       if (!(error instanceof Refused) && exitCodeOf(error) !== CommandExit.DENIED) throw error;
-      this.terminal.complain('warning: cannot list the leases in etcd; any leases without keys are skipped');
+      this.terminal.writeError('warning: cannot list the leases in etcd; any leases without keys are skipped');
     }
     return ids;
   }
@@ -151,7 +151,7 @@ class Import {
         this.parties,
         this.copied,
         {
-          onBegin(keys, revision, since) {
+          onStart(keys, revision, since) {
             total = keys;
             bar.line(
               since === '0'
@@ -179,7 +179,7 @@ class Import {
     this.auth = await new UsersImport(etcd, client.auth, this.interrupted).run();
     const { users, roles, notes } = this.auth;
     if (users.length + roles.length > 0) this.bar.line(`added: ${users.length} users, ${roles.length} roles`);
-    for (const note of notes) this.terminal.complain(escapeControls(note));
+    for (const note of notes) this.terminal.writeError(escapeControls(note));
   }
 
   private async follow(): Promise<void> {
@@ -192,10 +192,10 @@ class Import {
         this.parties,
         this.copied,
         {
-          onTrouble: (sentence) => terminal.complain(`${escapeControls(sentence)}; retrying`),
-          onRecovered: () => terminal.complain('replication resumed'),
-          onChanges: (some, revision) => {
-            changes += some;
+          onError: (message) => terminal.writeError(`${escapeControls(message)}; retrying`),
+          onRecovered: () => terminal.writeError('replication resumed'),
+          onChanges: (count, revision) => {
+            changes += count;
             bar.status(`${changes} changes copied, up to etcd revision ${revision}`);
           },
         },
@@ -213,7 +213,7 @@ class Import {
     const signal = options.follow ? new AbortController().signal : this.interrupted;
     let previous: Check | undefined;
     for (let catchUps = 0; ; catchUps++) {
-      const result = await despiteCompaction(() => check(parties, options.keepExtra === true));
+      const result = await retryOnCompaction(() => check(parties, options.keepExtra === true));
       const isBehind = result.changing || result.etcd.sha256 !== previous?.etcd.sha256;
       if (result.same || !isBehind) return result;
       if (catchUps === maxCatchUps) return { ...result, changing: true };

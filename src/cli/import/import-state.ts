@@ -19,7 +19,7 @@ interface Content extends Progress {
 }
 
 /** The source, destination and prefix that identify an import. */
-export type Parties = Pick<Content, 'etcd' | 'cluster' | 'prefix'>;
+export type ImportIdentity = Pick<Content, 'etcd' | 'cluster' | 'prefix'>;
 
 export class ImportState {
   readonly leases: Map<string, string>;
@@ -29,7 +29,7 @@ export class ImportState {
 
   private constructor(
     readonly file: string,
-    readonly parties: Parties,
+    readonly parties: ImportIdentity,
     found: Content | undefined,
   ) {
     this.isNew = found === undefined;
@@ -40,7 +40,7 @@ export class ImportState {
   }
 
   /** @throws CommandError if the file belongs to another import or cannot be read */
-  static async open(file: string, parties: Parties): Promise<ImportState> {
+  static async open(file: string, parties: ImportIdentity): Promise<ImportState> {
     const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return undefined;
       throw new CommandError(`${file} cannot be read: ${error.message}`, CommandExit.USAGE);

@@ -27,6 +27,6 @@ export function isReserved(key: Buffer): boolean {
 }
 
 /** Quotes a key for display. */
-export function shown(key: Buffer): string {
+export function quoteKey(key: Buffer): string {
   return JSON.stringify(key.toString('utf8'));
 }

@@ -2,16 +2,16 @@
 import { Code } from '../../base/errors.js';
 import { leaseService } from '../../wire/proto/gen/etcd.js';
 import { CommandExit, exitCodeOf } from '../exit-codes.js';
-import { type EtcdServer, pause, Refused, refusal } from './etcd-server.js';
+import { type EtcdServer, pause, Refused, toError } from './etcd-server.js';
 import type { ImportState } from './import-state.js';
 
 /** How often to check for leases that are due for renewal. */
 const roundMs = 250;
 /** A lease is renewed after this fraction of its TTL. */
-const share = 1 / 3;
+const renewalFraction = 1 / 3;
 /** The shortest TTL that etcd grants by default. */
 const minTtl = 2;
-const renewalsAtOnce = 32;
+const maxConcurrentRenewals = 32;
 
 /** Formats a lease ID in hex, as etcdctl and the native API do. */
 export function leaseHex(id: string): string {
@@ -84,12 +84,12 @@ export class Leases {
   }
 
   /** Keeps each copy alive while its lease exists in etcd, until the signal is aborted. */
-  async keepUp(signal: AbortSignal): Promise<void> {
+  async keepAllAlive(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const now = Date.now();
       const leases = [...this.due].filter(([, at]) => at <= now).map(([lease]) => lease);
       while (leases.length > 0 && !signal.aborted)
-        await Promise.all(leases.splice(0, renewalsAtOnce).map((lease) => this.renew(lease, signal)));
+        await Promise.all(leases.splice(0, maxConcurrentRenewals).map((lease) => this.renew(lease, signal)));
       await pause(roundMs, signal);
     }
   }
@@ -105,7 +105,7 @@ export class Leases {
   }
 
   private schedule(lease: string, ttl: number): void {
-    this.due.set(lease, Date.now() + ttl * 1_000 * share);
+    this.due.set(lease, Date.now() + ttl * 1_000 * renewalFraction);
   }
 
   private async renew(lease: string, signal: AbortSignal): Promise<void> {
@@ -129,7 +129,7 @@ export class Leases {
   /** Returns the TTL of the lease, or 0 if it does not exist. */
   private async renewInCluster(id: string): Promise<number> {
     const stream = await this.cluster.stream(leaseService.leaseKeepAlive).catch((error: unknown) => {
-      this.cluster.moveOn();
+      this.cluster.failOver();
       throw error;
     });
     return new Promise((resolve, reject) => {
@@ -138,8 +138,8 @@ export class Leases {
         stream.end();
       });
       stream.on('error', (error) => {
-        this.cluster.moveOn();
-        reject(refusal(error));
+        this.cluster.failOver();
+        reject(toError(error));
       });
       stream.on('end', () => resolve(0));
       stream.write({ ID: id });

@@ -11,7 +11,7 @@ import path from 'node:path';
 import { replaceFile } from '../../base/replace-file.js';
 import type { KeyValue } from '../../wire/proto/gen/etcd.js';
 import { CommandError } from '../exit-codes.js';
-import type { Parties } from './import-state.js';
+import type { ImportIdentity } from './import-state.js';
 
 const suffix = '.keys';
 /** The journal is rewritten once its line count exceeds twice the number of entries plus this slack. */
@@ -47,7 +47,7 @@ export class Ledger {
   ) {}
 
   /** A new ledger inherits entries from sibling files that record other prefixes between the same two clusters. */
-  static async open(stateFile: string, { etcd, cluster, prefix }: Parties): Promise<Ledger> {
+  static async open(stateFile: string, { etcd, cluster, prefix }: ImportIdentity): Promise<Ledger> {
     const file = stateFile + suffix;
     const header = JSON.stringify({ etcd, cluster, prefix });
     const own = await readJournal(file, (line) => line === header);

@@ -11,7 +11,7 @@ export async function importMergeRules(namespace: string, merge: MergeRules, ses
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
     const advice = `an administrator can run "quorate config namespace ${namespace} --merge ${merge}"`;
-    session.complain(
+    session.writeError(
       escapeControls(`warning: the merge rules of ${namespace} were not set (${error.message}); ${advice}`),
     );
   }

@@ -119,34 +119,34 @@ export class UsersImport {
   }
 
   private async copyUser(name: string, own: readonly string[] | undefined): Promise<void> {
-    const { roles: atEtcd } = await this.etcd.call(authService.userGet, { name });
+    const { roles: etcdRoles } = await this.etcd.call(authService.userGet, { name });
     const { counterparts } = this;
     if (own) {
       if (
         !isSameSet(
           own,
-          atEtcd.map((role) => counterparts.get(role) ?? role),
+          etcdRoles.map((role) => counterparts.get(role) ?? role),
         )
       )
         this.note(
-          `left alone: user ${shown(name)}, who has the roles ${listed(own)} in the cluster and ${listed(atEtcd)} in etcd`,
+          `left alone: user ${shown(name)}, who has the roles ${listed(own)} in the cluster and ${listed(etcdRoles)} in etcd`,
         );
       return;
     }
-    const roles = atEtcd.flatMap((role) => counterparts.get(role) ?? []);
+    const roles = etcdRoles.flatMap((role) => counterparts.get(role) ?? []);
     await this.auth.addUser(name, { roles });
     this.done.users.push(name);
-    const lacking = atEtcd.filter((role) => !counterparts.has(role));
-    if (lacking.length > 0)
+    const missing = etcdRoles.filter((role) => !counterparts.has(role));
+    if (missing.length > 0)
       this.note(
-        `user ${shown(name)} was imported without the roles ${listed(lacking)}; an administrator can assign them`,
+        `user ${shown(name)} was imported without the roles ${listed(missing)}; an administrator can assign them`,
       );
     if (roles.includes(ROOT_ROLE))
       this.note(`user ${shown(name)} has the role root, which also gives full access to documents and services`);
   }
 
-  private note(sentence: string): void {
-    this.done.notes.push(sentence);
+  private note(message: string): void {
+    this.done.notes.push(message);
   }
 }
 

@@ -2,14 +2,14 @@
 import { Code } from '../../base/errors.js';
 import { type KeyValue, kvService, type RequestOpIn, type TxnResponse } from '../../wire/proto/gen/etcd.js';
 import { CommandError } from '../exit-codes.js';
-import type { Copied, CopyParties } from './copy.js';
+import type { Copied, CopyContext } from './copy.js';
 import { Refused } from './etcd-server.js';
-import { shown } from './key-range.js';
+import { quoteKey } from './key-range.js';
 import type { Put } from './ledger.js';
 
 /** Below the cluster's limit of 128 operations and 1.5 MiB per transaction. */
-const mostOperations = 100;
-const mostBytes = 1024 * 1024;
+const maxOperations = 100;
+const maxBytes = 1024 * 1024;
 const overheadBytes = 64;
 /** etcdserverpb.Compare.CompareTarget and CompareResult. */
 const MOD = 2;
@@ -22,13 +22,13 @@ export class Writes {
   private bytes = 0;
 
   constructor(
-    private readonly parties: CopyParties,
+    private readonly context: CopyContext,
     private readonly copied: Copied,
   ) {}
 
   /** Skips a key whose lease has expired in etcd, because etcd deletes that key too. */
   async put({ key, value, lease: source }: KeyValue): Promise<void> {
-    const lease = await this.parties.leases.idFor(source);
+    const lease = await this.context.leases.idFor(source);
     if (lease === undefined) return;
     await this.reserve(key, key.length + value.length);
     this.puts.push({ key, value, lease });
@@ -43,7 +43,7 @@ export class Writes {
   /** @throws CommandError if the cluster rejects the transaction */
   async flush(): Promise<void> {
     const { puts } = this;
-    const { ledger } = this.parties;
+    const { ledger } = this.context;
     const owned = await this.ownedVersions(this.deletes);
     this.puts = [];
     this.deletes = [];
@@ -65,7 +65,7 @@ export class Writes {
   }
 
   private async ownedVersions(keys: readonly Buffer[]): Promise<KeyValue[]> {
-    const { cluster, ledger } = this.parties;
+    const { cluster, ledger } = this.context;
     const read = async (key: Buffer) => {
       const { kvs } = await cluster.call(kvService.range, { key });
       if (kvs.length === 0) ledger.delete(key);
@@ -76,13 +76,13 @@ export class Writes {
 
   private async commit(operations: RequestOpIn[], first: Buffer): Promise<TxnResponse> {
     try {
-      return await this.parties.cluster.call(kvService.txn, { success: operations });
+      return await this.context.cluster.call(kvService.txn, { success: operations });
     } catch (error) {
       if (error instanceof Refused && error.code === Code.NOT_FOUND)
         throw new CommandError('a lease expired in the cluster while its keys were being copied: run the import again');
       if (error instanceof Refused)
         throw new CommandError(
-          `the cluster rejected ${operations.length === 1 ? 'the key' : `${operations.length} keys starting at`} ${shown(first)}: ${error.message}`,
+          `the cluster rejected ${operations.length === 1 ? 'the key' : `${operations.length} keys starting at`} ${quoteKey(first)}: ${error.message}`,
         );
       throw error;
     }
@@ -92,7 +92,7 @@ export class Writes {
     const name = key.toString('latin1');
     const bytes = payloadBytes + overheadBytes;
     // A transaction may write each key only once.
-    if (this.keys.size >= mostOperations || this.bytes + bytes > mostBytes || this.keys.has(name)) await this.flush();
+    if (this.keys.size >= maxOperations || this.bytes + bytes > maxBytes || this.keys.has(name)) await this.flush();
     this.keys.add(name);
     this.bytes += bytes;
   }

@@ -6,7 +6,7 @@ import { fstatSync, readFileSync, readSync } from 'node:fs';
 import { Script } from 'node:vm';
 import { openCache, writeCache } from '../../base/cache-file.js';
 
-interface Head {
+interface Header {
   readonly stamp: string;
   readonly lengths: readonly (readonly [name: string, code: number, all: number])[];
 }
@@ -16,7 +16,7 @@ interface Part {
   readonly source: string;
 }
 
-const mostHeadBytes = 32 * 1024;
+const maxHeaderBytes = 32 * 1024;
 
 export class CodeCache {
   /** A reader for each chunk. The code buffer that it returns is valid only until the next chunk is read. */
@@ -36,9 +36,9 @@ export class CodeCache {
   }
 
   compile(name: string, filename: string): Script {
-    const known = this.parts.get(name)?.();
-    const source = known?.source ?? readFileSync(filename, 'utf8');
-    const script = new Script(source, { filename, cachedData: known?.code });
+    const cached = this.parts.get(name)?.();
+    const source = cached?.source ?? readFileSync(filename, 'utf8');
+    const script = new Script(source, { filename, cachedData: cached?.code });
     this.scripts.push(script);
     this.parts.set(name, () => ({ source, code: script.createCachedData() }));
     return script;
@@ -52,7 +52,7 @@ export class CodeCache {
         const { code, source } = read();
         return { name, codeBytes: code.length, bytes: Buffer.concat([code, Buffer.from(source)]) };
       });
-      const head: Head = {
+      const head: Header = {
         stamp: this.stamp,
         lengths: parts.map(({ name, codeBytes, bytes }) => [name, codeBytes, bytes.length]),
       };
@@ -64,10 +64,10 @@ export class CodeCache {
   private index(file: number): void {
     const { size } = fstatSync(file);
     // Read every chunk into the start of one buffer, because touching fresh memory pages is slow.
-    const room = Buffer.allocUnsafeSlow(size);
-    const read = (at: number, length: number) => room.subarray(0, readSync(file, room, 0, length, at));
-    let end = read(0, Math.min(size, mostHeadBytes)).indexOf('\n') + 1;
-    const { stamp, lengths }: Head = JSON.parse(room.toString('utf8', 0, end));
+    const buffer = Buffer.allocUnsafeSlow(size);
+    const read = (at: number, length: number) => buffer.subarray(0, readSync(file, buffer, 0, length, at));
+    let end = read(0, Math.min(size, maxHeaderBytes)).indexOf('\n') + 1;
+    const { stamp, lengths }: Header = JSON.parse(buffer.toString('utf8', 0, end));
     for (const [name, code, all] of lengths) {
       const at = end;
       end += all;

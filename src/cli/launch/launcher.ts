@@ -16,7 +16,7 @@ const seldomUsed = new Set(
   ),
 );
 
-function requireLater(name: string): object {
+function requireLazily(name: string): object {
   if (!seldomUsed.has(name)) return require(name);
   return new Proxy({}, { get: (_, key) => require(name)[key], ownKeys: () => Object.keys(require(name)) });
 }
@@ -29,7 +29,7 @@ function runParts(cache: CodeCache): void {
     let found = modules.get(name);
     if (!found) {
       const isPart = name.startsWith('./');
-      found = { exports: isPart ? {} : requireLater(name) };
+      found = { exports: isPart ? {} : requireLazily(name) };
       modules.set(name, found);
       if (isPart)
         cache.compile(name, `${__dirname}/${name.slice('./'.length, -'js'.length)}cjs`).runInThisContext()(

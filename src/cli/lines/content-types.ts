@@ -27,7 +27,7 @@ export class ContentTypes {
 
   async of(documents: readonly KeyValue[]): Promise<string[]> {
     const records = await this.lastRecords(documents);
-    return Promise.all(documents.map((document, i) => typeIn(records[i], document) ?? this.askFor(document)));
+    return Promise.all(documents.map((document, i) => typeIn(records[i], document) ?? this.fetchType(document)));
   }
 
   private async lastRecords(documents: readonly KeyValue[]): Promise<(KeyValue | undefined)[]> {
@@ -47,7 +47,7 @@ export class ContentTypes {
     }
   }
 
-  private async askFor(document: KeyValue): Promise<string> {
+  private async fetchType(document: KeyValue): Promise<string> {
     const name = documentNameOf(document);
     // Try the latest version first, because the document has almost never changed since it was read.
     for (const limit of [1, undefined]) {

@@ -3,10 +3,10 @@
 import { keyOf } from '../../base/ids.js';
 import { reasonOf } from '../../client/errors.js';
 import type { ConfigClient } from '../../client/index.js';
-import { looksSealed } from '../../core/model/secret.js';
+import { looksEncrypted } from '../../core/model/secret.js';
 import { isZnode } from '../../core/model/znode-path.js';
 import type { EtcdServer } from '../import/etcd-server.js';
-import { rangeOf, shown } from '../import/key-range.js';
+import { quoteKey, rangeOf } from '../import/key-range.js';
 import type { Listing } from '../import/listing.js';
 import { pages } from '../import/pages.js';
 import { ContentTypes, documentNameOf, documentsRoot } from './content-types.js';
@@ -35,7 +35,7 @@ export async function* exportKeys(
   for await (const kvs of pages(cluster, rangeOf(prefix), { revision })) {
     for (const { key, value, lease } of kvs) {
       if (lease !== '0') {
-        exported.leased.add(shown(key));
+        exported.leased.add(quoteKey(key));
         continue;
       }
       exported.keys++;
@@ -64,7 +64,7 @@ export async function* exportDocuments(
         namespace = name.slice(0, name.indexOf('/'));
         yield* namespaceLines(config, namespace, exported);
       }
-      if (looksSealed(document.value)) {
+      if (looksEncrypted(document.value)) {
         exported.secrets.add(name);
         yield formatLine({ kind: 'secret', name });
       } else yield formatLine({ kind: 'document', name, value: document.value, contentType: types[i] ?? '' });

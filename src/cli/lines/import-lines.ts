@@ -2,7 +2,7 @@
 
 import { type BulkFlushed, type BulkRefusal, type BulkWriter, QuorateError } from '../../client/index.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
-import { shown } from '../import/key-range.js';
+import { quoteKey } from '../import/key-range.js';
 import { importMergeRules } from '../import/merge-rules.js';
 import { ProgressBar } from '../import/progress.js';
 import { quotaError } from '../import/quota-error.js';
@@ -30,17 +30,17 @@ export async function importLines(
   timeoutMs: number,
   terminal: Terminal,
 ): Promise<void> {
-  const { client, format, answer } = session;
+  const { client, format, printResult } = session;
   let noSpace: BulkRefusal | undefined;
   const bar = new ProgressBar(terminal, format !== undefined);
   const bulk = client.bulk({
     ...label,
     timeoutMs,
-    onRefused: (refusal) => {
-      if (refusal.error.reason === 'NO_SPACE') noSpace ??= refusal;
+    onRefused: (rejection) => {
+      if (rejection.error.reason === 'NO_SPACE') noSpace ??= rejection;
       else {
         bar.clear();
-        terminal.complain(escapeControls(`rejected: ${nameOf(refusal)}: ${refusal.error.message}`));
+        terminal.writeError(escapeControls(`rejected: ${nameOf(rejection)}: ${rejection.error.message}`));
       }
     },
     onAcknowledged: ({ number }) => bar.show(number, 0),
@@ -62,7 +62,7 @@ export async function importLines(
   }
   const { number, revision, refused } = done;
   const written = number - refused;
-  answer({ written, refused, revision }, () => `written: ${written} lines, up to revision ${revision}`);
+  printResult({ written, refused, revision }, () => `written: ${written} lines, up to revision ${revision}`);
   if (refused === 0) return;
   if (noSpace) throw quotaError(nameOf(noSpace), noSpace.error.message);
   throw new CommandError(`the cluster rejected ${refused} of ${number} lines`);
@@ -89,7 +89,9 @@ async function writeLines(
       throw new CommandError(`line ${number} ${(error as Error).message}; ${before}`, CommandExit.USAGE);
     }
     if (line.kind === 'secret')
-      terminal.complain(`skipped: ${escapeControls(line.name)} is a secret, and exports do not contain secret values`);
+      terminal.writeError(
+        `skipped: ${escapeControls(line.name)} is a secret, and exports do not contain secret values`,
+      );
     else if (line.kind === 'namespace') await importMergeRules(line.namespace, line.merge, session);
     else await write(bulk, line);
   }
@@ -102,5 +104,5 @@ function write(bulk: BulkWriter, line: Line): Promise<void> {
 }
 
 function nameOf({ key, document }: BulkRefusal): string {
-  return key === undefined ? String(document) : shown(key);
+  return key === undefined ? String(document) : quoteKey(key);
 }

@@ -8,7 +8,7 @@ import { consulRoot, sessionRoot } from '../../core/model/consul-keys.js';
 import { LAYERS_ROOT } from '../../core/model/layers.js';
 import { NAMESPACE_ROOT } from '../../core/model/namespace-settings.js';
 import { PROPOSAL_ROOT } from '../../core/model/proposal.js';
-import { MARK_ROOT, REGISTRY_ROOT, SERVICE_ROOT } from '../../core/model/registry-keys.js';
+import { OVERRIDE_ROOT, REGISTRY_ROOT, SERVICE_ROOT } from '../../core/model/registry-keys.js';
 import { RELEASE_ROOT } from '../../core/model/release.js';
 import { ROOT_ROLE } from '../../core/model/users.js';
 import { CommandExit, exitCodeOf } from '../exit-codes.js';
@@ -63,10 +63,10 @@ function* kindsOf(
     (root: string, carried = 0) =>
     async () =>
       (await inRange(rangeOf(root))) - carried;
-  const isWhole = prefix === undefined && documents === undefined;
-  if (isWhole || prefix !== undefined)
+  const isFullExport = prefix === undefined && documents === undefined;
+  if (isFullExport || prefix !== undefined)
     yield ["Consul's flags and lock indexes of keys", under(`${consulRoot}item/${prefix ?? ''}`)];
-  if (isWhole || documents !== undefined) {
+  if (isFullExport || documents !== undefined) {
     const start = documents ?? '';
     // Some records are stored per namespace rather than per document.
     const [namespace = '', key] = start.split('/');
@@ -80,10 +80,10 @@ function* kindsOf(
     yield ['releases', under(RELEASE_ROOT + namespaces)];
     yield ['proposals and their changes', under(PROPOSAL_ROOT + namespaces)];
   }
-  if (!isWhole) return;
+  if (!isFullExport) return;
   yield ['service instances', under(REGISTRY_ROOT)];
   yield ['service settings', under(SERVICE_ROOT)];
-  yield ['status overrides', under(MARK_ROOT)];
+  yield ['status overrides', under(OVERRIDE_ROOT)];
   yield ['Consul nodes', under(nodeRoot)];
   yield ['Consul sessions', under(sessionRoot)];
   yield ['users and their tokens', async () => (await auth.users()).length];

@@ -4,7 +4,7 @@ import { isUtf8 } from 'node:buffer';
 import { createReadStream } from 'node:fs';
 import { TextDecoder } from 'node:util';
 import { asBuffer } from '../../base/bytes.js';
-import { markedEncoding, readPeopleText } from '../../base/people-text.js';
+import { bomEncoding, decodeTextFile } from '../../base/text-file.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import type { Terminal } from '../terminal.js';
 import { toUtf8 } from '../to-utf8.js';
@@ -24,7 +24,7 @@ export async function* readLines(file: string, terminal: Terminal, encoding?: st
   for await (const line of split(utf8(chunks(file, terminal), source))) {
     const bytes = source.encoding ? asBuffer(toUtf8(`line ${number + 1} of ${name}`, line, source.encoding)) : line;
     // UTF-8 JSON never contains NUL bytes, whereas UTF-16 text contains many.
-    const problem = isUtf8(bytes) && !bytes.includes(0) ? undefined : readPeopleText(bytes).problem;
+    const problem = isUtf8(bytes) && !bytes.includes(0) ? undefined : decodeTextFile(bytes).problem;
     if (problem !== undefined)
       throw new CommandError(`line ${number + 1} of ${name} ${problem}, or use --encoding`, CommandExit.USAGE);
     for (const text of bytes.toString('utf8').replace(/\r$/, '').split('\r')) {
@@ -51,25 +51,25 @@ async function* utf8(
   source: { encoding: string | undefined },
 ): AsyncGenerator<Uint8Array> {
   let decoder: TextDecoder | undefined;
-  let begun = false;
+  let started = false;
   let head = Buffer.alloc(0);
   for await (const chunk of input) {
-    if (begun) {
+    if (started) {
       yield decoder ? Buffer.from(decoder.decode(chunk, { stream: true })) : chunk;
       continue;
     }
     head = Buffer.concat([head, chunk]);
     // The longest byte order mark has three bytes.
     if (head.length < 3) continue;
-    begun = true;
-    const marked = markedEncoding(head);
+    started = true;
+    const marked = bomEncoding(head);
     const encoding = marked ?? source.encoding;
     if (encoding === 'utf-16le' || encoding === 'utf-16be') decoder = new TextDecoder(encoding);
     if (marked ?? decoder) source.encoding = undefined;
     if (decoder) yield Buffer.from(decoder.decode(head, { stream: true }));
     else yield marked === undefined ? head : head.subarray(3);
   }
-  if (!begun) yield head;
+  if (!started) yield head;
 }
 
 async function* split(input: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {

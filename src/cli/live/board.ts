@@ -26,13 +26,13 @@ export class Board {
   private readonly entries = new Map<string, Entry>();
 
   /** @param now the time in milliseconds; all calls must use the same clock */
-  take(event: RegistryEvent, now: number): void {
+  apply(event: RegistryEvent, now: number): void {
     const first = this.heardAt === undefined;
     this.heardAt = now;
     this.revision = Math.max(this.revision, event.revision);
     if (event.kind === 'snapshot') {
-      const there = new Set(event.items.map(instanceName));
-      for (const [name, { gone }] of this.entries) if (!gone && !there.has(name)) this.remove(name, now);
+      const present = new Set(event.items.map(instanceName));
+      for (const [name, { gone }] of this.entries) if (!gone && !present.has(name)) this.remove(name, now);
       // Do not highlight the instances of the initial snapshot.
       for (const instance of event.items) this.put(instance, first ? Number.NEGATIVE_INFINITY : now);
     } else if (event.kind === 'changes') {

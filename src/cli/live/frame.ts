@@ -2,8 +2,8 @@
 
 import { formatAddress } from '../../base/address.js';
 import { type Instance, isUsable } from '../../client/instance.js';
-import { styled } from '../colours.js';
-import { whyNotWell } from '../instance-shape.js';
+import { styled } from '../colors.js';
+import { unhealthyReason } from '../instance-format.js';
 import { escapeControls } from '../table.js';
 import type { Board, BoardRow } from './board.js';
 import { fitted, textWidth } from './text-width.js';
@@ -25,7 +25,7 @@ export interface FrameOptions {
 interface Column {
   readonly title: string;
   /** If the table is too wide, columns with the highest number are dropped first. Columns without one always stay. */
-  readonly leaves?: number;
+  readonly dropOrder?: number;
   /** If set, the column takes the remaining width and may shrink to this size. */
   readonly shrinksTo?: number;
   readonly right?: boolean;
@@ -46,19 +46,24 @@ const columns: readonly Column[] = [
   { title: 'HEALTH', text: ({ instance, gone }) => (gone ? '' : instance.health) },
   {
     title: 'SINCE',
-    leaves: 1,
+    dropOrder: 1,
     right: true,
     text: ({ instance, gone }, wall) => (gone ? '' : age(since(instance), wall)),
   },
   {
     title: 'ADDRESS',
-    leaves: 2,
+    dropOrder: 2,
     text: ({ instance }) => formatAddress({ host: instance.address, port: instance.port }),
   },
-  { title: 'ZONE', leaves: 4, text: ({ instance }) => instance.zone },
-  { title: 'VERSION', leaves: 5, text: ({ instance }) => instance.version },
-  { title: 'WEIGHT', leaves: 6, right: true, text: ({ instance }) => String(instance.weight) },
-  { title: 'REASON', leaves: 3, shrinksTo: 12, text: ({ instance, gone }) => (gone ? '' : whyNotWell(instance)) },
+  { title: 'ZONE', dropOrder: 4, text: ({ instance }) => instance.zone },
+  { title: 'VERSION', dropOrder: 5, text: ({ instance }) => instance.version },
+  { title: 'WEIGHT', dropOrder: 6, right: true, text: ({ instance }) => String(instance.weight) },
+  {
+    title: 'REASON',
+    dropOrder: 3,
+    shrinksTo: 12,
+    text: ({ instance, gone }) => (gone ? '' : unhealthyReason(instance)),
+  },
 ];
 
 /** Returns at most `rows` lines, none wider than `columns`. */
@@ -69,7 +74,7 @@ export function frame(board: Board, options: FrameOptions): string[] {
     return colours && codes.length > 0 ? styled(text, codes) : text;
   };
   const all = board.rows(now);
-  const head = [paint(cut(heading(board, all, options), width), 'bold'), ''];
+  const head = [paint(truncate(heading(board, all, options), width), 'bold'), ''];
   const silence = board.heardAt === undefined ? undefined : now - board.heardAt;
   if (silence !== undefined && silence > silenceMs)
     head.splice(
@@ -94,14 +99,14 @@ export function frame(board: Board, options: FrameOptions): string[] {
   const lines = shown.map((row) => {
     const text = line((column) => cellText(column, row, wall));
     return paint(
-      cut(text, width),
-      row.gone ? 'dim' : colourOf(row.instance),
+      truncate(text, width),
+      row.gone ? 'dim' : colorOf(row.instance),
       row.fresh && !row.gone ? 'bold' : undefined,
     );
   });
   const more = all.length - shown.length;
   const title = paint(
-    cut(
+    truncate(
       line((column) => column.title),
       width,
     ),
@@ -112,13 +117,13 @@ export function frame(board: Board, options: FrameOptions): string[] {
 
 /** Returns, for example, `prod/compute: 5 instances, 3 usable (1 DRAINING, 1 FAILING), revision 12`. */
 function heading(board: Board, all: readonly BoardRow[], { title }: FrameOptions): string {
-  const there = all.filter(({ gone }) => !gone).map(({ instance }) => instance);
-  const usable = there.filter(isUsable).length;
+  const present = all.filter(({ gone }) => !gone).map(({ instance }) => instance);
+  const usable = present.filter(isUsable).length;
   const counts = [
-    ...countsOf(there.map(({ status }) => status).filter((status) => status !== 'UP')),
-    ...countsOf(there.map(({ health }) => health).filter((health) => health !== 'PASSING')),
+    ...countsOf(present.map(({ status }) => status).filter((status) => status !== 'UP')),
+    ...countsOf(present.map(({ health }) => health).filter((health) => health !== 'PASSING')),
   ];
-  const number = `${there.length} ${there.length === 1 ? 'instance' : 'instances'}, ${usable} usable`;
+  const number = `${present.length} ${present.length === 1 ? 'instance' : 'instances'}, ${usable} usable`;
   return `${title}: ${number}${counts.length > 0 ? ` (${counts.join(', ')})` : ''}, revision ${board.revision}`;
 }
 
@@ -134,15 +139,15 @@ function layOut(wanted: readonly Column[], rows: readonly BoardRow[], width: num
     .map((column) => {
       const texts = rows.map((row) => cellText(column, row, wall));
       const size = Math.max(textWidth(column.title), ...texts.map(textWidth));
-      return { column, size, used: column.leaves === undefined || texts.some((text) => text !== '-') };
+      return { column, size, used: column.dropOrder === undefined || texts.some((text) => text !== '-') };
     })
     .filter(({ used }) => used);
   const needed = (of: typeof sized) =>
     of.reduce((sum, { column, size }) => sum + Math.min(size, column.shrinksTo ?? size) + gap, -gap);
   while (needed(sized) > width) {
-    const last = sized.reduce((most, { column }) => Math.max(most, column.leaves ?? 0), 0);
+    const last = sized.reduce((most, { column }) => Math.max(most, column.dropOrder ?? 0), 0);
     if (last === 0) break;
-    sized = sized.filter(({ column }) => column.leaves !== last);
+    sized = sized.filter(({ column }) => column.dropOrder !== last);
   }
   const spare = Math.max(0, width - needed(sized));
   return sized.map(({ column, size }) => ({
@@ -156,12 +161,12 @@ function cellText(column: Column, row: BoardRow, wall: number): string {
 }
 
 /** Truncates a line that is still too wide after the optional columns are dropped. */
-function cut(line: string, width: number): string {
+function truncate(line: string, width: number): string {
   return textWidth(line) > width ? fitted(line, width) : line.trimEnd();
 }
 
 /** Colors an instance by how much attention it needs. */
-function colourOf(instance: Instance): Style | undefined {
+function colorOf(instance: Instance): Style | undefined {
   if (instance.health === 'FAILING' || instance.status === 'DOWN') return 'red';
   if (instance.health === 'SUSPECT') return 'magenta';
   if (instance.health === 'UNCHECKED' || instance.status !== 'UP') return 'yellow';

@@ -7,19 +7,19 @@ const csi = '\u001b[';
 const enter = `${csi}?1049h${csi}?25l${csi}H${csi}J`;
 const leave = `${csi}?25h${csi}?1049l`;
 /** Minimum time between redraws. */
-const paceMs = 100;
+const redrawDelayMs = 100;
 /** Redraw periodically, because the displayed ages change even without events. */
 const refreshMs = 1_000;
 
 export class Screen {
   private readonly refresh: NodeJS.Timeout;
-  private soon: NodeJS.Timeout | undefined;
+  private redrawTimer: NodeJS.Timeout | undefined;
   private readonly stopResize: () => void;
 
   /** @param render returns the lines to show, none wider than the screen */
   constructor(
     private readonly terminal: Terminal,
-    private readonly picture: (size: { readonly columns: number; readonly rows: number }) => readonly string[],
+    private readonly render: (size: { readonly columns: number; readonly rows: number }) => readonly string[],
   ) {
     terminal.write(Buffer.from(enter));
     this.refresh = setInterval(() => this.change(), refreshMs).unref();
@@ -29,23 +29,23 @@ export class Screen {
 
   /** Schedules a redraw. */
   change(): void {
-    this.soon ??= setTimeout(() => this.draw(), paceMs);
+    this.redrawTimer ??= setTimeout(() => this.draw(), redrawDelayMs);
   }
 
   /** Restores the original screen and prints the last frame as plain output. */
   close(): void {
     clearInterval(this.refresh);
-    clearTimeout(this.soon);
+    clearTimeout(this.redrawTimer);
     this.stopResize();
-    const last = this.picture(this.terminal.size());
+    const last = this.render(this.terminal.size());
     this.terminal.write(Buffer.from(`${leave}${printable(last.join('\n'))}\n`));
   }
 
   private draw(): void {
-    clearTimeout(this.soon);
-    this.soon = undefined;
+    clearTimeout(this.redrawTimer);
+    this.redrawTimer = undefined;
     const { columns, rows } = this.terminal.size();
-    const lines = this.picture({ columns, rows }).slice(0, rows);
+    const lines = this.render({ columns, rows }).slice(0, rows);
     // Clear line by line to avoid flicker. Clear before writing the text, because a full-width line leaves the cursor
     // on its last character.
     const text = lines.map((line) => `${csi}K${printable(line)}`).join('\r\n');

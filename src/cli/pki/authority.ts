@@ -14,16 +14,16 @@ export interface KeyPair {
 
 const day = 86_400_000;
 /** Certificates are backdated by a day, because a host whose clock is set to local time can be hours behind. */
-const earlierMs = 86_400_000;
+const backdateMs = 86_400_000;
 const authorityDays = 3_650;
 /** The longest validity that all clients accept. Apple rejects longer ones: https://support.apple.com/en-us/103769 */
-export const longestDays = 825;
+export const maxValidityDays = 825;
 
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 const serverAuth = x509.ExtendedKeyUsage.serverAuth;
 const clientAuth = x509.ExtendedKeyUsage.clientAuth;
 /** Included in every member certificate, so that local clients can always connect. */
-const ownMachine = ['localhost', '127.0.0.1', '::1'];
+const loopbackHosts = ['localhost', '127.0.0.1', '::1'];
 
 type Name = x509.JsonGeneralName;
 type CryptoKey = webcrypto.CryptoKey;
@@ -32,7 +32,7 @@ type CryptoKey = webcrypto.CryptoKey;
 export async function makeAuthority(cluster: string): Promise<KeyPair> {
   const keys = await makeKeys();
   const cert = await x509.X509CertificateGenerator.createSelfSigned({
-    ...lasting(authorityDays),
+    ...validity(authorityDays),
     name: [{ CN: [`Quorate CA of ${cluster}, ${randomBytes(3).toString('hex')}`] }],
     keys,
     extensions: await authorityExtensions(cluster, keys.publicKey),
@@ -53,9 +53,9 @@ export function certifyMember(
   cluster: string,
   member: string,
   hosts: readonly string[],
-  days = longestDays,
+  days = maxValidityDays,
 ): Promise<KeyPair> {
-  const names = [...new Set([...hosts, ...ownMachine])].map(
+  const names = [...new Set([...hosts, ...loopbackHosts])].map(
     (host): Name => ({ type: isIP(host) ? 'ip' : 'dns', value: host }),
   );
   return certify(
@@ -68,7 +68,12 @@ export function certifyMember(
 }
 
 /** Issues a client certificate. */
-export function certifyClient(authority: KeyPair, cluster: string, name: string, days = longestDays): Promise<KeyPair> {
+export function certifyClient(
+  authority: KeyPair,
+  cluster: string,
+  name: string,
+  days = maxValidityDays,
+): Promise<KeyPair> {
   return certify(
     authority,
     name,
@@ -94,8 +99,8 @@ async function certify(
     await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
   ]);
   // During a CA rotation, append the cross-signed certificate that chains the new CA to the old one.
-  const [, ...between] = certificateBlocks(authority.cert);
-  return { cert: [cert, ...between].join(''), key: await keyText(keys.privateKey) };
+  const [, ...intermediates] = certificateBlocks(authority.cert);
+  return { cert: [cert, ...intermediates].join(''), key: await keyText(keys.privateKey) };
 }
 
 async function issue(
@@ -105,7 +110,7 @@ async function issue(
   extensions: readonly x509.Extension[],
 ): Promise<string> {
   const issuer = new x509.X509Certificate(authority.cert);
-  const { notBefore, notAfter, ...rest } = lasting(days);
+  const { notBefore, notAfter, ...rest } = validity(days);
   const cert = await x509.X509CertificateGenerator.create({
     ...rest,
     notBefore,
@@ -129,14 +134,14 @@ async function authorityExtensions(cluster: string, key: CryptoKey): Promise<x50
   ];
 }
 
-function lasting(days: number) {
+function validity(days: number) {
   const now = Date.now();
   const serialNumber = randomBytes(16);
   // The serial number must be positive (RFC 5280 §4.1.2.2).
   serialNumber[0] = ((serialNumber[0] ?? 0) & 0x7f) | 0x40;
   return {
     serialNumber: serialNumber.toString('hex'),
-    notBefore: new Date(now - earlierMs),
+    notBefore: new Date(now - backdateMs),
     notAfter: new Date(now + days * day),
     signingAlgorithm: algorithm,
   };

@@ -40,7 +40,7 @@ export class CertificateFolder {
   }
 
   /** True during a CA rotation, while both the old and the new CA are trusted. */
-  get isChanging(): boolean {
+  get isRotating(): boolean {
     return certificateBlocks(this.authority.cert).length > 1;
   }
 
@@ -56,12 +56,12 @@ export class CertificateFolder {
         `no CA found in ${this.directory}: create one with "quorate certs ca", or specify its directory with --dir`,
       );
     const text = this.read(authorityFile);
-    const [own, ...between] = certificateBlocks(text);
+    const [own, ...intermediates] = certificateBlocks(text);
     const key = /-----BEGIN PRIVATE KEY-----[^-]+-----END PRIVATE KEY-----/.exec(text)?.[0];
     const cluster = own && clusterOf(own);
     if (own === undefined || cluster === undefined || key === undefined)
       throw new Error(`${this.file(authorityFile)} was not created by "quorate certs ca"`);
-    return { cert: [own, ...between].join(''), key: `${key}\n`, cluster };
+    return { cert: [own, ...intermediates].join(''), key: `${key}\n`, cluster };
   }
 
   get invited(): readonly Invited[] {
@@ -70,7 +70,7 @@ export class CertificateFolder {
     return Array.isArray(list) ? list.filter(isInvited) : [];
   }
 
-  async found(cluster: string): Promise<void> {
+  async createAuthority(cluster: string): Promise<void> {
     mkdirSync(this.directory, { recursive: true, mode: 0o700 });
     const { cert, key } = await makeAuthority(cluster);
     await this.write(trustedFile, cert);
@@ -78,17 +78,17 @@ export class CertificateFolder {
   }
 
   /** Starts a rotation. A new CA signs from now on, and is cross-signed by the old one. */
-  async beginChange(): Promise<void> {
+  async startRotation(): Promise<void> {
     const old = this.authority;
     const successor = await makeAuthority(old.cluster);
-    const between = await crossSign(successor, old, old.cluster);
+    const intermediates = await crossSign(successor, old, old.cluster);
     // Write the trust bundle first, so that a rotation interrupted here can be restarted.
     await this.write(trustedFile, successor.cert + certificateBlocks(old.cert)[0]);
-    await this.write(authorityFile, successor.cert + between + successor.key);
+    await this.write(authorityFile, successor.cert + intermediates + successor.key);
   }
 
   /** Completes a rotation by removing the old CA from the trust bundle. */
-  async endChange(): Promise<void> {
+  async finishRotation(): Promise<void> {
     const { cert, key } = this.authority;
     const own = certificateBlocks(cert)[0] ?? '';
     await this.write(trustedFile, own);

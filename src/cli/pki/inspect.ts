@@ -2,7 +2,7 @@
 import { createPrivateKey, type X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { readJoinFile } from '../../member/settings/join-file.js';
-import { certificatesIn, dayOf, endOf, warnBeforeMs } from '../../net/tls/credentials.js';
+import { certificatesIn, dayOf, expiryOf, warnBeforeMs } from '../../net/tls/credentials.js';
 
 export interface Inspected {
   readonly file: string;
@@ -23,14 +23,14 @@ export function inspect(file: string, trusted: string | undefined): Inspected {
   return {
     file,
     names: (own.subjectAltName ?? own.subject).split(', '),
-    expires: new Date(endOf(own)).toISOString(),
+    expires: new Date(expiryOf(own)).toISOString(),
     problems: [...timeProblems(own), ...signatureProblems(own, cert, trusted), ...keyProblems(own, key)],
   };
 }
 
 function timeProblems(certificate: X509Certificate): string[] {
   const now = Date.now();
-  const end = endOf(certificate);
+  const end = expiryOf(certificate);
   if (end <= now) return [`expired on ${dayOf(end)}: issue a new certificate`];
   if (Date.parse(certificate.validFrom) > now) return ['is not valid yet: check the system clock'];
   return end - now < warnBeforeMs ? [`expires on ${dayOf(end)}: issue a new certificate`] : [];
@@ -39,11 +39,11 @@ function timeProblems(certificate: X509Certificate): string[] {
 function signatureProblems(own: X509Certificate, chain: string, trusted: string | undefined): string[] {
   if (trusted === undefined) return [];
   const authorities = certificatesIn(trusted, 'CA');
-  const between = certificatesIn(chain, 'chain').slice(1);
+  const intermediates = certificatesIn(chain, 'chain').slice(1);
   let last = own;
-  for (let steps = 0; steps <= between.length; steps++) {
+  for (let steps = 0; steps <= intermediates.length; steps++) {
     if (authorities.some((signer) => isSignedBy(last, signer))) return [];
-    last = between.find((signer) => isSignedBy(last, signer)) ?? last;
+    last = intermediates.find((signer) => isSignedBy(last, signer)) ?? last;
   }
   return ['is not signed by a CA in ca.crt: issue a new certificate'];
 }

@@ -10,7 +10,7 @@ import { type Health, healthOf } from './health.js';
 
 export const pollMs = 100;
 /** A running member responds well within this time. */
-const answerMs = 2_000;
+const responseTimeoutMs = 2_000;
 
 export class Observer {
   constructor(
@@ -21,7 +21,7 @@ export class Observer {
   /** Returns undefined if the member does not respond. @throws QuorateError if it denies access */
   async statusOf({ id, clientAddress }: ClusterMember): Promise<MemberStatus | undefined> {
     try {
-      const status = await this.cluster.status({ endpoint: clientAddress, timeoutMs: answerMs });
+      const status = await this.cluster.status({ endpoint: clientAddress, timeoutMs: responseTimeoutMs });
       return status.memberId === id ? status : undefined;
     } catch (error) {
       const reason = reasonOf(error);
@@ -38,7 +38,7 @@ export class Observer {
     let health: Health | undefined;
     let since: number | undefined;
     for (; ; await pause(pollMs)) {
-      health = await this.look(health);
+      health = await this.poll(health);
       const now = performance.now();
       since = health.problems.length === 0 ? (since ?? now) : undefined;
       if (since !== undefined && now - since >= settleMs) return health;
@@ -47,7 +47,7 @@ export class Observer {
     }
   }
 
-  private async look(earlier: Health | undefined): Promise<Health> {
+  private async poll(earlier: Health | undefined): Promise<Health> {
     const views = this.members.map(async (member) => ({
       name: member.name,
       address: member.clientAddress,

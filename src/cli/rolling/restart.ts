@@ -15,7 +15,7 @@ export interface RollingOptions {
   readonly settleMs: number;
   /** May return before the member has stopped. */
   restart(member: ClusterMember): Promise<void>;
-  say(line: string): void;
+  report(line: string): void;
 }
 
 export interface Restarted {
@@ -44,28 +44,28 @@ export class RollingRestart {
       for (const member of members) this.done.push(await this.step(member));
       return this.done;
     } catch (error) {
-      const left = members.slice(this.done.length).map(({ name }) => name);
+      const remaining = members.slice(this.done.length).map(({ name }) => name);
       throw new CommandError(
-        `stopped at ${left[0]}: ${messageOf(error)}; fix the problem, then continue with --only ${left.join(',')}`,
+        `stopped at ${remaining[0]}: ${messageOf(error)}; fix the problem, then continue with --only ${remaining.join(',')}`,
         exitCodeOf(error),
       );
     }
   }
 
   private async step(member: ClusterMember): Promise<Restarted> {
-    const { say, settleMs } = this.options;
+    const { report, settleMs } = this.options;
     const { name } = member;
-    const before = await this.relieve(member);
-    say(`${name}: restarting`);
+    const before = await this.moveLeadershipAway(member);
+    report(`${name}: restarting`);
     const { serverVersion: version } = await this.restart(member, before);
     await this.observer.healthy(this.deadline(), settleMs);
     const versionBefore = before.serverVersion;
-    say(`${name}: healthy, version ${version}${version === versionBefore ? '' : ` (was ${versionBefore})`}`);
+    report(`${name}: healthy, version ${version}${version === versionBefore ? '' : ` (was ${versionBefore})`}`);
     return { name, versionBefore, version };
   }
 
   /** Waits until the cluster is healthy, and transfers leadership away from the member if it is the leader. */
-  private async relieve(member: ClusterMember): Promise<MemberStatus> {
+  private async moveLeadershipAway(member: ClusterMember): Promise<MemberStatus> {
     const { observer } = this;
     const deadline = this.deadline();
     const voters = observer.members.filter((other) => other !== member && !other.learner);
@@ -77,7 +77,7 @@ export class RollingRestart {
         'a healthy member has a status',
       );
       if (status.role !== 'LEADER' || !successor) return status;
-      this.options.say(`${member.name}: transferring leadership to ${successor.name}`);
+      this.options.report(`${member.name}: transferring leadership to ${successor.name}`);
       await observer.cluster.transferLeadership(successor.name).catch((error: unknown) => {
         if (reasonOf(error) !== 'TRANSFER_FAILED' || performance.now() >= deadline) throw error;
       });
@@ -94,13 +94,13 @@ export class RollingRestart {
       deadline = this.deadline();
     });
     ran.catch(() => {});
-    for (let wasAway = false; ; await pause(pollMs)) {
+    for (let wasDown = false; ; await pause(pollMs)) {
       const status = await this.observer.statusOf(member);
-      wasAway ||= !status;
+      wasDown ||= !status;
       if (deadline === undefined) continue;
       await ran;
       // Version 0.1.0 does not report its start time.
-      if (status && (status.startedAtMs !== before.startedAtMs || (wasAway && status.startedAtMs === 0))) return status;
+      if (status && (status.startedAtMs !== before.startedAtMs || (wasDown && status.startedAtMs === 0))) return status;
       if (performance.now() < deadline) continue;
       throw status
         ? new CommandError('the restart command succeeded, but the member is still the same process')

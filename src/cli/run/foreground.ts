@@ -6,7 +6,7 @@ import { cannotStart, shellExitCode } from './program.js';
 import { Signals } from './signals.js';
 
 /** The terminal already sends these signals to the program. Many programs treat a second Ctrl-C as a forced exit. */
-const ofTerminal: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT', 'SIGWINCH'];
+const terminalSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT', 'SIGWINCH'];
 
 /** Returns the program's exit code. */
 export async function runInForeground(file: string, words: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
@@ -16,7 +16,7 @@ export async function runInForeground(file: string, words: readonly string[], en
     // In a container, `docker kill` signals only PID 1, even with a terminal.
     const sharesSignals = process.pid !== 1 && [0, 1, 2].some(isatty);
     signals = new Signals((signal) => {
-      if (!sharesSignals || !ofTerminal.includes(signal)) child.kill(signal);
+      if (!sharesSignals || !terminalSignals.includes(signal)) child.kill(signal);
     });
     signals.handOver();
     await once(child, 'exit');

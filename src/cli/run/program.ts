@@ -11,9 +11,9 @@ export class Program {
   /** Resolves with the exit code, or 128 plus the signal number as in a shell. Rejects if the program cannot start. */
   readonly exited: Promise<number>;
   private readonly child: ChildProcess;
-  private over = false;
+  private hasExited = false;
   /** The termination signal that was sent to the program. */
-  private ending: NodeJS.Signals | undefined;
+  private terminationSignal: NodeJS.Signals | undefined;
 
   /**
    * Starts the program with this process's stdio. It runs in its own session, so that Ctrl-C reaches only `quorate
@@ -23,13 +23,13 @@ export class Program {
     this.child = spawn(file, arguments_, { stdio: 'inherit', detached: true, env: environment });
     this.exited = new Promise((resolve, reject) => {
       this.child.once('error', (error: NodeJS.ErrnoException) => {
-        this.over = true;
+        this.hasExited = true;
         reject(cannotStart(file, error));
       });
       this.child.once('exit', (code, signal) => {
-        this.over = true;
+        this.hasExited = true;
         // A shell does not forward the termination signal, so signal the group to avoid orphaning its children.
-        if (this.ending) this.signalGroup(this.ending);
+        if (this.terminationSignal) this.signalGroup(this.terminationSignal);
         resolve(shellExitCode(code, signal));
       });
     });
@@ -40,12 +40,12 @@ export class Program {
   }
 
   get running(): boolean {
-    return !this.over;
+    return !this.hasExited;
   }
 
   signal(signal: NodeJS.Signals): void {
     if (!this.running) return;
-    if (signal === 'SIGTERM' || signal === 'SIGINT') this.ending = signal;
+    if (signal === 'SIGTERM' || signal === 'SIGINT') this.terminationSignal = signal;
     this.child.kill(signal);
   }
 

@@ -8,11 +8,11 @@ import { timeoutSignal } from '../../base/timers.js';
 import type { InstanceData, QuorateClient } from '../../client/index.js';
 import type { Registration, RegistrationState } from '../../client/registration.js';
 import type { Check } from '../../server/registry/checks/check.js';
-import { drainedText, leftText } from '../drained.js';
+import { drainedText, pendingText } from '../drained.js';
 import { CommandError } from '../exit-codes.js';
 import type { Program } from './program.js';
 import { aborted, type Signals } from './signals.js';
-import { started } from './start-check.js';
+import { waitForChecks } from './start-check.js';
 
 export interface RunOptions {
   readonly client: QuorateClient;
@@ -21,11 +21,11 @@ export interface RunOptions {
   readonly startChecks: readonly Check[];
   readonly ttlMs: number;
   /** How long the program may take to pass its checks. Undefined means no limit. */
-  readonly startWithinMs: number | undefined;
+  readonly startupTimeoutMs: number | undefined;
   /** How long to wait for consumers to acknowledge the drain. */
   readonly drainMs: number;
   /** Reports progress with a machine-readable event name and a human-readable message. */
-  readonly say: (event: RunEvent, sentence: string) => void;
+  readonly report: (event: RunEvent, message: string) => void;
 }
 
 export type RunEvent =
@@ -38,7 +38,7 @@ export type RunEvent =
   | 'deregistered'
   | 'trouble';
 
-const tellAfterMs = 5_000;
+const reportAfterMs = 5_000;
 /** How long the program has to exit after SIGTERM before it is killed. */
 export const killAfterMs = 10_000;
 /** Extra time for the drain request beyond the wait for consumers, in case the cluster is unavailable. */
@@ -51,27 +51,27 @@ const deregisterMs = 5_000;
 /** @returns the exit code of the program */
 export async function runRegistered(
   program: Pick<Program, 'exited' | 'running' | 'stop'>,
-  signals: Pick<Signals, 'ended' | 'hurried' | 'ending' | 'handOver'>,
+  signals: Pick<Signals, 'ended' | 'forced' | 'terminationSignal' | 'handOver'>,
   options: RunOptions,
 ): Promise<number> {
-  const over = new AbortController();
-  const exited = program.exited.finally(() => over.abort());
+  const programExited = new AbortController();
+  const exited = program.exited.finally(() => programExited.abort());
   exited.catch(() => {});
-  const stop = AbortSignal.any([over.signal, signals.ended]);
-  const registration = (await works(program, stop, options))
-    ? await register(stop, signals.hurried, options)
+  const stop = AbortSignal.any([programExited.signal, signals.ended]);
+  const registration = (await waitUntilReady(program, stop, options))
+    ? await register(stop, signals.forced, options)
     : undefined;
   if (registration) {
     await aborted(stop);
     if (signals.ended.aborted && program.running && !registration.replaced)
       await Promise.race([
-        drain(registration, signals.ending, options),
-        aborted(signals.hurried),
+        drain(registration, signals.terminationSignal, options),
+        aborted(signals.forced),
         exited.catch(() => {}),
       ]);
     const { replaced } = registration;
     await registration.close({ timeoutMs: deregisterMs });
-    if (!replaced) options.say('deregistered', 'deregistered');
+    if (!replaced) options.report('deregistered', 'deregistered');
   }
   signals.handOver();
   return exited;
@@ -81,37 +81,41 @@ export async function runRegistered(
  * Waits for the startup checks to pass. Returns false if the program exits or a signal arrives first.
  * @throws CommandError if the startup timeout expires; the program is stopped first
  */
-async function works(program: Pick<Program, 'stop'>, stop: AbortSignal, options: RunOptions): Promise<boolean> {
-  const { startWithinMs } = options;
-  const late = startWithinMs === undefined ? undefined : timeoutSignal(startWithinMs);
-  const why = await started({
+async function waitUntilReady(
+  program: Pick<Program, 'stop'>,
+  stop: AbortSignal,
+  options: RunOptions,
+): Promise<boolean> {
+  const { startupTimeoutMs } = options;
+  const timeout = startupTimeoutMs === undefined ? undefined : timeoutSignal(startupTimeoutMs);
+  const why = await waitForChecks({
     checks: options.startChecks,
-    signal: late ? AbortSignal.any([stop, late]) : stop,
-    onWaiting: (reason) => options.say('waiting', `not registered yet: ${reason}`),
-    tellAfterMs,
+    signal: timeout ? AbortSignal.any([stop, timeout]) : stop,
+    onWaiting: (reason) => options.report('waiting', `not registered yet: ${reason}`),
+    reportAfterMs,
   });
   if (why === undefined) return true;
   if (stop.aborted) return false;
   await program.stop(killAfterMs);
   throw new CommandError(
-    `the program was not ready after ${formatDuration(startWithinMs ?? 0)} and was stopped: ${why}`,
+    `the program was not ready after ${formatDuration(startupTimeoutMs ?? 0)} and was stopped: ${why}`,
   );
 }
 
 /** Retries until the instance is registered. A healthy program should not stop because the cluster is unavailable. */
 async function register(
   stop: AbortSignal,
-  hurried: AbortSignal,
+  forced: AbortSignal,
   options: RunOptions,
 ): Promise<Registration | undefined> {
-  const giveUp = AbortSignal.any([hurried, after(stop, registerGraceMs)]);
-  const { client, instance, ttlMs, say } = options;
+  const giveUp = AbortSignal.any([forced, after(stop, registerGraceMs)]);
+  const { client, instance, ttlMs, report } = options;
   const onStateChange = (state: RegistrationState) => {
-    if (state === 'lost') say('lost', 'the registration was lost; registering again');
-    if (state === 'reregistered') say('registered', 'registered again');
+    if (state === 'lost') report('lost', 'the registration was lost; registering again');
+    if (state === 'reregistered') report('registered', 'registered again');
   };
   const onReplaced = () =>
-    say('replaced', 'replaced by a newer registration with the same ID; the program keeps running unregistered');
+    report('replaced', 'replaced by a newer registration with the same ID; the program keeps running unregistered');
   while (!stop.aborted) {
     try {
       const registration = await client.registry.register(instance, {
@@ -120,12 +124,12 @@ async function register(
         onStateChange,
         onReplaced,
       });
-      say('registered', `registered at ${instance.address} port ${instance.port} (lease ${registration.lease})`);
+      report('registered', `registered at ${instance.address} port ${instance.port} (lease ${registration.lease})`);
       return registration;
     } catch (error) {
       if (stop.aborted) return undefined;
-      if (!(error instanceof QuorateError) || !mayPass(error)) throw error;
-      say('trouble', `not registered yet: ${error.message}  (${error.reason})`);
+      if (!(error instanceof QuorateError) || !isTransient(error)) throw error;
+      report('trouble', `not registered yet: ${error.message}  (${error.reason})`);
     }
   }
   return undefined;
@@ -138,7 +142,7 @@ function after(signal: AbortSignal, ms: number): AbortSignal {
   return controller.signal;
 }
 
-function mayPass({ reason }: QuorateError): boolean {
+function isTransient({ reason }: QuorateError): boolean {
   return (
     reason === 'UNREACHABLE' || reason === 'DEADLINE_EXCEEDED' || reason === 'NO_QUORUM' || reason === 'OVERLOADED'
   );
@@ -149,18 +153,18 @@ async function drain(
   signal: NodeJS.Signals | undefined,
   options: RunOptions,
 ): Promise<void> {
-  const { drainMs, say } = options;
-  say('draining', 'draining');
+  const { drainMs, report } = options;
+  report('draining', 'draining');
   try {
     const drained = await registration.drain({
       waitMs: drainMs,
       timeoutMs: drainMs + drainGraceMs,
       reason: `${signal ?? 'a signal'} to quorate run`,
     });
-    const left = leftText(drained);
-    if (left === '') say('drained', `drained: ${drainedText(drained)}`);
-    else say('trouble', `not all consumers acknowledged the drain within ${formatDuration(drainMs)}: ${left}`);
+    const pending = pendingText(drained);
+    if (pending === '') report('drained', `drained: ${drainedText(drained)}`);
+    else report('trouble', `not all consumers acknowledged the drain within ${formatDuration(drainMs)}: ${pending}`);
   } catch (error) {
-    say('trouble', `not drained: ${error instanceof Error ? error.message : String(error)}`);
+    report('trouble', `not drained: ${error instanceof Error ? error.message : String(error)}`);
   }
 }

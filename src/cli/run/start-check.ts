@@ -35,13 +35,13 @@ export interface StartCheckOptions {
   /** Called periodically with the reason why the program is not ready yet. */
   readonly onWaiting: (why: string) => void;
   /** The delay before the first onWaiting call, and between later calls. */
-  readonly tellAfterMs: number;
+  readonly reportAfterMs: number;
 }
 
 /** Resolves with undefined once each check has passed in turn. If aborted, resolves with the last failure. */
-export async function started(options: StartCheckOptions): Promise<string | undefined> {
+export async function waitForChecks(options: StartCheckOptions): Promise<string | undefined> {
   const { signal } = options;
-  let told = performance.now();
+  let reportedAt = performance.now();
   let why = 'no check has run yet';
   for (const check of options.checks) {
     for (;;) {
@@ -49,8 +49,8 @@ export async function started(options: StartCheckOptions): Promise<string | unde
       const failure = await probe(check, signal);
       if (failure === undefined) break;
       why = `${describeCheck(check)} of ${check.host}: ${failure}`;
-      if (performance.now() - told > options.tellAfterMs) {
-        told = performance.now();
+      if (performance.now() - reportedAt > options.reportAfterMs) {
+        reportedAt = performance.now();
         options.onWaiting(why);
       }
       await pause(pauseMs, signal);
@@ -64,13 +64,13 @@ function probe(check: Check, signal: AbortSignal): Promise<string | undefined> {
   return new Promise((resolve) => {
     const probe = openProbe(check);
     const end = (result: string | undefined) => {
-      late.cancel();
+      timer.cancel();
       signal.removeEventListener('abort', onAbort);
       probe.close();
       resolve(result);
     };
     const abort = probe.run((result) => end(result.kind === 'passed' ? undefined : result.why));
-    const late = setLongTimeout(() => {
+    const timer = setLongTimeout(() => {
       abort();
       end(`no response within ${check.timeoutMs} ms`);
     }, check.timeoutMs);

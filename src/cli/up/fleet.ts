@@ -2,17 +2,17 @@
 
 import { setTimeout as pause } from 'node:timers/promises';
 import { ExitCode } from '../../base/errors.js';
-import { heapOfEach } from '../../base/memory.js';
-import type { ReadyAnswer } from '../../member/parent-channel.js';
+import { heapPerMember } from '../../base/memory.js';
+import type { ReadyResponse } from '../../member/parent-channel.js';
 import type { Settings } from '../../member/settings/settings.js';
 import type { Terminal } from '../terminal.js';
-import { errorSentence, readable } from './log-line.js';
+import { errorMessageOf, prettyPrinter } from './log-line.js';
 import { type Exit, MemberProcess } from './member-process.js';
 import { prefixOf } from './prefix.js';
 
 export class Fleet {
   /** Resolves when all members have exited, or when one fails to start for a reason that the operator must fix. */
-  readonly over: Promise<void>;
+  readonly finished: Promise<void>;
   private readonly members: readonly MemberProcess[];
   private firstFailure: Exit | undefined;
   private stopping = false;
@@ -23,21 +23,21 @@ export class Fleet {
     private readonly terminal: Terminal,
   ) {
     const translate =
-      terminal.interactive && settings.log.format === 'auto' ? readable(terminal.colours) : (line: string) => line;
+      terminal.interactive && settings.log.format === 'auto' ? prettyPrinter(terminal.colours) : (line: string) => line;
     const names = settings.members.map((member) => member.name);
-    const heap = heapOfEach(names.length);
+    const heap = heapPerMember(names.length);
     this.members = names.map((name, position) => {
       const prefix = prefixOf(names, position, terminal.colours);
       const member = new MemberProcess(name, settings.file, heap, (line) => {
         // During shutdown, members log that they are losing each other. A terminal shows only errors; log files get
         // all.
-        if (this.stopping && terminal.interactive && errorSentence(line) === undefined) return;
+        if (this.stopping && terminal.interactive && errorMessageOf(line) === undefined) return;
         for (const shown of translate(line).split('\n')) terminal.write(`${prefix}${shown}\n`);
       });
       terminal.write(`${prefix}started as process ${member.pid ?? 'unknown'}\n`);
       return member;
     });
-    this.over = new Promise((resolve) => {
+    this.finished = new Promise((resolve) => {
       for (const member of this.members) {
         void member.exited.then((exit) => {
           this.onExit(exit);
@@ -51,8 +51,8 @@ export class Fleet {
     return this.members.filter((member) => member.alive).length;
   }
 
-  look(): (ReadyAnswer | undefined)[] {
-    return this.members.map((member) => member.look());
+  poll(): (ReadyResponse | undefined)[] {
+    return this.members.map((member) => member.poll());
   }
 
   /** The exit to report as the cause: the first with an error message, or else the first of all. */
@@ -70,12 +70,12 @@ export class Fleet {
     this.stopping = true;
     for (const member of this.members) member.signal('SIGTERM');
     const gone = Promise.all(this.members.map((member) => member.exited));
-    const patience = new AbortController();
-    await Promise.race([gone, pause(graceMs, undefined, { signal: patience.signal }).catch(() => undefined)]);
-    patience.abort();
+    const graceTimer = new AbortController();
+    await Promise.race([gone, pause(graceMs, undefined, { signal: graceTimer.signal }).catch(() => undefined)]);
+    graceTimer.abort();
     for (const member of this.members) {
       if (!member.alive) continue;
-      this.terminal.complain(`${member.name} did not stop within ${graceMs / 1000} s; killing it`);
+      this.terminal.writeError(`${member.name} did not stop within ${graceMs / 1000} s; killing it`);
       member.signal('SIGKILL');
     }
     await gone;
@@ -83,11 +83,11 @@ export class Fleet {
 
   private onExit(exit: Exit): void {
     if (this.stopping) return;
-    if (this.firstFailure?.sentence === undefined && (exit.sentence !== undefined || !this.firstFailure))
+    if (this.firstFailure?.errorMessage === undefined && (exit.errorMessage !== undefined || !this.firstFailure))
       this.firstFailure = exit;
     const left = this.running;
     const rest = left === 0 ? 'no members are running' : `${left} of ${this.members.length} members are still running`;
-    this.terminal.complain(`${exit.name} has stopped (${exit.how}); ${rest}`);
+    this.terminal.writeError(`${exit.name} has stopped (${exit.how}); ${rest}`);
   }
 }
 

@@ -3,8 +3,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { memberGcFlags, withHeap } from '../../base/memory.js';
 import { packageFile } from '../../base/package.js';
-import { type ReadyAnswer, readyQuestion } from '../../member/parent-channel.js';
-import { errorSentence } from './log-line.js';
+import { type ReadyResponse, readyQuery } from '../../member/parent-channel.js';
+import { errorMessageOf } from './log-line.js';
 import { Lines } from './prefix.js';
 
 const main = packageFile('dist/cli/main.js');
@@ -16,16 +16,16 @@ export interface Exit {
   /** Describes the exit, such as "exit code 69" or "SIGKILL". */
   readonly how: string;
   /** The last error message that the member logged, if any. After a fatal error, this explains the exit. */
-  readonly sentence: string | undefined;
+  readonly errorMessage: string | undefined;
 }
 
 export class MemberProcess {
   readonly exited: Promise<Exit>;
   private readonly child: ChildProcess;
   private running = true;
-  private answer: ReadyAnswer | undefined;
-  private isAsked = false;
-  private sentence: string | undefined;
+  private response: ReadyResponse | undefined;
+  private isPending = false;
+  private errorMessage: string | undefined;
 
   /**
    * Starts the member. The IPC channel makes the member stop if `up` dies. A separate process group keeps Ctrl-C from
@@ -55,14 +55,14 @@ export class MemberProcess {
         detached: true,
       },
     );
-    this.child.on('message', (answer: ReadyAnswer) => {
-      this.answer = answer;
-      this.isAsked = false;
+    this.child.on('message', (response: ReadyResponse) => {
+      this.response = response;
+      this.isPending = false;
     });
     const { stdout, stderr } = this.child;
     for (const stream of [stdout, stderr]) {
       const lines = new Lines((line) => {
-        this.sentence = errorSentence(line) ?? this.sentence;
+        this.errorMessage = errorMessageOf(line) ?? this.errorMessage;
         onLine(line);
       });
       stream?.on('data', (bytes: Buffer) => lines.push(bytes));
@@ -73,7 +73,7 @@ export class MemberProcess {
       this.child.once('close', (code, signal) => resolve(this.onClose(code, signal)));
       this.child.once('error', (error) => {
         this.running = false;
-        resolve({ name, code: undefined, how: 'not started', sentence: error.message });
+        resolve({ name, code: undefined, how: 'not started', errorMessage: error.message });
       });
     });
   }
@@ -88,12 +88,12 @@ export class MemberProcess {
   }
 
   /** Returns the member's latest readiness response, and requests a new one. */
-  look(): ReadyAnswer | undefined {
+  poll(): ReadyResponse | undefined {
     if (!this.child.connected) return undefined;
     // Ignore send errors. If the member has exited, the exit handler reports it.
-    if (!this.isAsked) this.child.send(readyQuestion, () => {});
-    this.isAsked = true;
-    return this.answer;
+    if (!this.isPending) this.child.send(readyQuery, () => {});
+    this.isPending = true;
+    return this.response;
   }
 
   signal(signal: 'SIGTERM' | 'SIGKILL'): void {
@@ -106,7 +106,7 @@ export class MemberProcess {
       name: this.name,
       code: code ?? undefined,
       how: signal ?? `exit code ${code}`,
-      sentence: code === 0 ? undefined : this.sentence,
+      errorMessage: code === 0 ? undefined : this.errorMessage,
     };
   }
 }

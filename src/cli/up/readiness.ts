@@ -1,6 +1,6 @@
 /** Waits until a cluster is ready to serve requests. */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ReadyAnswer } from '../../member/parent-channel.js';
+import type { ReadyResponse } from '../../member/parent-channel.js';
 import type { Fleet } from './fleet.js';
 
 export interface Ready {
@@ -26,7 +26,7 @@ export async function ready(
 ): Promise<Ready | undefined> {
   let majoritySince: number | undefined;
   while (!signal.aborted) {
-    const seen = agreed(addresses, fleet.look());
+    const seen = agreed(addresses, fleet.poll());
     if (seen && seen.endpoints.length > addresses.length / 2) {
       majoritySince ??= performance.now();
       if (seen.endpoints.length >= fleet.running || performance.now() - majoritySince > stragglersMs) return seen;
@@ -37,9 +37,9 @@ export async function ready(
 }
 
 /** Returns the leader of the latest term, and the members that recognize it. */
-function agreed(addresses: readonly string[], answers: readonly (ReadyAnswer | undefined)[]): Ready | undefined {
-  const newest = Math.max(...answers.map((answer) => (answer?.leader ? answer.term : 0)));
-  const leaders = answers.map((answer) => (answer?.term === newest ? answer.leader : undefined));
+function agreed(addresses: readonly string[], responses: readonly (ReadyResponse | undefined)[]): Ready | undefined {
+  const newest = Math.max(...responses.map((response) => (response?.leader ? response.term : 0)));
+  const leaders = responses.map((response) => (response?.term === newest ? response.leader : undefined));
   const leader = leaders.find((name) => name);
   return leader ? { leader, endpoints: addresses.filter((_, i) => leaders[i]) } : undefined;
 }

@@ -10,7 +10,7 @@ import type { MemberSettings } from '../../member/settings/settings.js';
  *
  * @throws FatalError PORT for the first address that is in use. Members report other listen errors themselves.
  */
-export async function refuseTakenAddresses(members: readonly MemberSettings[]): Promise<void> {
+export async function assertAddressesFree(members: readonly MemberSettings[]): Promise<void> {
   for (const { name, clientAddress, peerAddress } of members) {
     for (const [field, address] of [
       ['client', clientAddress],

@@ -7,7 +7,7 @@ import { PickFirst } from './pick-first.js';
 import { defaultPolicy, type PolicyName } from './policy.js';
 import { RoundRobin } from './round-robin.js';
 import { type Avoid, type Picker, Slot } from './slot.js';
-import { ownShare } from './zones.js';
+import { localShare } from './zones.js';
 
 const initialWarmth = 0.1;
 
@@ -54,15 +54,15 @@ export const defaultLoadFactor = 1.25;
 
 export class Balancer<T> {
   private readonly slots = new Map<string, Slot<T>>();
-  private own: readonly Slot<T>[] = [];
-  private others: readonly Slot<T>[] = [];
-  private readonly ownPicker: Picker<T>;
-  private readonly otherPicker: Picker<T>;
+  private local: readonly Slot<T>[] = [];
+  private remote: readonly Slot<T>[] = [];
+  private readonly localPicker: Picker<T>;
+  private readonly remotePicker: Picker<T>;
   /** The fraction of requests that stay in the local zone. */
-  private share = 1;
-  private owed = 0;
+  private localShare = 1;
+  private localCredit = 0;
   /** When slow start next requires the weights to be recomputed, or Infinity if no backend is warming up. */
-  private warmAt = Number.POSITIVE_INFINITY;
+  private reweighAt = Number.POSITIVE_INFINITY;
   private readonly policy: PolicyName;
   private readonly zone: string;
   private readonly slowStartMs: number;
@@ -76,8 +76,8 @@ export class Balancer<T> {
     this.random = options.random ?? Math.random;
     this.now = options.now ?? (() => performance.now());
     const loadFactor = options.loadFactor ?? defaultLoadFactor;
-    this.ownPicker = makePicker(this.policy, this.random, loadFactor);
-    this.otherPicker = makePicker(this.policy, this.random, loadFactor);
+    this.localPicker = makePicker(this.policy, this.random, loadFactor);
+    this.remotePicker = makePicker(this.policy, this.random, loadFactor);
   }
 
   /** Replaces the set of backends. Backends that remain keep their in-flight counts and round-robin positions. */
@@ -90,15 +90,15 @@ export class Balancer<T> {
       if (backend.available) available.push(slot);
     }
     for (const name of this.slots.keys()) if (!known.has(name)) this.slots.delete(name);
-    this.share = this.zone === '' ? 1 : ownShare(available, this.zone);
-    this.own = this.zone === '' ? available : available.filter((slot) => slot.zone === this.zone);
-    this.others = this.zone === '' ? [] : available.filter((slot) => slot.zone !== this.zone);
-    this.weigh(this.now());
+    this.localShare = this.zone === '' ? 1 : localShare(available, this.zone);
+    this.local = this.zone === '' ? available : available.filter((slot) => slot.zone === this.zone);
+    this.remote = this.zone === '' ? [] : available.filter((slot) => slot.zone !== this.zone);
+    this.updateWeights(this.now());
   }
 
   /** The number of available backends. */
   get size(): number {
-    return this.own.length + this.others.length;
+    return this.local.length + this.remote.length;
   }
 
   /**
@@ -108,14 +108,14 @@ export class Balancer<T> {
    * @param avoid Returns true for slots that must not be picked.
    */
   pick(key?: string, attempt = 0, avoid?: Avoid<T>): Slot<T> | undefined {
-    if (this.warmAt !== Number.POSITIVE_INFINITY) {
+    if (this.reweighAt !== Number.POSITIVE_INFINITY) {
       const now = this.now();
-      if (now >= this.warmAt) this.weigh(now);
+      if (now >= this.reweighAt) this.updateWeights(now);
     }
-    const hash = this.policy !== 'consistent_hash' ? 0 : key === undefined ? this.chance() : hashText(key);
-    if (this.stays(hash))
-      return this.ownPicker.pick(hash, attempt, avoid) ?? this.otherPicker.pick(hash, attempt, avoid);
-    return this.otherPicker.pick(hash, attempt, avoid) ?? this.ownPicker.pick(hash, attempt, avoid);
+    const hash = this.policy !== 'consistent_hash' ? 0 : key === undefined ? this.randomHash() : hashText(key);
+    if (this.staysLocal(hash))
+      return this.localPicker.pick(hash, attempt, avoid) ?? this.remotePicker.pick(hash, attempt, avoid);
+    return this.remotePicker.pick(hash, attempt, avoid) ?? this.localPicker.pick(hash, attempt, avoid);
   }
 
   private slotOf({ name, target, weight, zone, sinceMs }: Backend<T>): Slot<T> {
@@ -131,35 +131,35 @@ export class Balancer<T> {
     return slot;
   }
 
-  private weigh(now: number): void {
+  private updateWeights(now: number): void {
     let warming = false;
-    for (const slots of [this.own, this.others]) {
+    for (const slots of [this.local, this.remote]) {
       for (const slot of slots) {
         const part = warmth(slot.sinceMs, now, this.slowStartMs);
         if (part < 1) warming = true;
         slot.weight = slot.fullWeight * part;
       }
     }
-    this.ownPicker.update(this.own);
-    this.otherPicker.update(this.others);
-    this.warmAt = warming ? now + warmingStep(this.slowStartMs) : Number.POSITIVE_INFINITY;
+    this.localPicker.update(this.local);
+    this.remotePicker.update(this.remote);
+    this.reweighAt = warming ? now + warmingStep(this.slowStartMs) : Number.POSITIVE_INFINITY;
   }
 
   /**
    * Returns true if this request stays in the local zone. For a given hash key, the result changes only with the local
    * share.
    */
-  private stays(hash: number): boolean {
-    if (this.share === 1) return true;
-    if (this.policy === 'consistent_hash') return mix(hash ^ 0x5bd1e995) < this.share * 4_294_967_296;
-    if (this.policy === 'pick_first') return this.share > 0;
-    this.owed += this.share;
-    if (this.owed < 1) return false;
-    this.owed -= 1;
+  private staysLocal(hash: number): boolean {
+    if (this.localShare === 1) return true;
+    if (this.policy === 'consistent_hash') return mix(hash ^ 0x5bd1e995) < this.localShare * 4_294_967_296;
+    if (this.policy === 'pick_first') return this.localShare > 0;
+    this.localCredit += this.localShare;
+    if (this.localCredit < 1) return false;
+    this.localCredit -= 1;
     return true;
   }
 
-  private chance(): number {
+  private randomHash(): number {
     return Math.floor(this.random() * 4_294_967_296);
   }
 }

@@ -30,17 +30,17 @@ export class ConsistentHash<T> implements Picker<T> {
   pick(key: number, attempt: number, avoid: Avoid<T> | undefined): Slot<T> | undefined {
     let calls = 1;
     for (const slot of this.slots) calls += slot.inFlight;
-    const room = (this.loadFactor * calls) / this.totalWeight;
-    let best = this.best(key, room, undefined, avoid);
+    const capacity = (this.loadFactor * calls) / this.totalWeight;
+    let best = this.best(key, capacity, undefined, avoid);
     // Each retry takes the slot with the next highest score for this key.
-    for (let i = 0; i < attempt && best; i++) best = this.best(key, room, best, avoid) ?? best;
+    for (let i = 0; i < attempt && best; i++) best = this.best(key, capacity, best, avoid) ?? best;
     return best ?? this.best(key, Number.POSITIVE_INFINITY, undefined, avoid);
   }
 
   /** Returns the highest-scoring slot that has spare capacity and scores lower than `after`. */
   private best(
     key: number,
-    room: number,
+    capacity: number,
     after: Slot<T> | undefined,
     avoid: Avoid<T> | undefined,
   ): Slot<T> | undefined {
@@ -51,7 +51,7 @@ export class ConsistentHash<T> implements Picker<T> {
       const score = this.score(slot, key);
       if (score <= bestScore || score >= limit) continue;
       // The epsilon keeps floating-point error from rounding the limit up by one.
-      if (slot.inFlight >= Math.ceil(room * slot.weight - 1e-9) || avoid?.(slot)) continue;
+      if (slot.inFlight >= Math.ceil(capacity * slot.weight - 1e-9) || avoid?.(slot)) continue;
       best = slot;
       bestScore = score;
     }

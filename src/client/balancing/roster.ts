@@ -5,7 +5,7 @@ import { preferred } from '../../base/preferred.js';
 import type { Instance } from '../instance.js';
 
 /** An address that can receive requests. */
-export interface Listed {
+export interface RosterEntry {
   /** The address as `host:port`. Unique within the roster. */
   readonly name: string;
   readonly host: string;
@@ -28,7 +28,7 @@ export interface RosterOptions {
 
 /** Tracks the usable addresses of one service. */
 export class Roster {
-  private items: ReadonlyMap<string, Listed> = new Map();
+  private items: ReadonlyMap<string, RosterEntry> = new Map();
   private isPanicking = false;
   /** True until the first non-empty list arrives. */
   private first = true;
@@ -38,7 +38,7 @@ export class Roster {
     this.now = options.now ?? (() => performance.now());
   }
 
-  get list(): readonly Listed[] {
+  get list(): readonly RosterEntry[] {
     return [...this.items.values()];
   }
 
@@ -50,15 +50,15 @@ export class Roster {
   /** Replaces the instances and returns true if the roster changed. */
   update(instances: Iterable<Instance>): boolean {
     const { chosen, panic } = preferred(instances);
-    const next = new Map<string, Listed>();
+    const next = new Map<string, RosterEntry>();
     const now = this.first ? Number.NEGATIVE_INFINITY : this.now();
     for (const instance of chosen) {
       const port = this.options.port === undefined ? instance.port : (instance.ports[this.options.port] ?? 0);
       if (port === 0) continue;
       const name = formatAddress({ host: instance.address, port });
       // A restarted process may be registered twice until its previous lease expires. Keep the newer registration.
-      const twin = next.get(name);
-      if (twin && twin.instance.createRevision > instance.createRevision) continue;
+      const duplicate = next.get(name);
+      if (duplicate && duplicate.instance.createRevision > instance.createRevision) continue;
       const sinceMs = this.items.get(name)?.sinceMs ?? now;
       const { address: host, weight, zone } = instance;
       next.set(name, { name, host, port, weight, zone, sinceMs, instance });
@@ -71,7 +71,7 @@ export class Roster {
   }
 }
 
-function sameItems(before: ReadonlyMap<string, Listed>, after: ReadonlyMap<string, Listed>): boolean {
+function sameItems(before: ReadonlyMap<string, RosterEntry>, after: ReadonlyMap<string, RosterEntry>): boolean {
   if (before.size !== after.size) return false;
   for (const [name, item] of after) {
     const old = before.get(name);

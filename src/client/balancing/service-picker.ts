@@ -2,12 +2,12 @@
 
 import { QuorateError } from '../../base/errors.js';
 import { setLongTimeout, type Timer } from '../../base/timers.js';
-import { milliseconds, numberFrom, text, wrong } from '../checks.js';
+import { invalidArgument, milliseconds, numberAtLeast, text } from '../checks.js';
 import type { Instance } from '../instance.js';
 import { Balancer, type BalancerOptions } from './balancer.js';
 import { isPolicyName, type PolicyName, policyNames } from './policy.js';
-import { type Listed, Roster } from './roster.js';
-import { type FollowedService, followService, type ServiceSource } from './service.js';
+import { Roster, type RosterEntry } from './roster.js';
+import { type ServiceSource, type WatchedService, watchService } from './service.js';
 import type { Slot } from './slot.js';
 
 /** Options for a `ServicePicker`. */
@@ -43,8 +43,8 @@ export interface Picked {
 }
 
 /** The initial and maximum time for which a failed instance is ejected, in milliseconds. */
-const leaveOutMs = 1_000;
-const leaveOutCapMs = 30_000;
+const ejectionMs = 1_000;
+const maxEjectionMs = 30_000;
 
 /**
  * Picks instances of services by name, for client-side load balancing. Watches each service from its first pick until
@@ -61,7 +61,7 @@ export class ServicePicker {
     private readonly source: ServiceSource,
     options: ServicePickerOptions,
   ) {
-    if (typeof source?.view !== 'function') throw wrong('source', 'quorate.registry', source);
+    if (typeof source?.view !== 'function') throw invalidArgument('source', 'quorate.registry', source);
     this.options = checkedOptions(options);
   }
 
@@ -93,28 +93,29 @@ export class ServicePicker {
 
 function checkedOptions(options: ServicePickerOptions): ServicePickerOptions {
   const { namespace, policy, port, zone, slowStartMs, loadFactor } = options;
-  if (policy != null && !isPolicyName(policy)) throw wrong('policy', `one of ${policyNames.join(', ')}`, policy);
+  if (policy != null && !isPolicyName(policy))
+    throw invalidArgument('policy', `one of ${policyNames.join(', ')}`, policy);
   return {
     ...options,
     namespace: text(namespace, 'namespace'),
     port: port == null ? undefined : text(port, 'port (a key of `ports`)'),
     zone: zone == null ? undefined : text(zone, 'zone'),
     slowStartMs: slowStartMs == null ? undefined : milliseconds(slowStartMs, 'slowStartMs'),
-    loadFactor: loadFactor == null ? undefined : numberFrom(1, loadFactor, 'loadFactor'),
+    loadFactor: loadFactor == null ? undefined : numberAtLeast(1, loadFactor, 'loadFactor'),
   };
 }
 
 /** The instances of one service. */
 class ServiceTargets {
-  private readonly followed: FollowedService;
+  private readonly followed: WatchedService;
   private readonly release: () => void;
   private readonly stopListening: () => void;
   private readonly roster: Roster;
   private readonly now: () => number;
-  private balancer: Balancer<Listed>;
+  private balancer: Balancer<RosterEntry>;
   private policy: PolicyName | undefined;
   /** Instances that failed to respond, by name. `pick` is the number of the last pick before the ejection. */
-  private readonly failures = new Map<string, { inRow: number; untilMs: number; pick: number }>();
+  private readonly failures = new Map<string, { consecutive: number; untilMs: number; pick: number }>();
   private picks = 0;
   /** When the next ejected instance becomes available again. */
   private tryAgainMs = Number.POSITIVE_INFINITY;
@@ -124,7 +125,7 @@ class ServiceTargets {
     private readonly name: string,
     private readonly options: ServicePickerOptions,
   ) {
-    const { service, release } = followService(source, options.namespace, name);
+    const { service, release } = watchService(source, options.namespace, name);
     this.followed = service;
     this.release = release;
     this.now = options.now ?? (() => performance.now());
@@ -144,12 +145,12 @@ class ServiceTargets {
 
   async ready(timeoutMs: number): Promise<void> {
     let timer: Timer | undefined;
-    const late = new Promise<never>((_, reject) => {
+    const timeout = new Promise<never>((_, reject) => {
       const text = `no instance list for ${this.options.namespace}/${this.name} received within ${timeoutMs} ms`;
       timer = setLongTimeout(() => reject(new QuorateError('DEADLINE_EXCEEDED', text)), timeoutMs);
     });
     try {
-      await Promise.race([this.followed.ready(), late]);
+      await Promise.race([this.followed.ready(), timeout]);
     } finally {
       timer?.cancel();
     }
@@ -157,9 +158,9 @@ class ServiceTargets {
   }
 
   pick(key: string | undefined, tried: readonly Picked[]): Picked {
-    if (this.now() >= this.tryAgainMs) this.spread();
+    if (this.now() >= this.tryAgainMs) this.updateBalancer();
     const names = new Set(tried.map(({ authority }) => authority));
-    const avoid = tried.length > 0 ? (slot: Slot<Listed>) => names.has(slot.name) : undefined;
+    const avoid = tried.length > 0 ? (slot: Slot<RosterEntry>) => names.has(slot.name) : undefined;
     const slot = this.balancer.pick(key, 0, avoid) ?? this.balancer.pick(key);
     if (!slot) throw new QuorateError('NO_INSTANCE', `no usable instance of ${this.options.namespace}/${this.name}`);
     slot.inFlight++;
@@ -190,17 +191,17 @@ class ServiceTargets {
     if (policy !== this.policy) this.balancer = new Balancer({ ...this.options, policy });
     this.policy = policy;
     this.roster.update(this.followed.instances);
-    this.spread();
+    this.updateBalancer();
   }
 
   private onFailed(name: string): void {
-    const inRow = (this.failures.get(name)?.inRow ?? 0) + 1;
-    const untilMs = this.now() + Math.min(leaveOutCapMs, leaveOutMs * 2 ** (inRow - 1));
-    this.failures.set(name, { inRow, untilMs, pick: this.picks });
-    this.spread();
+    const consecutive = (this.failures.get(name)?.consecutive ?? 0) + 1;
+    const untilMs = this.now() + Math.min(maxEjectionMs, ejectionMs * 2 ** (consecutive - 1));
+    this.failures.set(name, { consecutive, untilMs, pick: this.picks });
+    this.updateBalancer();
   }
 
-  private spread(): void {
+  private updateBalancer(): void {
     const now = this.now();
     const { list } = this.roster;
     this.tryAgainMs = Number.POSITIVE_INFINITY;

@@ -16,7 +16,7 @@ export interface ServiceSource {
 /** How long to wait for the service settings before starting with the default policy, in milliseconds. */
 const settingsWaitMs = 1_000;
 
-export class FollowedService {
+export class WatchedService {
   private readonly view: RegistryView;
   private readonly listeners = new Set<() => void>();
   private settingsPolicy: PolicyName = defaultPolicy;
@@ -30,8 +30,8 @@ export class FollowedService {
     readonly name: string,
   ) {
     this.view = source.view(namespace, name);
-    this.view.onChange(() => this.tell());
-    this.becameReady = this.begin();
+    this.view.onChange(() => this.notify());
+    this.becameReady = this.start();
     // Avoid an unhandled rejection if nobody calls ready().
     this.becameReady.catch(() => {});
   }
@@ -79,12 +79,12 @@ export class FollowedService {
     this.view.close();
   }
 
-  private async begin(): Promise<void> {
+  private async start(): Promise<void> {
     const settings = this.readSettings();
     await this.view.ready();
     await Promise.race([settings, pause(settingsWaitMs)]);
     this.isReady = true;
-    this.tell();
+    this.notify();
   }
 
   private async readSettings(): Promise<void> {
@@ -100,10 +100,10 @@ export class FollowedService {
     if (this.ended) return;
     this.timer = setTimeout(() => void this.readSettings(), this.source.settingsMs * (0.75 + Math.random() / 2));
     this.timer.unref();
-    if (this.settingsPolicy !== before) this.tell();
+    if (this.settingsPolicy !== before) this.notify();
   }
 
-  private tell(): void {
+  private notify(): void {
     if (!this.isReady || this.ended) return;
     for (const listener of this.listeners) listener();
   }
@@ -116,25 +116,25 @@ function pause(ms: number): Promise<void> {
 }
 
 interface Shared {
-  readonly service: FollowedService;
+  readonly service: WatchedService;
   users: number;
 }
 
 const shared = new WeakMap<ServiceSource, Map<string, Shared>>();
 
 /** Returns a shared, reference-counted watch of a service. Call `release` exactly once. */
-export function followService(
+export function watchService(
   source: ServiceSource,
   namespace: string,
   name: string,
-): { readonly service: FollowedService; release(): void } {
+): { readonly service: WatchedService; release(): void } {
   const services = shared.get(source) ?? new Map<string, Shared>();
   shared.set(source, services);
   const key = `${namespace}/${name}`;
   let entry = services.get(key);
   // Replace a watch that has ended.
   if (!entry || entry.service.ended) {
-    entry = { service: new FollowedService(source, namespace, name), users: 0 };
+    entry = { service: new WatchedService(source, namespace, name), users: 0 };
     services.set(key, entry);
   }
   const mine = entry;

@@ -3,7 +3,7 @@
 /** The overprovisioning factor. Traffic spills over once a zone's capacity is below an even share divided by this. */
 const headroom = 1.4;
 
-export interface Weighed {
+export interface Weighted {
   readonly zone: string;
   readonly fullWeight: number;
 }
@@ -13,14 +13,14 @@ export interface Weighed {
  * similar load, a zone with at least 1/1.4 of an even share of the capacity keeps all its traffic. Below that, requests
  * spill over to other zones proportionally.
  */
-export function ownShare(slots: readonly Weighed[], zone: string): number {
-  let own = 0;
+export function localShare(slots: readonly Weighted[], zone: string): number {
+  let local = 0;
   let all = 0;
   const zones = new Set<string>();
   for (const slot of slots) {
     all += slot.fullWeight;
-    if (slot.zone === zone) own += slot.fullWeight;
+    if (slot.zone === zone) local += slot.fullWeight;
     zones.add(slot.zone);
   }
-  return own === 0 ? 0 : Math.min(1, (headroom * own * zones.size) / all);
+  return local === 0 ? 0 : Math.min(1, (headroom * local * zones.size) / all);
 }

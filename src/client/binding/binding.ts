@@ -3,24 +3,23 @@
 import { QuorateError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
 import { setLongTimeout, type Timer } from '../../base/timers.js';
-import { milliseconds, text, wholeNumber, wrong } from '../checks.js';
+import { integer, invalidArgument, milliseconds, text } from '../checks.js';
 import type { ConfigSource } from '../config-watch.js';
 import { cancelled, messageOf } from '../errors.js';
 import type { ConfigEvent } from '../events.js';
-import type { WatchSource } from '../follower.js';
+import type { WatchSource } from '../resumable-watch.js';
 import { type Difference, differences, freeze } from './difference.js';
 import {
+  type BindingScope,
   type ConfigIssue,
   configIssue,
   type Documents,
   issueText,
   type ParseDocument,
-  type Place,
   parseByContentType,
-  placeName,
   readTree,
+  scopeName,
 } from './document-tree.js';
-import { heldBackOf } from './held-back.js';
 import { LocalFile } from './local-file.js';
 import {
   changesTo,
@@ -28,9 +27,10 @@ import {
   Publications,
   publicationsOf,
   type Settled,
-  type Verdict,
+  type ValidationResult,
 } from './publications.js';
-import { concealed, type SecretReferences } from './secret-references.js';
+import { rejectedDocumentsOf } from './rejected-documents.js';
+import { redactIssue, type SecretReferences } from './secret-references.js';
 import type { SchemaIssue, StandardSchema } from './standard-schema.js';
 
 /** Options for `config.bind`. */
@@ -79,11 +79,11 @@ export interface BindingProblem {
   readonly heldBack: readonly string[];
 }
 
-const standardFileAfterMs = 3_000;
+const defaultFileAfterMs = 3_000;
 /** The maximum number of issues that an error message lists. The rest are only counted. */
-const issuesTold = 5;
+const maxListedIssues = 5;
 
-function localFile(file: string, place: Place, onFailure: (message: string) => void): LocalFile {
+function localFile(file: string, place: BindingScope, onFailure: (message: string) => void): LocalFile {
   try {
     return new LocalFile(file, place, onFailure);
   } catch (error) {
@@ -100,8 +100,8 @@ export class ConfigBinding<Value> {
   private known: Documents = new Map();
   private settling = false;
   private due = false;
-  private reached = 0;
-  private inForce: { readonly value: Value; readonly source: 'store' | 'file' } | undefined;
+  private latestRevision = 0;
+  private applied: { readonly value: Value; readonly source: 'store' | 'file' } | undefined;
   private fallback: { readonly value: Value } | undefined;
   private fallbackTimer: Timer | undefined;
   private readonly file: LocalFile | undefined;
@@ -109,29 +109,29 @@ export class ConfigBinding<Value> {
   private readonly changeListeners = new Set<(change: BindingChange<Value>) => void>();
   private readonly problemListeners = new Set<(problem: BindingProblem | undefined) => void>();
   private readonly waiters = new Set<{ resolve(value: Value): void; reject(error: unknown): void }>();
-  private trouble: BindingProblem | undefined;
+  private currentProblem: BindingProblem | undefined;
   private failure: QuorateError | undefined;
   private closed = false;
 
   constructor(
     private readonly source: WatchSource<ConfigEvent> & Partial<Pick<ConfigSource, 'reporter' | 'holds' | 'inherit'>>,
-    private readonly place: Place,
+    private readonly place: BindingScope,
     private readonly schema: StandardSchema<unknown, Value>,
     private readonly options: BindOptions,
     private readonly log: Log,
     private readonly secrets?: SecretReferences,
   ) {
     const { file, signal } = options;
-    if (secrets) secrets.onChange = () => this.reconsider();
-    const onFailure = (message: string) => log.warn({ of: placeName(place) }, message);
+    if (secrets) secrets.onChange = () => this.scheduleValidation();
+    const onFailure = (message: string) => log.warn({ of: scopeName(place) }, message);
     this.file = file == null ? undefined : localFile(text(file, 'file'), place, onFailure);
-    this.fileAfterMs = milliseconds(options.fileAfterMs ?? standardFileAfterMs, 'fileAfterMs');
+    this.fileAfterMs = milliseconds(options.fileAfterMs ?? defaultFileAfterMs, 'fileAfterMs');
     if (signal?.aborted) {
       this.closed = true;
       return;
     }
     signal?.addEventListener('abort', this.onAbort);
-    void this.begin();
+    void this.start();
   }
 
   /**
@@ -139,29 +139,29 @@ export class ConfigBinding<Value> {
    * @throws QuorateError CONFIG_INVALID (FAILED_PRECONDITION) if there is no valid value yet. Await `ready()` first.
    */
   get current(): Value {
-    if (!this.inForce)
+    if (!this.applied)
       throw (
-        this.trouble?.error ??
-        new QuorateError('CONFIG_INVALID', `${placeName(this.place)} has not been loaded yet: await ready() first`)
+        this.currentProblem?.error ??
+        new QuorateError('CONFIG_INVALID', `${scopeName(this.place)} has not been loaded yet: await ready() first`)
       );
-    return this.inForce.value;
+    return this.applied.value;
   }
 
   /**
    * The source of the current value: `file` until the store provides a valid one. Undefined if there is no value yet.
    */
   get origin(): 'store' | 'file' | undefined {
-    return this.inForce?.source;
+    return this.applied?.source;
   }
 
   /** The latest store revision that the binding has received, or 0 if none. */
   get revision(): number {
-    return this.reached;
+    return this.latestRevision;
   }
 
   /** The reason why the latest configuration was rejected, or undefined if it was applied. */
   get problem(): BindingProblem | undefined {
-    return this.trouble;
+    return this.currentProblem;
   }
 
   /** The error that closed the binding, such as INVALID_NAME, or the access error that currently blocks its updates. */
@@ -176,24 +176,24 @@ export class ConfigBinding<Value> {
    * DEADLINE_EXCEEDED on timeout, CANCELLED if the binding is closed first, or the error that ended the binding
    */
   ready(options?: { readonly timeoutMs?: number }): Promise<Value> {
-    if (this.inForce) return Promise.resolve(this.inForce.value);
+    if (this.applied) return Promise.resolve(this.applied.value);
     if (this.closed) return Promise.reject(this.failure ?? cancelled('the binding is closed'));
-    if (this.trouble) return Promise.reject(this.trouble.error);
+    if (this.currentProblem) return Promise.reject(this.currentProblem.error);
     return new Promise((resolve, reject) => {
       const timeoutMs = options?.timeoutMs == null ? undefined : milliseconds(options.timeoutMs, 'timeoutMs');
       const waiter = { resolve, reject };
       this.waiters.add(waiter);
       if (timeoutMs === undefined) return;
-      const late = setLongTimeout(() => {
+      const timer = setLongTimeout(() => {
         this.waiters.delete(waiter);
-        reject(new QuorateError('DEADLINE_EXCEEDED', `${placeName(this.place)} was not loaded within ${timeoutMs} ms`));
+        reject(new QuorateError('DEADLINE_EXCEEDED', `${scopeName(this.place)} was not loaded within ${timeoutMs} ms`));
       }, timeoutMs);
       waiter.resolve = (value) => {
-        late.cancel();
+        timer.cancel();
         resolve(value);
       };
       waiter.reject = (error) => {
-        late.cancel();
+        timer.cancel();
         reject(error);
       };
     });
@@ -223,10 +223,11 @@ export class ConfigBinding<Value> {
    * s.
    */
   count(served: { readonly calls: number; readonly errors?: number }): void {
-    const calls = wholeNumber(served.calls, 'calls');
-    const errors = wholeNumber(served.errors ?? 0, 'errors');
-    if (calls < 0) throw wrong('calls', 'at least 0', calls);
-    if (errors < 0 || errors > calls) throw wrong('errors', `between 0 and ${calls} (the number of calls)`, errors);
+    const calls = integer(served.calls, 'calls');
+    const errors = integer(served.errors ?? 0, 'errors');
+    if (calls < 0) throw invalidArgument('calls', 'at least 0', calls);
+    if (errors < 0 || errors > calls)
+      throw invalidArgument('errors', `between 0 and ${calls} (the number of calls)`, errors);
     this.source.reporter?.count(calls, errors);
     this.secrets?.count(calls, errors);
   }
@@ -238,7 +239,7 @@ export class ConfigBinding<Value> {
 
   private readonly onAbort = (): void => this.close();
 
-  private async begin(): Promise<void> {
+  private async start(): Promise<void> {
     const stored = await this.file?.load();
     if (stored) {
       this.source.inherit?.(stored.holds);
@@ -249,7 +250,7 @@ export class ConfigBinding<Value> {
     this.source.start(
       {
         onEvent: (event) => this.onEvent(event),
-        outlasts: (denial) => this.outlasts(denial),
+        retriesAfter: (denial) => this.outlasts(denial),
         onEnd: (error) => this.end(error),
       },
       undefined,
@@ -257,7 +258,7 @@ export class ConfigBinding<Value> {
   }
 
   private async prepareFallback(documents: Documents): Promise<void> {
-    const verdict = await this.judge(documents);
+    const verdict = await this.validate(documents);
     if (!verdict.valid) {
       this.log.warn(
         { file: this.options.file },
@@ -272,12 +273,12 @@ export class ConfigBinding<Value> {
 
   private fallBack(): void {
     this.fallbackTimer?.cancel();
-    if (!this.fallback || this.inForce) return;
+    if (!this.fallback || this.applied) return;
     this.log.warn(
-      { of: placeName(this.place), file: this.options.file },
+      { of: scopeName(this.place), file: this.options.file },
       'using configuration from the local cache file',
     );
-    this.enforce(this.fallback.value, 'file');
+    this.apply(this.fallback.value, 'file');
   }
 
   /**
@@ -285,7 +286,7 @@ export class ConfigBinding<Value> {
    * configuration forever.
    */
   private outlasts(denial: QuorateError): boolean {
-    if (!this.inForce) return false;
+    if (!this.applied) return false;
     if (!this.failure)
       this.log.error(
         { reason: denial.reason, error: denial.message },
@@ -297,7 +298,7 @@ export class ConfigBinding<Value> {
 
   private onEvent(event: ConfigEvent): void {
     this.failure = undefined;
-    this.reached = event.revision;
+    this.latestRevision = event.revision;
     if (event.kind === 'progress') return;
     const known = new Map(this.known);
     if (event.kind === 'snapshot') this.arrived.push(...changesTo(known, event.items));
@@ -309,10 +310,10 @@ export class ConfigBinding<Value> {
       }
     }
     this.known = known;
-    this.reconsider();
+    this.scheduleValidation();
   }
 
-  private reconsider(): void {
+  private scheduleValidation(): void {
     this.due = true;
     if (!this.settling) void this.settle();
   }
@@ -322,14 +323,14 @@ export class ConfigBinding<Value> {
     this.settling = true;
     while (this.due && !this.closed) {
       this.due = false;
-      const revision = this.reached;
+      const revision = this.latestRevision;
       for (const publication of this.arrived.splice(0)) this.publications.add(publication);
-      const settled = await this.publications.settle((documents) => this.judge(documents));
+      const settled = await this.publications.settle((documents) => this.validate(documents));
       const value = settled.value ?? (this.secrets && (await this.withNewestSecrets()));
       this.secrets?.sweep();
       if (this.closed) break;
       // Report first: a listener may close the binding because of the rejection, and the final report must include it.
-      this.source.reporter?.holdBack(heldBackOf(this.place, this.publications, settled.issues));
+      this.source.reporter?.setRejected(rejectedDocumentsOf(this.place, this.publications, settled.issues));
       this.source.acknowledge(revision);
       this.onSettled({ ...settled, value });
     }
@@ -340,23 +341,23 @@ export class ConfigBinding<Value> {
    * Revalidates the applied documents, so that they pick up changed secrets even while newer documents are rejected.
    */
   private async withNewestSecrets(): Promise<{ readonly of: Value } | undefined> {
-    const { inForce } = this.publications;
-    const verdict = inForce && (await this.judge(inForce));
+    const { applied } = this.publications;
+    const verdict = applied && (await this.validate(applied));
     return verdict?.valid ? { of: verdict.value } : undefined;
   }
 
-  private async judge(documents: Documents): Promise<Verdict<Value, ConfigIssue>> {
+  private async validate(documents: Documents): Promise<ValidationResult<Value, ConfigIssue>> {
     const { value, issues } = readTree(this.place, documents, this.options.parse ?? parseByContentType);
     if (issues.length > 0) return { valid: false, issues };
-    const refused = (found: readonly SchemaIssue[]): Verdict<Value, ConfigIssue> => ({
+    const rejected = (found: readonly SchemaIssue[]): ValidationResult<Value, ConfigIssue> => ({
       valid: false,
       issues: found.map((issue) => configIssue(this.place, documents, issue, value)),
     });
     try {
       const filled = this.secrets ? await this.secrets.resolve(value) : { value, issues: [], paths: [] };
-      if (filled.issues.length > 0) return refused(filled.issues);
+      if (filled.issues.length > 0) return rejected(filled.issues);
       const result = await this.schema['~standard'].validate(filled.value);
-      if (result.issues) return refused(result.issues.map((issue) => concealed(issue, filled.paths)));
+      if (result.issues) return rejected(result.issues.map((issue) => redactIssue(issue, filled.paths)));
       this.secrets?.accept();
       return { valid: true, value: result.value };
     } catch (error) {
@@ -368,45 +369,45 @@ export class ConfigBinding<Value> {
   }
 
   private onSettled({ value, issues }: Settled<Value, ConfigIssue>): void {
-    const before = this.trouble;
-    if (issues.length === 0) this.trouble = undefined;
+    const before = this.currentProblem;
+    if (issues.length === 0) this.currentProblem = undefined;
     if (value) {
-      this.enforce(value.of, 'store');
-      const documents = this.publications.inForce;
+      this.apply(value.of, 'store');
+      const documents = this.publications.applied;
       if (documents) this.file?.save({ documents, holds: this.source.holds ?? [] });
     }
     if (issues.length === 0) {
-      if (before) this.tell(this.problemListeners, undefined);
+      if (before) this.notify(this.problemListeners, undefined);
       return;
     }
     this.fallBack();
     const { namespace } = this.place;
     const heldBack = this.publications.heldKeys.map((key) => `${namespace}/${key}`).sort();
     const error = this.invalid(issues);
-    this.trouble = { error, issues, heldBack };
+    this.currentProblem = { error, issues, heldBack };
     if (error.message === before?.error.message && heldBack.join() === before.heldBack.join()) return;
     this.log.error({ reason: error.reason, heldBack }, error.message);
-    this.tell(this.problemListeners, this.trouble);
+    this.notify(this.problemListeners, this.currentProblem);
     for (const waiter of this.takeWaiters()) waiter.reject(error);
   }
 
-  private enforce(value: Value, source: 'store' | 'file'): void {
+  private apply(value: Value, source: 'store' | 'file'): void {
     this.fallbackTimer?.cancel();
-    const before = this.inForce;
+    const before = this.applied;
     const found = before ? differences(before.value, value) : [];
     if (before && found.length === 0) {
-      this.inForce = { value: before.value, source };
+      this.applied = { value: before.value, source };
       return;
     }
     freeze(value);
-    this.inForce = { value, source };
+    this.applied = { value, source };
     for (const waiter of this.takeWaiters()) waiter.resolve(value);
     if (before)
-      this.tell(this.changeListeners, {
+      this.notify(this.changeListeners, {
         current: value,
         previous: before.value,
         differences: found,
-        revision: this.reached,
+        revision: this.latestRevision,
       });
   }
 
@@ -416,7 +417,7 @@ export class ConfigBinding<Value> {
     return waiters;
   }
 
-  private tell<Told>(listeners: ReadonlySet<(told: Told) => void>, told: Told): void {
+  private notify<Event>(listeners: ReadonlySet<(event: Event) => void>, told: Event): void {
     for (const listener of listeners) {
       try {
         listener(told);
@@ -428,10 +429,10 @@ export class ConfigBinding<Value> {
   }
 
   private invalid(issues: readonly ConfigIssue[]): QuorateError {
-    const told = issues.slice(0, issuesTold).map((issue) => issueText(this.place, issue));
-    if (issues.length > issuesTold) told.push(`and ${issues.length - issuesTold} more`);
-    const kept = this.inForce ? '; keeping the last valid value' : '';
-    const text = `the configuration ${placeName(this.place)} is not valid${kept}: ${told.join('; ')}`;
+    const event = issues.slice(0, maxListedIssues).map((issue) => issueText(this.place, issue));
+    if (issues.length > maxListedIssues) event.push(`and ${issues.length - maxListedIssues} more`);
+    const kept = this.applied ? '; keeping the last valid value' : '';
+    const text = `the configuration ${scopeName(this.place)} is not valid${kept}: ${event.join('; ')}`;
     return new QuorateError('CONFIG_INVALID', text);
   }
 

@@ -7,7 +7,7 @@ import { secretIsInvalid } from './secret-references.js';
 import { issuePath, type SchemaIssue } from './standard-schema.js';
 
 /** The documents that a binding covers: one key, or a prefix that is empty or ends with a slash. */
-export type Place = { readonly namespace: string } & ({ readonly key: string } | { readonly prefix: string });
+export type BindingScope = { readonly namespace: string } & ({ readonly key: string } | { readonly prefix: string });
 
 /** Documents by their full key. */
 export type Documents = ReadonlyMap<string, ConfigDocument>;
@@ -43,19 +43,19 @@ class Leaf {
  * prefix, slashes in keys become nested objects: `db/url` becomes `{ db: { url } }`.
  */
 export function readTree(
-  place: Place,
+  place: BindingScope,
   documents: Documents,
   parse: ParseDocument,
 ): { readonly value: unknown; readonly issues: readonly ConfigIssue[] } {
   const issues: ConfigIssue[] = [];
-  const refuse = (document: ConfigDocument, message: string) =>
+  const reject = (document: ConfigDocument, message: string) =>
     issues.push({ document: document.name, path: [], message });
   const read = (document: ConfigDocument): unknown => {
     try {
       checkHasValue(document);
       return parse(document);
     } catch (error) {
-      refuse(document, document.secret && !document.withheld ? secretIsInvalid : messageOf(error));
+      reject(document, document.secret && !document.withheld ? secretIsInvalid : messageOf(error));
       return undefined;
     }
   };
@@ -68,7 +68,7 @@ export function readTree(
     const names = key.slice(place.prefix.length).split('/');
     const last = names.pop() ?? '';
     const folder = folderAt(root, names);
-    if (!folder || folder.has(last)) refuse(document, 'a parent path of this key is itself a document');
+    if (!folder || folder.has(last)) reject(document, 'a parent path of this key is itself a document');
     else folder.set(last, new Leaf(read(document)));
   }
   return { value: plain(root), issues };
@@ -99,7 +99,7 @@ function plain(folder: Folder): Record<string, unknown> {
  * Maps a schema issue to the document that caused it.
  * @param tree The value that the schema rejected.
  */
-export function configIssue(place: Place, documents: Documents, issue: SchemaIssue, tree: unknown): ConfigIssue {
+export function configIssue(place: BindingScope, documents: Documents, issue: SchemaIssue, tree: unknown): ConfigIssue {
   const path = issuePath(issue);
   const about = (document: ConfigDocument | undefined, within: readonly string[]): ConfigIssue => {
     if (document?.secret) return { message: secretIsInvalid, document: document.name, path: [] };
@@ -119,11 +119,11 @@ function valueAt(tree: unknown, path: readonly string[]): unknown {
 }
 
 /** Formats an issue for an error message. */
-export function issueText(place: Place, { message, document, path }: ConfigIssue): string {
-  const where = document ?? placeName(place);
+export function issueText(place: BindingScope, { message, document, path }: ConfigIssue): string {
+  const where = document ?? scopeName(place);
   return path.length === 0 ? `${where}: ${message}` : `${where} at ${path.join('.')}: ${message}`;
 }
 
-export function placeName(place: Place): string {
+export function scopeName(place: BindingScope): string {
   return `${place.namespace}/${'key' in place ? place.key : place.prefix}`;
 }

@@ -5,12 +5,12 @@
 import { isUtf8 } from 'node:buffer';
 import { mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { readPeoplePath } from '../../base/people-path.js';
-import { readPeopleText } from '../../base/people-text.js';
 import { replaceFile } from '../../base/replace-file.js';
+import { decodeTextFile } from '../../base/text-file.js';
+import { resolveUserPath } from '../../base/user-path.js';
 import { ConfigDocument } from '../document.js';
 import { messageOf } from '../errors.js';
-import { type Documents, type Place, placeName } from './document-tree.js';
+import { type BindingScope, type Documents, scopeName } from './document-tree.js';
 
 const format = 'quorate-binding-1';
 
@@ -48,16 +48,16 @@ export class LocalFile {
    */
   constructor(
     file: string,
-    private readonly place: Place,
+    private readonly place: BindingScope,
     private readonly onFailure: (message: string) => void,
   ) {
-    this.file = readPeoplePath(file, process.cwd()).path;
+    this.file = resolveUserPath(file, process.cwd()).path;
   }
 
   /** Reads the cached documents. Returns undefined if the file is missing or unusable. */
   async load(): Promise<Stored | undefined> {
     try {
-      const { text, problem } = readPeopleText(await readFile(this.file));
+      const { text, problem } = decodeTextFile(await readFile(this.file));
       if (problem !== undefined) throw new Error(`it ${problem}`);
       return this.parse(text);
     } catch (error) {
@@ -95,7 +95,7 @@ export class LocalFile {
   private text({ documents, holds }: Stored): string {
     const file = {
       format,
-      of: placeName(this.place),
+      of: scopeName(this.place),
       holds: holds.length > 0 ? holds : undefined,
       documents: [...documents.values()].map(fileDocument),
     };
@@ -106,7 +106,7 @@ export class LocalFile {
     const file: unknown = JSON.parse(text);
     if (!isRecord(file) || file.format !== format || !Array.isArray(file.documents))
       throw new Error(`it is not in the ${format} format`);
-    const of = placeName(this.place);
+    const of = scopeName(this.place);
     if (file.of !== of) throw new Error(`it belongs to ${String(file.of)}, not to ${of}`);
     const { place } = this;
     const documents = file.documents.map((each: unknown) => configDocument(place.namespace, each));

@@ -8,11 +8,13 @@ import type { Documents } from './document-tree.js';
 /** The documents that one publish changed, by key. Undefined marks a deletion. */
 export type Publication = ReadonlyMap<string, ConfigDocument | undefined>;
 
-export type Verdict<Value, Issue> =
+export type ValidationResult<Value, Issue> =
   | { readonly valid: true; readonly value: Value }
   | { readonly valid: false; readonly issues: readonly Issue[] };
 
-export type Judge<Value, Issue> = (documents: Documents) => Verdict<Value, Issue> | Promise<Verdict<Value, Issue>>;
+export type Validator<Value, Issue> = (
+  documents: Documents,
+) => ValidationResult<Value, Issue> | Promise<ValidationResult<Value, Issue>>;
 
 export interface Settled<Value, Issue> {
   /** The new value to apply, or undefined if the value is unchanged. */
@@ -22,7 +24,7 @@ export interface Settled<Value, Issue> {
 }
 
 /** The maximum number of rejected publications to validate separately. Beyond this they are merged into one. */
-const apartLimit = 64;
+const maxSeparatePublications = 64;
 /** Several passes are needed because applying one publication can make another one valid. */
 const passes = 3;
 
@@ -32,7 +34,7 @@ export class Publications {
   private held: Publication[] = [];
 
   /** The applied documents, or undefined if none have been valid yet. */
-  get inForce(): Documents | undefined {
+  get applied(): Documents | undefined {
     return this.accepted;
   }
 
@@ -53,43 +55,45 @@ export class Publications {
 
   /** Adds a publication, merging it with any unapplied publications that share a key. */
   add(publication: Publication): void {
-    const whole = new Map<string, ConfigDocument | undefined>();
+    const combined = new Map<string, ConfigDocument | undefined>();
     const others: Publication[] = [];
     for (const held of this.held) {
       if ([...publication.keys()].every((key) => !held.has(key))) others.push(held);
-      else for (const [key, document] of held) whole.set(key, document);
+      else for (const [key, document] of held) combined.set(key, document);
     }
-    for (const [key, document] of publication) whole.set(key, document);
-    this.held = [...others, whole];
+    for (const [key, document] of publication) combined.set(key, document);
+    this.held = [...others, combined];
   }
 
   /** Applies every publication that is valid. Do not call add() while this runs. */
-  async settle<Value, Issue>(judge: Judge<Value, Issue>): Promise<Settled<Value, Issue>> {
-    const whole = this.newest;
-    const verdict = await judge(whole);
-    if (verdict.valid) {
-      this.accepted = whole;
+  async settle<Value, Issue>(validate: Validator<Value, Issue>): Promise<Settled<Value, Issue>> {
+    const combined = this.newest;
+    const result = await validate(combined);
+    if (result.valid) {
+      this.accepted = combined;
       this.held = [];
-      return { value: { of: verdict.value }, issues: [] };
+      return { value: { of: result.value }, issues: [] };
     }
-    if (this.held.length > apartLimit) this.held = [joined(this.held)];
+    if (this.held.length > maxSeparatePublications) this.held = [joined(this.held)];
     // A single publication has already been validated above.
-    const value = this.held.length > 1 ? await this.settleApart(judge) : undefined;
-    return { value, issues: verdict.issues };
+    const value = this.held.length > 1 ? await this.settleSeparately(validate) : undefined;
+    return { value, issues: result.issues };
   }
 
-  private async settleApart<Value, Issue>(judge: Judge<Value, Issue>): Promise<{ readonly of: Value } | undefined> {
+  private async settleSeparately<Value, Issue>(
+    validate: Validator<Value, Issue>,
+  ): Promise<{ readonly of: Value } | undefined> {
     let value: { readonly of: Value } | undefined;
     if (this.accepted === undefined) return undefined;
     for (let pass = 0, progress = true; pass < passes && progress; pass++) {
       progress = false;
       for (const publication of this.held) {
         const documents = after(this.accepted, [publication]);
-        const verdict = await judge(documents);
-        if (!verdict.valid) continue;
+        const result = await validate(documents);
+        if (!result.valid) continue;
         this.accepted = documents;
         this.held = this.held.filter((held) => held !== publication);
-        value = { of: verdict.value };
+        value = { of: result.value };
         progress = true;
       }
     }
@@ -128,8 +132,8 @@ export function publicationsOf(documents: readonly ConfigDocument[]): Publicatio
  * was deleted (except by a release), so each such deletion is a separate publication.
  */
 export function changesTo(known: Documents, state: readonly ConfigDocument[]): Publication[] {
-  const there = new Set(state.map(({ key }) => key));
-  const gone = [...known.keys()].filter((key) => !there.has(key));
+  const presentKeys = new Set(state.map(({ key }) => key));
+  const gone = [...known.keys()].filter((key) => !presentKeys.has(key));
   const changed = state.filter((document) => {
     const before = known.get(document.key);
     if (document.deleted) return before !== undefined;

@@ -23,7 +23,7 @@ export interface Resolved {
  */
 export const secretIsInvalid = 'the secret is not valid';
 
-export function concealed(issue: SchemaIssue, secrets: readonly Path[]): SchemaIssue {
+export function redactIssue(issue: SchemaIssue, secrets: readonly Path[]): SchemaIssue {
   const own = issuePath(issue);
   const path = secrets.find((secret) => secret.every((name, at) => own[at] === name));
   return path ? { path, message: secretIsInvalid } : issue;
@@ -32,9 +32,9 @@ export function concealed(issue: SchemaIssue, secrets: readonly Path[]): SchemaI
 export class SecretReferences {
   /** Called when a watched secret changes. */
   onChange: () => void = () => {};
-  private readonly followed = new Map<string, FollowedSecret>();
+  private readonly followed = new Map<string, WatchedSecret>();
   /** The secrets that were referenced since the last sweep. */
-  private readonly named = new Set<string>();
+  private readonly referenced = new Set<string>();
   private lastResolved: ReadonlySet<string> = new Set();
   private closed = false;
 
@@ -47,14 +47,14 @@ export class SecretReferences {
   /** Returns a copy of the value in which each reference is replaced by the secret's text. */
   async resolve(value: unknown): Promise<Resolved> {
     const names = new Set<string>();
-    replaced(value, [], (name) => names.add(name));
+    replaceReferences(value, [], (name) => names.add(name));
     this.lastResolved = names;
     if (names.size > limits.secretReferences)
       return { value, paths: [], issues: [{ message: `it references more than ${limits.secretReferences} secrets` }] };
     await Promise.all([...names].map((name) => this.follow(name)));
     const issues: SchemaIssue[] = [];
     const paths: Path[] = [];
-    const filled = replaced(value, [], (name, path) => {
+    const filled = replaceReferences(value, [], (name, path) => {
       paths.push(path);
       try {
         return this.textOf(name);
@@ -79,13 +79,13 @@ export class SecretReferences {
   /** Reports the applied versions to the cluster and stops watching secrets that are no longer referenced. */
   sweep(): void {
     for (const [name, secret] of this.followed) {
-      if (this.named.has(name)) secret.report();
+      if (this.referenced.has(name)) secret.report();
       else {
         secret.close();
         this.followed.delete(name);
       }
     }
-    this.named.clear();
+    this.referenced.clear();
   }
 
   close(): void {
@@ -98,10 +98,10 @@ export class SecretReferences {
     const allows = (pattern: string) =>
       pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern;
     if (this.closed || !ref || !this.allowed.some(allows)) return;
-    const secret = this.followed.get(name) ?? new FollowedSecret(this.watch(ref), () => this.onChange());
+    const secret = this.followed.get(name) ?? new WatchedSecret(this.watch(ref), () => this.onChange());
     this.followed.set(name, secret);
-    this.named.add(name);
-    await secret.heard;
+    this.referenced.add(name);
+    await secret.loaded;
   }
 
   private textOf(name: string): string {
@@ -118,20 +118,20 @@ interface State {
   readonly revision: number;
 }
 
-class FollowedSecret {
+class WatchedSecret {
   failure: Error | undefined;
   /** Resolves once the first snapshot or an error has arrived. */
-  readonly heard: Promise<void>;
+  readonly loaded: Promise<void>;
   private newest: State = { revision: 0 };
-  private judged = this.newest;
-  private inForce: ConfigDocument | undefined;
+  private validated = this.newest;
+  private applied: ConfigDocument | undefined;
   private onFirst: (() => void) | undefined;
 
   constructor(
     readonly source: ConfigSource,
     private readonly onChange: () => void,
   ) {
-    this.heard = new Promise((resolve) => {
+    this.loaded = new Promise((resolve) => {
       this.onFirst = resolve;
     });
     source.start(
@@ -139,34 +139,34 @@ class FollowedSecret {
         onEvent: (event) => {
           if (event.kind === 'progress' || (event.kind === 'changes' && event.items.length === 0)) return;
           this.newest = { document: event.items.find(({ deleted }) => !deleted), revision: event.revision };
-          this.tell(undefined);
+          this.notify(undefined);
         },
-        outlasts: (denial) => {
-          if (!this.failure) this.tell(denial);
+        retriesAfter: (denial) => {
+          if (!this.failure) this.notify(denial);
           return true;
         },
-        onEnd: (error) => this.tell(error),
+        onEnd: (error) => this.notify(error),
       },
       undefined,
     );
   }
 
   take(): ConfigDocument | undefined {
-    this.judged = this.newest;
-    return this.judged.document;
+    this.validated = this.newest;
+    return this.validated.document;
   }
 
   accept(): void {
-    this.inForce = this.judged.document;
+    this.applied = this.validated.document;
   }
 
   report(): void {
-    const { source, judged, inForce } = this;
-    const isRefused = inForce && inForce.version !== judged.document?.version;
-    source.reporter.holdBack(
-      isRefused ? [{ key: inForce.key, version: inForce.version, reason: secretIsInvalid }] : [],
+    const { source, validated, applied } = this;
+    const isRejected = applied && applied.version !== validated.document?.version;
+    source.reporter.setRejected(
+      isRejected ? [{ key: applied.key, version: applied.version, reason: secretIsInvalid }] : [],
     );
-    source.acknowledge(judged.revision);
+    source.acknowledge(validated.revision);
   }
 
   close(): void {
@@ -174,7 +174,7 @@ class FollowedSecret {
     this.onFirst?.();
   }
 
-  private tell(failure: Error | undefined): void {
+  private notify(failure: Error | undefined): void {
     this.failure = failure;
     (this.onFirst ?? this.onChange)();
     this.onFirst = undefined;
@@ -182,10 +182,10 @@ class FollowedSecret {
 }
 
 /** @param path The path of `value`. It is modified during the call and restored afterward. */
-function replaced(value: unknown, path: string[], by: (name: string, path: Path) => unknown): unknown {
+function replaceReferences(value: unknown, path: string[], by: (name: string, path: Path) => unknown): unknown {
   const below = (name: string, inner: unknown): unknown => {
     path.push(name);
-    const result = replaced(inner, path, by);
+    const result = replaceReferences(inner, path, by);
     path.pop();
     return result;
   };

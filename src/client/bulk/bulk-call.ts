@@ -16,28 +16,28 @@ import type { Message } from '../../wire/proto/schema.js';
 import type { Backoff } from '../backoff.js';
 import type { Connection } from '../connection.js';
 import type { Endpoint } from '../endpoint.js';
-import { deniedInDoubt, type Failure, failureOf, isDenied, renamedInDoubt } from '../errors.js';
-import { nameless } from '../identity.js';
+import { deniedInDoubt, type Failure, failureOf, identityChangedInDoubt, isDenied } from '../errors.js';
+import { anonymousMetadata } from '../identity.js';
 import { StreamLogin } from '../stream-login.js';
 import type { DuplexStream } from '../transport.js';
 import { Packets } from './packets.js';
 
 /** The maximum number of packets in flight. Members retain the results of slightly more than this. */
-const mostInFlight = 16;
+const maxInFlight = 16;
 
-const asIs: Message<Buffer, object> = {
+const preEncoded: Message<Buffer, object> = {
   name: bulkService.write.request.name,
   encode: (bytes) => bytes,
   decode: bulkService.write.request.decode,
 };
-const method = { ...bulkService.write, request: asIs };
+const method = { ...bulkService.write, request: preEncoded };
 
 type Stream = DuplexStream<Buffer, BulkWriteResponse>;
 
 export interface BulkListener {
   /** Called when all operations up to `upTo` have been committed or rejected. */
-  onAnswer(upTo: number, revision: number): void;
-  onRefusal(number: number, refusal: BulkRefusal): void;
+  onAcknowledged(upTo: number, revision: number): void;
+  onRejection(number: number, refusal: BulkRefusal): void;
   /** Called at most once. No other callback follows it. */
   onFailure(error: QuorateError): void;
 }
@@ -50,7 +50,7 @@ export class BulkCall {
    * 1.
    */
   private offset = 0;
-  private heard = 0;
+  private acknowledged = 0;
   private endpoint: Endpoint;
   private stream: Stream | undefined;
   private readonly backoff: Backoff;
@@ -66,7 +66,7 @@ export class BulkCall {
   private progressAt = 0;
   private askedAt = 0;
   /** The most informative error so far, reported if the writer times out. */
-  private telling: QuorateError | undefined;
+  private bestError: QuorateError | undefined;
   /**
    * True once an empty probe stream has passed the access check. No packets are sent before that, because an access
    * error does not say whether earlier packets were applied.
@@ -106,14 +106,14 @@ export class BulkCall {
     if (this.over || this.reopening !== undefined || !packets.hasUnsent) return;
     const stream = this.stream ?? this.open();
     if (!stream || !this.isAdmitted) return;
-    while (packets.inFlight < mostInFlight) {
+    while (packets.inFlight < maxInFlight) {
       if (packets.inFlight === 0) this.askedAt = performance.now();
       const packet = packets.next();
       if (packet === undefined) return;
       const head = BulkWriteRequest.encode({
         stream: this.id,
         first: packet.first - this.offset,
-        acknowledged: this.heard - this.offset,
+        acknowledged: this.acknowledged - this.offset,
         ...this.label,
       });
       stream.write(Buffer.concat([head, packet.operations]));
@@ -144,11 +144,11 @@ export class BulkCall {
   }
 
   private open(): Stream | undefined {
-    const wasNameless = this.login.shown === nameless;
+    const wasAnonymous = this.login.sentMetadata === anonymousMetadata;
     const metadata = this.login.metadata((failure) => (failure ? this.onBroken(failure) : this.send()));
     if (!metadata) return undefined;
-    if (wasNameless !== (metadata === nameless) && this.isInDoubt) {
-      this.end(renamedInDoubt());
+    if (wasAnonymous !== (metadata === anonymousMetadata) && this.isInDoubt) {
+      this.end(identityChangedInDoubt());
       return undefined;
     }
     const stream: Stream = this.endpoint.transport.duplexStream(method, metadata);
@@ -172,7 +172,7 @@ export class BulkCall {
 
   private onEnded(): void {
     if (this.isAdmitted) {
-      this.moveOn(new QuorateError('UNREACHABLE', 'the member closed the stream'), false);
+      this.failOver(new QuorateError('UNREACHABLE', 'the member closed the stream'), false);
       return;
     }
     this.isAdmitted = true;
@@ -189,28 +189,28 @@ export class BulkCall {
 
   private onResponse(response: BulkWriteResponse): void {
     this.failures = 0;
-    this.telling = undefined;
+    this.bestError = undefined;
     this.backoff.reset();
     this.progressAt = this.askedAt = performance.now();
     this.login.reset();
     this.connection.ring.hear(response);
     for (const refusal of response.refusals) {
-      this.listener.onRefusal(refusal.number + this.offset, refusal);
+      this.listener.onRejection(refusal.number + this.offset, refusal);
       if (this.over) return;
     }
-    this.heard = response.upTo + this.offset;
-    this.packets.settle(this.heard);
+    this.acknowledged = response.upTo + this.offset;
+    this.packets.settle(this.acknowledged);
     if (this.packets.isEmpty) this.unwatch();
-    this.listener.onAnswer(this.heard, response.header?.revision ?? 0);
+    this.listener.onAcknowledged(this.acknowledged, response.header?.revision ?? 0);
   }
 
   private onBroken(failure: Failure): void {
     const { error, retry, retryAfterMs } = failure;
-    if (isDenied(failure) && this.login.renew(error)) this.moveOn(error, !this.login.doubtsMember);
+    if (isDenied(failure) && this.login.renew(error)) this.failOver(error, !this.login.shouldFailOver);
     else if (error.reason === 'STREAM_EXPIRED') this.onExpired(error);
-    else if (error.reason === 'STREAM_GAP') this.moveOn(error, true);
+    else if (error.reason === 'STREAM_GAP') this.failOver(error, true);
     else if (retry === 'never' && error.reason !== 'CANCELLED' && error.reason !== 'DEADLINE_EXCEEDED') this.end(error);
-    else this.moveOn(error, retry === 'later', retryAfterMs);
+    else this.failOver(error, retry === 'later', retryAfterMs);
   }
 
   /**
@@ -223,13 +223,13 @@ export class BulkCall {
       return;
     }
     this.id = this.connection.nextRequestId();
-    this.offset = this.heard;
+    this.offset = this.acknowledged;
     this.drop();
     this.send();
   }
 
-  private moveOn(why: QuorateError, later: boolean, retryAfterMs?: number): void {
-    this.telling = why;
+  private failOver(why: QuorateError, later: boolean, retryAfterMs?: number): void {
+    this.bestError = why;
     this.drop();
     const { ring } = this.connection;
     ring.log.debug({ from: this.endpoint.address, why: why.message }, 'retrying the bulk write stream');
@@ -262,17 +262,17 @@ export class BulkCall {
     const { hedgeAfterMs } = this.connection.ring.tuning;
     if (now - this.progressAt > this.timeoutMs)
       this.end(
-        this.telling ??
+        this.bestError ??
           new QuorateError('DEADLINE_EXCEEDED', `no response to bulk writes within ${Math.round(this.timeoutMs)} ms`),
       );
     else if (this.stream !== undefined && now - this.askedAt > hedgeAfterMs)
-      this.moveOn(new QuorateError('DEADLINE_EXCEEDED', 'timed out waiting for a response'), false);
+      this.failOver(new QuorateError('DEADLINE_EXCEEDED', 'timed out waiting for a response'), false);
   }
 
   private end(error: QuorateError): void {
     if (this.over) return;
-    const told = isDenial(error.reason) && this.isInDoubt ? deniedInDoubt(error) : error;
+    const reported = isDenial(error.reason) && this.isInDoubt ? deniedInDoubt(error) : error;
     this.close();
-    this.listener.onFailure(told);
+    this.listener.onFailure(reported);
   }
 }

@@ -5,7 +5,7 @@ import { QuorateError, type Reason, reasons } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { bulkActions } from '../../wire/proto/bulk-fields.js';
 import type { BulkRefusal as RefusalMessage } from '../../wire/proto/gen/quorate.js';
-import { type Content, content, milliseconds, numberFrom, text, textOrBytes } from '../checks.js';
+import { type Content, content, milliseconds, numberAtLeast, text, textOrBytes } from '../checks.js';
 import type { DocumentValue } from '../config-changes.js';
 import type { Closable, Connection } from '../connection.js';
 import { type DocumentName, parseDocumentName } from '../document.js';
@@ -21,8 +21,8 @@ import type {
 } from './options.js';
 import { byteLength, type OperationLabels, PacketWriter, plainDelete, plainPut } from './packet-writer.js';
 
-const standardWindow = 16_384;
-const nothing = new Uint8Array(0);
+const defaultWindow = 16_384;
+const emptyValue = new Uint8Array(0);
 const accepted = Promise.resolve();
 
 interface Waiter {
@@ -44,11 +44,11 @@ export class BulkWriter implements Closable {
   private readonly window: number;
   /** The sequence numbers of the last written operation and the last acknowledged operation. */
   private last = 0;
-  private heard = 0;
-  private refused = 0;
+  private acknowledged = 0;
+  private rejected = 0;
   private revision = 0;
   /** The first rejection since the last flush. Recorded only if there is no `onRefused` callback. */
-  private unheardRefusal: QuorateError | undefined;
+  private unreportedRejection: QuorateError | undefined;
   private broken: QuorateError | undefined;
   private room: Promise<void> | undefined;
   private roomWaiter: Waiter | undefined;
@@ -60,14 +60,14 @@ export class BulkWriter implements Closable {
     private readonly connection: Connection,
     private readonly options: BulkOptions = {},
   ) {
-    this.window = numberFrom(1, options.window ?? standardWindow, 'window');
+    this.window = numberAtLeast(1, options.window ?? defaultWindow, 'window');
     this.call = new BulkCall(
       connection,
       { author: text(options.author ?? '', 'author'), comment: text(options.comment ?? '', 'comment') },
       milliseconds(options.timeoutMs ?? connection.timeoutMs, 'timeoutMs'),
       {
-        onAnswer: (upTo, revision) => this.onAnswer(upTo, revision),
-        onRefusal: (number, refusal) => this.onRefusal(number, refusal),
+        onAcknowledged: (upTo, revision) => this.onAcknowledged(upTo, revision),
+        onRejection: (number, refusal) => this.onRejection(number, refusal),
         onFailure: (error) => this.fail(error),
       },
     );
@@ -87,7 +87,7 @@ export class BulkWriter implements Closable {
 
   /** Deletes a raw key. Does nothing if the key does not exist. */
   delete(key: Bytes): Promise<void> {
-    return this.write(key, nothing, plainDelete);
+    return this.write(key, emptyValue, plainDelete);
   }
 
   /** Publishes a document. Accepts the same values as `config.put`. */
@@ -103,7 +103,7 @@ export class BulkWriter implements Closable {
 
   /** Deletes a document. The operation is rejected with CONFIG_NOT_FOUND if the document does not exist. */
   unpublish(name: DocumentName, options?: BulkConditionOptions): Promise<void> {
-    return this.change(name, nothing, bulkActions.unpublish, '', options?.ifVersion);
+    return this.change(name, emptyValue, bulkActions.unpublish, '', options?.ifVersion);
   }
 
   /**
@@ -112,16 +112,16 @@ export class BulkWriter implements Closable {
    * failed, throws that error, and the outcome of unacknowledged operations is unknown.
    */
   async flush(): Promise<BulkFlushed> {
-    if (this.broken === undefined && this.heard < this.last)
+    if (this.broken === undefined && this.acknowledged < this.last)
       await new Promise<void>((resolve, reject) => {
         this.flushing.push({ upTo: this.last, resolve, reject });
         this.send(true);
       });
     if (this.broken !== undefined) throw this.broken;
-    const { unheardRefusal } = this;
-    this.unheardRefusal = undefined;
-    if (unheardRefusal !== undefined) throw unheardRefusal;
-    return { number: this.heard, revision: this.revision, refused: this.refused };
+    const { unreportedRejection } = this;
+    this.unreportedRejection = undefined;
+    if (unreportedRejection !== undefined) throw unreportedRejection;
+    return { number: this.acknowledged, revision: this.revision, refused: this.rejected };
   }
 
   /** Flushes, then closes the writer even if the flush fails. */
@@ -146,7 +146,7 @@ export class BulkWriter implements Closable {
     ifVersion: number | undefined,
   ): Promise<void> {
     const ref = parseDocumentName(name);
-    if (!ref) return refusedName(name);
+    if (!ref) return rejectInvalidName(name);
     const { namespace, key } = ref;
     if (ifVersion !== undefined && !(Number.isSafeInteger(ifVersion) && ifVersion >= 0))
       return Promise.reject(new QuorateError('INVALID_FIELD', `if_version ${ifVersion} must not be negative`));
@@ -156,7 +156,7 @@ export class BulkWriter implements Closable {
   private write(key: Bytes, value: Bytes, labels: OperationLabels): Promise<void> {
     if (this.broken !== undefined) return Promise.reject(this.broken);
     try {
-      checkTexts(labels);
+      checkStrings(labels);
       return this.add(textOrBytes(key, 'key'), textOrBytes(value, 'value'), labels);
     } catch (error) {
       // Report errors as rejections. This method is not async because that would allocate a promise per write.
@@ -173,7 +173,7 @@ export class BulkWriter implements Closable {
     this.last++;
     if (packet.isFull) this.send(false);
     else this.sendingSoon ??= setImmediate(this.sendSoon);
-    return this.last - this.heard < this.window ? accepted : this.waitForRoom();
+    return this.last - this.acknowledged < this.window ? accepted : this.waitForRoom();
   }
 
   private readonly sendSoon = (): void => {
@@ -206,8 +206,8 @@ export class BulkWriter implements Closable {
     return this.room;
   }
 
-  private onAnswer(upTo: number, revision: number): void {
-    this.heard = upTo;
+  private onAcknowledged(upTo: number, revision: number): void {
+    this.acknowledged = upTo;
     this.revision = revision;
     this.options.onAcknowledged?.({ number: upTo, revision });
     if (this.broken !== undefined) return;
@@ -219,13 +219,13 @@ export class BulkWriter implements Closable {
     roomWaiter.resolve();
   }
 
-  private onRefusal(number: number, { reason, message, metadata }: RefusalMessage): void {
-    this.refused++;
+  private onRejection(number: number, { reason, message, metadata }: RefusalMessage): void {
+    this.rejected++;
     const error = new QuorateError(isReason(reason) ? reason : 'UNKNOWN', message, { ...metadata });
     const { onRefused } = this.options;
     if (onRefused === undefined) {
       const text = `operation ${number} was rejected: ${message}`;
-      this.unheardRefusal ??= new QuorateError(error.reason, text, { ...metadata, number: String(number) });
+      this.unreportedRejection ??= new QuorateError(error.reason, text, { ...metadata, number: String(number) });
       return;
     }
     onRefused({ number, ...this.call.nameOf(number), error });
@@ -243,7 +243,7 @@ export class BulkWriter implements Closable {
   }
 }
 
-function checkTexts({ lease, contentType }: OperationLabels): void {
+function checkStrings({ lease, contentType }: OperationLabels): void {
   text(lease, 'lease');
   text(contentType, 'contentType');
 }
@@ -252,7 +252,7 @@ function isReason(text: string): text is Reason {
   return Object.hasOwn(reasons, text);
 }
 
-function refusedName(name: DocumentName): Promise<never> {
+function rejectInvalidName(name: DocumentName): Promise<never> {
   return Promise.reject(new QuorateError('INVALID_KEY', `document name '${String(name)}' is not namespace/key`));
 }
 

@@ -16,7 +16,7 @@ export interface Packet {
 
 export class Packets {
   /** Unacknowledged packets, oldest first. The first `sent` of them are in flight. */
-  private readonly unheard: Packet[] = [];
+  private readonly unacknowledged: Packet[] = [];
   private sent = 0;
 
   get inFlight(): number {
@@ -24,24 +24,24 @@ export class Packets {
   }
 
   get isEmpty(): boolean {
-    return this.unheard.length === 0;
+    return this.unacknowledged.length === 0;
   }
 
   get hasUnsent(): boolean {
-    return this.sent < this.unheard.length;
+    return this.sent < this.unacknowledged.length;
   }
 
   get all(): readonly Packet[] {
-    return this.unheard;
+    return this.unacknowledged;
   }
 
   add(packet: Packet): void {
-    this.unheard.push(packet);
+    this.unacknowledged.push(packet);
   }
 
   /** Returns the next packet to send and marks it as in flight. */
   next(): Packet | undefined {
-    const packet = this.unheard[this.sent];
+    const packet = this.unacknowledged[this.sent];
     if (packet === undefined) return undefined;
     this.sent++;
     packet.sends++;
@@ -56,22 +56,22 @@ export class Packets {
   /** Removes the packets that are acknowledged up to this sequence number. */
   settle(upTo: number): void {
     let settled = 0;
-    for (const { first, count } of this.unheard) {
+    for (const { first, count } of this.unacknowledged) {
       if (first + count - 1 > upTo) break;
       settled++;
     }
-    this.unheard.splice(0, settled);
+    this.unacknowledged.splice(0, settled);
     this.sent = Math.max(0, this.sent - settled);
   }
 
   clear(): void {
-    this.unheard.length = 0;
+    this.unacknowledged.length = 0;
     this.sent = 0;
   }
 
   /** Decodes the queued operation with this sequence number. */
   find(number: number): BulkFields | undefined {
-    const packet = this.unheard.find(({ first, count }) => number >= first && number < first + count);
+    const packet = this.unacknowledged.find(({ first, count }) => number >= first && number < first + count);
     if (packet === undefined) return undefined;
     const fields = new BulkFields(packet.operations);
     for (let at = packet.first; at <= number; at++) {

@@ -4,7 +4,7 @@
  */
 import { connectivityState, experimental } from '@grpc/grpc-js';
 import { type Backend, Balancer } from '../balancing/balancer.js';
-import type { Listed } from '../balancing/roster.js';
+import type { RosterEntry } from '../balancing/roster.js';
 import { BalancerConfig, lbName, type OwnPolicyName } from './balancer-config.js';
 import { CallCounts, ChannelPicker } from './picker.js';
 
@@ -12,21 +12,21 @@ import { CallCounts, ChannelPicker } from './picker.js';
  * The channel option in which the resolver passes endpoint attributes. grpc-js hides options with this prefix from
  * subchannels.
  */
-export const factsKey = `${experimental.SUBCHANNEL_ARGS_EXCLUDE_KEY_PREFIX}.quorate`;
+export const attributesKey = `${experimental.SUBCHANNEL_ARGS_EXCLUDE_KEY_PREFIX}.quorate`;
 
 /** The resolver's attributes for each endpoint. */
-export type Facts = ReadonlyMap<string, Pick<Listed, 'weight' | 'zone' | 'sinceMs'>>;
+export type EndpointAttributes = ReadonlyMap<string, Pick<RosterEntry, 'weight' | 'zone' | 'sinceMs'>>;
 
 type Endpoints = Parameters<experimental.LoadBalancer['updateAddressList']>[0];
 type Options = Parameters<experimental.LoadBalancer['updateAddressList']>[2];
 
 /** The attributes of an endpoint that came from a different resolver. */
-const plain = { weight: 100, zone: '', sinceMs: Number.NEGATIVE_INFINITY };
+const defaultAttributes = { weight: 100, zone: '', sinceMs: Number.NEGATIVE_INFINITY };
 
 export class ServiceLoadBalancer implements experimental.LoadBalancer {
   private readonly leaves = new Map<string, experimental.LeafLoadBalancer>();
   private readonly counts: CallCounts | undefined;
-  private facts: Facts = new Map();
+  private attributes: EndpointAttributes = new Map();
   private balancer: Balancer<experimental.LeafLoadBalancer> = new Balancer();
   private config: BalancerConfig | undefined;
   /** True while the endpoint list is being updated. Leaf state changes are handled afterward. */
@@ -55,7 +55,7 @@ export class ServiceLoadBalancer implements experimental.LoadBalancer {
     }
     if (config.text !== this.config?.text) this.balancer = new Balancer({ ...config.settings, policy: this.policy });
     this.config = config;
-    this.facts = factsOf(options) ?? this.facts;
+    this.attributes = attributesOf(options) ?? this.attributes;
     this.paused = true;
     this.replaceLeaves(list.value, options, resolutionNote);
     this.paused = false;
@@ -100,14 +100,14 @@ export class ServiceLoadBalancer implements experimental.LoadBalancer {
     for (const [name, leaf] of this.leaves) {
       const state = leaf.getConnectivityState();
       if (state === connectivityState.CONNECTING || state === connectivityState.IDLE) connecting = true;
-      const { weight, zone, sinceMs } = this.facts.get(name) ?? plain;
+      const { weight, zone, sinceMs } = this.attributes.get(name) ?? defaultAttributes;
       backends.push({ name, target: leaf, weight, zone, sinceMs, available: state === connectivityState.READY });
     }
     this.balancer.update(backends);
     if (this.balancer.size > 0) {
       const picker = new ChannelPicker(this.balancer, this.config?.settings.hashKey, this.counts);
-      this.tell(connectivityState.READY, picker, null);
-    } else if (connecting) this.tell(connectivityState.CONNECTING, new experimental.QueuePicker(this), null);
+      this.setState(connectivityState.READY, picker, null);
+    } else if (connecting) this.setState(connectivityState.CONNECTING, new experimental.QueuePicker(this), null);
     else if (this.leaves.size > 0) this.fail(`cannot connect to any instance. Last error: ${this.lastError}`);
     // Keep all instances connected, so that calls do not wait for a connection.
     for (const leaf of this.leaves.values())
@@ -117,10 +117,10 @@ export class ServiceLoadBalancer implements experimental.LoadBalancer {
   private fail(details: string, status?: ConstructorParameters<typeof experimental.UnavailablePicker>[0]): void {
     const text = `${lbName(this.policy)}: ${details}`;
     const picker = new experimental.UnavailablePicker(status ?? { details: text });
-    this.tell(connectivityState.TRANSIENT_FAILURE, picker, text);
+    this.setState(connectivityState.TRANSIENT_FAILURE, picker, text);
   }
 
-  private tell(state: connectivityState, picker: experimental.Picker, error: string | null): void {
+  private setState(state: connectivityState, picker: experimental.Picker, error: string | null): void {
     this.state = state;
     this.channel.updateState(state, picker, error);
   }
@@ -142,7 +142,7 @@ export class ServiceLoadBalancer implements experimental.LoadBalancer {
   }
 }
 
-function factsOf(options: Options): Facts | undefined {
-  const facts: unknown = options[factsKey];
-  return facts instanceof Map ? facts : undefined;
+function attributesOf(options: Options): EndpointAttributes | undefined {
+  const attributes: unknown = options[attributesKey];
+  return attributes instanceof Map ? attributes : undefined;
 }

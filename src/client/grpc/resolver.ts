@@ -2,10 +2,10 @@
 import { randomInt } from 'node:crypto';
 import { experimental, status } from '@grpc/grpc-js';
 import { hashText, mix } from '../../base/hash.js';
-import { type Listed, Roster } from '../balancing/roster.js';
-import { type FollowedService, followService } from '../balancing/service.js';
+import { Roster, type RosterEntry } from '../balancing/roster.js';
+import { type WatchedService, watchService } from '../balancing/service.js';
 import { messageOf } from '../errors.js';
-import { type Facts, factsKey } from './load-balancer.js';
+import { attributesKey, type EndpointAttributes } from './load-balancer.js';
 import { channelServiceConfig, serviceConfig } from './service-config.js';
 import { endpointsOf, openStore, type Store } from './stores.js';
 import { parseTarget, type Target } from './target.js';
@@ -14,7 +14,7 @@ import { parseTarget, type Target } from './target.js';
 const firstListMs = 10_000;
 
 interface Following {
-  readonly service: FollowedService;
+  readonly service: WatchedService;
   release(): void;
 }
 
@@ -26,7 +26,7 @@ export class QuorateResolver implements experimental.Resolver {
   private following: Following | undefined;
   private timer: NodeJS.Timeout | undefined;
   /** The last service config passed to the listener, as JSON. */
-  private told: string | undefined;
+  private lastConfig: string | undefined;
 
   /**
    * grpc-js creates one resolver per channel.
@@ -61,7 +61,7 @@ export class QuorateResolver implements experimental.Resolver {
       this.fail(messageOf(error));
       return;
     }
-    const { service, release } = followService(store.client.registry, this.target.namespace, this.target.service);
+    const { service, release } = watchService(store.client.registry, this.target.namespace, this.target.service);
     const stopListening = service.onChange(() => this.onChange());
     const following: Following = {
       service,
@@ -72,7 +72,7 @@ export class QuorateResolver implements experimental.Resolver {
       },
     };
     this.following = following;
-    this.timer = setTimeout(() => this.onLate(), firstListMs);
+    this.timer = setTimeout(() => this.onTimeout(), firstListMs);
     this.timer.unref();
     service.ready().then(
       () => {
@@ -89,7 +89,7 @@ export class QuorateResolver implements experimental.Resolver {
   /** Stops watching. A later updateResolution() starts again. */
   destroy(): void {
     this.stopFollowing();
-    this.told = undefined;
+    this.lastConfig = undefined;
     this.roster = new Roster({ port: this.target.port });
   }
 
@@ -105,24 +105,24 @@ export class QuorateResolver implements experimental.Resolver {
     const { service } = this.following;
     const config = serviceConfig(this.target, service.policy, this.ownConfig);
     const configText = JSON.stringify(config);
-    if (!this.roster.update(service.instances) && configText === this.told) return;
-    this.told = configText;
+    if (!this.roster.update(service.instances) && configText === this.lastConfig) return;
+    this.lastConfig = configText;
     const list = this.ordered(this.roster.list);
-    const facts = new Map<string, Facts extends ReadonlyMap<string, infer F> ? F : never>();
+    const attributes = new Map<string, EndpointAttributes extends ReadonlyMap<string, infer F> ? F : never>();
     const endpoints = list.map((item) => {
       const endpoint = { addresses: [{ host: item.host, port: item.port }] };
-      facts.set(experimental.endpointToString(endpoint), item);
+      attributes.set(experimental.endpointToString(endpoint), item);
       return endpoint;
     });
     this.listener(
       experimental.statusOrFromValue(endpoints),
-      { [factsKey]: facts },
+      { [attributesKey]: attributes },
       experimental.statusOrFromValue(config),
       this.note(),
     );
   }
 
-  private onLate(): void {
+  private onTimeout(): void {
     this.fail(`no instance list received within ${firstListMs} ms`);
   }
 
@@ -136,10 +136,10 @@ export class QuorateResolver implements experimental.Resolver {
   }
 
   /** Orders endpoints for pick_first: the local zone first, shuffled in an order that is stable for this channel. */
-  private ordered(list: readonly Listed[]): Listed[] {
-    const rank = (item: Listed) => mix(hashText(item.name) ^ this.seed);
-    const away = (item: Listed) => (item.zone === (this.target.zone ?? item.zone) ? 0 : 1);
-    return [...list].sort((a, b) => away(a) - away(b) || rank(a) - rank(b));
+  private ordered(list: readonly RosterEntry[]): RosterEntry[] {
+    const rank = (item: RosterEntry) => mix(hashText(item.name) ^ this.seed);
+    const isRemote = (item: RosterEntry) => (item.zone === (this.target.zone ?? item.zone) ? 0 : 1);
+    return [...list].sort((a, b) => isRemote(a) - isRemote(b) || rank(a) - rank(b));
   }
 
   private name(): string {

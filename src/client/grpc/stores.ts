@@ -1,5 +1,5 @@
 /** Chooses the Quorate client that a channel resolves through. Channels in one process share clients. */
-import { wrong } from '../checks.js';
+import { invalidArgument } from '../checks.js';
 import { connect, type QuorateClient } from '../client.js';
 import { parseEndpoints, wantTls } from '../endpoint-list.js';
 import type { Target } from './target.js';
@@ -12,7 +12,7 @@ let chosen: QuorateClient | undefined;
  */
 export function useClient(client: QuorateClient | undefined): void {
   if (client && typeof client.registry?.view !== 'function')
-    throw wrong('client', 'a client returned by connect()', client);
+    throw invalidArgument('client', 'a client returned by connect()', client);
   chosen = client;
 }
 

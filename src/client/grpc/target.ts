@@ -40,29 +40,29 @@ const parameters: ReadonlySet<string> = new Set([
 export function parseTarget(uri: experimental.GrpcUri): Target {
   const [path = '', query = ''] = splitOnce(uri.path, '?');
   const values = new URLSearchParams(query);
-  const wrong = (what: string) => new Error(`target '${scheme}:///${uri.path}': ${what}`);
+  const invalid = (what: string) => new Error(`target '${scheme}:///${uri.path}': ${what}`);
   for (const name of values.keys()) {
     if (!parameters.has(name))
-      throw wrong(`unknown parameter '${name}'; valid parameters are ${[...parameters].join(', ')}`);
-    if (values.getAll(name).length > 1) throw wrong(`'${name}' is given twice`);
+      throw invalid(`unknown parameter '${name}'; valid parameters are ${[...parameters].join(', ')}`);
+    if (values.getAll(name).length > 1) throw invalid(`'${name}' is given twice`);
   }
   const text = (name: string) => values.get(name) || undefined;
   const number = (name: string, from: number, to: number) => {
     const value = text(name);
     if (value === undefined) return undefined;
-    if (!(Number(value) >= from && Number(value) <= to)) throw wrong(`'${name}' must be ${from} to ${to}`);
+    if (!(Number(value) >= from && Number(value) <= to)) throw invalid(`'${name}' must be ${from} to ${to}`);
     return Number(value);
   };
   const names = decodeURIComponent(path).split('/');
   const service = names.at(-1) ?? '';
   const namespace = names.length === 2 ? names[0] : text('namespace');
-  if (names.length > 2 || !service) throw wrong('the path must name a service');
-  if (!namespace) throw wrong("the service's namespace is missing: add '?namespace=…'");
+  if (names.length > 2 || !service) throw invalid('the path must name a service');
+  if (!namespace) throw invalid("the service's namespace is missing: add '?namespace=…'");
   const policy = text('policy');
-  if (policy !== undefined && !isPolicyName(policy)) throw wrong(`policy must be one of ${policyNames.join(', ')}`);
-  const isOn = (name: string, usually: 'on' | 'off') => {
-    const value = text(name) ?? usually;
-    if (value !== 'on' && value !== 'off') throw wrong(`'${name}' must be on or off`);
+  if (policy !== undefined && !isPolicyName(policy)) throw invalid(`policy must be one of ${policyNames.join(', ')}`);
+  const isOn = (name: string, fallback: 'on' | 'off') => {
+    const value = text(name) ?? fallback;
+    if (value !== 'on' && value !== 'off') throw invalid(`'${name}' must be on or off`);
     return value === 'on';
   };
   return {

@@ -1,7 +1,7 @@
 import type { AuditEntry } from '../../wire/http/access.js';
 import { number } from '../text/words.js';
 
-const told: Readonly<Partial<Record<string, (entry: AuditEntry) => string>>> = {
+const descriptions: Readonly<Partial<Record<string, (entry: AuditEntry) => string>>> = {
   'config put': ({ name, detail }) => `published ${withDetail(name, detail)}`,
   'config delete': ({ name }) => `deleted ${name}`,
   'config rollback': ({ name, detail }) => `rolled back ${withDetail(name, detail)}`,
@@ -26,12 +26,12 @@ const told: Readonly<Partial<Record<string, (entry: AuditEntry) => string>>> = {
 };
 
 /** Describes an audit entry. Uncommon and unsuccessful actions use the wording of `quorate audit`. */
-export function auditWords(entry: AuditEntry): string {
+export function describeAuditEntry(entry: AuditEntry): string {
   const { action, name, detail, outcome, count } = entry;
-  const asked = withDetail(`${action} ${name}`.trim(), detail);
-  if (outcome === 'ok') return told[action]?.(entry) ?? asked;
-  if (outcome === 'unknown') return `outcome unknown: ${asked}`;
-  return `denied${count > 1 ? ` ${number(count)} times` : ''}: ${asked}`;
+  const attempted = withDetail(`${action} ${name}`.trim(), detail);
+  if (outcome === 'ok') return descriptions[action]?.(entry) ?? attempted;
+  if (outcome === 'unknown') return `outcome unknown: ${attempted}`;
+  return `denied${count > 1 ? ` ${number(count)} times` : ''}: ${attempted}`;
 }
 
 function withDetail(text: string, detail: string): string {

@@ -16,7 +16,7 @@ import { Table } from '../ui/table.js';
 import type { Column } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
 import { withKeys } from '../ui/with-keys.js';
-import { auditWords } from './audit-words.js';
+import { describeAuditEntry } from './audit-words.js';
 
 const pauseMs = 400;
 
@@ -107,7 +107,7 @@ export function Audit() {
 
 function what(entry: AuditEntry) {
   const { outcome, protocol, call, member, token } = entry;
-  const words = auditWords(entry);
+  const words = describeAuditEntry(entry);
   const isRefused = outcome !== 'ok' && outcome !== 'unknown';
   return (
     <span title={`${words}\n${protocol} ${call} on ${member}${token && `, with token ${token}`}`}>

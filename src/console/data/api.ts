@@ -31,13 +31,13 @@ export class ApiError extends Error {
   }
 
   /** True if retrying the request may succeed. */
-  get mayPass(): boolean {
+  get isTransient(): boolean {
     return this.status === 0 || this.status === 429 || this.status >= 500;
   }
 
   /** True if the write may have been applied despite this error. */
   get outcomeUnknown(): boolean {
-    if (this.reason === undefined) return this.mayPass;
+    if (this.reason === undefined) return this.isTransient;
     return unknownOutcomes.includes(this.reason) || this.status === 500 || this.status === 504;
   }
 }

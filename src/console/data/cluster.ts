@@ -1,7 +1,7 @@
 import type { Cluster } from '../../wire/http/cluster.js';
 import { compare } from '../text/words.js';
 import { api } from './api.js';
-import { held, now, onEvent, writes } from './live.js';
+import { now, onEvent, paused, writes } from './live.js';
 import { Store } from './store.js';
 import { type Sample, sampleOf } from './traffic-sample.js';
 
@@ -17,26 +17,26 @@ export function followCluster(): () => void {
   let latest: Cluster | undefined;
   let samples: readonly Sample[] = [];
   const show = () => {
-    if (held.value || !latest) return;
+    if (paused.value || !latest) return;
     now.set(latest.atMs);
     cluster.set(latest);
     traffic.set(samples);
   };
-  const heard = (next: Cluster) => {
+  const onUpdate = (next: Cluster) => {
     const sample = latest && sampleOf(latest, next);
     if (sample) samples = [...samples.slice(1 - keptSamples), sample];
     latest = { ...next, members: next.members.toSorted((a, b) => compare(a.name, b.name)) };
     show();
   };
   // This request only speeds up the update. If it fails, the event stream delivers the status.
-  const ask = () => void api('GET /cluster', {}).then(heard, () => {});
-  ask();
-  const ends = [
-    onEvent((event) => event.name === 'cluster' && heard(event.data)),
-    held.subscribe(show),
-    writes.subscribe(ask),
+  const refresh = () => void api('GET /cluster', {}).then(onUpdate, () => {});
+  refresh();
+  const cleanups = [
+    onEvent((event) => event.name === 'cluster' && onUpdate(event.data)),
+    paused.subscribe(show),
+    writes.subscribe(refresh),
   ];
   return () => {
-    for (const end of ends) end();
+    for (const end of cleanups) end();
   };
 }

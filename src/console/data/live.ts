@@ -11,7 +11,7 @@ const hiddenMs = 60_000;
 const firstViewMs = 250;
 
 /** True while the user has paused live updates. */
-export const held = new Store(false);
+export const paused = new Store(false);
 /** The time of the last update if the connection is lost; otherwise undefined. */
 export const lostSince = new Store<number | undefined>(undefined);
 /** When the broken stream will be retried, by the browser's clock. */
@@ -24,7 +24,7 @@ export const writes = new Store(0);
 const listeners = new Set<(event: StreamEvent) => void>();
 let port: StreamPort | undefined;
 let revision: number | undefined;
-let portSpoke = false;
+let portResponded = false;
 let silence: ReturnType<typeof setTimeout> | undefined;
 let renewing: ReturnType<typeof setInterval> | undefined;
 
@@ -44,17 +44,17 @@ export function reopenStream(): void {
 
 /** Subscribes to the event stream while the tab is visible. Returns a function that stops it. */
 export function followStream(): () => void {
-  const look = () => {
+  const onVisibilityChange = () => {
     clearTimeout(timer);
     // Without a shared worker, disconnect hidden tabs immediately, or they would use up the browser's connection limit.
     if (document.hidden) timer = setTimeout(leave, port?.isShared ? hiddenMs : 0);
     else follow();
   };
-  let timer = setTimeout(look, firstViewMs);
+  let timer = setTimeout(onVisibilityChange, firstViewMs);
   const listening = new AbortController();
   const { signal } = listening;
-  document.addEventListener('visibilitychange', look, { signal });
-  addEventListener('pageshow', ({ persisted }) => persisted && look(), { signal });
+  document.addEventListener('visibilitychange', onVisibilityChange, { signal });
+  addEventListener('pageshow', ({ persisted }) => persisted && onVisibilityChange(), { signal });
   addEventListener('pagehide', leave, { signal });
   return () => {
     listening.abort();
@@ -62,25 +62,25 @@ export function followStream(): () => void {
     leave();
     revision = undefined;
     lostSince.set(undefined);
-    held.set(false);
+    paused.set(false);
   };
 }
 
 function follow(): void {
   if (port) return;
   connect();
-  expectWord();
+  resetSilenceTimer();
   renewing = setInterval(() => {
     // A running worker reports even a broken stream, so a silent worker has died.
-    if (portSpoke) port?.send({ name: 'follow', after: revision });
+    if (portResponded) port?.send({ name: 'follow', after: revision });
     else connect();
-    portSpoke = false;
+    portResponded = false;
   }, renewMs);
 }
 
 function connect(): void {
   port?.close();
-  port = new StreamPort(heard);
+  port = new StreamPort(onMessage);
   port.send({ name: 'follow', after: revision });
 }
 
@@ -91,8 +91,8 @@ function leave(): void {
   port = undefined;
 }
 
-function heard(message: ToTab): void {
-  portSpoke = true;
+function onMessage(message: ToTab): void {
+  portResponded = true;
   if (message.name === 'broken') {
     retryAt.set(message.retryAt);
     return;
@@ -100,12 +100,12 @@ function heard(message: ToTab): void {
   revision = message.resumeAfter;
   if (message.name !== 'end') {
     lostSince.set(undefined);
-    expectWord();
+    resetSilenceTimer();
   }
   for (const listener of [...listeners]) listener(message);
 }
 
-function expectWord(): void {
+function resetSilenceTimer(): void {
   clearTimeout(silence);
   silence = setTimeout(() => lostSince.set(now.value), silenceMs);
 }

@@ -11,11 +11,11 @@ type ReadPage<Page> = (pageToken: string | undefined) => Promise<Page>;
 /** Reads further pages after `known`, until there are `maxPages` pages or the list ends. */
 export async function readPages<Page extends Paged>(
   read: ReadPage<Page>,
-  most = Number.POSITIVE_INFINITY,
+  maxPages = Number.POSITIVE_INFINITY,
   known: readonly Page[] = [],
 ): Promise<Page[]> {
   const pages = known.length > 0 ? [...known] : [await read(undefined)];
-  while (pages.length < most && pages.at(-1)?.nextPageToken) pages.push(await read(pages.at(-1)?.nextPageToken));
+  while (pages.length < maxPages && pages.at(-1)?.nextPageToken) pages.push(await read(pages.at(-1)?.nextPageToken));
   return pages;
 }
 
@@ -25,17 +25,17 @@ export function usePages<Page extends Paged>(
   inputs: readonly unknown[],
   outdates: (event: StreamEvent, pages: readonly Page[]) => boolean,
 ): Live<readonly Page[]> & { more: (() => void) | undefined } {
-  const wish = useMemo((): { pages: number; after?: readonly Page[] } => ({ pages: 1 }), inputs);
+  const request = useMemo((): { pages: number; after?: readonly Page[] } => ({ pages: 1 }), inputs);
   const load = () => {
-    const { pages, after } = wish;
-    wish.after = undefined;
+    const { pages, after } = request;
+    request.after = undefined;
     return readPages(read, pages, after);
   };
-  const live: Live<Page[]> = useLive(load, [wish], (event) => outdates(event, live.data ?? []));
+  const live: Live<Page[]> = useLive(load, [request], (event) => outdates(event, live.data ?? []));
   const pages = live.data ?? [];
   const more = () => {
-    wish.pages = pages.length + 1;
-    wish.after = pages;
+    request.pages = pages.length + 1;
+    request.after = pages;
     live.reload();
   };
   return { ...live, more: pages.at(-1)?.nextPageToken ? more : undefined };

@@ -18,7 +18,7 @@ export interface Service extends ServiceSummary {
 /** Together with the member's 250 ms batching delay, this shows each change within a second. */
 const restMs = 650;
 
-const nothing = { revision: 0, instances: 0, called: 0, states: {}, failOpen: false, versions: [], zones: [] };
+const emptySummary = { revision: 0, instances: 0, called: 0, states: {}, failOpen: false, versions: [], zones: [] };
 const unread = { data: undefined, error: undefined, reload() {} };
 
 export const services = new Store<Live<readonly Service[]>>(unread);
@@ -41,14 +41,14 @@ export function followServices(mayRead: boolean): () => void {
     const state = summaries.state.value;
     services.set({ ...state, data: state.data && joined(state.data, counts.state.value.data) });
   };
-  const ends = [
+  const cleanups = [
     summaries.state.subscribe(show),
     counts.state.subscribe(show),
-    summaries.start((event) => list.hear(event)),
+    summaries.start((event) => list.onEvent(event)),
     counts.start((event) => event.name === 'subscribers' && event.data.services),
   ];
   return () => {
-    for (const end of ends) end();
+    for (const end of cleanups) end();
     services.set(unread);
   };
 }
@@ -65,7 +65,7 @@ function joined(
     summaries.map((summary) => [nameOf(summary), { ...summary, subscribers: counts && 0 }]),
   );
   for (const counted of counts ?? [])
-    all.set(nameOf(counted), { ...(all.get(nameOf(counted)) ?? nothing), ...counted });
+    all.set(nameOf(counted), { ...(all.get(nameOf(counted)) ?? emptySummary), ...counted });
   return [...all.values()];
 }
 
@@ -76,41 +76,41 @@ class ServiceList {
   private resets = 0;
   private readAtReset = -1;
   /** The latest update for each service since the last read. An entry without a summary is a removal. */
-  private readonly news = new Map<string, { revision: number; summary?: ServiceSummary }>();
+  private readonly updates = new Map<string, { revision: number; summary?: ServiceSummary }>();
 
   /** Records an event and returns true if the list needs updating. */
-  hear(event: StreamEvent): boolean {
+  onEvent(event: StreamEvent): boolean {
     if (event.name === 'changes') this.note(event.data);
     // Skip the reload if the stream starts at the revision that was just read. A permission change creates a new list
     // anyway.
     if (event.name === 'reset' && event.data.revision !== this.revision) {
       this.resets++;
-      this.news.clear();
+      this.updates.clear();
     }
-    return this.news.size > 0;
+    return this.updates.size > 0;
   }
 
   async read(): Promise<ServiceSummary[]> {
-    if (this.readAtReset !== this.resets) await this.readWhole();
-    for (const [name, { revision, summary }] of this.news) {
+    if (this.readAtReset !== this.resets) await this.readAll();
+    for (const [name, { revision, summary }] of this.updates) {
       if (revision < this.revision) continue;
       if (summary) this.known.set(name, summary);
       else this.known.delete(name);
     }
-    this.news.clear();
+    this.updates.clear();
     return [...this.known.values()];
   }
 
   private note({ revision, services: changed, removedServices }: Events['changes']): void {
-    for (const summary of changed) this.news.set(nameOf(summary), { revision, summary });
-    for (const name of removedServices) this.news.set(nameOf(name), { revision });
+    for (const summary of changed) this.updates.set(nameOf(summary), { revision, summary });
+    for (const name of removedServices) this.updates.set(nameOf(name), { revision });
   }
 
-  private async readWhole(): Promise<void> {
+  private async readAll(): Promise<void> {
     const { resets } = this;
-    const answer = await api('GET /services', { stale: true });
-    this.known = new Map(answer.services.map((summary) => [nameOf(summary), summary]));
-    this.revision = answer.revision;
+    const response = await api('GET /services', { stale: true });
+    this.known = new Map(response.services.map((summary) => [nameOf(summary), summary]));
+    this.revision = response.revision;
     this.readAtReset = resets;
   }
 }

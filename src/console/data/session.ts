@@ -6,9 +6,9 @@ import { useContext } from 'preact/hooks';
 import type { Session } from '../../wire/http/access.js';
 import { api } from './api.js';
 import { followCluster } from './cluster.js';
+import { followInProgress } from './in-progress.js';
 import { followStream, reopenStream, retryAt } from './live.js';
 import { followServices } from './services.js';
-import { followUnderWay } from './under-way.js';
 import { LiveRead } from './use-live.js';
 
 export const session = new LiveRead(() => api('GET /session', {}));
@@ -30,7 +30,7 @@ export function startSession(): void {
       ? [
           followServices(data.may.readServices.length > 0),
           followCluster(),
-          followUnderWay(data.may.readDocuments.length > 0),
+          followInProgress(data.may.readDocuments.length > 0),
           followStream(),
         ]
       : [];

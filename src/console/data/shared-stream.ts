@@ -3,7 +3,7 @@ import { type FromTab, renewMs, type StreamEvent, silenceMs, type ToTab } from '
 
 const eventNames: readonly (keyof Events)[] = ['reset', 'changes', 'heartbeat', 'cluster', 'subscribers', 'end'];
 const firstRetryMs = 250;
-const longestRetryMs = 4000;
+const maxRetryMs = 4000;
 
 /** One event stream shared by all tabs, because without TLS a browser opens at most six connections per host. */
 export class SharedStream {
@@ -49,37 +49,37 @@ export class SharedStream {
     this.source = new EventSource(after === undefined ? '/api/v1/events' : `/api/v1/events?after=${after}`);
     for (const name of eventNames)
       this.source.addEventListener(name, ({ data, lastEventId }) =>
-        this.heard({ name, data: JSON.parse(data) }, lastEventId),
+        this.onEvent({ name, data: JSON.parse(data) }, lastEventId),
       );
 
-    this.source.onerror = () => this.broke();
-    this.expectWord();
+    this.source.onerror = () => this.onBroken();
+    this.resetSilenceTimer();
   }
 
-  private heard(event: StreamEvent, id: string): void {
+  private onEvent(event: StreamEvent, id: string): void {
     if (event.name === 'cluster') this.cluster = event;
     if (event.name === 'heartbeat') this.failures = 0;
     // Resume from the event ID. A heartbeat's revision may be ahead of the changes that were sent.
     if (id !== '') this.revision = Number(id);
-    this.expectWord();
-    this.tell({ ...event, resumeAfter: this.revision });
+    this.resetSilenceTimer();
+    this.broadcast({ ...event, resumeAfter: this.revision });
   }
 
-  private expectWord(): void {
+  private resetSilenceTimer(): void {
     clearTimeout(this.timer);
-    this.timer = setTimeout(() => this.broke(), silenceMs);
+    this.timer = setTimeout(() => this.onBroken(), silenceMs);
   }
 
-  private broke(): void {
+  private onBroken(): void {
     this.close();
-    const waitMs = Math.min(longestRetryMs, firstRetryMs * 2 ** this.failures++);
+    const waitMs = Math.min(maxRetryMs, firstRetryMs * 2 ** this.failures++);
     this.timer = setTimeout(() => this.open(this.revision), waitMs);
-    this.tell({ name: 'broken', retryAt: Date.now() + waitMs });
+    this.broadcast({ name: 'broken', retryAt: Date.now() + waitMs });
   }
 
-  private tell(message: ToTab): void {
-    for (const [tab, heardAt] of this.tabs) {
-      if (Date.now() - heardAt > 4 * renewMs) this.leave(tab);
+  private broadcast(message: ToTab): void {
+    for (const [tab, lastMessageAt] of this.tabs) {
+      if (Date.now() - lastMessageAt > 4 * renewMs) this.leave(tab);
       else tab.postMessage(message);
     }
   }

@@ -1,9 +1,9 @@
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { ApiError } from './api.js';
 import { onEvent, writes } from './live.js';
-import { Paced } from './paced.js';
 import { Store, useStore } from './store.js';
 import type { StreamEvent } from './stream-messages.js';
+import { ThrottledTask } from './throttled-task.js';
 
 export interface Live<T> {
   /** The data, or undefined while loading. After a transient error it keeps the last result. */
@@ -34,20 +34,20 @@ export function useLive<T>(
 }
 
 export class LiveRead<T> {
-  private readonly paced: Paced;
+  private readonly paced: ThrottledTask;
   readonly state = new Store<Live<T>>({ data: undefined, error: undefined, reload: () => this.paced.now() });
 
   constructor(
     private readonly read: () => Promise<T>,
     { backsOff = false, restMs }: { backsOff?: boolean; restMs?: number } = {},
   ) {
-    this.paced = new Paced(() => this.load(), backsOff, restMs);
+    this.paced = new ThrottledTask(() => this.load(), backsOff, restMs);
   }
 
   /** Starts reading. Returns a function that stops it. */
   start(outdates: (event: StreamEvent) => boolean): () => void {
     const endEvents = onEvent((event) => {
-      const retries = event.name === 'heartbeat' && this.state.value.error?.mayPass;
+      const retries = event.name === 'heartbeat' && this.state.value.error?.isTransient;
       if (outdates(event) || event.name === 'reset' || retries) this.paced.soon();
     });
     const endWrites = writes.subscribe(() => this.paced.now());
@@ -65,7 +65,7 @@ export class LiveRead<T> {
       this.state.set({ data: await this.read(), error: undefined, reload });
     } catch (thrown) {
       const error = ApiError.of(thrown);
-      this.state.set({ data: error.mayPass ? data : undefined, error, reload });
+      this.state.set({ data: error.isTransient ? data : undefined, error, reload });
     }
   }
 }

@@ -1,6 +1,6 @@
 import { useRef, useState } from 'preact/hooks';
 import { ApiError } from './api.js';
-import { held, writes } from './live.js';
+import { paused, writes } from './live.js';
 
 export interface Write {
   readonly busy: boolean;
@@ -29,10 +29,10 @@ export function useWrite(): Write {
     } catch (thrown) {
       const failure = ApiError.of(thrown);
       // A failed retry says nothing about the first attempt, so its outcome stays unknown.
-      setState({ busy: false, error: error?.outcomeUnknown && failure.mayPass ? error : failure });
+      setState({ busy: false, error: error?.outcomeUnknown && failure.isTransient ? error : failure });
     } finally {
       running.current = false;
-      held.set(false);
+      paused.set(false);
       writes.set(writes.value + 1);
     }
   };

@@ -1,5 +1,5 @@
 import { type ParseError, parse, printParseErrorCode } from 'jsonc-parser';
-import type { Mistake } from './syntax.js';
+import type { SyntaxProblem } from './syntax.js';
 
 const messages: Partial<Record<ReturnType<typeof printParseErrorCode>, string>> = {
   InvalidSymbol: 'strings must be in double quotes',
@@ -20,7 +20,7 @@ const messages: Partial<Record<ReturnType<typeof printParseErrorCode>, string>> 
  * Validates with JSON.parse, as applications will. Not every browser reports the error position, so a second parser
  * finds it.
  */
-export function checkJson(text: string): Mistake | undefined {
+export function checkJson(text: string): SyntaxProblem | undefined {
   try {
     JSON.parse(text);
     return undefined;

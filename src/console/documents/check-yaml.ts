@@ -1,8 +1,8 @@
 import { type Document, isScalar, visit, type YAMLMap } from 'yaml';
 import { parseYamlDocuments } from '../../base/formats/yaml-documents.js';
-import type { Mistake } from './syntax.js';
+import type { SyntaxProblem } from './syntax.js';
 
-export function checkYaml(text: string): Mistake | undefined {
+export function checkYaml(text: string): SyntaxProblem | undefined {
   try {
     // The parser's own duplicate key check takes quadratic time.
     const { documents, offsetOf } = parseYamlDocuments(text, { uniqueKeys: false });
@@ -13,7 +13,7 @@ export function checkYaml(text: string): Mistake | undefined {
   }
 }
 
-function mistakesOf(document: Document): Mistake[] {
+function mistakesOf(document: Document): SyntaxProblem[] {
   const mistakes = document.errors.map(({ pos: [offset], message }) => ({ offset, message }));
   const anchors = new Set<string | undefined>();
   visit(document, {
@@ -30,7 +30,7 @@ function mistakesOf(document: Document): Mistake[] {
   return mistakes;
 }
 
-function repeatedKey({ items }: YAMLMap): Mistake | undefined {
+function repeatedKey({ items }: YAMLMap): SyntaxProblem | undefined {
   const seen = new Set<unknown>();
   for (const { key } of items) {
     if (!isScalar(key) || key.value === '<<') continue;

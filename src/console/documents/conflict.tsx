@@ -12,7 +12,7 @@ import type { Version } from './versions.js';
 
 type Merge = Change & { readonly overruled: readonly Edit[] };
 
-export function overtaking({ author, deleted, version }: Version): string {
+export function conflictTitle({ author, deleted, version }: Version): string {
   return `${author || 'Someone'} ${deleted ? 'deleted the document' : `published version ${version}`} while you were editing`;
 }
 
@@ -23,10 +23,10 @@ export function Conflict({ draft, newest, reason }: { draft: Draft; newest: Vers
   const other = (isOnlyOne && newest.author) || 'others';
   const mine = useChange(before, isSecret(draft) ? secretContent : draft.content, 'you');
   const theirs = useChange(before, newest.content, other);
-  const both = useMemo(() => (newest.deleted ? undefined : together(mine, theirs)), [mine, theirs, newest]);
-  const fits = both?.overruled.length === 0;
+  const both = useMemo(() => (newest.deleted ? undefined : mergeChanges(mine, theirs)), [mine, theirs, newest]);
+  const mergesCleanly = both?.overruled.length === 0;
 
-  const goOn = () => {
+  const resolve = () => {
     const content = both?.after ?? draft.content;
     keepDraft({ ...draft, base: newest, original: content, content, secret: isSecret(draft) });
   };
@@ -36,18 +36,18 @@ export function Conflict({ draft, newest, reason }: { draft: Draft; newest: Vers
   };
   const actions = (
     <>
-      <Button kind="main" onClick={goOn}>
-        {fits ? `Merge my changes into version ${newest.version}` : 'Keep my changes'}
+      <Button kind="main" onClick={resolve}>
+        {mergesCleanly ? `Merge my changes into version ${newest.version}` : 'Keep my changes'}
       </Button>
       <Button onClick={discard}>Discard my changes</Button>
     </>
   );
   return (
     <>
-      <Notice tone="warn" title={overtaking(newest)} reason={reason} actions={actions}>
-        Your changes were not published. {outlook(both, other)}
+      <Notice tone="warn" title={conflictTitle(newest)} reason={reason} actions={actions}>
+        Your changes were not published. {describeMerge(both, other)}
       </Notice>
-      {fits ? (
+      {mergesCleanly ? (
         <Side title="Merged changes" of={both} />
       ) : (
         <>
@@ -68,7 +68,7 @@ function Side({ title, of }: { title: string; of: Change }) {
 }
 
 /** Merges two changes line by line. Returns undefined if they cannot be merged as text. */
-function together(mine: Change, theirs: Change): Merge | undefined {
+function mergeChanges(mine: Change, theirs: Change): Merge | undefined {
   const { before } = mine;
   if (!before.text || mine.edits.length === 0 || theirs.after.text === undefined || theirs.after.hidden)
     return undefined;
@@ -76,7 +76,7 @@ function together(mine: Change, theirs: Change): Merge | undefined {
   return { before, after: withText(theirs.after, applied(before.text, edits)), edits, overruled };
 }
 
-function outlook(both: Merge | undefined, other: string): string {
+function describeMerge(both: Merge | undefined, other: string): string {
   if (!both) return 'If you keep your changes, your text replaces the whole document. You can review it first.';
   if (both.overruled.length === 0) return `You and ${other} changed different lines, so the changes can be merged.`;
   const lost = both.overruled.map(({ from, to }) =>

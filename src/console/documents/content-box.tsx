@@ -7,7 +7,7 @@ import type { Edit } from './edits.js';
 /** Must match documents.css. */
 const lineHeight = 20;
 /** Longer texts scroll, and only the visible line numbers are rendered. */
-const mostRows = 60;
+const maxRows = 60;
 const shownBytes = 256;
 
 interface Props {
@@ -15,7 +15,7 @@ interface Props {
   readonly content: Content;
   /** The edits whose lines are highlighted. */
   readonly edits?: readonly Edit[];
-  readonly wrongLine?: number | undefined;
+  readonly errorLine?: number | undefined;
   readonly describedBy?: string;
   /** If omitted, the text is read-only. */
   readonly onInput?: (text: string) => void;
@@ -50,18 +50,18 @@ export function Hidden({ as }: { as: NonNullable<Content['hidden']> }) {
   );
 }
 
-function TextBox({ label, content, edits, wrongLine, describedBy, onInput }: Props) {
+function TextBox({ label, content, edits, errorLine, describedBy, onInput }: Props) {
   const [top, setTop] = useState(0);
   const marked = useMemo(() => markedLines(edits ?? []), [edits]);
   const lines = content.endings.length + 1;
   const above = Math.floor(top / lineHeight);
-  const numbers = Array.from({ length: Math.min(mostRows + 2, lines - above) }, (_, at) => above + at + 1);
+  const numbers = Array.from({ length: Math.min(maxRows + 2, lines - above) }, (_, at) => above + at + 1);
   return (
     <div class="editor">
       <div class="numbers" aria-hidden="true" style={{ width: `${Math.max(2, String(lines).length)}ch` }}>
         <div style={{ marginTop: `${above * lineHeight - top}px` }}>
           {numbers.map((line) => (
-            <div key={line} class={line === wrongLine ? 'wrong' : marked.has(line) ? 'changed' : undefined}>
+            <div key={line} class={line === errorLine ? 'wrong' : marked.has(line) ? 'changed' : undefined}>
               {line}
             </div>
           ))}
@@ -70,12 +70,12 @@ function TextBox({ label, content, edits, wrongLine, describedBy, onInput }: Pro
       <textarea
         aria-label={label}
         aria-describedby={describedBy}
-        aria-invalid={wrongLine !== undefined}
+        aria-invalid={errorLine !== undefined}
         autocapitalize="none"
         autocomplete="off"
         spellcheck={false}
         wrap="off"
-        rows={Math.min(mostRows, lines + 1)}
+        rows={Math.min(maxRows, lines + 1)}
         readOnly={!onInput}
         value={content.text}
         onInput={(event) => onInput?.(event.currentTarget.value.replaceAll('\0', ''))}

@@ -5,11 +5,11 @@ import { ReleasePreview } from '../releases/preview.js';
 import { useSettings } from '../rules/use-rules.js';
 import { count } from '../text/words.js';
 import { Button } from '../ui/button.js';
-import { useInsistence } from './insistence.js';
+import { useForceOptions } from './force-options.js';
 import { type DocumentName, documentHref, proposalHref, releaseHref } from './names.js';
-import { atOnce, type Plan, planProblems, rolloutOf, timesOf } from './plan.js';
+import { useAuthor } from './permissions.js';
+import { defaultPlan, type Plan, planProblems, rolloutOf, timesOf } from './plan.js';
 import { PlanFields } from './plan-fields.js';
-import { useAuthor } from './rights.js';
 
 type Change = Omit<DocumentChange, 'key'>;
 
@@ -19,7 +19,7 @@ export interface Delivery {
   /** The reason why the change cannot be submitted, if any. */
   readonly problem: string | undefined;
   /** The labels for this delivery, or undefined for a plain publish. */
-  readonly words: { button: string; busy: string; whether: string; outlook: string } | undefined;
+  readonly labels: { button: string; busy: string; whether: string; outlook: string } | undefined;
   /** Submits the change and returns the URL that shows the result. */
   send(change: Change, comment: string, requestId: string): Promise<string>;
 }
@@ -27,15 +27,15 @@ export interface Delivery {
 /** @param chosen The delivery plan. Undefined until the user opens the rollout options. */
 export function useDelivery(name: DocumentName, chosen: Plan | undefined, onChange: (plan: Plan) => void): Delivery {
   const { namespace, key } = name;
-  const plan = chosen ?? atOnce;
+  const plan = chosen ?? defaultPlan;
   const author = useAuthor();
-  const asked = useSettings(namespace).data?.approvals ?? 0;
-  const override = (asked > 0 && plan.override.trim()) || undefined;
-  const approvals = override ? 0 : asked || Number(plan.reviewed);
+  const requiredApprovals = useSettings(namespace).data?.approvals ?? 0;
+  const override = (requiredApprovals > 0 && plan.override.trim()) || undefined;
+  const approvals = override ? 0 : requiredApprovals || Number(plan.reviewed);
   const rollout = rolloutOf(plan);
   const times = timesOf(plan);
   const isProposal = Boolean(approvals || override || times.at || times.until);
-  const { boxes, attempt } = useInsistence({ mayReplace: !isProposal });
+  const { boxes, attempt } = useForceOptions({ mayReplace: !isProposal });
 
   const send: Delivery['send'] = (change, comment, requestId) =>
     attempt(async ({ replace, again }) => {
@@ -61,20 +61,20 @@ export function useDelivery(name: DocumentName, chosen: Plan | undefined, onChan
   const fields = (
     <>
       {chosen ? (
-        <PlanFields name={name} plan={plan} approvals={asked} onChange={onChange} />
+        <PlanFields name={name} plan={plan} approvals={requiredApprovals} onChange={onChange} />
       ) : (
         <p class="field">
-          <Button onClick={() => onChange(atOnce)}>Rollout and schedule options</Button>
+          <Button onClick={() => onChange(defaultPlan)}>Rollout and schedule options</Button>
         </p>
       )}
       {preview && <ReleasePreview request={preview} />}
       {boxes}
     </>
   );
-  return { fields, send, problem, words: wordsOf(plan, approvals) };
+  return { fields, send, problem, labels: labelsOf(plan, approvals) };
 }
 
-export function publishingWords(version: number, outlook: string): NonNullable<Delivery['words']> {
+export function publishLabels(version: number, outlook: string): NonNullable<Delivery['labels']> {
   return {
     button: `Publish version ${version}`,
     busy: 'Publishing…',
@@ -83,7 +83,7 @@ export function publishingWords(version: number, outlook: string): NonNullable<D
   };
 }
 
-function wordsOf({ at, inSteps }: Plan, approvals: number): Delivery['words'] {
+function labelsOf({ at, inSteps }: Plan, approvals: number): Delivery['labels'] {
   if (approvals > 0)
     return {
       button: 'Propose change',

@@ -13,10 +13,10 @@ import { WriteDialog } from '../ui/write-dialog.js';
 import { Comment } from './comment.js';
 import { type Delivery, useDelivery } from './delivery.js';
 import { Diff, useChange } from './diff.js';
-import { useInsistence } from './insistence.js';
+import { useForceOptions } from './force-options.js';
 import { type DocumentName, documentHref, fullName } from './names.js';
+import { useAuthor } from './permissions.js';
 import type { Plan } from './plan.js';
-import { useAuthor } from './rights.js';
 import { audience } from './subscribers.js';
 import { conditionOf, type Version } from './versions.js';
 
@@ -28,7 +28,7 @@ interface Props {
 
 export function RollbackDialog({ newest, to, next, subscribers, onClose }: Props & { to: Version; next: number }) {
   const [comment, setComment] = useState(`roll back to version ${to.version}`);
-  const { boxes, attempt } = useInsistence();
+  const { boxes, attempt } = useForceOptions();
   const { namespace, key } = newest;
   const fields = {
     namespace,
@@ -40,7 +40,7 @@ export function RollbackDialog({ newest, to, next, subscribers, onClose }: Props
   };
   const send = async (requestId: string) => {
     await attempt((insistence) => api('POST /rollback/{namespace}/{key...}', { ...fields, ...insistence, requestId }));
-    goOn(newest, documentHref(newest, { view: 'history' }));
+    navigateIfStillOn(newest, documentHref(newest, { view: 'history' }));
   };
   const change = useChange((to.own && newest.own) ?? newest.content, to.own ?? to.content);
   return (
@@ -90,7 +90,7 @@ export function ChangeDialog({
   change: Parameters<Delivery['send']>[0];
   title: string;
   /** The labels for a plain publish. */
-  words: NonNullable<Delivery['words']>;
+  words: NonNullable<Delivery['labels']>;
   effect: string;
   problem?: string | undefined;
   onClose: () => void;
@@ -99,14 +99,14 @@ export function ChangeDialog({
   const [comment, setComment] = useState('');
   const [plan, setPlan] = useState<Plan>();
   const delivery = useDelivery(name, plan, setPlan);
-  const { outlook, ...words } = delivery.words ?? props.words;
+  const { outlook, ...words } = delivery.labels ?? props.words;
   return (
     <WriteDialog
       {...words}
       title={props.title}
       harms={change.delete}
       disabled={props.problem ?? delivery.problem}
-      send={async (requestId) => goOn(name, await delivery.send(change, comment, requestId))}
+      send={async (requestId) => navigateIfStillOn(name, await delivery.send(change, comment, requestId))}
       onClose={props.onClose}
     >
       <p>
@@ -120,6 +120,6 @@ export function ChangeDialog({
 }
 
 /** Navigates to `to`, unless the user has already left the document. */
-function goOn(from: DocumentName, to: string): void {
+function navigateIfStillOn(from: DocumentName, to: string): void {
   if (location.pathname === documentHref(from)) navigate(to);
 }

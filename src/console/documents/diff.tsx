@@ -8,7 +8,7 @@ import { type Edit, editsOf } from './edits.js';
 
 const rowsAtOnce = 500;
 /** The number of context characters on each side of a difference within a line. Minified JSON is one long line. */
-const around = 120;
+const contextChars = 120;
 const signs = { same: '', was: '−', now: '+', gap: '⋯' } as const;
 
 export interface Change {
@@ -28,7 +28,7 @@ export function useChange(before: Content, after: Content, by?: string): Change 
 
 export function Diff({ label, of }: { label: string; of: Change }) {
   const rows = useMemo(() => diffRows(of.before.text ?? '', of.edits), [of.before, of.edits]);
-  const [most, setMost] = useState(rowsAtOnce);
+  const [maxRows, setMaxRows] = useState(rowsAtOnce);
   const unseen = unseenChange(of);
   if (of.after.hidden) return <Hidden as={of.after.hidden} />;
   if (of.before.hidden) return <ContentBox label={label} content={of.after.bytes.length > 0 ? of.after : of.before} />;
@@ -37,13 +37,13 @@ export function Diff({ label, of }: { label: string; of: Change }) {
       {rows.length > 0 && (
         <section class="diff" aria-label={label} tabIndex={0}>
           <table role="presentation">
-            <tbody>{rows.slice(0, most).map(rowOf)}</tbody>
+            <tbody>{rows.slice(0, maxRows).map(rowOf)}</tbody>
           </table>
         </section>
       )}
-      {rows.length > most && (
-        <Button kind="bare" onClick={() => setMost(2 * most)}>
-          and {count(rows.length - most, 'more line')}
+      {rows.length > maxRows && (
+        <Button kind="bare" onClick={() => setMaxRows(2 * maxRows)}>
+          and {count(rows.length - maxRows, 'more line')}
         </Button>
       )}
       {unseen && <p class="hint">{unseen}</p>}
@@ -55,9 +55,9 @@ export function Diff({ label, of }: { label: string; of: Change }) {
 function unseenChange({ before, after, edits }: Change): string | undefined {
   if (edits.length === 0 && isSame(before, after)) return 'The content is identical.';
   if (edits.length > 0 && formOf(before) === formOf(after)) return undefined;
-  const told = (content: Content) =>
+  const describe = (content: Content) =>
     content.bytes.length ? `${size(content.bytes.length)} (${formOf(content)})` : 'nothing';
-  return `From ${told(before)} to ${told(after)}.`;
+  return `From ${describe(before)} to ${describe(after)}.`;
 }
 
 function rowOf({ kind, before, after, text, counterpart, by }: DiffRow) {
@@ -78,9 +78,9 @@ function marked(text: string, counterpart: string) {
   const [head, differing, tail] = differingPart(text, counterpart);
   return (
     <>
-      {head.length > around ? `…${head.slice(-around)}` : head}
+      {head.length > contextChars ? `…${head.slice(-contextChars)}` : head}
       <mark>{differing}</mark>
-      {tail.length > around ? `${tail.slice(0, around)}…` : tail}
+      {tail.length > contextChars ? `${tail.slice(0, contextChars)}…` : tail}
     </>
   );
 }

@@ -12,19 +12,19 @@ export function useDocuments(): Live<readonly DocumentSummary[]> {
   return useLive(
     () => list.read(),
     [list],
-    (event) => list.hear(event),
+    (event) => list.onEvent(event),
   );
 }
 
 class DocumentList {
   /** Includes deletions, so that stale data cannot restore a deleted document. */
   private known = new Map<string, DocumentSummary>();
-  private isWhole = false;
+  private isLoaded = false;
 
-  hear(event: StreamEvent): boolean {
+  onEvent(event: StreamEvent): boolean {
     if (event.name === 'reset') {
       this.known = new Map();
-      this.isWhole = false;
+      this.isLoaded = false;
     }
     if (event.name !== 'changes') return false;
     keepNewest(this.known, event.data.documents);
@@ -33,10 +33,10 @@ class DocumentList {
 
   async read(): Promise<DocumentSummary[]> {
     const { known } = this;
-    if (!this.isWhole) {
+    if (!this.isLoaded) {
       const pages = await readPages((pageToken) => api('GET /documents', { pageToken, limit: 1000, stale: true }));
       for (const { documents } of pages) keepNewest(known, documents);
-      this.isWhole = known === this.known;
+      this.isLoaded = known === this.known;
     }
     return [...known.values()].filter(({ deleted }) => !deleted);
   }

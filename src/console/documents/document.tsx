@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
+import { inProgress } from '../data/in-progress.js';
 import { useStore } from '../data/store.js';
-import { underWay } from '../data/under-way.js';
 import { href } from '../frame/router.js';
 import { useSchemas } from '../rules/use-rules.js';
 import { Button } from '../ui/button.js';
@@ -16,8 +16,8 @@ import { History } from './history.js';
 import { Layers } from './lazy-views.js';
 import { type DocumentName, fullName, schemaHref } from './names.js';
 import { ProposalNotices, ReleaseNotice } from './pending.js';
-import { useMayPublish } from './rights.js';
-import { DocumentSubscribers, Refusals, useSubscribers } from './subscribers.js';
+import { useMayPublish } from './permissions.js';
+import { DocumentSubscribers, Rejections, useSubscribers } from './subscribers.js';
 import { exists, useVersions, type Version, type Versions } from './versions.js';
 
 export function DocumentView({ name }: { name: DocumentName }) {
@@ -28,7 +28,7 @@ export function DocumentView({ name }: { name: DocumentName }) {
   const [deleting, setDeleting] = useState<Version>();
   const newest = versions.data?.newest;
   const latest = versions.data?.kept[0];
-  const isInRelease = useStore(underWay).releases.some(({ id }) => id === latest?.release);
+  const isInRelease = useStore(inProgress).releases.some(({ id }) => id === latest?.release);
   const folders = fullName(name).split(/\/(?=[^/])/);
   const leaf = folders.pop() ?? '';
 
@@ -68,7 +68,7 @@ export function DocumentView({ name }: { name: DocumentName }) {
       {versions.data && <Tabs label="Document" tabs={tabs} />}
       {latest?.release && <ReleaseNotice version={latest} id={latest.release} />}
       <ProposalNotices name={name} />
-      {subscribers.data && <Refusals of={subscribers.data} version={isInRelease ? undefined : newest?.version} />}
+      {subscribers.data && <Rejections of={subscribers.data} version={isInRelease ? undefined : newest?.version} />}
       {versions.data ? body(versions.data) : !versions.error && <Loading what="the document" />}
       {actions}
       {deleting && (

@@ -14,11 +14,11 @@ import type { Column } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
 import { DocumentLink } from './document-link.js';
 import { useDrafts } from './drafts.js';
+import { InProgressList } from './in-progress-list.js';
 import { type DocumentName, fullName } from './names.js';
 import { NamespaceTabs, namespaceCrumbs } from './namespace-tabs.js';
 import { NewDocument } from './new-document.js';
-import { Reach, useSubscribers } from './subscribers.js';
-import { UnderWayList } from './under-way-list.js';
+import { Adoption, useSubscribers } from './subscribers.js';
 
 /** Kept small, because each row queries all members for its subscribers. */
 const listed = 10;
@@ -71,7 +71,7 @@ export function Documents({ namespace, all, matching, asked }: Props) {
           You have unpublished changes to <DocumentLink to={name} />.
         </Notice>
       ))}
-      <UnderWayList namespace={namespace} />
+      <InProgressList namespace={namespace} />
       {(all.data || !all.error) && (
         <Section title="Recently changed">
           <Table
@@ -113,5 +113,5 @@ function Namespaces({ of }: { of: readonly DocumentSummary[] | undefined }) {
 
 function LiveReach({ of }: { of: DocumentName }) {
   const { data } = useSubscribers(of);
-  return data ? <Reach of={data} /> : null;
+  return data ? <Adoption of={data} /> : null;
 }

@@ -5,15 +5,15 @@ import { useWrite } from '../data/use-write.js';
 import { hrefWith, navigate, place, setQuery } from '../frame/router.js';
 import { useParameter } from '../ui/filters.js';
 import { Notice } from '../ui/notice.js';
-import { Conflict, overtaking } from './conflict.js';
+import { Conflict, conflictTitle } from './conflict.js';
 import { useDelivery } from './delivery.js';
 import { type Draft, dropDraft, isPublishedAs, isSecret, keepDraft, putOf, useDraft } from './drafts.js';
 import { Editor, Reader } from './editor.js';
 import { type DocumentName, documentHref } from './names.js';
+import { useMayPublish } from './permissions.js';
 import { Review } from './review.js';
-import { useMayPublish } from './rights.js';
 import { formatOf } from './syntax.js';
-import { useVerdict } from './verdict.js';
+import { useValidation } from './validation.js';
 import { conditionOf, editable, exists, type Versions } from './versions.js';
 
 interface Props {
@@ -29,7 +29,7 @@ export function Editing({ name, versions: { newest: whole, kept, next }, subscri
   const newest = useMemo(() => editable(whole), [whole]);
   const draft = useDraft(name, newest);
   const contentType = kept.find(exists)?.contentType ?? contentTypeFor(name.key);
-  const verdict = useVerdict(draft.content, draft.content.hidden ? undefined : formatOf(name.key, contentType));
+  const verdict = useValidation(draft.content, draft.content.hidden ? undefined : formatOf(name.key, contentType));
   const mayPublish = useMayPublish(name);
   const delivery = useDelivery(name, draft.plan, (plan) => keepDraft({ ...draft, plan }));
   const write = useWrite();
@@ -56,7 +56,7 @@ export function Editing({ name, versions: { newest: whole, kept, next }, subscri
     return (
       <>
         {newer && (
-          <Notice tone="warn" title={overtaking(newer)}>
+          <Notice tone="warn" title={conflictTitle(newer)}>
             Your edits are preserved. <a href={hrefWith({ view: 'review' })}>Compare changes</a>
           </Notice>
         )}

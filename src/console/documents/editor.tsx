@@ -12,12 +12,12 @@ import { type Draft, dropDraft, isPublishedAs, keepDraft } from './drafts.js';
 import { changedLines, editsOf } from './edits.js';
 import { LoadFile } from './files.js';
 import type { DocumentName } from './names.js';
-import { objection, type Verdict } from './verdict.js';
+import { blockingReason, type Validation } from './validation.js';
 import { exists, type Version } from './versions.js';
 
 const tones = { valid: 'ok', invalid: 'bad', unchecked: 'warn', pending: 'rest' } as const;
 
-export function Editor({ draft, verdict }: { draft: Draft; verdict: Verdict | undefined }) {
+export function Editor({ draft, verdict }: { draft: Draft; verdict: Validation | undefined }) {
   const { content, original, base } = draft;
   const before = base?.content ?? noContent;
   const edits = useMemo(() => editsOf(before.text ?? '', content.text ?? ''), [before, content]);
@@ -45,7 +45,7 @@ export function Editor({ draft, verdict }: { draft: Draft; verdict: Verdict | un
         label={`Content of ${draft.name.key}`}
         content={content}
         edits={edits}
-        wrongLine={verdict?.line}
+        errorLine={verdict?.line}
         describedBy={verdictId}
         onInput={(text) => change({ content: withText(original, text) })}
       />
@@ -65,7 +65,7 @@ export function Editor({ draft, verdict }: { draft: Draft; verdict: Verdict | un
           <LoadFile onLoad={(file) => change({ content: file, original: file })} onProblem={setFileProblem} />
           <Button
             kind="main"
-            disabled={isPublished ? 'No changes' : objection(verdict)}
+            disabled={isPublished ? 'No changes' : blockingReason(verdict)}
             onClick={() => navigate(hrefWith({ view: 'review' }))}
           >
             Review changes
@@ -76,7 +76,7 @@ export function Editor({ draft, verdict }: { draft: Draft; verdict: Verdict | un
   );
 }
 
-export function VerdictState({ id, of }: { id: string; of: Verdict | undefined }) {
+export function VerdictState({ id, of }: { id: string; of: Validation | undefined }) {
   return (
     <span id={id} role="status">
       {of && <State tone={tones[of.state]}>{of.text}</State>}

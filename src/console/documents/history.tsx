@@ -3,9 +3,9 @@ import { useState } from 'preact/hooks';
 import { limits } from '../../base/limits.js';
 import type { DocumentSummary } from '../../wire/http/documents.js';
 import type { Subscribers } from '../../wire/http/subscribers.js';
+import { inProgress } from '../data/in-progress.js';
 import { useSession } from '../data/session.js';
 import { useStore } from '../data/store.js';
-import { underWay } from '../data/under-way.js';
 import { useLive } from '../data/use-live.js';
 import { hrefWith, navigate } from '../frame/router.js';
 import { count, list } from '../text/words.js';
@@ -25,11 +25,11 @@ import { RollbackDialog } from './dialogs.js';
 import { Diff, useChange } from './diff.js';
 import { keepDraft, useDraft, useDrafts } from './drafts.js';
 import { changedLines } from './edits.js';
-import { ForgetDialog } from './lazy-views.js';
+import { RedactDialog } from './lazy-views.js';
 import { type DocumentName, documentHref, fullName, releaseHref } from './names.js';
-import { useMayPublish } from './rights.js';
-import { Reach } from './subscribers.js';
-import { editable, exists, isForAll, readVersion, type Version, type Versions } from './versions.js';
+import { useMayPublish } from './permissions.js';
+import { Adoption } from './subscribers.js';
+import { editable, exists, isStable, readVersion, type Version, type Versions } from './versions.js';
 
 interface Props {
   readonly name: DocumentName;
@@ -39,10 +39,10 @@ interface Props {
 
 export function History({ name, versions: { kept, newest, next }, subscribers }: Props) {
   const wanted = Number(useParameter('version')) || ((newest ?? kept[0])?.version ?? 0);
-  const pair = kept.filter((each) => each.version === wanted || (each.version < wanted && isForAll(each))).slice(0, 2);
+  const pair = kept.filter((each) => each.version === wanted || (each.version < wanted && isStable(each))).slice(0, 2);
   const read = useLive(() => Promise.all(pair.map(readVersion)), [wanted, pair[0]?.revision]);
   const [rollback, setRollback] = useState<{ newest: Version; to: Version; next: number }>();
-  const [forgetting, setForgetting] = useState<Version>();
+  const [redacting, setRedacting] = useState<Version>();
   const { admin } = useSession().may;
   const mayPublish = useMayPublish(name);
   if (kept.length === 0)
@@ -65,7 +65,7 @@ export function History({ name, versions: { kept, newest, next }, subscribers }:
         {!read.data && !read.error && <Loading what={`version ${wanted}`} />}
         {chosen && (
           <VersionChange chosen={chosen} previous={previous} reach={isNewest ? subscribers : undefined}>
-            {mayPublish && newest && to && exists(to) && !to.forgotten && isForAll(to) && (
+            {mayPublish && newest && to && exists(to) && !to.forgotten && isStable(to) && (
               <Button writes onClick={() => setRollback({ newest, to, next })}>
                 <Icon name="back" />
                 Roll back to version {to.version}
@@ -78,13 +78,13 @@ export function History({ name, versions: { kept, newest, next }, subscribers }:
               </a>
             )}
             {admin && !isNewest && exists(chosen) && !chosen.forgotten && (
-              <Button kind="bare" writes onClick={() => setForgetting(chosen)}>
+              <Button kind="bare" writes onClick={() => setRedacting(chosen)}>
                 Redact this version
               </Button>
             )}
           </VersionChange>
         )}
-        {forgetting && <ForgetDialog of={forgetting} onClose={() => setForgetting(undefined)} />}
+        {redacting && <RedactDialog of={redacting} onClose={() => setRedacting(undefined)} />}
         {rollback && <RollbackDialog {...rollback} subscribers={subscribers} onClose={() => setRollback(undefined)} />}
       </div>
     </div>
@@ -110,8 +110,8 @@ function EditFrom({ version, newest }: { version: Version; newest: Version | und
 }
 
 function VersionList({ kept, chosen }: { kept: readonly DocumentSummary[]; chosen: number }) {
-  const { releases } = useStore(underWay);
-  const fate = ({ release }: DocumentSummary) =>
+  const { releases } = useStore(inProgress);
+  const releaseStatus = ({ release }: DocumentSummary) =>
     release && (releases.some(({ id }) => id === release) ? 'in a release' : 'not promoted');
   return (
     <Steady rows={kept} keyOf={({ version }) => String(version)} asked={String(chosen)}>
@@ -122,7 +122,7 @@ function VersionList({ kept, chosen }: { kept: readonly DocumentSummary[]; chose
               <a href={hrefWith({ version: each.version })} aria-current={each.version === chosen || undefined}>
                 <b>{each.version}</b>
                 <div>
-                  {[fate(each), each.forgotten && 'redacted', each.deleted && 'deleted', each.comment]
+                  {[releaseStatus(each), each.forgotten && 'redacted', each.deleted && 'deleted', each.comment]
                     .filter(Boolean)
                     .join(': ') || 'no comment'}
                 </div>
@@ -154,7 +154,7 @@ function VersionChange(props: {
         <h2>
           Version {chosen.version} {effectOf(chosen, previous, changedLines(change.edits))}
         </h2>
-        {reach && reach.total > 0 && <Reach of={reach} />}
+        {reach && reach.total > 0 && <Adoption of={reach} />}
       </div>
       {isWhole ? (
         <ContentBox label={`Content of version ${chosen.version}`} content={chosen.content} />

@@ -11,5 +11,5 @@ export { Releases } from '../releases/releases.js';
 export { NamespaceRules } from '../rules/namespace-rules.js';
 export { SchemaView } from '../rules/schema.js';
 export { Schemas } from '../rules/schemas.js';
-export { ForgetDialog } from '../secrets/forget.js';
 export { MasterKeys } from '../secrets/master-keys.js';
+export { RedactDialog } from '../secrets/redact.js';

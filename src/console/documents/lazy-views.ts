@@ -11,5 +11,5 @@ export const Schemas = lazy(async () => (await later()).Schemas);
 export const SchemaView = lazy(async () => (await later()).SchemaView);
 export const NamespaceRules = lazy(async () => (await later()).NamespaceRules);
 export const MasterKeys = lazy(async () => (await later()).MasterKeys);
-export const ForgetDialog = lazy(async () => (await later()).ForgetDialog);
+export const RedactDialog = lazy(async () => (await later()).RedactDialog);
 export const Layers = lazy(async () => (await later()).Layers);

@@ -3,7 +3,7 @@ import { covers, useSession } from '../data/session.js';
 import { Checkbox } from '../ui/checkbox.js';
 import { TextField } from '../ui/text-field.js';
 import type { DocumentName } from './names.js';
-import { atOnce, type Plan, planProblems, timeZone } from './plan.js';
+import { defaultPlan, type Plan, planProblems, timeZone } from './plan.js';
 
 interface Props {
   readonly name: DocumentName;
@@ -20,7 +20,7 @@ export function PlanFields({ name, plan, approvals, onChange }: Props) {
   const box = useRef<HTMLFieldSetElement>(null);
   useEffect(() => {
     // These fields replace the button that had focus, so move the focus here.
-    if (plan === atOnce) box.current?.querySelector('input')?.focus();
+    if (plan === defaultPlan) box.current?.querySelector('input')?.focus();
   }, []);
   const problems = planProblems(plan);
   const text = (key: Keys<string>) => ({

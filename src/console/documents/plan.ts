@@ -3,7 +3,7 @@
 import { parseDuration } from '../../base/duration.js';
 import type { Input } from '../../wire/http/routes.js';
 
-export const atOnce = {
+export const defaultPlan = {
   inSteps: false,
   steps: '1, 25%',
   guarded: true,
@@ -16,7 +16,7 @@ export const atOnce = {
   reviewed: false,
   override: '',
 };
-export type Plan = Readonly<typeof atOnce>;
+export type Plan = Readonly<typeof defaultPlan>;
 
 /** Returns the time zone in which the user enters times. */
 export function timeZone(): string {

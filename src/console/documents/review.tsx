@@ -7,13 +7,13 @@ import { Button } from '../ui/button.js';
 import { Notice, WriteFailure } from '../ui/notice.js';
 import { Comment } from './comment.js';
 import { noContent, secretContent } from './content.js';
-import { type Delivery, publishingWords } from './delivery.js';
+import { type Delivery, publishLabels } from './delivery.js';
 import { Diff, useChange } from './diff.js';
 import { type Draft, isSecret, keepDraft } from './drafts.js';
+import { MergeEffects, useDryRun } from './dry-run.js';
 import { changedLines } from './edits.js';
 import { audience } from './subscribers.js';
-import { MergeEffects, useTrial } from './trial.js';
-import { objection, type Verdict } from './verdict.js';
+import { blockingReason, type Validation } from './validation.js';
 import { exists } from './versions.js';
 
 interface Props {
@@ -22,7 +22,7 @@ interface Props {
   readonly version: number;
   readonly contentType: string;
   readonly delivery: Delivery;
-  readonly verdict: Verdict | undefined;
+  readonly verdict: Validation | undefined;
   readonly subscribers: Subscribers | undefined;
   readonly write: Write;
   readonly onPublish: () => void;
@@ -34,9 +34,9 @@ export function Review({ draft, version, contentType, delivery, verdict, subscri
   const change = useChange(base?.content ?? noContent, isSecret(draft) ? secretContent : draft.content);
   const lines = exists(base) ? changedLines(change.edits) : 0;
   const whole = exists(base) ? 'The content changes' : 'New document';
-  const { merged, refusal } = useTrial(draft, contentType);
+  const { merged, refusal } = useDryRun(draft, contentType);
   const mistake = verdict?.state === 'invalid' ? verdict.text : refusal?.message;
-  const words = delivery.words ?? publishingWords(version, audience(subscribers, lines > 1 ? 'them' : 'it'));
+  const words = delivery.labels ?? publishLabels(version, audience(subscribers, lines > 1 ? 'them' : 'it'));
   // Focus the heading instead of the comment field, where a held-down Enter key would publish.
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
@@ -77,7 +77,7 @@ export function Review({ draft, version, contentType, delivery, verdict, subscri
             disabled={
               write.error?.outcomeUnknown
                 ? 'The change may already be published: use Retry'
-                : (objection(verdict) ?? mistake ?? delivery.problem)
+                : (blockingReason(verdict) ?? mistake ?? delivery.problem)
             }
           >
             {words.button}

@@ -30,7 +30,7 @@ export function audience(of: Subscribers | undefined, what: string): string {
 }
 
 /** Shows how many consumers have the latest version. */
-export function Reach({ of: { total, current, silent } }: { of: Subscribers }) {
+export function Adoption({ of: { total, current, silent } }: { of: Subscribers }) {
   if (total === 0) return <span class="faint">{silent.length > 0 ? 'none known' : 'none'}</span>;
   if (current < total) return <State tone="warn">{`${number(current)} of ${number(total)} up to date`}</State>;
   if (total === 1 || silent.length > 0) return <State tone="ok">{`${number(total)} up to date`}</State>;
@@ -38,18 +38,18 @@ export function Reach({ of: { total, current, silent } }: { of: Subscribers }) {
 }
 
 /** @param props.version The stable version. Undefined during a release, when two versions are served. */
-export function Refusals({ of, version }: { of: Subscribers; version: number | undefined }) {
-  const refusing = of.subscribers.filter(({ refusal }) => refusal !== undefined);
-  const [first] = refusing;
+export function Rejections({ of, version }: { of: Subscribers; version: number | undefined }) {
+  const rejecting = of.subscribers.filter(({ refusal }) => refusal !== undefined);
+  const [first] = rejecting;
   if (!first) return null;
-  const who = refusing.length > 1 ? count(refusing.length, 'consumer') : first.consumer || first.name;
+  const who = rejecting.length > 1 ? count(rejecting.length, 'consumer') : first.consumer || first.name;
   return (
     <Notice
       tone="warn"
       title={`${who} rejected ${version ? `version ${version}` : 'a version'}`}
       reason="CONFIG_INVALID"
     >
-      {sentence(`${refusing.length > 1 ? 'One' : 'It'} is using ${versionOf(first)} and reports: ${first.refusal}`)}{' '}
+      {sentence(`${rejecting.length > 1 ? 'One' : 'It'} is using ${versionOf(first)} and reports: ${first.refusal}`)}{' '}
       {version && 'Publish a fix, or roll back.'}
     </Notice>
   );

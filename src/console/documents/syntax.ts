@@ -2,13 +2,13 @@
 import { contentTypeFor } from '../../base/content-type.js';
 export type Format = 'JSON' | 'YAML';
 
-export interface Mistake {
+export interface SyntaxProblem {
   /** The character offset of the error. */
   readonly offset: number;
   readonly message: string;
 }
 
-export type Check = (text: string) => Mistake | undefined;
+export type Check = (text: string) => SyntaxProblem | undefined;
 
 /** Detects the format from the content type or, if there is none, from the file extension. */
 export function formatOf(name: string, contentType: string): Format | undefined {

@@ -56,9 +56,9 @@ export function Tree(props: { documents: Branch['documents'] | undefined; asked:
 function Entries(branch: Branch) {
   const { prefix, documents, current } = branch;
   const { folders, leaves } = useMemo(() => entriesOf(prefix, documents), [prefix, documents]);
-  const [most, setMost] = useState(manyRows);
-  const shownFolders = folders.filter(([name], at) => at < most || current?.startsWith(name));
-  const shownLeaves = leaves.filter((leaf, at) => folders.length + at < most || fullName(leaf) === current);
+  const [limit, setLimit] = useState(manyRows);
+  const shownFolders = folders.filter(([name], at) => at < limit || current?.startsWith(name));
+  const shownLeaves = leaves.filter((leaf, at) => folders.length + at < limit || fullName(leaf) === current);
   const rest = folders.length + leaves.length - shownFolders.length - shownLeaves.length;
   return (
     <ul>
@@ -77,7 +77,7 @@ function Entries(branch: Branch) {
       ))}
       {rest > 0 && (
         <li>
-          <Button kind="bare" onClick={() => setMost(most + manyRows)}>
+          <Button kind="bare" onClick={() => setLimit(limit + manyRows)}>
             and {number(rest)} more
           </Button>
         </li>

@@ -1,7 +1,7 @@
 import type { Document, DocumentSummary } from '../../wire/http/documents.js';
 import { ApiError, api } from '../data/api.js';
+import { changesNamespace } from '../data/in-progress.js';
 import type { StreamEvent } from '../data/stream-messages.js';
-import { changesNamespace } from '../data/under-way.js';
 import { type Live, useLive } from '../data/use-live.js';
 import { bytesOf } from '../text/bytes.js';
 import { type Content, contentOf, noContent, secretContent } from './content.js';
@@ -25,9 +25,9 @@ export interface Versions {
 export function useVersions(name: DocumentName): Live<Versions> {
   const read = async (): Promise<Versions> => {
     const kept = await readHistory(name);
-    const forAll = kept.find(isForAll);
+    const stable = kept.find(isStable);
     const known = live.data?.newest;
-    const newest = known?.revision === forAll?.revision ? known : forAll && (await readVersion(forAll));
+    const newest = known?.revision === stable?.revision ? known : stable && (await readVersion(stable));
     return { kept, newest, next: (kept[0]?.version ?? 0) + 1 };
   };
   const live: Live<Versions> = useLive(read, [fullName(name)], (event) => changesDocument(event, name));
@@ -64,7 +64,7 @@ export function editable(version: Version | undefined): Version | undefined {
   return version?.own ? { ...version, content: version.own } : version;
 }
 
-export function isForAll({ release }: DocumentSummary): boolean {
+export function isStable({ release }: DocumentSummary): boolean {
   return !release;
 }
 

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { cluster } from '../data/cluster.js';
-import { held, useNotLive } from '../data/live.js';
+import { paused, useNotLive } from '../data/live.js';
 import { SessionContext, session, useSession } from '../data/session.js';
 import { useStore } from '../data/store.js';
 import { Login } from '../login/login.js';
@@ -12,7 +12,7 @@ import { ReadFailure } from '../ui/notice.js';
 import { Bar } from './bar.js';
 import { KeyboardHelp, overlay } from './keyboard.js';
 import { useArea, usePlace } from './router.js';
-import { Strap } from './strap.js';
+import { StaleBanner } from './stale-banner.js';
 import { View } from './view.js';
 
 export function App() {
@@ -46,7 +46,7 @@ function Frame() {
         Skip to content
       </a>
       <Bar />
-      <Strap />
+      <StaleBanner />
       <Main />
       <Foot />
       <Overlay />
@@ -62,7 +62,7 @@ function Main() {
     if (navigated.current) main.current?.focus({ preventScroll: true });
     navigated.current = true;
     // Resume live updates on navigation, so that the new view is not shown next to stale data.
-    held.set(false);
+    paused.set(false);
   }, [path, query.get('view')]);
   return (
     <main id="main" ref={main} tabIndex={-1} class={useNotLive() ? 'stale' : undefined}>

@@ -1,12 +1,12 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { useStore } from '../data/store.js';
-import { type Need, needs } from '../overview/needs.js';
+import { type Issue, issues } from '../overview/issues.js';
 import { count, list } from '../text/words.js';
 import { Icon } from '../ui/icon.js';
 
 /** A navigation badge for an area that needs attention. */
-export function Mark({ area }: { area: string }) {
-  const own = useStore(needs)?.filter((need) => need.area === area) ?? [];
+export function AttentionBadge({ area }: { area: string }) {
+  const own = useStore(issues)?.filter((need) => need.area === area) ?? [];
   const [worst] = own;
   if (!worst) return null;
   return (
@@ -19,24 +19,24 @@ export function Mark({ area }: { area: string }) {
 
 /** Announces to screen readers when something starts or stops needing attention. */
 export function Announcer() {
-  const current = useStore(needs);
+  const current = useStore(issues);
   const previous = useRef(current);
-  const [said, say] = useState('');
+  const [announcement, announce] = useState('');
   useEffect(() => {
     const before = previous.current;
     previous.current = current;
     if (!before || !current) return;
-    const news = [tell(current, before, ''), tell(before, current, 'no longer ')].filter(Boolean).join('; ');
-    if (news) say(`${news}.`);
+    const news = [describe(current, before, ''), describe(before, current, 'no longer ')].filter(Boolean).join('; ');
+    if (news) announce(`${news}.`);
   }, [current]);
   return (
     <p class="hidden" role="status">
-      {said}
+      {announcement}
     </p>
   );
 }
 
-function tell(some: readonly Need[], without: readonly Need[], adverb: string): string {
+function describe(some: readonly Issue[], without: readonly Issue[], adverb: string): string {
   const known = new Set(without.map(({ subject }) => subject));
   const subjects = some.map(({ subject }) => subject).filter((subject) => !known.has(subject));
   return subjects.length === 0

@@ -1,9 +1,9 @@
-import { held, useNotLive } from '../data/live.js';
+import { paused, useNotLive } from '../data/live.js';
 import { useSession } from '../data/session.js';
 import { useStore } from '../data/store.js';
 import { Icon, Wordmark } from '../ui/icon.js';
 import { areas } from './areas.js';
-import { Announcer, Mark } from './attention.js';
+import { Announcer, AttentionBadge } from './attention.js';
 import { overlay } from './keyboard.js';
 import { Menu } from './menu.js';
 import { useArea } from './router.js';
@@ -27,7 +27,7 @@ export function Bar() {
             <a key={name} href={path} aria-current={name === current ? 'page' : undefined}>
               <Icon name={name} />
               {text}
-              <Mark area={name} />
+              <AttentionBadge area={name} />
             </a>
           ))}
       </nav>
@@ -52,7 +52,7 @@ export function Bar() {
 }
 
 function LiveSwitch() {
-  const isHeld = useStore(held);
+  const isHeld = useStore(paused);
   if (useNotLive())
     return (
       <span class="live off state">
@@ -68,7 +68,7 @@ function LiveSwitch() {
       aria-pressed={isHeld}
       aria-label={label}
       title={label}
-      onClick={() => held.set(!isHeld)}
+      onClick={() => paused.set(!isHeld)}
     >
       <Icon name={isHeld ? 'out' : 'ok'} />
       <span>{isHeld ? 'Paused' : 'Live'}</span>

@@ -5,11 +5,11 @@ import type { Subscribers } from '../../wire/http/subscribers.js';
 import { api } from '../data/api.js';
 import { useLive } from '../data/use-live.js';
 import { noContent } from '../documents/content.js';
-import { publishingWords } from '../documents/delivery.js';
+import { publishLabels } from '../documents/delivery.js';
 import { ChangeDialog } from '../documents/dialogs.js';
+import { SpringWarnings } from '../documents/dry-run.js';
 import { type DocumentName, fullName } from '../documents/names.js';
 import { audience } from '../documents/subscribers.js';
-import { SpringWarnings } from '../documents/trial.js';
 import { conditionOf, editable, type Versions } from '../documents/versions.js';
 import { MergeRulesField } from '../rules/merge-rules-field.js';
 import { useSettings } from '../rules/use-rules.js';
@@ -56,7 +56,7 @@ export function LayersDialog({ name, versions: { newest, next }, subscribers, ru
       name={name}
       change={change}
       title={`Layers of ${fullName(name)}`}
-      words={publishingWords(next, audience(subscribers, 'the result'))}
+      words={publishLabels(next, audience(subscribers, 'the result'))}
       effect={
         ends
           ? 'The document keeps its current values and no longer has layers.'

@@ -7,7 +7,7 @@ import { type Live, useLive } from '../data/use-live.js';
 import { ContentBox } from '../documents/content-box.js';
 import { DocumentLink } from '../documents/document-link.js';
 import { type DocumentName, fullName, parseName } from '../documents/names.js';
-import { useMayPublish } from '../documents/rights.js';
+import { useMayPublish } from '../documents/permissions.js';
 import { exists, type Versions } from '../documents/versions.js';
 import { setQuery } from '../frame/router.js';
 import { mergeRuleNames } from '../rules/merge-rules-field.js';

@@ -5,8 +5,8 @@ import { traffic } from '../data/cluster.js';
 import { useStore } from '../data/store.js';
 import { Command, quorate } from '../ui/command.js';
 import { Section, Step } from '../ui/layout.js';
+import { catchUpText, connectionText, memberName, slowDiskText, votes } from './status-text.js';
 import { hostOf, portOf, successorOf } from './successor.js';
-import { catchUpText, connectionText, memberName, slowDiskText, votes } from './verdict.js';
 
 interface Props {
   readonly member: Member;

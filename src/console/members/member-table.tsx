@@ -7,7 +7,7 @@ import { State } from '../ui/state.js';
 import { Table } from '../ui/table.js';
 import type { Column } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
-import { memberName, quotaWarning, slowDiskText } from './verdict.js';
+import { memberName, quotaWarning, slowDiskText } from './status-text.js';
 
 export function MemberTable({ cluster, detail }: { cluster: Cluster | undefined; detail: 'least' | 'some' | 'all' }) {
   const { name, role, state, applied, sync, disk, memory, address, version, uptime } = columnsOf(

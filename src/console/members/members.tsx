@@ -10,18 +10,18 @@ import { Fact, Head, Section } from '../ui/layout.js';
 import { Notice } from '../ui/notice.js';
 import { Time } from '../ui/time.js';
 import { Advice, LastResort } from './advice.js';
-import { HandOver } from './hand-over.js';
 import { MemberTable } from './member-table.js';
 import {
   alarmsOf,
   clusterHeading,
-  isUnwell,
-  marginText,
+  faultToleranceText,
+  isUnhealthy,
   memberHeading,
   memberName,
   quorumText,
   votes,
-} from './verdict.js';
+} from './status-text.js';
+import { TransferLeadership } from './transfer-leadership.js';
 
 /**
  * The members page: leadership, lag, fault tolerance and troubleshooting.
@@ -57,19 +57,19 @@ export function Members({ name }: { name: string | undefined }) {
       >
         {quorumText(cluster)}{' '}
         {cluster.canLose === 0 && voting < cluster.voters ? (
-          <b class="dot-bad">{marginText(cluster)}</b>
+          <b class="dot-bad">{faultToleranceText(cluster)}</b>
         ) : (
-          marginText(cluster)
+          faultToleranceText(cluster)
         )}
       </Head>
       <Notices cluster={cluster} />
       <MemberTable cluster={cluster} detail="all" />
-      {(chosen ? [chosen] : cluster.members).filter(isUnwell).map((member) => (
+      {(chosen ? [chosen] : cluster.members).filter(isUnhealthy).map((member) => (
         <Advice key={member.id} member={member} cluster={cluster} />
       ))}
       {!cluster.hasQuorum && voting < cluster.majority && <LastResort cluster={cluster} />}
       {chosen && <Details member={chosen} cluster={cluster} />}
-      {handing && <HandOver cluster={cluster} onClose={() => setHanding(false)} />}
+      {handing && <TransferLeadership cluster={cluster} onClose={() => setHanding(false)} />}
     </>
   );
 }

@@ -13,7 +13,7 @@ import { ReadFailure } from '../ui/notice.js';
 import { Steady } from '../ui/steady.js';
 import { Time } from '../ui/time.js';
 
-const mostChanges = 8;
+const maxChanges = 8;
 
 interface Entry {
   readonly key: string;
@@ -25,7 +25,7 @@ interface Entry {
 }
 
 export function useChanges(): Live<Entry[]> {
-  const read = async () => (await api('GET /changes', { stale: true })).changes.slice(0, mostChanges).map(entryOf);
+  const read = async () => (await api('GET /changes', { stale: true })).changes.slice(0, maxChanges).map(entryOf);
   return useLive(read, [], (event) => event.name === 'changes', { backsOff: true });
 }
 

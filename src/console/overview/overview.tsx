@@ -3,10 +3,10 @@ import type { Cluster } from '../../wire/http/cluster.js';
 import { cluster as clusterStore } from '../data/cluster.js';
 import { nameOf, type Service, services } from '../data/services.js';
 import { useStore } from '../data/store.js';
-import { UnderWayList } from '../documents/under-way-list.js';
+import { InProgressList } from '../documents/in-progress-list.js';
 import { href } from '../frame/router.js';
 import { MemberTable } from '../members/member-table.js';
-import { clusterHeading, quorumText } from '../members/verdict.js';
+import { clusterHeading, quorumText } from '../members/status-text.js';
 import { count, number } from '../text/words.js';
 import { Icon } from '../ui/icon.js';
 import { Head, Section } from '../ui/layout.js';
@@ -18,10 +18,10 @@ import { Steady } from '../ui/steady.js';
 import { Time } from '../ui/time.js';
 import { LatestChanges, useChanges } from './changes.js';
 import { FirstSteps } from './first-steps.js';
-import { type Need, needs as needsStore } from './needs.js';
+import { type Issue, issues as needsStore } from './issues.js';
 import { Traffic } from './traffic.js';
 
-const mostNeeds = 5;
+const maxIssues = 5;
 
 /** The overview page: current issues, members, traffic and recent changes. */
 export function Overview() {
@@ -78,9 +78,9 @@ export function Overview() {
       {!registry.data && <ReadFailure what="the services" of={registry} />}
       <div class="columns">
         <div>
-          {needs.length > 0 && <Needs needs={needs} />}
-          <UnderWayList />
-          <Resting services={registry.data ?? []} />
+          {needs.length > 0 && <Issues needs={needs} />}
+          <InProgressList />
+          <InMaintenance services={registry.data ?? []} />
           <Section
             title="Members"
             beside={
@@ -114,17 +114,17 @@ function Leadership({ cluster: { leader, members } }: { cluster: Cluster }) {
  * Lists services with drained or out-of-service instances. These are intentional, but last until undone and are easy to
  * forget.
  */
-function Resting(props: { services: readonly Service[] }) {
+function InMaintenance(props: { services: readonly Service[] }) {
   const resting = props.services.filter(({ states }) => states.outOfService || states.draining);
   if (resting.length === 0) return null;
-  const more = resting.length > mostNeeds && (
+  const more = resting.length > maxIssues && (
     <a class="more" href="/services">
-      and {number(resting.length - mostNeeds)} more
+      and {number(resting.length - maxIssues)} more
     </a>
   );
   return (
     <Section title="In maintenance" beside={more}>
-      <Steady rows={resting.slice(0, mostNeeds)} keyOf={nameOf}>
+      <Steady rows={resting.slice(0, maxIssues)} keyOf={nameOf}>
         {(shown) => (
           <ul class="resting">
             {shown.map(({ namespace, service, states: { outOfService, draining } }) => (
@@ -147,14 +147,14 @@ function Resting(props: { services: readonly Service[] }) {
   );
 }
 
-function Needs({ needs }: { needs: readonly Need[] }) {
-  const others = needs.slice(mostNeeds);
+function Issues({ needs }: { needs: readonly Issue[] }) {
+  const others = needs.slice(maxIssues);
   return (
     <section aria-labelledby="needs">
       <h2 id="needs" class="hidden">
         Needs attention
       </h2>
-      <Steady rows={needs.slice(0, mostNeeds)} keyOf={({ subject }) => subject}>
+      <Steady rows={needs.slice(0, maxIssues)} keyOf={({ subject }) => subject}>
         {(shown, classOf) => (
           <ul class="needs">
             {shown.map((need) => (

@@ -5,13 +5,13 @@ import { now } from '../data/live.js';
 import { covers, useSession } from '../data/session.js';
 import { useStore } from '../data/store.js';
 import { proposalHref } from '../documents/names.js';
-import { useAuthor } from '../documents/rights.js';
+import { useAuthor } from '../documents/permissions.js';
 import { navigate } from '../frame/router.js';
 import { count, sentence } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { TextField } from '../ui/text-field.js';
 import { WriteDialog } from '../ui/write-dialog.js';
-import { lackingApprovals } from './proposal-state.js';
+import { missingApprovals } from './proposal-state.js';
 
 interface Props {
   readonly of: Proposal;
@@ -25,13 +25,13 @@ export function Decisions({ of }: { of: Proposal }) {
   const allow = (names: readonly string[]) =>
     of.changes.every(({ namespace, key, derived }) => derived || covers(names, namespace, key));
   const [mayWrite, mayApprove] = [may.writeDocuments, may.approveDocuments].map(allow);
-  const needsApproval = of.state === 'WAITING' && lackingApprovals(of) > 0;
-  const hindrance = mayApprove ? hindranceOf(of, user) : 'Approving requires the “config approve” permission.';
+  const needsApproval = of.state === 'WAITING' && missingApprovals(of) > 0;
+  const blocker = mayApprove ? approvalBlocker(of, user) : 'Approving requires the “config approve” permission.';
   const hasEnded = !['WAITING', 'OUTDATED', 'TEMPORARY'].includes(of.state);
   return (
     <>
       <div class="actions field">
-        {needsApproval && !hindrance && (
+        {needsApproval && !blocker && (
           <Button kind="main" writes onClick={() => setOpen('approve')}>
             Approve
           </Button>
@@ -46,7 +46,7 @@ export function Decisions({ of }: { of: Proposal }) {
             Withdraw
           </Button>
         )}
-        {needsApproval && <span class="quiet">{hindrance}</span>}
+        {needsApproval && <span class="quiet">{blocker}</span>}
       </div>
       {open === 'approve' && <Approve {...dialog} />}
       {open === 'renew' && <Renew {...dialog} />}
@@ -55,14 +55,14 @@ export function Decisions({ of }: { of: Proposal }) {
   );
 }
 
-function hindranceOf({ authors, approvers }: Proposal, user: string | undefined): string | undefined {
+function approvalBlocker({ authors, approvers }: Proposal, user: string | undefined): string | undefined {
   if (user === undefined) return 'You must be logged in to approve.';
   if (authors.includes(user)) return 'You are an author, so someone else must approve.';
   return approvers.includes(user) ? 'You have approved this proposal.' : undefined;
 }
 
 function Approve({ of, onClose }: Props) {
-  const left = lackingApprovals(of) - 1;
+  const left = missingApprovals(of) - 1;
   const when = (of.atMs ?? 0) > useStore(now) ? 'at the scheduled time' : 'immediately';
   return (
     <WriteDialog

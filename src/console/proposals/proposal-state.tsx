@@ -5,14 +5,14 @@ import { ahead, clock } from '../text/times.js';
 import { count } from '../text/words.js';
 import { State } from '../ui/state.js';
 
-export function lackingApprovals({ approvalsNeeded, approvers }: Proposal): number {
+export function missingApprovals({ approvalsNeeded, approvers }: Proposal): number {
   return Math.max(0, approvalsNeeded - approvers.length);
 }
 
 /** Describes a proposal's state as a phrase that follows "Proposal 12". */
-export function standingOf(proposal: Proposal, now: number): string {
+export function statusOf(proposal: Proposal, now: number): string {
   const { state, atMs, untilMs = 0 } = proposal;
-  const lacking = lackingApprovals(proposal);
+  const lacking = missingApprovals(proposal);
   if (state === 'WAITING' && lacking > 0) return `is waiting for ${count(lacking, 'approval')}`;
   return {
     WAITING: atMs && atMs > now ? `is due ${ahead(atMs - now)}` : 'is due',
@@ -25,7 +25,7 @@ export function standingOf(proposal: Proposal, now: number): string {
 }
 
 export function ProposalState({ of }: { of: Proposal }) {
-  const text = standingOf(of, useStore(now));
+  const text = statusOf(of, useStore(now));
   if (of.state === 'OUTDATED') return <State tone="warn">{text}</State>;
   if (of.state === 'PUBLISHED') return <State tone="ok">{text}</State>;
   return (

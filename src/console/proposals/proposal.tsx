@@ -1,9 +1,9 @@
 import { useMemo } from 'preact/hooks';
 import type { Proposal } from '../../wire/http/proposals.js';
 import { api } from '../data/api.js';
+import { changesNamespace, outdatesProposal } from '../data/in-progress.js';
 import { now } from '../data/live.js';
 import { useStore } from '../data/store.js';
-import { changesNamespace, overtakes } from '../data/under-way.js';
 import { type Live, useLive } from '../data/use-live.js';
 import { ChangeList, type ListedChange } from '../documents/change-list.js';
 import { noContent } from '../documents/content.js';
@@ -18,14 +18,14 @@ import { Loading } from '../ui/loading.js';
 import { Notice, ReadFailure } from '../ui/notice.js';
 import { Time } from '../ui/time.js';
 import { Decisions } from './decisions.js';
-import { standingOf } from './proposal-state.js';
+import { statusOf } from './proposal-state.js';
 
 /** The proposal page: its changes, approvals and schedule. */
 export function ProposalView({ namespace, id }: { namespace: string; id: string }) {
   const live: Live<Proposal> = useLive(
     () => api('GET /proposals/{id}', { id, stale: true }),
     [id],
-    (event) => changesNamespace(event, live.data?.namespace) || overtakes(event, live.data ? [live.data] : []),
+    (event) => changesNamespace(event, live.data?.namespace) || outdatesProposal(event, live.data ? [live.data] : []),
   );
   const proposal = live.data;
   const time = useStore(now);
@@ -33,7 +33,7 @@ export function ProposalView({ namespace, id }: { namespace: string; id: string 
     <>
       <Head
         title={`Proposal ${id}`}
-        heading={proposal && `Proposal ${id} ${standingOf(proposal, time)}`}
+        heading={proposal && `Proposal ${id} ${statusOf(proposal, time)}`}
         crumbs={namespaceCrumbs(proposal?.namespace ?? namespace, 'proposals')}
       >
         {proposal && (

@@ -1,7 +1,7 @@
 import type { Proposal } from '../../wire/http/proposals.js';
 import { api } from '../data/api.js';
+import { changesNamespace, outdatesProposal } from '../data/in-progress.js';
 import { usePages } from '../data/pages.js';
-import { changesNamespace, overtakes } from '../data/under-way.js';
 import { proposalHref } from '../documents/names.js';
 import { NamespaceHead } from '../documents/namespace-tabs.js';
 import { list } from '../text/words.js';
@@ -41,7 +41,7 @@ export function Proposals({ namespace }: { namespace: string }) {
   const pages = usePages(
     read,
     [namespace],
-    (event, known) => changesNamespace(event, namespace) || known.some(({ rows }) => overtakes(event, rows)),
+    (event, known) => changesNamespace(event, namespace) || known.some(({ rows }) => outdatesProposal(event, rows)),
   );
   const empty = (
     <Empty command={quorate('config', 'put', `${namespace}/greeting`, 'hello', '--at', '+1h')}>

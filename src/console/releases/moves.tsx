@@ -3,7 +3,7 @@ import type { Release } from '../../wire/http/releases.js';
 import { api } from '../data/api.js';
 import { covers, useSession } from '../data/session.js';
 import { Comment } from '../documents/comment.js';
-import { useAuthor } from '../documents/rights.js';
+import { useAuthor } from '../documents/permissions.js';
 import { Button } from '../ui/button.js';
 import { WriteDialog } from '../ui/write-dialog.js';
 import { isOpen } from './release-state.js';

@@ -7,7 +7,7 @@ import { Head, Section } from '../ui/layout.js';
 import { Loading } from '../ui/loading.js';
 import { Notice, ReadFailure } from '../ui/notice.js';
 import { Time } from '../ui/time.js';
-import { Guard } from './guard.js';
+import { CanaryAnalysis } from './canary-analysis.js';
 import { Moves } from './moves.js';
 import { isOpen, progressOf } from './release-state.js';
 import { Steps } from './steps.js';
@@ -60,7 +60,7 @@ function Details({ of }: { of: Release }) {
         <Steps steps={of.steps} release={of} />
         <Moves of={of} />
       </Section>
-      {!of.byHand && <Guard of={of} />}
+      {!of.byHand && <CanaryAnalysis of={of} />}
       <ChangeList changes={changes} />
     </>
   );

@@ -1,7 +1,7 @@
 import type { Release } from '../../wire/http/releases.js';
 import { api } from '../data/api.js';
+import { changesNamespace } from '../data/in-progress.js';
 import { usePages } from '../data/pages.js';
-import { changesNamespace } from '../data/under-way.js';
 import { releaseHref } from '../documents/names.js';
 import { NamespaceHead } from '../documents/namespace-tabs.js';
 import { list } from '../text/words.js';

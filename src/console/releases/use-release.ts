@@ -1,15 +1,15 @@
 import type { Release } from '../../wire/http/releases.js';
 import { api } from '../data/api.js';
-import { changesNamespace } from '../data/under-way.js';
+import { changesNamespace } from '../data/in-progress.js';
 import { type Live, useLive } from '../data/use-live.js';
 
 export function useRelease(namespace: string, id: string, { withJudgements = false } = {}): Live<Release> {
   // Analysis results have no events, so poll for them on each heartbeat.
-  const isJudged = () => withJudgements && live.data?.state === 'RUNNING' && !live.data.byHand;
+  const isAnalyzed = () => withJudgements && live.data?.state === 'RUNNING' && !live.data.byHand;
   const live: Live<Release> = useLive(
     () => api('GET /releases/{namespace}/{id}', { namespace, id, stale: true }),
     [namespace, id],
-    (event) => changesNamespace(event, namespace) || (event.name === 'heartbeat' && isJudged()),
+    (event) => changesNamespace(event, namespace) || (event.name === 'heartbeat' && isAnalyzed()),
   );
   return live;
 }

@@ -1,8 +1,8 @@
 import { useId, useMemo, useState } from 'preact/hooks';
 import type { SchemaSummary } from '../../wire/http/config-rules.js';
 import { ApiError, api } from '../data/api.js';
+import { changesNamespace } from '../data/in-progress.js';
 import { covers, useSession } from '../data/session.js';
-import { changesNamespace } from '../data/under-way.js';
 import { useLive } from '../data/use-live.js';
 import { type Content, contentOf, noContent, withText } from '../documents/content.js';
 import { ContentBox } from '../documents/content-box.js';
@@ -10,7 +10,7 @@ import { Diff, useChange } from '../documents/diff.js';
 import { VerdictState } from '../documents/editor.js';
 import { LoadFile } from '../documents/files.js';
 import { namespaceCrumbs } from '../documents/namespace-tabs.js';
-import { objection, useVerdict } from '../documents/verdict.js';
+import { blockingReason, useValidation } from '../documents/validation.js';
 import { hrefWith, navigate } from '../frame/router.js';
 import { bytesOf } from '../text/bytes.js';
 import { sentence } from '../text/words.js';
@@ -63,7 +63,7 @@ function SchemaEditor({ name, stored }: { name: SchemaName; stored: Content }) {
   const [fileProblem, setFileProblem] = useState<string>();
   const { base, content } = edit ?? { base: stored, content: stored };
   const change = useChange(stored, content);
-  const verdict = useVerdict(content, 'JSON');
+  const verdict = useValidation(content, 'JSON');
   const verdictId = useId();
   const isChanged = content.text !== stored.text;
   const keep = (content: Content) => {
@@ -90,7 +90,7 @@ function SchemaEditor({ name, stored }: { name: SchemaName; stored: Content }) {
         label="Content of the schema"
         content={content}
         edits={change.edits}
-        wrongLine={verdict?.line}
+        errorLine={verdict?.line}
         describedBy={verdictId}
         onInput={(text) => keep(withText(noContent, text))}
       />
@@ -103,7 +103,11 @@ function SchemaEditor({ name, stored }: { name: SchemaName; stored: Content }) {
               Delete
             </Button>
           )}
-          <Button kind="main" disabled={isChanged ? objection(verdict) : 'No changes'} onClick={() => setOpen('set')}>
+          <Button
+            kind="main"
+            disabled={isChanged ? blockingReason(verdict) : 'No changes'}
+            onClick={() => setOpen('set')}
+          >
             Review changes
           </Button>
         </span>

@@ -1,6 +1,6 @@
 import type { NamespaceSettings, SchemaSummary } from '../../wire/http/config-rules.js';
 import { api } from '../data/api.js';
-import { changesNamespace } from '../data/under-way.js';
+import { changesNamespace } from '../data/in-progress.js';
 import { type Live, useLive } from '../data/use-live.js';
 
 export function useSettings(namespace: string): Live<NamespaceSettings> {

@@ -11,12 +11,12 @@ import { type Found, foundOf } from './found.js';
 
 const pauseMs = 80;
 
-interface Answer {
+interface SearchResult {
   readonly q: string;
   readonly found: readonly Found[];
   readonly more: boolean;
 }
-const unasked: Answer = { q: '', found: [], more: false };
+const noResult: SearchResult = { q: '', found: [], more: false };
 
 export function Search({ onClose }: { onClose: () => void }) {
   const [typed, setTyped] = useState('');
@@ -51,9 +51,9 @@ export function Search({ onClose }: { onClose: () => void }) {
     else return;
     event.preventDefault();
   };
-  const closeIfBeside = (event: Event) => event.target === event.currentTarget && onClose();
+  const closeOnBackdrop = (event: Event) => event.target === event.currentTarget && onClose();
   return (
-    <dialog id="search" ref={useModal()} aria-label="Search" onCancel={onClose} onPointerUp={closeIfBeside}>
+    <dialog id="search" ref={useModal()} aria-label="Search" onCancel={onClose} onPointerUp={closeOnBackdrop}>
       <div class="box">
         <Icon name="search" />
         <input
@@ -117,17 +117,17 @@ function Options({ found, chosen, onOpen }: { found: readonly Found[]; chosen: n
 /** Keeps the previous results until new ones arrive, so that the list does not flicker. */
 function useSearch(typed: string) {
   const q = useDebounced(typed, pauseMs);
-  const live = useLive(async (): Promise<Answer> => {
-    if (q === '') return unasked;
+  const live = useLive(async (): Promise<SearchResult> => {
+    if (q === '') return noResult;
     const { hits, more } = await api('GET /search', { q, stale: true });
     return { q, found: hits.map(foundOf), more };
   }, [q]);
-  const last = useRef(unasked);
-  last.current = live.data ?? (live.error ? unasked : last.current);
+  const last = useRef(noResult);
+  last.current = live.data ?? (live.error ? noResult : last.current);
   return { live, answer: last.current };
 }
 
-function outcomeOf({ q, found, more }: Answer): string {
+function outcomeOf({ q, found, more }: SearchResult): string {
   if (more) return `${count(found.length, 'result')} shown; there may be more.`;
   return found.length === 0 ? `No results for “${q}”.` : `${count(found.length, 'result')} found.`;
 }

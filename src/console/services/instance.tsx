@@ -18,7 +18,7 @@ import { useActions } from './actions.js';
 import { Conditions } from './conditions.js';
 import { drainText, useDrain } from './drain.js';
 import { EarlierChange } from './earlier-change.js';
-import { addressOf, callersText, eventText, looks } from './states.js';
+import { addressOf, callersText, eventText, stateStyles } from './states.js';
 import { useSubscribers } from './subscribers.js';
 
 /** Lease and health check details change without store events, so they are polled. */
@@ -109,8 +109,8 @@ function headingOf({ id, state, called }: Instance, drain: Drain | null | undefi
   if (state === 'draining')
     return drain?.done ? `${id} is drained: you can stop it now` : `${id} is draining: do not stop it yet`;
   return called
-    ? `${id} is ${looks[state].word} but still receives traffic`
-    : `${id} receives no traffic: ${looks[state].why}`;
+    ? `${id} is ${stateStyles[state].word} but still receives traffic`
+    : `${id} receives no traffic: ${stateStyles[state].why}`;
 }
 
 function Situation({

@@ -13,7 +13,7 @@ import { manyRows, Table } from '../ui/table.js';
 import { type Column, useOrder } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
 import { useActions } from './actions.js';
-import { addressOf, looks, worstFirst } from './states.js';
+import { addressOf, stateStyles, worstFirst } from './states.js';
 
 interface Props {
   readonly name: ServiceName;
@@ -112,7 +112,7 @@ function useFilters(all: readonly Instance[] | undefined, service: Service | und
     .filter((value) => service?.states[value] || value === state)
     .map((value) => ({
       value,
-      text: looks[value].word.replace(/^./, (letter) => letter.toUpperCase()),
+      text: stateStyles[value].word.replace(/^./, (letter) => letter.toUpperCase()),
       count: service?.states[value] ?? 0,
     }));
   const filters = (
@@ -182,7 +182,7 @@ function columnsOf({ namespace, service }: ServiceName): Column<Instance>[] {
 }
 
 function stateOf({ state, called, reason, mark, replacedBy }: Instance) {
-  const { tone, icon, word } = looks[state];
+  const { tone, icon, word } = stateStyles[state];
   const note = state === 'replaced' ? `by ${replacedBy}` : [mark && `by ${mark.by}`, reason].filter(Boolean).join(': ');
   return (
     <>

@@ -14,7 +14,7 @@ import { State } from '../ui/state.js';
 import { manyRows, Table } from '../ui/table.js';
 import { type Column, useOrder } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
-import { attentionOf, looks, marksOf, rankOf, worstState } from './states.js';
+import { attentionOf, rankOf, stateStyles, ticksOf, worstState } from './states.js';
 
 const byName = (a: Service, b: Service) => compare(a.namespace, b.namespace) || compare(a.service, b.service);
 const orders = {
@@ -138,7 +138,7 @@ function ServiceState({ service }: { service: Service }) {
   if (service.instances === 0) return <State tone="rest">no instances</State>;
   const state = worstState(service);
   if (state === 'usable') return <State tone="ok">all usable</State>;
-  const { tone, icon, word } = looks[state];
+  const { tone, icon, word } = stateStyles[state];
   const affected = service.states[state] ?? 0;
   const stillCalled = service.failOpen && (state === 'failing' || state === 'suspect');
   const text = stillCalled ? `${word}, still in use` : word;
@@ -153,10 +153,10 @@ function ServiceState({ service }: { service: Service }) {
 function Strip({ service }: { service: Service }) {
   return (
     <span class="strip" role="img" aria-label={`${service.states.usable ?? 0} of ${service.instances} usable`}>
-      {marksOf(service).map(([state, marks]) => (
+      {ticksOf(service).map(([state, marks]) => (
         <i
           key={state}
-          class={looks[state].icon === 'start' ? 'wait' : looks[state].tone}
+          class={stateStyles[state].icon === 'start' ? 'wait' : stateStyles[state].tone}
           style={{ '--marks': marks }}
         />
       ))}

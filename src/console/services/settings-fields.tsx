@@ -67,12 +67,12 @@ export function ChecksField({ value, onChange }: Field<Check[]>) {
 }
 
 function CheckFields({ value, onChange }: Field<Check>) {
-  const { kind, tls, path, service, verifyTls, serverName, method, headers, body, followRedirects, ...pace } = value;
+  const { kind, tls, path, service, verifyTls, serverName, method, headers, body, followRedirects, ...timing } = value;
   const edit = (change: Partial<Check>) => onChange({ ...value, ...change });
   const choose = (protocol: string) => {
     const chosen = protocols[protocol] ?? { kind };
     const ofKind = chosen.kind === kind && { path, service, method, headers, body, followRedirects };
-    onChange({ ...pace, ...chosen, ...ofKind, ...(chosen.tls && { verifyTls, serverName }) });
+    onChange({ ...timing, ...chosen, ...ofKind, ...(chosen.tls && { verifyTls, serverName }) });
   };
   return (
     <>
@@ -108,7 +108,7 @@ function CheckFields({ value, onChange }: Field<Check>) {
   );
 }
 
-export function GuardField({ value, onChange }: Field<Settings['guard']>) {
+export function SelfPreservationField({ value, onChange }: Field<Settings['guard']>) {
   const edit = (change: Partial<Settings['guard']>) => onChange({ ...value, ...change });
   return (
     <div class="field">

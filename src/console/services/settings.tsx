@@ -9,7 +9,7 @@ import { list } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { Loading } from '../ui/loading.js';
 import { Notice, ReadFailure, WriteFailure } from '../ui/notice.js';
-import { ChecksField, GuardField, PolicyField } from './settings-fields.js';
+import { ChecksField, PolicyField, SelfPreservationField } from './settings-fields.js';
 
 const parts = ['policy', 'checks', 'guard'] as const;
 const partNames = { policy: 'policy', checks: 'health checks', guard: 'self-preservation settings' };
@@ -66,7 +66,7 @@ function Form({ name, published }: { name: ServiceName; published: Settings }) {
       <fieldset disabled={!manages}>
         <PolicyField value={shown.policy} onChange={(policy) => edit({ policy })} />
         <ChecksField value={shown.checks} onChange={(checks) => edit({ checks })} />
-        <GuardField value={shown.guard} onChange={(guard) => edit({ guard })} />
+        <SelfPreservationField value={shown.guard} onChange={(guard) => edit({ guard })} />
       </fieldset>
       <div class="actions field">
         {manages && (

@@ -3,7 +3,7 @@ import type { Instance, InstanceEvent, InstanceState, ServiceSummary } from '../
 import { count, list, number, quoted, sentence } from '../text/words.js';
 
 /** How each state is displayed. `one` and `many` follow a count, and `why` follows "receives no traffic:". */
-export const looks = {
+export const stateStyles = {
   failing: {
     tone: 'bad',
     icon: 'bad',
@@ -71,7 +71,7 @@ export const looks = {
   usable: { tone: 'ok', icon: 'ok', word: 'usable', one: 'is usable', many: 'are usable', why: '' },
 } as const satisfies Record<InstanceState, object>;
 
-export const worstFirst = Object.keys(looks) as readonly InstanceState[];
+export const worstFirst = Object.keys(stateStyles) as readonly InstanceState[];
 
 type Counted = ServiceSummary & { readonly subscribers?: number | undefined };
 
@@ -81,14 +81,14 @@ export function worstState({ states }: ServiceSummary): InstanceState {
 
 /** Returns the singular or plural phrase for a state, such as "is draining". */
 export function predicate(state: InstanceState, instances: number): string {
-  return instances === 1 ? looks[state].one : looks[state].many;
+  return instances === 1 ? stateStyles[state].one : stateStyles[state].many;
 }
 
 /** Returns the severity of a service's problem, or undefined if it needs no attention. */
 export function attentionOf(service: Counted): 'bad' | 'warn' | undefined {
   // A service with subscribers but no instance to call is always critical.
   if (service.called === 0 && service.subscribers) return 'bad';
-  const { tone } = looks[worstState(service)];
+  const { tone } = stateStyles[worstState(service)];
   return tone === 'bad' || tone === 'warn' ? tone : undefined;
 }
 
@@ -184,16 +184,16 @@ export function eventText(
   return `${who} ${predicate(({ DRAINING: 'draining', DOWN: 'down', STARTING: 'starting' } as const)[status], instances)}${quoted(reason)}`;
 }
 
-const mostMarks = 60;
+const maxTicks = 60;
 
 /**
  * Returns the number of ticks for each state: one per instance, or scaled to 60 in total with at least one per state.
  */
-export function marksOf({
+export function ticksOf({
   states,
   instances,
 }: Pick<ServiceSummary, 'states' | 'instances'>): [InstanceState, number][] {
-  const total = Math.min(instances, mostMarks);
+  const total = Math.min(instances, maxTicks);
   const marks = worstFirst
     .filter((state) => states[state])
     .map((state): [InstanceState, number] => [state, Math.ceil(((states[state] ?? 0) * total) / instances)]);

@@ -8,8 +8,8 @@ export function count(value: number, one: string, many = `${one}s`): string {
 }
 
 /** Joins words as "a, b and c". Beyond `max` words, ends with "and 7 more". */
-export function list(words: readonly string[], most = 7): string {
-  const shown = words.length > most ? [...words.slice(0, most), `${number(words.length - most)} more`] : words;
+export function list(words: readonly string[], max = 7): string {
+  const shown = words.length > max ? [...words.slice(0, max), `${number(words.length - max)} more`] : words;
   return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`;
 }
 
@@ -22,8 +22,8 @@ export function size(bytes: number): string {
 
 /** Capitalizes a server message and adds a period. A leading name such as n1 is left unchanged. */
 export function sentence(text: string): string {
-  const begun = text.replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase());
-  return /[.?]$|^$/.test(begun) ? begun : `${begun}.`;
+  const capitalized = text.replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase());
+  return /[.?]$|^$/.test(capitalized) ? capitalized : `${capitalized}.`;
 }
 
 /** Formats an optional comment as a suffix, such as `: “new disk”`. */

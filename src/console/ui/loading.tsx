@@ -1,13 +1,13 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
-const patienceMs = 300;
+const delayMs = 300;
 
 /** A static loading skeleton. It appears only after a short delay, so that fast responses cause no flicker. */
 export function Loading({ what, children }: { what: string; children?: ComponentChildren }) {
   const [late, setLate] = useState(false);
   useEffect(() => {
-    const timer = setTimeout(() => setLate(true), patienceMs);
+    const timer = setTimeout(() => setLate(true), delayMs);
     return () => clearTimeout(timer);
   }, []);
   if (!late) return <div aria-busy="true" />;

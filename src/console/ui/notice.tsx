@@ -44,7 +44,7 @@ export function ReadFailure({ what, of }: { what: string; of: { error: ApiError 
       tone={denied ? 'calm' : 'bad'}
       title={denied ? `You do not have access to ${what}` : `Cannot load ${what}`}
       reason={error.reason}
-      actions={error.status === 401 ? <LoginLink /> : error.mayPass && <Button onClick={of.reload}>Retry</Button>}
+      actions={error.status === 401 ? <LoginLink /> : error.isTransient && <Button onClick={of.reload}>Retry</Button>}
     >
       {sentence(error.message)}
     </Notice>

@@ -21,13 +21,13 @@ export class SteadyRows<Row> {
     this.given = rows;
   }
 
-  update(given: readonly Row[], underHand: boolean, now: number): void {
+  update(given: readonly Row[], isInteracting: boolean, now: number): void {
     for (const [key, at] of this.arrivals) if (now - at >= newForMs) this.arrivals.delete(key);
-    if (given === this.given && (underHand || this.waiting + this.gone.size === 0)) return;
+    if (given === this.given && (isInteracting || this.waiting + this.gone.size === 0)) return;
     this.given = given;
     const current = new Map(given.map((row) => [this.keyOf(row), row]));
     const shown = new Set(this.rows.map(this.keyOf));
-    if (underHand && shown.size > 0) this.hold(current, shown);
+    if (isInteracting && shown.size > 0) this.hold(current, shown);
     else this.merge(current, shown, now);
   }
 

@@ -71,10 +71,10 @@ function Rows<Row>(props: Props<Row> & { rows: readonly Row[]; classOf: (row: Ro
   });
   const revealChosen = useLatest(() => reveal(Math.max(0, chosenIndex())));
   useLayoutEffect(revealChosen, [props.asked]);
-  const tellOfEnd = useLatest(() => {
+  const notifyEnd = useLatest(() => {
     if (end === rows.length) props.onEnd?.();
   });
-  useEffect(tellOfEnd, [end, rows.length]);
+  useEffect(notifyEnd, [end, rows.length]);
 
   const onKeyDown = (event: KeyboardEvent) => {
     if (!(event.target instanceof HTMLElement) || event.altKey || event.ctrlKey || event.metaKey) return;

@@ -12,7 +12,7 @@ export interface Bounds {
   readonly requestRetentionMs: number;
   readonly requestsKept: number;
   readonly requestResultBytes: number;
-  readonly requestsForgottenPerEntry: number;
+  readonly requestsEvictedPerEntry: number;
   readonly bulkPackets: number;
   readonly bulkStreamsKept: number;
   readonly bulkResultBytes: number;
@@ -29,7 +29,7 @@ const first: Bounds = {
   requestRetentionMs: limits.requestRetentionMs,
   requestsKept: limits.requestsKept,
   requestResultBytes: limits.requestResultBytes,
-  requestsForgottenPerEntry: limits.requestsForgottenPerEntry,
+  requestsEvictedPerEntry: limits.requestsEvictedPerEntry,
   bulkPackets: limits.bulkPackets,
   bulkStreamsKept: limits.bulkStreamsKept,
   bulkResultBytes: limits.bulkResultBytes,
@@ -41,16 +41,16 @@ export const boundsAt: BoundsAt = () => first;
 // src/core/model/instance-status.ts. So far they are the same at every feature level.
 
 /** How long a status override is kept after its instance is removed. */
-export const MARK_KEPT_MS = 86_400_000;
+export const OVERRIDE_RETENTION_MS = 86_400_000;
 /** How many superseded registrations an instance remembers. An older registration can take the instance over again. */
-export const MOST_FORMER_LEASES = 16;
+export const MAX_FORMER_LEASES = 16;
 
 /** Canary analysis rolls a release back after this many consecutive bad results. */
-export const BAD_JUDGEMENTS = 2;
+export const MAX_BAD_RESULTS = 2;
 /** The most time that counts between two analysis results. The canary was unobserved for the rest of a longer gap. */
-export const JUDGED_GAP_MS = 10_000;
+export const MAX_ANALYSIS_GAP_MS = 10_000;
 /** A release is paused for an operator once its canary analysis has been inconclusive for this long. */
-export const UNSURE_MS = 900_000;
+export const MAX_INCONCLUSIVE_MS = 900_000;
 /**
  * How long a container znode survives after its last child is deleted. A much shorter time races with Curator's
  * recipes.

@@ -11,14 +11,14 @@ import { failure } from './failure.js';
 import type { Journal } from './kv/journal.js';
 import type { KeySpace } from './kv/key-space.js';
 import type { Parts } from './parts.js';
-import type { BulkPacket, BulkRefused, BulkResult, BulkState, ErrorResult, Result } from './types.js';
+import type { BulkFailure, BulkPacket, BulkResult, BulkState, ErrorResult, Result } from './types.js';
 
 /** Estimated memory overhead of a stream (excluding its name), a packet, and an error (excluding its message). */
 const STREAM_BYTES = 200;
 const PACKET_BYTES = 100;
-const REFUSAL_BYTES = 200;
+const ERROR_BYTES = 200;
 
-const NONE: readonly BulkRefused[] = [];
+const NONE: readonly BulkFailure[] = [];
 
 /** Applies one operation that passed validation. */
 export type RunOperation = (operation: Exclude<BulkOperation, ErrorResult>) => Result;
@@ -45,11 +45,11 @@ export class BulkStreams {
     this.index = index;
     this.clock = clock;
     this.position = 0;
-    const { requestRetentionMs, requestsForgottenPerEntry } = this.bounds;
-    let forgotten = 0;
+    const { requestRetentionMs, requestsEvictedPerEntry } = this.bounds;
+    let evicted = 0;
     for (const [stream, state] of this.streams) {
-      if (state.appliedAt + requestRetentionMs > clock || forgotten++ === requestsForgottenPerEntry) return;
-      this.forget(stream, state);
+      if (state.appliedAt + requestRetentionMs > clock || evicted++ === requestsEvictedPerEntry) return;
+      this.evict(stream, state);
     }
   }
 
@@ -58,7 +58,7 @@ export class BulkStreams {
     const { stream, first, acknowledged, operations } = command;
     const known = this.streams.get(stream);
     const last = known?.last ?? 0;
-    if (first <= last) return known?.packets.find(isOf(command))?.result ?? expired(stream, first);
+    if (first <= last) return known?.packets.find(matchesPacket(command))?.result ?? expired(stream, first);
     if (first > last + 1) return known === undefined ? expired(stream, first) : gap(stream, first, last);
     const result = this.applyAll(operations, run);
     if (operations.length === 0) return result;
@@ -68,7 +68,7 @@ export class BulkStreams {
       index: this.index,
       position: this.position++,
       packets: [
-        ...unheard(known, acknowledged, this.bounds.bulkPackets - 1),
+        ...unacknowledged(known, acknowledged, this.bounds.bulkPackets - 1),
         { first, count: operations.length, result },
       ],
     });
@@ -76,7 +76,7 @@ export class BulkStreams {
   }
 
   private applyAll(operations: readonly BulkOperation[], run: RunOperation): BulkResult {
-    let refusals: BulkRefused[] | undefined;
+    let refusals: BulkFailure[] | undefined;
     for (let position = 0; position < operations.length; position++) {
       const operation = operations[position] as BulkOperation;
       const result = operation.kind === 'error' ? operation : run(operation);
@@ -111,27 +111,27 @@ export class BulkStreams {
     this.bytes += bytesOf(stream, state);
     this.journal.write({ kind: 'bulk', stream, state });
     if (this.streams.size <= this.bounds.bulkStreamsKept && this.bytes <= this.bounds.bulkResultBytes) return;
-    for (const [quiet, its] of this.streams) {
+    for (const [oldest, oldestState] of this.streams) {
       const fits = this.streams.size <= this.bounds.bulkStreamsKept && this.bytes <= this.bounds.bulkResultBytes;
-      if (fits || quiet === stream) return;
-      this.forget(quiet, its);
+      if (fits || oldest === stream) return;
+      this.evict(oldest, oldestState);
     }
   }
 
-  private forget(stream: string, state: BulkState): void {
+  private evict(stream: string, state: BulkState): void {
     this.streams.delete(stream);
     this.bytes -= bytesOf(stream, state);
     this.journal.write({ kind: 'bulk', stream, state: undefined });
   }
 }
 
-function isOf({ first, operations }: BulkCommand): (packet: BulkPacket) => boolean {
+function matchesPacket({ first, operations }: BulkCommand): (packet: BulkPacket) => boolean {
   return (packet) => packet.first === first && packet.count === operations.length;
 }
 
-function unheard(known: BulkState | undefined, acknowledged: number, most: number): readonly BulkPacket[] {
+function unacknowledged(known: BulkState | undefined, acknowledged: number, max: number): readonly BulkPacket[] {
   const packets = known?.packets.filter(({ first, count }) => first + count - 1 > acknowledged) ?? [];
-  return packets.slice(Math.max(0, packets.length - most));
+  return packets.slice(Math.max(0, packets.length - max));
 }
 
 /** Estimates a stream's size from its content only, so that all members evict at the same point. */
@@ -139,7 +139,7 @@ function bytesOf(stream: string, { packets }: BulkState): number {
   let bytes = STREAM_BYTES + stream.length;
   for (const { result } of packets) {
     bytes += PACKET_BYTES;
-    for (const { error } of result.refusals) bytes += REFUSAL_BYTES + error.message.length;
+    for (const { error } of result.refusals) bytes += ERROR_BYTES + error.message.length;
   }
   return bytes;
 }

@@ -37,18 +37,18 @@ export class RequestDeduplication {
     this.insert(id, record);
     this.journal.write({ kind: 'request', id, record });
     while (this.requests.size > this.bounds.requestsKept || this.bytes > this.bounds.requestResultBytes)
-      this.forgetOldest();
+      this.evictOldest();
   }
 
   /**
    * Evicts requests older than the retention period, by the cluster clock. The number evicted per log entry is bounded.
    */
   expire(now: ClusterTime): void {
-    for (let forgotten = 0; forgotten < this.bounds.requestsForgottenPerEntry; forgotten++) {
+    for (let evicted = 0; evicted < this.bounds.requestsEvictedPerEntry; evicted++) {
       const id = this.ages.at(0);
       const oldest = id === undefined ? undefined : this.requests.get(id);
       if (oldest === undefined || oldest.appliedAt + this.bounds.requestRetentionMs > now) return;
-      this.forgetOldest();
+      this.evictOldest();
     }
   }
 
@@ -69,7 +69,7 @@ export class RequestDeduplication {
     this.bytes += bytesOf(id, record);
   }
 
-  private forgetOldest(): void {
+  private evictOldest(): void {
     const id = this.ages.shift();
     const record = id === undefined ? undefined : this.requests.get(id);
     if (id === undefined || record === undefined) return;

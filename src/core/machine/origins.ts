@@ -26,9 +26,9 @@ export class OriginTable {
     if (known !== undefined && run.incarnation < known.incarnation) return length;
     const lastSequence = known?.incarnation === run.incarnation ? known.lastSequence : 0;
     if (run.firstSequence > lastSequence + 1) return length;
-    const repeats = Math.min(lastSequence + 1 - run.firstSequence, length);
-    if (repeats < length) this.set(run.member, run.incarnation, run.firstSequence + length - 1);
-    return repeats;
+    const duplicates = Math.min(lastSequence + 1 - run.firstSequence, length);
+    if (duplicates < length) this.set(run.member, run.incarnation, run.firstSequence + length - 1);
+    return duplicates;
   }
 
   load(member: MemberId, state: OriginState): void {

@@ -5,7 +5,7 @@
 import type { Reason } from '../../base/errors.js';
 import type { ClusterTime, Index, Key, LeaseId, MemberId, Principal, Revision, Term } from '../../base/ids.js';
 import type { Command as CommandMessage } from '../../wire/proto/gen/internal.js';
-import type { Need } from '../model/grant.js';
+import type { RequiredPermission } from '../model/grant.js';
 import type { KeyVersion } from '../model/key-version.js';
 import type { Stat, ZnodeCode, ZnodeEvent, ZnodeRecord } from '../model/znode.js';
 
@@ -77,7 +77,7 @@ export interface TxnCommand {
    * With `ownsRecords`, the permissions that the caller must have, as determined by the protocol adapter. If undefined,
    * the caller must be an administrator.
    */
-  readonly needs?: readonly Need[] | undefined;
+  readonly needs?: readonly RequiredPermission[] | undefined;
   /** Registry changes to apply with `success`. Requires `ownsRecords` and feature level `registryTxn`. */
   readonly registry?: RegistryChanges | undefined;
 }
@@ -172,9 +172,9 @@ export interface BulkResult {
   /** The store's revision after the packet's last operation was first applied. */
   readonly revision: Revision;
   /** The operations that failed, in order. All others succeeded. */
-  readonly refusals: readonly BulkRefused[];
+  readonly refusals: readonly BulkFailure[];
 }
-export interface BulkRefused {
+export interface BulkFailure {
   /** The zero-based position of the operation in its packet. */
   readonly position: number;
   readonly error: ErrorResult;
@@ -285,7 +285,7 @@ export interface BulkPacket {
   readonly result: BulkResult;
 }
 /** State machine metadata, persisted with the writes of every batch. */
-export interface MachineMeta {
+export interface StateMachineMeta {
   readonly appliedIndex: Index;
   readonly appliedTerm: Term;
   readonly revision: Revision;
@@ -299,7 +299,7 @@ export interface MachineMeta {
 
 /** The effects of applying one batch. */
 export interface Applied {
-  readonly meta: MachineMeta;
+  readonly meta: StateMachineMeta;
   /**
    * The outcomes of this member's own requests (see StateMachine.apply). Duplicate and out-of-order requests have none.
    */
@@ -319,7 +319,7 @@ export interface VersionReader {
   read(ref: VersionRef): KeyVersion;
 }
 
-export interface MachineStatus {
+export interface StateMachineStatus {
   readonly keys: number;
   readonly leases: number;
   /** The earliest deadline of any lease or znode, or undefined if there is none. */

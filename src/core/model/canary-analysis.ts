@@ -6,7 +6,7 @@
  * and must stay byte for byte. Changing a string or a threshold requires a feature level (src/base/levels.ts).
  */
 import type { Key } from '../../base/ids.js';
-import { type Guard, type Release, releasePath } from './release.js';
+import { type AnalysisSettings, type Release, releasePath } from './release.js';
 
 export interface Counts {
   readonly consumers: number;
@@ -58,7 +58,7 @@ export interface Finding {
   readonly why: string;
 }
 
-export interface Judgement extends Finding, Pick<Evidence, 'chosen' | 'rest'> {
+export interface AnalysisResult extends Finding, Pick<Evidence, 'chosen' | 'rest'> {
   /** The number of this analysis round within the release, starting at 1. */
   readonly round: number;
   /** The release's `movedAt` at the time of the analysis. The timers restart when it changes. */
@@ -75,34 +75,34 @@ export interface Judgement extends Finding, Pick<Evidence, 'chosen' | 'rest'> {
   readonly baseline?: KeptBaseline | undefined;
 }
 
-export function judgementKey({ namespace, id }: Release): Key {
+export function analysisResultKey({ namespace, id }: Release): Key {
   return `/quorate/judgement/${releasePath(namespace, id)}` as Key;
 }
 
-const leastCalls = 20;
-const leastErrors = 5;
+const minCalls = 20;
+const minErrors = 5;
 
-export function isRefused({ chosen }: Evidence, { acceptRefusals }: Guard): boolean {
+export function isRejected({ chosen }: Evidence, { acceptRefusals }: AnalysisSettings): boolean {
   return chosen.refused > acceptRefusals;
 }
 
-export function weigh(evidence: Evidence, guard: Guard): Finding {
+export function evaluate(evidence: Evidence, guard: AnalysisSettings): Finding {
   const { chosen, rest, doubt, baseline } = evidence;
-  if (isRefused(evidence, guard))
+  if (isRejected(evidence, guard))
     return bad(`${chosen.refused} of ${chosen.consumers} that had it refused it (${evidence.refusal})`);
-  if (doubt !== '') return unsure(doubt);
-  if (chosen.consumers === 0) return unsure('nobody has it');
+  if (doubt !== '') return inconclusive(doubt);
+  if (chosen.consumers === 0) return inconclusive('nobody has it');
   // Exclude failures that predate the release. They are not its fault and must not mask the failures that are.
   const [canaries, others] = [without(chosen, baseline?.chosenFailing), without(rest, baseline?.restFailing)];
-  const outage = unsure(`${rest.failing} of ${rest.consumers} fail without it`);
+  const outage = inconclusive(`${rest.failing} of ${rest.consumers} fail without it`);
   if (isOutage(others)) return outage;
   const health = healthText(evidence);
   if (canaries.failing > 0 && isAbove(20, canaries.failing, canaries.consumers, others.failing, others.consumers))
     return bad(`${health} (${evidence.failure})`);
   if (isOutage(rest)) return outage;
-  if (canaries.consumers === 0) return unsure('all that have it were already failing before the step');
-  if (chosen.unchecked === canaries.consumers) return unsure('the health of those who have it is not known yet');
-  return weighErrors(chosen, rest, baseline) ?? { verdict: 'GOOD', why: health };
+  if (canaries.consumers === 0) return inconclusive('all that have it were already failing before the step');
+  if (chosen.unchecked === canaries.consumers) return inconclusive('the health of those who have it is not known yet');
+  return evaluateErrorRates(chosen, rest, baseline) ?? { verdict: 'GOOD', why: health };
 }
 
 type Health = Pick<Counts, 'consumers' | 'failing'>;
@@ -139,24 +139,25 @@ export function withoutQuote(why: string): string {
 /**
  * Compares error rates. Returns undefined if they give no cause for concern, or if consumers do not report their calls.
  */
-function weighErrors(chosen: Counts, rest: Counts, baseline: Baseline | undefined): Finding | undefined {
-  const usesBaseline = rest.consumers === 0 && baseline !== undefined && baseline.calls >= leastCalls;
+function evaluateErrorRates(chosen: Counts, rest: Counts, baseline: Baseline | undefined): Finding | undefined {
+  const usesBaseline = rest.consumers === 0 && baseline !== undefined && baseline.calls >= minCalls;
   const [control, when] = usesBaseline ? [baseline, 'before the step'] : [rest, 'without'];
   if (chosen.calls + control.calls === 0) return undefined;
   const errors = `${chosen.errors} of ${chosen.calls} calls failed with it`;
-  const areMany =
-    chosen.errors >= leastErrors && isAbove(1, chosen.errors, chosen.calls, control.errors, control.calls);
-  if (rest.consumers === 0 && !usesBaseline) return areMany ? unsure(`${errors}, and nobody is without it`) : undefined;
-  if (chosen.calls < leastCalls || control.calls < leastCalls)
-    return unsure(`too few calls to compare: ${chosen.calls} with it, ${control.calls} ${when}`);
-  return areMany && isSignificant(chosen, control)
+  const isElevated =
+    chosen.errors >= minErrors && isAbove(1, chosen.errors, chosen.calls, control.errors, control.calls);
+  if (rest.consumers === 0 && !usesBaseline)
+    return isElevated ? inconclusive(`${errors}, and nobody is without it`) : undefined;
+  if (chosen.calls < minCalls || control.calls < minCalls)
+    return inconclusive(`too few calls to compare: ${chosen.calls} with it, ${control.calls} ${when}`);
+  return isElevated && isSignificant(chosen, control)
     ? bad(`${errors}, ${control.errors} of ${control.calls} ${when}`)
     : undefined;
 }
 
 /** Returns true if the first ratio exceeds the second by at least `points` percentage points. 0/0 counts as 0. */
-function isAbove(points: number, part: number, whole: number, otherPart: number, otherWhole: number): boolean {
-  const [n, m] = [BigInt(whole), BigInt(otherWhole || 1)];
+function isAbove(points: number, part: number, total: number, otherPart: number, otherTotal: number): boolean {
+  const [n, m] = [BigInt(total), BigInt(otherTotal || 1)];
   return 100n * (BigInt(part) * m - BigInt(otherPart) * n) >= BigInt(points) * n * m;
 }
 
@@ -174,6 +175,6 @@ function bad(why: string): Finding {
   return { verdict: 'BAD', why };
 }
 
-function unsure(why: string): Finding {
+function inconclusive(why: string): Finding {
   return { verdict: 'UNSURE', why };
 }

@@ -20,7 +20,7 @@ const membership = new RegExp(`^(${keyPattern})\\s+(in|notin)\\s*\\(([^()]*)\\)$
  */
 export function metadataFilter(expression: string, field: string): MetadataFilter {
   if (expression.length > limits.expressionLength)
-    throw refused(expression, field, `must have at most ${limits.expressionLength} characters`);
+    throw invalidExpression(expression, field, `must have at most ${limits.expressionLength} characters`);
   const text = expression.trim();
   const compared = comparison.exec(text);
   if (compared) {
@@ -31,7 +31,7 @@ export function metadataFilter(expression: string, field: string): MetadataFilte
   if (listed) {
     const [, key = '', operator, list = ''] = listed;
     const values = new Set(list.split(',').map((value) => value.trim()));
-    if (values.has('')) throw refused(expression, field, 'has an empty value in its list');
+    if (values.has('')) throw invalidExpression(expression, field, 'has an empty value in its list');
     return among(key, values, operator === 'in');
   }
   const asked = presence.exec(text);
@@ -39,7 +39,7 @@ export function metadataFilter(expression: string, field: string): MetadataFilte
     const [, not, key = ''] = asked;
     return (metadata) => Object.hasOwn(metadata, key) === (not === '');
   }
-  throw refused(
+  throw invalidExpression(
     expression,
     field,
     'must be one of key=value, key!=value, key in (a, b), key notin (a, b), key or !key; a key cannot contain whitespace or any of = ! ( ) ,',
@@ -53,6 +53,6 @@ function among(key: string, values: ReadonlySet<string>, wanted: boolean): Metad
   };
 }
 
-function refused(expression: string, field: string, rule: string): QuorateError {
+function invalidExpression(expression: string, field: string, rule: string): QuorateError {
   return new QuorateError('INVALID_FIELD', `${field} ${shown(expression)} ${rule}`, { field });
 }

@@ -12,15 +12,15 @@ import {
   type NamedGrant,
   type NamedKind,
   type Names,
-  type Need,
   namesBelow,
   plainKinds,
+  type RequiredPermission,
   verbs,
 } from './grant.js';
 import { checkConfigKey, checkNamespace, checkServiceName, shown } from './validate.js';
 
 /** Formats a grant as printable ASCII that parseGrant can read back. The output appears in replicated error results. */
-export function grantText(grant: Need): string {
+export function grantText(grant: RequiredPermission): string {
   return 'verb' in grant ? `${grant.kind} ${grant.verb} ${namesText(grant)}` : grant.kind;
 }
 
@@ -32,19 +32,19 @@ export function namesText({ key, end }: Names): string {
 
 /** @throws QuorateError INVALID_FIELD, INVALID_NAME, INVALID_KEY */
 export function parseGrant(text: string): Grant {
-  if (text.length > limits.grantLength) throw refusal(text, `is longer than ${limits.grantLength} characters`);
+  if (text.length > limits.grantLength) throw invalidGrant(text, `is longer than ${limits.grantLength} characters`);
   const [kind = '', verb, name, end, ...rest] = text.trim().split(/\s+/);
   const plain = plainKinds.find((each) => each === kind);
   if (plain) {
-    if (verb !== undefined) throw refusal(text, `must be just "${plain}", without a verb or name`);
+    if (verb !== undefined) throw invalidGrant(text, `must be just "${plain}", without a verb or name`);
     return { kind: plain };
   }
   if (!isNamedKind(kind))
-    throw refusal(text, `must start with one of ${[...Object.keys(verbs), ...plainKinds].join(', ')}`);
+    throw invalidGrant(text, `must start with one of ${[...Object.keys(verbs), ...plainKinds].join(', ')}`);
   if (verb === undefined || !isVerb(kind, verb))
-    throw refusal(text, `must have one of these verbs: ${Object.keys(verbs[kind]).join(', ')}`);
+    throw invalidGrant(text, `must have one of these verbs: ${Object.keys(verbs[kind]).join(', ')}`);
   if (name === undefined || rest.length > 0 || (end !== undefined && kind !== 'key'))
-    throw refusal(text, 'must end with a single name, or with a prefix followed by *');
+    throw invalidGrant(text, 'must end with a single name, or with a prefix followed by *');
   return { kind, verb, ...(kind === 'key' ? keysIn(text, name, end) : namesIn(text, kind, name)) };
 }
 
@@ -69,14 +69,14 @@ function isVerb(kind: NamedKind, word: string): word is NamedGrant['verb'] {
 /** A bare namespace, or a name that ends with a slash, matches everything below it. */
 function namesIn(text: string, kind: NamedKind, written: string): Names {
   if (written === '*') return allNames;
-  const whole = /[/*]/.test(written) ? written : `${written}/`;
-  const name = whole.replace(/\*$/, '');
-  if (name.includes('*')) throw refusal(text, 'may have a * only at its end');
+  const normalized = /[/*]/.test(written) ? written : `${written}/`;
+  const name = normalized.replace(/\*$/, '');
+  if (name.includes('*')) throw invalidGrant(text, 'may have a * only at its end');
   const [namespace = '', ...path] = name.split('/');
   const below = path.join('/');
   checkNamespace(namespace);
   if (below !== '') (kind === 'config' ? checkConfigKey : checkServiceName)(below);
-  return /[/*]$/.test(whole) ? namesBelow(name) : { key: name as Key };
+  return /[/*]$/.test(normalized) ? namesBelow(name) : { key: name as Key };
 }
 
 function keysIn(text: string, first: string, second: string | undefined): Names {
@@ -84,7 +84,8 @@ function keysIn(text: string, first: string, second: string | undefined): Names 
   const key = unescaped(text, isPrefix ? first.slice(0, -1) : first);
   if (second === undefined) return isPrefix ? namesBelow(key) : { key };
   const end = unescaped(text, second);
-  if (upperBound(key, end) <= key) throw refusal(text, 'has an empty key range: the end must sort after the start');
+  if (upperBound(key, end) <= key)
+    throw invalidGrant(text, 'has an empty key range: the end must sort after the start');
   return { key, end };
 }
 
@@ -98,11 +99,14 @@ function escaped(key: Key): string {
 
 function unescaped(text: string, word: string): Key {
   if (/\*|%(?![0-9a-f]{2})/i.test(word))
-    throw refusal(text, 'may have a * only at its end; within a key write %2A for *, %25 for % and %20 for a space');
+    throw invalidGrant(
+      text,
+      'may have a * only at its end; within a key write %2A for *, %25 for % and %20 for a space',
+    );
   const byteOf = (_all: string, hex: string): string => String.fromCharCode(Number.parseInt(hex, 16));
   return keyOfText(word).replace(/%([0-9a-f]{2})/gi, byteOf) as Key;
 }
 
-function refusal(text: string, rule: string): QuorateError {
+function invalidGrant(text: string, rule: string): QuorateError {
   return new QuorateError('INVALID_FIELD', `grant ${shown(text)} ${rule}`, { field: 'grant' });
 }

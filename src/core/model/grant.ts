@@ -42,7 +42,7 @@ export type Grant = NamedGrant | { readonly kind: PlainKind };
  * whose response is filtered. `status` and `lease` are implicit: every user has both. Anonymous callers get `status`
  * with any grant, and `lease` with any grant that allows writing.
  */
-export type Need =
+export type RequiredPermission =
   | (NamedGrant & { readonly some?: true })
   | { readonly kind: PlainKind | 'status' | 'lease' | 'leasedKeys' };
 
@@ -53,8 +53,8 @@ export function namesBelow(prefix: string): Names {
 }
 
 /** Truncates a range for display, because a key can be a megabyte long and slow to escape. */
-export function cutNames({ key, end }: Names, most: number): Names {
-  return { key: key.slice(0, most) as Key, end: end?.slice(0, most) as Key | undefined };
+export function truncateNames({ key, end }: Names, max: number): Names {
+  return { key: key.slice(0, max) as Key, end: end?.slice(0, max) as Key | undefined };
 }
 
 export function allowedBy({ kind, verb }: NamedGrant): readonly string[] {
@@ -103,5 +103,5 @@ export const need = {
     ...namesBelow(namespace === undefined ? '' : `${namespace}/`),
   }),
 
-  some: (grant: NamedGrant): Need => ({ ...grant, some: true }),
+  some: (grant: NamedGrant): RequiredPermission => ({ ...grant, some: true }),
 } as const;

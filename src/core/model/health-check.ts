@@ -8,7 +8,7 @@ import { limits } from '../../base/limits.js';
 import type { HealthCheck } from '../../wire/proto/gen/quorate.js';
 import { hiddenValue } from './check-secrets.js';
 import type { KeyVersion } from './key-version.js';
-import { checkAtMost, checkLabel, checkPort, checkSpan, invalidField, shown } from './validate.js';
+import { checkAtMost, checkLabel, checkPort, checkRange, invalidField, shown } from './validate.js';
 
 /** The defaults for fields that a health check leaves unset. */
 export const checkDefaults = { intervalMs: 10_000, timeoutMs: 2_000, rise: 2, fall: 3, path: '/' } as const;
@@ -32,7 +32,7 @@ const tokenPattern = /^[\w!#$%&'*+.^`|~-]{1,128}$/;
 const pathPattern = /^\/[\x21-\x7e]*$/;
 
 /** @throws QuorateError INVALID_FIELD if a check cannot be run */
-export function checkChecks(checks: readonly HealthCheck[], field: string): void {
+export function checkHealthChecks(checks: readonly HealthCheck[], field: string): void {
   if (checks.length > limits.checksPerInstance)
     throw invalidField(field, `has ${checks.length} entries, but the limit is ${limits.checksPerInstance}`);
   for (const [position, check] of checks.entries()) checkOne(check, `${field}[${position}]`);
@@ -45,14 +45,14 @@ function checkOne(check: HealthCheck, field: string): void {
   if (grpc) checkTls(grpc, `${field}.grpc`);
   if (http) checkHttp(http, `${field}.http`);
   checkPort(check.port, `${field}.port`);
-  checkSpan(check.intervalMs, `${field}.interval_ms`, limits.minCheckIntervalMs, limits.maxCheckIntervalMs);
-  checkSpan(check.timeoutMs, `${field}.timeout_ms`, limits.minCheckTimeoutMs, limits.maxCheckTimeoutMs);
-  checkSpan(check.rise, `${field}.rise`, 1, limits.maxCheckThreshold);
-  checkSpan(check.fall, `${field}.fall`, 1, limits.maxCheckThreshold);
+  checkRange(check.intervalMs, `${field}.interval_ms`, limits.minCheckIntervalMs, limits.maxCheckIntervalMs);
+  checkRange(check.timeoutMs, `${field}.timeout_ms`, limits.minCheckTimeoutMs, limits.maxCheckTimeoutMs);
+  checkRange(check.rise, `${field}.rise`, 1, limits.maxCheckThreshold);
+  checkRange(check.fall, `${field}.fall`, 1, limits.maxCheckThreshold);
 }
 
 /** @throws QuorateError LEVEL_NOT_KNOWN if a check uses options that members of an older version would ignore */
-export function checkChecksAreKnown(checks: readonly HealthCheck[], level: number): void {
+export function checkHealthChecksSupported(checks: readonly HealthCheck[], level: number): void {
   if (
     level < since.checkOptions &&
     checks.some(({ grpc, http }) => Object.keys(optionsOf(grpc ?? http ?? {})).length > 0)
@@ -61,10 +61,10 @@ export function checkChecksAreKnown(checks: readonly HealthCheck[], level: numbe
       'LEVEL_NOT_KNOWN',
       `the method, headers, body, redirects and TLS verification of health checks require feature level ${since.checkOptions}: upgrade all members, then run "quorate cluster upgrade"`,
     );
-  if (level >= since.encryptedChecks || !checks.some(({ grpc, http }) => grpc?.tls || http?.tls)) return;
+  if (level >= since.tlsChecks || !checks.some(({ grpc, http }) => grpc?.tls || http?.tls)) return;
   throw new QuorateError(
     'LEVEL_NOT_KNOWN',
-    `health checks over TLS require feature level ${since.encryptedChecks}: upgrade all members, then run "quorate cluster upgrade"`,
+    `health checks over TLS require feature level ${since.tlsChecks}: upgrade all members, then run "quorate cluster upgrade"`,
   );
 }
 

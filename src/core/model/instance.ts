@@ -6,7 +6,7 @@ import { InstanceStatus } from '../../wire/proto/gen/quorate/v1/InstanceStatus.j
 import type { StatusMark__Output as StatusMark } from '../../wire/proto/gen/quorate/v1/StatusMark.js';
 import type { Instance } from '../../wire/proto/gen/quorate.js';
 import { readAgentInstance } from './agent-record-reader.js';
-import { checkChecks, type HealthCheckJson, healthCheckFromJson, healthCheckJson } from './health-check.js';
+import { checkHealthChecks, type HealthCheckJson, healthCheckFromJson, healthCheckJson } from './health-check.js';
 import {
   checkStatus,
   type HealthName,
@@ -96,7 +96,7 @@ export function checkInstance(instance: Instance): void {
   checkLabel(instance.zone, 'instance.zone');
   checkLabel(instance.version, 'instance.version');
   checkMetadata(instance.metadata, 'instance.metadata');
-  checkChecks(instance.checks, 'instance.checks');
+  checkHealthChecks(instance.checks, 'instance.checks');
   checkPorts(instance.ports, 'instance.ports');
   if (instance.status !== InstanceStatus.STATUS_UNSPECIFIED) checkStatus(instance.status, 'instance.status');
 }

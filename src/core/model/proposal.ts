@@ -7,7 +7,7 @@
 import { asBuffer, decodeJson } from '../../base/bytes.js';
 import type { Key, Principal, Revision } from '../../base/ids.js';
 import type { DocumentName } from './config-keys.js';
-import { allNames, type Need, need, type VerbOf } from './grant.js';
+import { allNames, need, type RequiredPermission, type VerbOf } from './grant.js';
 import type { ConfigContent } from './publication.js';
 import type { ReleasePlan } from './rollout.js';
 
@@ -111,7 +111,7 @@ export function nextTimeOf({ state, isDue, terms }: Proposal): number {
 type Changing = { readonly changes: readonly (DocumentName & { readonly derived?: boolean | undefined })[] };
 
 /** @param proposal undefined if it does not exist. Only callers with `verb` on some document may learn that. */
-export function needsFor(verb: VerbOf<'config'>, proposal: Changing | undefined): Need[] {
+export function permissionsFor(verb: VerbOf<'config'>, proposal: Changing | undefined): RequiredPermission[] {
   if (!proposal) return [need.some({ kind: 'config', verb, ...allNames })];
   return proposal.changes.flatMap(({ namespace, key, derived }) =>
     derived ? [] : need.document(verb, namespace, key),

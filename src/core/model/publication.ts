@@ -1,6 +1,6 @@
 /** A publication is an atomic set of document changes, in its log form: merged, validated and with final values. */
 import type { Revision } from '../../base/ids.js';
-import { type Need, need } from './grant.js';
+import { need, type RequiredPermission } from './grant.js';
 import type { Source } from './layers.js';
 
 export interface ConfigContent {
@@ -45,7 +45,7 @@ export interface ConfigPrecondition {
 }
 
 /** Flags that force a publication past conflicts with releases. */
-export interface Insistence {
+export interface ForceFlags {
   /** Abort any open releases of the changed documents. */
   readonly replace?: boolean | undefined;
   /** Allow content that canary analysis has rolled back before. */
@@ -53,11 +53,11 @@ export interface Insistence {
 }
 
 /** Omits flags that are false, to keep commands small. */
-export function insistenceOf({ replace, again }: Insistence): Insistence {
+export function forceFlagsOf({ replace, again }: ForceFlags): ForceFlags {
   return { replace: replace || undefined, again: again || undefined };
 }
 
-export interface Publication extends Insistence {
+export interface Publication extends ForceFlags {
   readonly changes: readonly ConfigChange[];
   readonly preconditions: readonly ConfigPrecondition[];
   /** The revision whose schemas and layers were used to prepare the publication. Undefined if none applied. */
@@ -65,7 +65,7 @@ export interface Publication extends Insistence {
 }
 
 /** The metadata that the version history records for a publication. */
-export interface Label {
+export interface VersionLabel {
   readonly author: string;
   readonly comment: string;
   readonly publishedAtMs: number;
@@ -75,7 +75,7 @@ export interface Label {
  * Returns the permissions that a publication requires. Derived changes require none, because a document that uses a
  * layer has opted in to its changes.
  */
-export function needsOf({ changes, preconditions }: Publication): Need[] {
+export function requiredPermissions({ changes, preconditions }: Publication): RequiredPermission[] {
   return [
     ...changes.filter(({ derived }) => !derived).map(({ namespace, key }) => need.document('write', namespace, key)),
     ...preconditions.map(({ namespace, key }) => need.document('read', namespace, key)),

@@ -10,10 +10,10 @@ import type { Key } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
 
 export const REGISTRY_ROOT = '/quorate/registry/';
-export const GUARD_ROOT = '/quorate/guard/';
+export const SELF_PRESERVATION_ROOT = '/quorate/guard/';
 export const SERVICE_ROOT = '/quorate/service/';
 export const PASSING_ROOT = '/quorate/passing/';
-export const MARK_ROOT = '/quorate/mark/';
+export const OVERRIDE_ROOT = '/quorate/mark/';
 
 /** The key range of all instances. */
 export const registrySpan = prefixRange(REGISTRY_ROOT as Key);
@@ -33,13 +33,13 @@ export function namespacePrefix(namespace: string): Key {
 }
 
 /** Returns the key of the self-preservation record for an expired instance. */
-export function guardKey(instance: Key): Key {
-  return `${GUARD_ROOT}${instance.slice(REGISTRY_ROOT.length)}` as Key;
+export function selfPreservationKey(instance: Key): Key {
+  return `${SELF_PRESERVATION_ROOT}${instance.slice(REGISTRY_ROOT.length)}` as Key;
 }
 
 /** Returns the key of an instance's status override. */
-export function markKey(instance: Key): Key {
-  return `${MARK_ROOT}${instance.slice(REGISTRY_ROOT.length)}` as Key;
+export function overrideKey(instance: Key): Key {
+  return `${OVERRIDE_ROOT}${instance.slice(REGISTRY_ROOT.length)}` as Key;
 }
 
 /** Returns the key of a service's settings. */

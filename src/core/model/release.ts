@@ -79,7 +79,7 @@ export interface ReleasedVersion {
   readonly derived?: true;
 }
 
-export interface Guard {
+export interface AnalysisSettings {
   /** The number of canaries that may reject the release without triggering a rollback. */
   readonly acceptRefusals: number;
 }
@@ -99,7 +99,7 @@ export interface Release {
   /** Mixed into the hash of every place, so that different releases pick different canaries. */
   readonly salt: string;
   /** The canary analysis settings, or undefined for a manual release. */
-  readonly guard: Guard | undefined;
+  readonly guard: AnalysisSettings | undefined;
   readonly author: string;
   readonly comment: string;
   readonly beganAtMs: number;
@@ -174,11 +174,11 @@ function audienceFilter({ services, zones, versions, expressions }: Audience): (
     among(services, candidate.service) &&
     among(zones, candidate.zone) &&
     among(versions, candidate.version) &&
-    conditions.every((fulfilled) => fulfilled(factsOf(candidate)));
+    conditions.every((matches) => matches(attributesOf(candidate)));
 }
 
 /** Returns the attributes that expressions and `by` can refer to. */
-export function factsOf({ zone, version, instance, labels }: Candidate): Metadata {
+export function attributesOf({ zone, version, instance, labels }: Candidate): Metadata {
   return { ...(zone && { zone }), ...(version && { version }), ...(instance && { instance }), ...labels };
 }
 

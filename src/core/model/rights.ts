@@ -3,7 +3,7 @@ import type { Key } from '../../base/ids.js';
 import { type Interval, RangeSet } from '../../base/range-set.js';
 import { ABOVE_ALL_KEYS, prefixEnd, RESERVED_BOUND, RESERVED_ROOT, upperBound } from '../../base/ranges.js';
 import { CONFIG_ROOT } from './config-keys.js';
-import { allNames, allowedBy, type Grant, type NamedGrant, type Names, type Need } from './grant.js';
+import { allNames, allowedBy, type Grant, type NamedGrant, type Names, type RequiredPermission } from './grant.js';
 import { REGISTRY_ROOT } from './registry-keys.js';
 
 const none = new RangeSet([]);
@@ -34,7 +34,7 @@ export class Rights {
   }
 
   /** @param isNamed true if the grants belong to an authenticated user */
-  static of(grants: readonly Grant[], isNamed: boolean): Rights {
+  static of(grants: readonly Grant[], isAuthenticated: boolean): Rights {
     if (grants.some(({ kind }) => kind === 'admin')) return Rights.all;
     const lists = new Map<string, Interval[]>();
     const add = (name: string, interval: Interval): void => {
@@ -45,8 +45,8 @@ export class Rights {
       else for (const verb of allowedBy(grant)) add(`${grant.kind} ${verb}`, intervalOf(grant));
       if (grant.kind === 'config' || grant.kind === 'service') add(VIEWS, viewOf(grant));
     }
-    if (isNamed || grants.length > 0) add('status', everything);
-    if (isNamed || grants.some(letsWrite)) add('lease', everything);
+    if (isAuthenticated || grants.length > 0) add('status', everything);
+    if (isAuthenticated || grants.some(allowsWrite)) add('lease', everything);
     return new Rights(false, new Map([...lists].map(([name, list]) => [name, new RangeSet(list)])));
   }
 
@@ -64,7 +64,7 @@ export class Rights {
     return this.isAdmin === other.isAdmin && JSON.stringify([...this.sets]) === JSON.stringify([...other.sets]);
   }
 
-  allows(need: Need): boolean {
+  allows(need: RequiredPermission): boolean {
     if (this.isAdmin) return true;
     if (!('verb' in need)) return this.set(need.kind).has('');
     if (need.some) return this.set(`${need.kind} ${need.verb}`).overlaps(...intervalOf(need));
@@ -87,7 +87,7 @@ export class Rights {
   }
 
   /** Returns `need` if that permission is missing, or undefined if it is allowed. */
-  lacks(need: Need): Need | undefined {
+  missing(need: RequiredPermission): RequiredPermission | undefined {
     return this.allows(need) ? undefined : need;
   }
 
@@ -142,7 +142,7 @@ function viewOf({ kind, key, end }: NamedGrant): Interval {
   return kind === 'config' ? intervalOf({ key: (root + key) as Key }) : below(`${root}${key}/`);
 }
 
-function letsWrite(grant: Grant): boolean {
+function allowsWrite(grant: Grant): boolean {
   if (!('verb' in grant)) return grant.kind === 'session';
   return allowedBy(grant).some((verb) => verb === 'write' || verb === 'register');
 }

@@ -1,10 +1,10 @@
 /** The steps and analysis settings of a canary release. */
-import { type Guard, LAST_PLACE, NO_PLACE, type Selection, type Step } from './release.js';
+import { type AnalysisSettings, LAST_PLACE, NO_PLACE, type Selection, type Step } from './release.js';
 
 export interface Rollout {
   readonly steps: readonly Step[];
   /** The canary analysis settings, or undefined for a manual release. */
-  readonly guard: Guard | undefined;
+  readonly guard: AnalysisSettings | undefined;
 }
 
 /**

@@ -9,7 +9,7 @@ export const MASTER_KEY_RECORD = '/quorate/master-key' as Key;
 export const DATA_KEY_ROOT = '/quorate/secret/' as Key;
 export const KEYED_HASH = 'hmac:';
 /** The prefix of an encrypted value. It lets readers recognize a secret without its history record. */
-export const SEALED_MARK = Buffer.from('quorate:sealed:1\0');
+export const ENCRYPTED_PREFIX = Buffer.from('quorate:sealed:1\0');
 
 export interface MasterKeyId {
   readonly name: string;
@@ -37,8 +37,8 @@ export function isSecret(content: { readonly sha256: string } | undefined): bool
   return content?.sha256.startsWith(KEYED_HASH) ?? false;
 }
 
-export function looksSealed(value: Uint8Array): boolean {
-  return SEALED_MARK.equals(value.subarray(0, SEALED_MARK.length));
+export function looksEncrypted(value: Uint8Array): boolean {
+  return ENCRYPTED_PREFIX.equals(value.subarray(0, ENCRYPTED_PREFIX.length));
 }
 
 export function isSameMaster(a: MasterKeyId, b: MasterKeyId | undefined): boolean {

@@ -4,9 +4,9 @@ import { decodeJson } from '../../base/bytes.js';
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import type { ServiceSettings } from '../../wire/proto/gen/quorate.js';
-import { checkChecks, type HealthCheckJson, healthCheckFromJson, healthCheckJson } from './health-check.js';
+import { checkHealthChecks, type HealthCheckJson, healthCheckFromJson, healthCheckJson } from './health-check.js';
 import type { KeyVersion } from './key-version.js';
-import { checkNamespace, checkServiceName, checkSpan, shown } from './validate.js';
+import { checkNamespace, checkRange, checkServiceName, shown } from './validate.js';
 
 /** The supported load balancing policies. */
 const policies = ['pick_first', 'round_robin', 'weighted_round_robin', 'least_request', 'consistent_hash'];
@@ -16,7 +16,13 @@ const policies = ['pick_first', 'round_robin', 'weighted_round_robin', 'least_re
  * level (src/base/levels.ts).
  */
 const defaultPolicy = 'weighted_round_robin';
-export const guardDefaults = { off: false, percent: 50, atLeast: 3, windowMs: 30_000, holdMs: 600_000 } as const;
+export const selfPreservationDefaults = {
+  off: false,
+  percent: 50,
+  atLeast: 3,
+  windowMs: 30_000,
+  holdMs: 600_000,
+} as const;
 
 /** Stored settings as proto3 JSON. Zero values are omitted, and 64-bit integers are strings. */
 interface SettingsJson {
@@ -39,16 +45,26 @@ export function checkSettings(settings: ServiceSettings): void {
   checkServiceName(settings.name, 'settings.name');
   const { guard, policy } = settings;
   if (guard) {
-    checkSpan(guard.percent, 'settings.guard.percent', 1, 100);
-    checkSpan(guard.atLeast, 'settings.guard.at_least', 1, limits.maxGuardAtLeast);
-    checkSpan(guard.windowMs, 'settings.guard.window_ms', limits.minGuardWindowMs, limits.maxGuardWindowMs);
-    checkSpan(guard.holdMs, 'settings.guard.hold_ms', limits.minGuardHoldMs, limits.maxGuardHoldMs);
+    checkRange(guard.percent, 'settings.guard.percent', 1, 100);
+    checkRange(guard.atLeast, 'settings.guard.at_least', 1, limits.maxSelfPreservationMin);
+    checkRange(
+      guard.windowMs,
+      'settings.guard.window_ms',
+      limits.minSelfPreservationWindowMs,
+      limits.maxSelfPreservationWindowMs,
+    );
+    checkRange(
+      guard.holdMs,
+      'settings.guard.hold_ms',
+      limits.minSelfPreservationHoldMs,
+      limits.maxSelfPreservationHoldMs,
+    );
   }
   if (policy !== '' && !policies.includes(policy))
     throw new QuorateError('INVALID_FIELD', `settings.policy ${shown(policy)} must be one of ${policies.join(', ')}`, {
       field: 'settings.policy',
     });
-  checkChecks(settings.checks, 'settings.checks');
+  checkHealthChecks(settings.checks, 'settings.checks');
 }
 
 /**
@@ -61,10 +77,10 @@ export function settingsJson(settings: ServiceSettings): Buffer {
     name: settings.name,
     guard: {
       off: guard?.off || undefined,
-      percent: guard?.percent || guardDefaults.percent,
-      atLeast: guard?.atLeast || guardDefaults.atLeast,
-      windowMs: String(guard?.windowMs || guardDefaults.windowMs),
-      holdMs: String(guard?.holdMs || guardDefaults.holdMs),
+      percent: guard?.percent || selfPreservationDefaults.percent,
+      atLeast: guard?.atLeast || selfPreservationDefaults.atLeast,
+      windowMs: String(guard?.windowMs || selfPreservationDefaults.windowMs),
+      holdMs: String(guard?.holdMs || selfPreservationDefaults.holdMs),
     },
     policy: settings.policy || defaultPolicy,
     checks: settings.checks.length > 0 ? settings.checks.map(healthCheckJson) : undefined,
@@ -80,11 +96,11 @@ export function settingsFromVersion(namespace: string, name: string, version: Ke
     namespace,
     name,
     guard: {
-      off: guard?.off ?? guardDefaults.off,
-      percent: guard?.percent ?? guardDefaults.percent,
-      atLeast: guard?.atLeast ?? guardDefaults.atLeast,
-      windowMs: Number(guard?.windowMs ?? guardDefaults.windowMs),
-      holdMs: Number(guard?.holdMs ?? guardDefaults.holdMs),
+      off: guard?.off ?? selfPreservationDefaults.off,
+      percent: guard?.percent ?? selfPreservationDefaults.percent,
+      atLeast: guard?.atLeast ?? selfPreservationDefaults.atLeast,
+      windowMs: Number(guard?.windowMs ?? selfPreservationDefaults.windowMs),
+      holdMs: Number(guard?.holdMs ?? selfPreservationDefaults.holdMs),
     },
     policy: json?.policy ?? defaultPolicy,
     checks: json?.checks?.map(healthCheckFromJson) ?? [],

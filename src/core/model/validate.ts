@@ -30,22 +30,22 @@ export function invalidField(field: string, rule: string): QuorateError {
   return new QuorateError('INVALID_FIELD', `${field} ${rule}`, { field });
 }
 
-export function checkAtMost(field: string, count: number, unit: string, most: number): void {
-  if (count > most) throw invalidField(field, `has ${count} ${unit}, but the limit is ${most}`);
+export function checkAtMost(field: string, count: number, unit: string, max: number): void {
+  if (count > max) throw invalidField(field, `has ${count} ${unit}, but the limit is ${max}`);
 }
 
-function refuse(reason: Reason, field: string, value: string, rule: string): never {
+function reject(reason: Reason, field: string, value: string, rule: string): never {
   throw new QuorateError(reason, `${field} ${value} ${rule}`, { field });
 }
 
 /** Describes the allowed characters, and tells users of non-Latin scripts where they can use Unicode. */
-function nameRule(others: string, longest: number, elsewhere: string): string {
-  return `must be 1 to ${longest} characters long, start with an ASCII letter or digit, and contain only ASCII letters, digits and ${others}; Unicode is allowed in ${elsewhere}`;
+function nameRule(others: string, maxLength: number, elsewhere: string): string {
+  return `must be 1 to ${maxLength} characters long, start with an ASCII letter or digit, and contain only ASCII letters, digits and ${others}; Unicode is allowed in ${elsewhere}`;
 }
 
 function checkName(value: string, field: string): void {
   if (value.length > limits.nameLength || !namePattern.test(value))
-    refuse('INVALID_NAME', field, shown(value), nameRule('. _ -', limits.nameLength, 'metadata, values and comments'));
+    reject('INVALID_NAME', field, shown(value), nameRule('. _ -', limits.nameLength, 'metadata, values and comments'));
 }
 
 /** @throws QuorateError INVALID_NAME */
@@ -67,7 +67,7 @@ export function checkMemberName(value: string, field = 'name'): void {
 export function checkMemberAddress(value: string, field: string): void {
   const parsed = parseAddress(value);
   if (!parsed || isUnspecified(parsed.host))
-    refuse('INVALID_FIELD', field, shown(value), 'must be a host:port that the other members can connect to');
+    reject('INVALID_FIELD', field, shown(value), 'must be a host:port that the other members can connect to');
 }
 
 /**
@@ -81,7 +81,7 @@ export function checkInstanceId(value: string, field = 'id'): void {
 /** @throws QuorateError INVALID_KEY */
 export function checkConfigKey(value: string, field = 'key'): void {
   if (value.length > limits.configKeyLength || !keyPattern.test(value))
-    refuse(
+    reject(
       'INVALID_KEY',
       field,
       shown(value),
@@ -100,11 +100,12 @@ export function checkConfigPrefix(value: string, field = 'prefix'): void {
 /** @throws QuorateError VALUE_TOO_LARGE */
 export function checkConfigValue(value: Uint8Array, field = 'value'): void {
   if (value.length > limits.configValueBytes)
-    refuse('VALUE_TOO_LARGE', field, `is ${value.length} bytes,`, `but the limit is ${limits.configValueBytes} bytes`);
+    reject('VALUE_TOO_LARGE', field, `is ${value.length} bytes,`, `but the limit is ${limits.configValueBytes} bytes`);
 }
 
-function checkLength(value: string, field: string, longest: number): void {
-  if (value.length > longest) refuse('INVALID_FIELD', field, shown(value), `must have at most ${longest} characters`);
+function checkLength(value: string, field: string, maxLength: number): void {
+  if (value.length > maxLength)
+    reject('INVALID_FIELD', field, shown(value), `must have at most ${maxLength} characters`);
 }
 
 /**
@@ -113,7 +114,7 @@ function checkLength(value: string, field: string, longest: number): void {
  */
 export function checkLabel(value: string, field: string): void {
   checkLength(value, field, limits.labelLength);
-  if (/\p{Cc}/u.test(value)) refuse('INVALID_FIELD', field, shown(value), 'must not contain control characters');
+  if (/\p{Cc}/u.test(value)) reject('INVALID_FIELD', field, shown(value), 'must not contain control characters');
 }
 
 /**
@@ -121,9 +122,9 @@ export function checkLabel(value: string, field: string): void {
  * @throws QuorateError INVALID_FIELD
  */
 export function checkAuthName(value: string, field: string): string {
-  if (value === '') refuse('INVALID_FIELD', field, shown(value), 'must not be empty');
+  if (value === '') reject('INVALID_FIELD', field, shown(value), 'must not be empty');
   // A lone surrogate would be stored as U+FFFD, which would change the name.
-  if (/\p{Cs}/u.test(value)) refuse('INVALID_FIELD', field, shown(value), 'must be valid UTF-8');
+  if (/\p{Cs}/u.test(value)) reject('INVALID_FIELD', field, shown(value), 'must be valid UTF-8');
   checkLabel(value, field);
   return value;
 }
@@ -143,13 +144,13 @@ export function checkRequestId(value: string): void {
  * @throws QuorateError INVALID_FIELD
  */
 export function checkStream(value: string, field = 'stream'): void {
-  if (value === '') refuse('INVALID_FIELD', field, shown(value), 'must not be empty');
+  if (value === '') reject('INVALID_FIELD', field, shown(value), 'must not be empty');
   checkLength(value, field, limits.requestIdLength);
 }
 
 /** @throws QuorateError INVALID_FIELD */
 export function checkNotNegative(value: number, field: string): void {
-  if (value < 0) refuse('INVALID_FIELD', field, String(value), 'must not be negative');
+  if (value < 0) reject('INVALID_FIELD', field, String(value), 'must not be negative');
 }
 
 /** @throws QuorateError INVALID_FIELD */
@@ -162,9 +163,9 @@ export function checkRevision(value: number, field: string): Revision {
  * Validates a page size or limit. Returns `fallback` if the value is 0.
  * @throws QuorateError INVALID_FIELD
  */
-export function checkLimit(value: number, field: string, byDefault: number, most: number): number {
-  if (value < 0 || value > most) refuse('INVALID_FIELD', field, String(value), `must be 0 to ${most}`);
-  return value === 0 ? byDefault : value;
+export function checkLimit(value: number, field: string, fallback: number, max: number): number {
+  if (value < 0 || value > max) reject('INVALID_FIELD', field, String(value), `must be 0 to ${max}`);
+  return value === 0 ? fallback : value;
 }
 
 /**
@@ -173,7 +174,7 @@ export function checkLimit(value: number, field: string, byDefault: number, most
  */
 export function checkTtl(value: number, field = 'ttl_ms'): void {
   if (value < limits.minTtlMs || value > limits.maxTtlMs)
-    refuse('INVALID_TTL', field, String(value), `must be ${limits.minTtlMs} to ${limits.maxTtlMs} milliseconds`);
+    reject('INVALID_TTL', field, String(value), `must be ${limits.minTtlMs} to ${limits.maxTtlMs} milliseconds`);
 }
 
 /**
@@ -182,7 +183,7 @@ export function checkTtl(value: number, field = 'ttl_ms'): void {
  */
 export function checkLease(value: string, field = 'lease'): LeaseId {
   if (!leasePattern.test(value))
-    refuse('INVALID_FIELD', field, shown(value), 'must be 1 to 16 lower-case hex digits without leading zeros');
+    reject('INVALID_FIELD', field, shown(value), 'must be 1 to 16 lower-case hex digits without leading zeros');
   return value as LeaseId;
 }
 
@@ -192,7 +193,7 @@ export function checkLease(value: string, field = 'lease'): LeaseId {
  */
 export function checkSubscriber(value: string, field = 'subscriber'): void {
   if (value.length > limits.subscriberLength || !subscriberPattern.test(value))
-    refuse(
+    reject(
       'INVALID_FIELD',
       field,
       shown(value),
@@ -206,7 +207,7 @@ export function checkSubscriber(value: string, field = 'subscriber'): void {
  */
 export function checkAddress(value: string, field = 'address'): void {
   if (value.length > limits.labelLength || !addressPattern.test(value))
-    refuse(
+    reject(
       'INVALID_FIELD',
       field,
       shown(value),
@@ -216,7 +217,7 @@ export function checkAddress(value: string, field = 'address'): void {
 
 /** @throws QuorateError INVALID_FIELD */
 export function checkPort(value: number, field = 'port'): void {
-  if (value < 0 || value > 65_535) refuse('INVALID_FIELD', field, String(value), 'must be 0 to 65535');
+  if (value < 0 || value > 65_535) reject('INVALID_FIELD', field, String(value), 'must be 0 to 65535');
 }
 
 /**
@@ -226,16 +227,16 @@ export function checkPort(value: number, field = 'port'): void {
 export function checkPorts(ports: Readonly<Record<string, number>>, field = 'ports'): void {
   const entries = Object.entries(ports);
   if (entries.length > limits.portsPerInstance)
-    refuse('INVALID_FIELD', field, `has ${entries.length} entries,`, `but the limit is ${limits.portsPerInstance}`);
+    reject('INVALID_FIELD', field, `has ${entries.length} entries,`, `but the limit is ${limits.portsPerInstance}`);
   for (const [name, port] of entries) {
     if (name.length > limits.portNameLength || !portNamePattern.test(name))
-      refuse(
+      reject(
         'INVALID_FIELD',
         field,
         `name ${shown(name)}`,
         `must be 1 to ${limits.portNameLength} characters long and contain only a-z, 0-9 and -`,
       );
-    if (port < 1 || port > 65_535) refuse('INVALID_FIELD', `${field}.${name}`, String(port), 'must be 1 to 65535');
+    if (port < 1 || port > 65_535) reject('INVALID_FIELD', `${field}.${name}`, String(port), 'must be 1 to 65535');
   }
 }
 
@@ -243,29 +244,29 @@ export function checkPorts(ports: Readonly<Record<string, number>>, field = 'por
  * Validates a number that is either 0, for the default, or within the range.
  * @throws QuorateError INVALID_FIELD
  */
-export function checkSpan(value: number, field: string, least: number, most: number): void {
-  if (value !== 0 && (value < least || value > most))
-    refuse('INVALID_FIELD', field, String(value), `must be 0 (the default) or ${least} to ${most}`);
+export function checkRange(value: number, field: string, min: number, max: number): void {
+  if (value !== 0 && (value < min || value > max))
+    reject('INVALID_FIELD', field, String(value), `must be 0 (the default) or ${min} to ${max}`);
 }
 
 /** @throws QuorateError INVALID_FIELD */
 export function checkWeight(value: number, field = 'weight'): void {
   if (value < 0 || value > limits.maxWeight)
-    refuse('INVALID_FIELD', field, String(value), `must be 0 to ${limits.maxWeight}`);
+    reject('INVALID_FIELD', field, String(value), `must be 0 to ${limits.maxWeight}`);
 }
 
 /** @throws QuorateError INVALID_FIELD */
 export function checkMetadata(metadata: Readonly<Record<string, string>>, field = 'metadata'): void {
   const entries = Object.entries(metadata);
   if (entries.length > limits.metadataEntries)
-    refuse('INVALID_FIELD', field, `has ${entries.length} entries,`, `but the limit is ${limits.metadataEntries}`);
+    reject('INVALID_FIELD', field, `has ${entries.length} entries,`, `but the limit is ${limits.metadataEntries}`);
   let bytes = 0;
   for (const [key, value] of entries) {
-    if (key === '') refuse('INVALID_FIELD', field, `entry with value ${shown(value)}`, 'must not have an empty key');
+    if (key === '') reject('INVALID_FIELD', field, `entry with value ${shown(value)}`, 'must not have an empty key');
     bytes += Buffer.byteLength(key) + Buffer.byteLength(value);
   }
   if (bytes > limits.metadataBytes)
-    refuse('INVALID_FIELD', field, `is ${bytes} bytes,`, `but the limit is ${limits.metadataBytes} bytes`);
+    reject('INVALID_FIELD', field, `is ${bytes} bytes,`, `but the limit is ${limits.metadataBytes} bytes`);
 }
 
 /** Validates the namespace, service and id that identify an instance. */

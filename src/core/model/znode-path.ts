@@ -11,7 +11,7 @@ const segments = new RegExp(String.raw`^(?:/(?!\.\.?(?:/|$))[ -.0-~\x80-\xff]+){
 const beyondAscii = /[\x80-\xff]/;
 /** Characters that ZooKeeper forbids. Invalid UTF-8 decodes to U+FFFD, which is in this set. */
 const forbidden = /[\x80-\x9f\ud800-\uf8ff\ufff0-\uffff]/;
-const setApart = new RegExp(`^(?:/zookeeper|${RESERVED_ROOT.slice(0, -1)})(?:/|$)`);
+const reservedPaths = new RegExp(`^(?:/zookeeper|${RESERVED_ROOT.slice(0, -1)})(?:/|$)`);
 
 export function isPath(key: Key): boolean {
   if (key.length > limits.znodePathBytes || !segments.test(key)) return key === ROOT;
@@ -26,12 +26,12 @@ export function namesParent(path: Key): boolean {
 /**
  * Returns true for keys under /zookeeper or the reserved prefix. They are not znodes, and none can be created there.
  */
-export function isSetApart(key: Key): boolean {
-  return setApart.test(key);
+export function isReservedPath(key: Key): boolean {
+  return reservedPaths.test(key);
 }
 
 export function isZnode(key: Key): boolean {
-  return key.startsWith(ROOT) && !isSetApart(key) && isPath(key);
+  return key.startsWith(ROOT) && !isReservedPath(key) && isPath(key);
 }
 
 export function isBuiltIn(path: Key): boolean {

@@ -1,6 +1,6 @@
 /** Znode metadata and operations. The error codes are those of the ZooKeeper protocol. */
 import type { Key, LeaseId } from '../../base/ids.js';
-import { type Need, need } from './grant.js';
+import { need, type RequiredPermission } from './grant.js';
 import { type Acl, OPEN_ACL } from './znode-acl.js';
 
 export const ZnodeCode = {
@@ -158,7 +158,7 @@ export type ZnodeOperation =
    */
   | { readonly kind: 'invalid'; readonly path: Key; readonly code: ZnodeCode };
 
-export function needOf(operation: ZnodeOperation): Need {
+export function permissionOf(operation: ZnodeOperation): RequiredPermission {
   const { kind, path } = operation;
   if (kind === 'restore') return need.admin;
   if (kind === 'create' && operation.flags & CreateFlag.sequential)

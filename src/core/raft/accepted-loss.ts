@@ -9,18 +9,18 @@
  */
 import type { Index, Term } from '../../base/ids.js';
 import { allVoters } from './membership.js';
-import { lacksVoters } from './missing-voters.js';
+import { hasUnknownVoters } from './missing-voters.js';
 import type { RaftState } from './state.js';
 import type { AppendRequest, Entry } from './types.js';
 
 /** More than the number of elections that could have happened since the last known term. */
 const SKIPPED_TERMS = 1_000_000;
 /** How long to wait for a pre-vote from every voter, in election timeouts. */
-const PATIENCE = 30;
+const UNANIMITY_TIMEOUTS = 30;
 /**
  * How long to listen for unknown voters, in election timeouts. They reconnect within a second and campaign soon after.
  */
-const LISTENING = 10;
+const DISCOVERY_TIMEOUTS = 10;
 
 export function termAfterLoss(known: Term): Term {
   return (known + SKIPPED_TERMS) as Term;
@@ -32,19 +32,19 @@ export function followsLoss({ term, log }: RaftState): boolean {
 }
 
 /** Returns true if a pre-candidate must keep waiting after accepted data loss, even though it has a majority. */
-export function lacksConsent(raft: RaftState): boolean {
+export function mustWaitForVoters(raft: RaftState): boolean {
   if (!followsLoss(raft)) return false;
-  if (lacksVoters(raft)) return true;
+  if (hasUnknownVoters(raft)) return true;
   const elections = raft.now / raft.options.electionTicks;
-  if (elections < LISTENING) return true;
-  return elections < PATIENCE && allVoters(raft.membership).some((voter) => raft.votes.get(voter) !== true);
+  if (elections < DISCOVERY_TIMEOUTS) return true;
+  return elections < UNANIMITY_TIMEOUTS && allVoters(raft.membership).some((voter) => raft.votes.get(voter) !== true);
 }
 
 /**
  * Thrown when this member rejoins after the others accepted data loss and discarded entries that it has already
  * applied.
  */
-export class OtherHistory extends Error {
+export class DivergedLog extends Error {
   override readonly name = 'DivergedLog';
 
   constructor(readonly index: Index) {
@@ -67,5 +67,5 @@ export function checkEntry({ log, commit }: RaftState, { index, term }: Pick<Ent
   if (index > commit) return;
   const own = log.termAt(index);
   // The term of a compacted entry is unknown, but it cannot exceed the log's start term, as terms never decrease.
-  if (own === undefined ? index < log.startIndex && term > log.startTerm : own !== term) throw new OtherHistory(index);
+  if (own === undefined ? index < log.startIndex && term > log.startTerm : own !== term) throw new DivergedLog(index);
 }

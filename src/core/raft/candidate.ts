@@ -1,6 +1,6 @@
 /** The pre-candidate and candidate roles (Raft §5.2, dissertation §9.6). */
 import type { MemberId, Term } from '../../base/ids.js';
-import { lacksConsent } from './accepted-loss.js';
+import { mustWaitForVoters } from './accepted-loss.js';
 import { allVoters } from './membership.js';
 import { tally } from './quorum.js';
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from './roles.js';
@@ -12,7 +12,7 @@ export function onElectionTimeout(raft: RaftState): void {
   if (!raft.electable) return;
   becomePreCandidate(raft);
   raft.votes.set(raft.id, true);
-  for (const to of allVoters(raft.membership)) askPreVote(raft, to);
+  for (const to of allVoters(raft.membership)) sendPreVoteRequest(raft, to);
   countVotes(raft);
 }
 
@@ -22,28 +22,28 @@ export function onElectionTimeout(raft: RaftState): void {
  */
 export function onPreCandidateTick(raft: RaftState): void {
   if (raft.electionElapsed % raft.options.heartbeatTicks !== 0) return;
-  for (const to of allVoters(raft.membership)) if (raft.votes.get(to) !== true) askPreVote(raft, to);
+  for (const to of allVoters(raft.membership)) if (raft.votes.get(to) !== true) sendPreVoteRequest(raft, to);
 }
 
 /** Starts a real election. `transfer` marks a leadership transfer, which bypasses leader stickiness. */
 export function startElection(raft: RaftState, transfer: boolean): void {
   becomeCandidate(raft);
   raft.byTransfer = transfer;
-  for (const to of allVoters(raft.membership)) askVote(raft, to);
+  for (const to of allVoters(raft.membership)) sendVoteRequest(raft, to);
 }
 
 /**
  * Resends the vote request on a new connection, since the previous one may have been lost. A vote from an earlier
  * connection is discarded, because the voter may have restarted without its data and forgotten that vote.
  */
-export function askAgain(raft: RaftState, to: MemberId): void {
+export function resendVoteRequest(raft: RaftState, to: MemberId): void {
   if (raft.role === 'candidate') raft.votes.delete(to);
   if (raft.votes.has(to) || !allVoters(raft.membership).includes(to)) return;
-  if (raft.role === 'preCandidate') askPreVote(raft, to);
-  else if (raft.role === 'candidate') askVote(raft, to);
+  if (raft.role === 'preCandidate') sendPreVoteRequest(raft, to);
+  else if (raft.role === 'candidate') sendVoteRequest(raft, to);
 }
 
-function askPreVote(raft: RaftState, to: MemberId): void {
+function sendPreVoteRequest(raft: RaftState, to: MemberId): void {
   if (to === raft.id) return;
   const { id: from, log } = raft;
   const term = (raft.term + 1) as Term;
@@ -54,7 +54,7 @@ function askPreVote(raft: RaftState, to: MemberId): void {
  * Sent only after the term is persisted. Otherwise a crashed candidate could reuse the term, perhaps with a shorter
  * log.
  */
-function askVote(raft: RaftState, to: MemberId): void {
+function sendVoteRequest(raft: RaftState, to: MemberId): void {
   if (to === raft.id) return;
   const { id: from, term, log, byTransfer: transfer } = raft;
   raft.sendAfterPersist({ kind: 'voteRequest', from, to, term, lastIndex: log.last, lastTerm: log.lastTerm, transfer });
@@ -77,7 +77,7 @@ export function onOwnVotePersisted(raft: RaftState): void {
   if (raft.votes.has(raft.id)) return;
   raft.votes.set(raft.id, true);
   // The vote requests go out now, so start allowing time for the voters to persist their votes.
-  raft.backed = { candidate: raft.id, since: raft.now };
+  raft.supported = { candidate: raft.id, since: raft.now };
   countVotes(raft);
 }
 
@@ -87,6 +87,6 @@ function countVotes(raft: RaftState): void {
   if (result === 'lost') becomeFollower(raft, raft.term, undefined);
   else if (result === 'won') {
     if (raft.role === 'candidate') becomeLeader(raft);
-    else if (!lacksConsent(raft)) startElection(raft, false);
+    else if (!mustWaitForVoters(raft)) startElection(raft, false);
   }
 }

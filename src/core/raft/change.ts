@@ -7,19 +7,19 @@
 import { assert } from '../../base/assert.js';
 import type { Index, MemberId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import { allMembers, isVoter, joint, settled, without } from './membership.js';
+import { allMembers, enterJoint, isVoter, leaveJoint, recordRemoved } from './membership.js';
 import { isQuorum, majority } from './quorum.js';
 import { endReadRound } from './read-index.js';
 import { becomeFollower, trackMembers } from './roles.js';
 import type { RaftState } from './state.js';
 import { bestSuccessor, transferLeadership } from './transfer.js';
-import type { ChangeAnswer, ChangeRefusal, MemberRecord, Membership, MembershipChange } from './types.js';
+import type { ChangeRejection, ChangeResult, MemberRecord, Membership, MembershipChange } from './types.js';
 
 /** See Raft.changeMembership. Idempotent: a change that is already in effect succeeds. */
-export function changeMembership(raft: RaftState, change: MembershipChange): ChangeAnswer {
+export function changeMembership(raft: RaftState, change: MembershipChange): ChangeResult {
   if (raft.role !== 'leader' || raft.transferTarget !== undefined)
-    return refusal('notLeader', 'this member is not the leader, or is transferring leadership');
-  if (isChanging(raft)) return refusal('inProgress', 'another membership change is in progress');
+    return rejection('notLeader', 'this member is not the leader, or is transferring leadership');
+  if (isChanging(raft)) return rejection('inProgress', 'another membership change is in progress');
   switch (change.kind) {
     case 'bootstrap':
       return raft.membership.records === undefined
@@ -32,7 +32,7 @@ export function changeMembership(raft: RaftState, change: MembershipChange): Cha
     case 'remove':
       return remove(raft, change.id);
     case 'describe':
-      return describe(raft, change);
+      return updateRecord(raft, change);
   }
 }
 
@@ -45,33 +45,33 @@ function isChanging(raft: RaftState): boolean {
   return memberships.index > commit || membership.outgoing.length > 0 || raft.log.termAt(commit) !== raft.term;
 }
 
-function addLearner(raft: RaftState, record: MemberRecord): ChangeAnswer {
+function addLearner(raft: RaftState, record: MemberRecord): ChangeResult {
   const { membership } = raft;
   if (allMembers(membership).includes(record.id)) return done(raft);
   if (allMembers(membership).length >= limits.members)
-    return refusal('tooMany', `a cluster can have at most ${limits.members} members; remove one first`);
+    return rejection('tooMany', `a cluster can have at most ${limits.members} members; remove one first`);
   const records = [...(membership.records ?? []), record];
   return append(raft, { ...membership, learners: [...membership.learners, record.id], records });
 }
 
-function promote(raft: RaftState, id: MemberId): ChangeAnswer {
+function promote(raft: RaftState, id: MemberId): ChangeResult {
   const { membership } = raft;
   if (membership.voters.includes(id)) return done(raft);
   if (!membership.learners.includes(id)) return unknownMember();
   const progress = raft.progress.get(id);
-  if (!keepsUp(raft, id)) {
+  if (!isCaughtUp(raft, id)) {
     const why = `${nameOf(raft, id)} has not caught up: it has ${progress?.match ?? 0} of ${raft.log.last} log entries`;
-    return refusal('notCaughtUp', answers(raft, id) ? why : `${why}, and it is not responding`);
+    return rejection('notCaughtUp', isResponsive(raft, id) ? why : `${why}, and it is not responding`);
   }
   return changeVoters(raft, [...membership.voters, id]);
 }
 
-function remove(raft: RaftState, id: MemberId): ChangeAnswer {
+function remove(raft: RaftState, id: MemberId): ChangeResult {
   const { membership } = raft;
   if (membership.removed?.includes(id)) return done(raft);
   if (membership.learners.includes(id)) {
     const learners = membership.learners.filter((learner) => learner !== id);
-    return append(raft, without(membership, { ...membership, learners }));
+    return append(raft, recordRemoved(membership, { ...membership, learners }));
   }
   if (!membership.voters.includes(id)) return unknownMember();
   return changeVoters(
@@ -81,7 +81,7 @@ function remove(raft: RaftState, id: MemberId): ChangeAnswer {
 }
 
 /** Updates a member's name and addresses. The voters do not change, so no joint configuration is needed. */
-function describe(raft: RaftState, change: MembershipChange & { kind: 'describe' }): ChangeAnswer {
+function updateRecord(raft: RaftState, change: MembershipChange & { kind: 'describe' }): ChangeResult {
   const { membership } = raft;
   const { id, name, clientAddress, peerAddress } = change;
   const record = membership.records?.find((each) => each.id === id);
@@ -93,43 +93,43 @@ function describe(raft: RaftState, change: MembershipChange & { kind: 'describe'
   return append(raft, { ...membership, records });
 }
 
-function changeVoters(raft: RaftState, voters: readonly MemberId[]): ChangeAnswer {
+function changeVoters(raft: RaftState, voters: readonly MemberId[]): ChangeResult {
   const { membership } = raft;
   if (voters.length > limits.voters)
-    return refusal('tooMany', `a cluster can have at most ${limits.voters} voters; remove one first`);
+    return rejection('tooMany', `a cluster can have at most ${limits.voters} voters; remove one first`);
   const why = lossOfQuorum(raft, voters);
-  if (why !== undefined) return refusal('losesQuorum', why);
+  if (why !== undefined) return rejection('losesQuorum', why);
   const learners = membership.learners.filter((learner) => !voters.includes(learner));
-  return append(raft, joint(membership, voters, learners));
+  return append(raft, enterJoint(membership, voters, learners));
 }
 
 /** Returns a message if these voters could not form a quorum right now, or undefined if they could. */
 function lossOfQuorum(raft: RaftState, voters: readonly MemberId[]): string | undefined {
   if (voters.length === 0) return 'the last voter cannot be removed: no member would be left to hold the data';
-  const useful = (id: MemberId) => keepsUp(raft, id);
+  const useful = (id: MemberId) => isCaughtUp(raft, id);
   if (isQuorum(voters, [], useful)) return undefined;
   const names = (ids: readonly MemberId[]) => ids.map((id) => nameOf(raft, id)).join(', ');
-  const silent = voters.filter((id) => !useful(id));
+  const unavailable = voters.filter((id) => !useful(id));
   const active = voters.filter(useful);
   const rest = active.length === 0 ? 'none' : `only ${names(active)}`;
   return (
     `this change would lose quorum: ${majority(voters.length)} of the ${voters.length} remaining voters ` +
     `must be responsive and caught up, but ${rest} ${active.length > 1 ? 'are' : 'is'}; ` +
-    `bring ${names(silent)} back, or remove dead members first`
+    `bring ${names(unavailable)} back, or remove dead members first`
   );
 }
 
 /** Returns true if the member is responsive, caught up and not recovering, so it can be counted on for a quorum. */
-function keepsUp(raft: RaftState, id: MemberId): boolean {
+function isCaughtUp(raft: RaftState, id: MemberId): boolean {
   if (id === raft.id) return true;
   const progress = raft.progress.get(id);
-  return answers(raft, id) && progress?.caughtUp === true && progress.recovering === false;
+  return isResponsive(raft, id) && progress?.caughtUp === true && progress.recovering === false;
 }
 
 /** Returns true if the member has responded within the last election timeout. */
-function answers(raft: RaftState, id: MemberId): boolean {
+function isResponsive(raft: RaftState, id: MemberId): boolean {
   const progress = raft.progress.get(id);
-  return progress?.answered === true && raft.now - progress.heardAt < raft.options.electionTicks;
+  return progress?.hasResponded === true && raft.now - progress.heardAt < raft.options.electionTicks;
 }
 
 /**
@@ -140,11 +140,11 @@ export function promoteLearners(raft: RaftState): void {
   const { membership } = raft;
   if (membership.learners.length === 0 || raft.transferTarget !== undefined || isChanging(raft)) return;
   const ready = (membership.records ?? []).filter(
-    ({ id, promote }) => promote && membership.learners.includes(id) && keepsUp(raft, id),
+    ({ id, promote }) => promote && membership.learners.includes(id) && isCaughtUp(raft, id),
   );
   if (ready.length === 0) return;
   const others = ready.filter(({ replaces }) => replaces !== raft.id);
-  let voters = withSuccessors(membership.voters, others);
+  let voters = withPromoted(membership.voters, others);
   if (voters === membership.voters && others.length < ready.length) {
     const successor = bestSuccessor(raft);
     if (successor !== undefined) {
@@ -152,13 +152,13 @@ export function promoteLearners(raft: RaftState): void {
       transferLeadership(raft, successor);
       return;
     }
-    voters = withSuccessors(membership.voters, ready);
+    voters = withPromoted(membership.voters, ready);
   }
   if (voters !== membership.voters) changeVoters(raft, voters);
 }
 
 /** Adds as many learners as the voter limit allows. Returns the same array if none could be added. */
-function withSuccessors(voters: readonly MemberId[], ready: readonly MemberRecord[]): readonly MemberId[] {
+function withPromoted(voters: readonly MemberId[], ready: readonly MemberRecord[]): readonly MemberId[] {
   let after = voters;
   for (const { id, replaces } of ready) {
     const next = [...after.filter((voter) => voter !== replaces), id];
@@ -174,7 +174,7 @@ function withSuccessors(voters: readonly MemberId[], ready: readonly MemberRecor
 export function onMembershipCommitted(raft: RaftState): void {
   // A new leader knows the commit index only after it has committed an entry in its own term (dissertation §4.1).
   if (raft.role !== 'leader' || raft.log.termAt(raft.commit) !== raft.term) return;
-  if (raft.membership.outgoing.length > 0) append(raft, settled(raft.membership));
+  if (raft.membership.outgoing.length > 0) append(raft, leaveJoint(raft.membership));
   else if (!isVoter(raft.membership, raft.id)) stepDown(raft);
 }
 
@@ -188,7 +188,7 @@ function stepDown(raft: RaftState): void {
   becomeFollower(raft, term, undefined);
 }
 
-function append(raft: RaftState, membership: Membership): ChangeAnswer {
+function append(raft: RaftState, membership: Membership): ChangeResult {
   const index = (raft.log.last + 1) as Index;
   const entry = { index, term: raft.term, kind: 'membership', data: raft.memberships.encode(membership) } as const;
   raft.log.push(entry);
@@ -202,16 +202,16 @@ function append(raft: RaftState, membership: Membership): ChangeAnswer {
   return { index, refused: undefined, why: '' };
 }
 
-function done(raft: RaftState): ChangeAnswer {
+function done(raft: RaftState): ChangeResult {
   return { index: raft.memberships.index, refused: undefined, why: '' };
 }
 
-function refusal(refused: ChangeRefusal, why: string): ChangeAnswer {
+function rejection(refused: ChangeRejection, why: string): ChangeResult {
   return { index: undefined, refused, why };
 }
 
-function unknownMember(): ChangeAnswer {
-  return refusal('unknownMember', 'the cluster has no such member');
+function unknownMember(): ChangeResult {
+  return rejection('unknownMember', 'the cluster has no such member');
 }
 
 function nameOf(raft: RaftState, id: MemberId): string {

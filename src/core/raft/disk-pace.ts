@@ -13,22 +13,22 @@ const writesWaitedFor = 3;
  * Caps the extra wait, in election timeouts, so that a disk that hung for an hour does not cause a wait of hours.
  * Slower disks need a longer election timeout.
  */
-const mostElections = 10;
+const maxElectionTimeouts = 10;
 
 /**
  * Returns the extra ticks to wait for anything that other members must persist first. Returns 0 if the local disk is
  * fast.
  */
 export function ticksForDisks({ persistence, now, options }: RaftState): number {
-  return Math.min(writesWaitedFor * persistence.ticksPerWrite(now), mostElections * options.electionTicks);
+  return Math.min(writesWaitedFor * persistence.ticksPerWrite(now), maxElectionTimeouts * options.electionTicks);
 }
 
 /**
  * Records that this member supports a candidate, possibly itself. A repeated attempt by the same candidate gets no more
  * time.
  */
-export function back(raft: RaftState, candidate: MemberId): void {
-  if (raft.backed?.candidate !== candidate) raft.backed = { candidate, since: raft.now };
+export function supportCandidate(raft: RaftState, candidate: MemberId): void {
+  if (raft.supported?.candidate !== candidate) raft.supported = { candidate, since: raft.now };
 }
 
 /**
@@ -38,7 +38,7 @@ export function back(raft: RaftState, candidate: MemberId): void {
 export function awaitsDisks(raft: RaftState): boolean {
   // A new election's vote would be persisted even later than the one that is being written now.
   if (raft.role === 'candidate' && !raft.votes.has(raft.id)) return true;
-  return raft.backed !== undefined && raft.now - raft.backed.since < ticksForDisks(raft);
+  return raft.supported !== undefined && raft.now - raft.supported.since < ticksForDisks(raft);
 }
 
 /** Disk latency as seen by Raft, in ticks. */
@@ -51,7 +51,7 @@ export interface Pace {
    * Leader only: how long the followers took to commit the oldest entry that the leader has not yet persisted.
    * Undefined if they have not committed it, in which case the leader's disk is no reason to transfer leadership.
    */
-  readonly othersTook: number | undefined;
+  readonly followerCommitTicks: number | undefined;
 }
 
 export function paceOf(raft: RaftState): Pace {
@@ -60,6 +60,6 @@ export function paceOf(raft: RaftState): Pace {
   return {
     patience: ticksForDisks(raft),
     behind: log.persisted < log.last,
-    othersTook: outpacedAt && outpacedAt - (began ?? outpacedAt),
+    followerCommitTicks: outpacedAt && outpacedAt - (began ?? outpacedAt),
   };
 }

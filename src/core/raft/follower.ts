@@ -11,7 +11,7 @@ import type { AppendRequest, Heartbeat, SnapshotMeta, TimeoutNow } from './types
  * Called for any message from the current term's leader. A candidate reverts to follower (Raft §5.2), and the election
  * timer is reset.
  */
-export function hearLeader(raft: RaftState, leader: MemberId): void {
+export function onLeaderContact(raft: RaftState, leader: MemberId): void {
   assert(
     raft.role !== 'leader' && (raft.leader ?? leader) === leader,
     'election safety violated: two leaders in one term',
@@ -27,15 +27,15 @@ export function hearLeader(raft: RaftState, leader: MemberId): void {
  */
 export function onLeaderSending(raft: RaftState, leader: MemberId): void {
   if (raft.now - raft.leaderHeardAt < raft.options.heartbeatTicks) return;
-  hearLeader(raft, leader);
-  tellTerm(raft, leader);
+  onLeaderContact(raft, leader);
+  sendTerm(raft, leader);
 }
 
 /**
  * Sends a reply that conveys only liveness and the current term. Leaders of every version ignore a rejection of index
  * 0.
  */
-export function tellTerm(raft: RaftState, to: MemberId): void {
+export function sendTerm(raft: RaftState, to: MemberId): void {
   const nowhere = { index: 0 as Index, hintIndex: 0 as Index, hintTerm: 0 as Term };
   raft.send({ kind: 'appendReply', from: raft.id, to, term: raft.term, rejected: true, ...nowhere });
 }
@@ -48,15 +48,15 @@ export function onAppendRequest(raft: RaftState, message: AppendRequest): void {
   if (afterLoss) checkHistory(raft, message);
   if (prevIndex < raft.commit) {
     // Committed entries match every later leader's log, except for the first leader after accepted data loss.
-    const agreed = afterLoss ? Math.min(raft.commit, prevIndex + entries.length) : raft.commit;
-    if (!message.quiet) acknowledge(raft, agreed as Index);
+    const matchIndex = afterLoss ? Math.min(raft.commit, prevIndex + entries.length) : raft.commit;
+    if (!message.quiet) acknowledge(raft, matchIndex as Index);
     return;
   }
   if (prevIndex > raft.commit && log.termAt(prevIndex) !== message.prevTerm) {
     reject(raft, message);
     return;
   }
-  const at = log.firstNew(entries);
+  const at = log.findConflict(entries);
   const first = entries[at];
   if (first !== undefined) {
     if (first.index <= log.last) {
@@ -73,23 +73,23 @@ export function onAppendRequest(raft: RaftState, message: AppendRequest): void {
       raft.statusChanged = true;
     }
   }
-  const agreed = (prevIndex + entries.length) as Index;
-  raft.commitTo(Math.min(message.commit, agreed) as Index);
+  const matchIndex = (prevIndex + entries.length) as Index;
+  raft.commitTo(Math.min(message.commit, matchIndex) as Index);
   // A recovering member acknowledges only committed entries, so a new commit index may let it acknowledge more.
-  if (!message.quiet || raft.recovering) acknowledge(raft, agreed);
+  if (!message.quiet || raft.recovering) acknowledge(raft, matchIndex);
 }
 
 /** Queues an acknowledgment for the next Ready. Several in one event loop turn are coalesced. */
-function acknowledge(raft: RaftState, agreed: Index): void {
+function acknowledge(raft: RaftState, matchIndex: Index): void {
   raft.checkRecovered();
-  const index = raft.recovering && agreed > raft.commit ? raft.commit : agreed;
+  const index = raft.recovering && matchIndex > raft.commit ? raft.commit : matchIndex;
   if (raft.acknowledgeUpTo === undefined || index > raft.acknowledgeUpTo) raft.acknowledgeUpTo = index;
 }
 
 /** Rejects an append, with a hint of the highest index at which the logs may match. The hint skips whole terms. */
 function reject(raft: RaftState, message: AppendRequest): void {
   const { log, id: from, term } = raft;
-  const hint = Math.max(log.lastIndexWithin(message.prevIndex, message.prevTerm), raft.commit) as Index;
+  const hint = Math.max(log.findConflictByTerm(message.prevIndex, message.prevTerm), raft.commit) as Index;
   const hintTerm = log.termAt(hint) ?? (0 as Term);
   const index = message.prevIndex;
   raft.send({ kind: 'appendReply', from, to: message.from, term, rejected: true, index, hintIndex: hint, hintTerm });

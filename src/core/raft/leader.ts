@@ -16,18 +16,18 @@ export function onAppendReply(raft: RaftState, message: AppendReply): void {
   const progress = raft.progress.get(message.from);
   if (progress === undefined) return;
   progress.heardAt = raft.now;
-  progress.answered = true;
+  progress.hasResponded = true;
   if (message.rejected) onRejected(raft, progress, message);
   else onAccepted(raft, progress, message);
 }
 
 function onAccepted(raft: RaftState, progress: Progress, message: AppendReply): void {
   assert(message.index <= raft.log.last, "a follower acknowledged an index beyond the leader's log");
-  const news = progress.acknowledged(countable(raft, progress, message.index));
+  const advanced = progress.acknowledged(countable(raft, progress, message.index));
   if (progress.state === 'probe') progress.becomeReplicate();
   else if (progress.state === 'snapshot' && progress.match >= raft.log.startIndex) progress.becomeReplicate();
   raft.replicationDue = true;
-  if (!news) return;
+  if (!advanced) return;
   advanceCommit(raft);
   if (raft.transferTarget === message.from && progress.match === raft.log.last) sendTimeoutNow(raft);
 }
@@ -50,7 +50,7 @@ function onRejected(raft: RaftState, progress: Progress, message: AppendReply): 
     (progress.state === 'probe' && message.index !== progress.next - 1);
   if (stale) return;
   const { hintIndex, hintTerm } = message;
-  const agreeing = hintTerm > 0 ? raft.log.lastIndexWithin(hintIndex, hintTerm) : hintIndex;
+  const agreeing = hintTerm > 0 ? raft.log.findConflictByTerm(hintIndex, hintTerm) : hintIndex;
   progress.becomeProbe(Math.min(message.index, agreeing + 1) as Index);
   raft.replicationDue = true;
 }
@@ -59,7 +59,7 @@ export function onHeartbeatReply(raft: RaftState, message: HeartbeatReply): void
   const progress = raft.progress.get(message.from);
   if (progress === undefined) return;
   progress.heardAt = raft.now;
-  progress.answered = true;
+  progress.hasResponded = true;
   progress.recovering = message.recovering;
   progress.match = countable(raft, progress, progress.match);
   if (message.readRound > progress.readRound) {
@@ -77,14 +77,14 @@ export function onHeartbeatReply(raft: RaftState, message: HeartbeatReply): void
 }
 
 export function onLeaderTick(raft: RaftState): void {
-  if (!hearsQuorum(raft)) {
+  if (!isQuorumActive(raft)) {
     becomeFollower(raft, raft.term, undefined);
     return;
   }
   onTransferTick(raft);
   const { log, now, options } = raft;
   const roundTicks = options.electionTicks + ticksForDisks(raft);
-  for (const progress of raft.progress.values()) progress.noteRound(now, log.last, roundTicks);
+  for (const progress of raft.progress.values()) progress.updateCatchUp(now, log.last, roundTicks);
   promoteLearners(raft);
   raft.heartbeatElapsed++;
   if (raft.heartbeatElapsed < raft.options.heartbeatTicks) return;
@@ -96,7 +96,7 @@ export function onLeaderTick(raft: RaftState): void {
  * CheckQuorum (dissertation §6.2): returns false if a quorum has not responded within an election timeout, in which
  * case the leader steps down. Recovering members do not count.
  */
-function hearsQuorum(raft: RaftState): boolean {
+function isQuorumActive(raft: RaftState): boolean {
   const { voters, outgoing } = raft.membership;
   const oldest = raft.now - raft.options.electionTicks;
   const heard = (id: MemberId): boolean => {
@@ -114,9 +114,9 @@ export function broadcastHeartbeat(raft: RaftState): void {
 }
 
 function replicatedIndex({ commit, log, progress }: RaftState): Index {
-  let least = Math.min(commit, log.persisted);
-  for (const { match } of progress.values()) least = Math.min(least, match);
-  return least as Index;
+  let min = Math.min(commit, log.persisted);
+  for (const { match } of progress.values()) min = Math.min(min, match);
+  return min as Index;
 }
 
 function sendHeartbeat(raft: RaftState, to: MemberId, progress: Progress): void {
@@ -129,7 +129,7 @@ function sendHeartbeat(raft: RaftState, to: MemberId, progress: Progress): void 
 export function onPeerConnected(raft: RaftState, id: MemberId): void {
   const progress = raft.progress.get(id);
   if (progress === undefined) return;
-  progress.forget();
+  progress.reset();
   raft.replicationDue = true;
   sendHeartbeat(raft, id, progress);
 }

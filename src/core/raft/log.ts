@@ -98,7 +98,7 @@ export class Log {
    * beyond that index. Leader and follower both use it for fast log backtracking (Raft §5.3). If the terms are not in
    * memory, it returns the highest such unknown index. The result is below the log's start only if `from` is.
    */
-  lastIndexWithin(from: Index, term: Term): Index {
+  findConflictByTerm(from: Index, term: Term): Index {
     let upTo = Math.min(from, this.last);
     for (let at = this.runs.length - 1; at >= 0 && upTo > this.startIndex; at--) {
       const run = this.runs[at] as TermRun;
@@ -123,7 +123,7 @@ export class Log {
    * Returns the position of the first entry in `entries` that is new or conflicts, or entries.length if all of them
    * match.
    */
-  firstNew(entries: readonly Entry[]): number {
+  findConflict(entries: readonly Entry[]): number {
     const first = entries[0];
     if (first === undefined || first.index > this.last) return 0;
     let at = 0;
@@ -157,8 +157,8 @@ export class Log {
     if (first > last) return none;
     assert(first >= this.firstKept && last <= this.last, 'a slice must be within the entries in memory');
     if (this.recent[0]?.index === first && this.recentLast === last) {
-      const whole = this.recent.length === last - first + 1;
-      if (this.recentBudget === maxBytes || (whole && this.recentBudget < maxBytes)) return this.recent;
+      const isComplete = this.recent.length === last - first + 1;
+      if (this.recentBudget === maxBytes || (isComplete && this.recentBudget < maxBytes)) return this.recent;
     }
     const from = first - this.firstKept;
     const end = last - this.firstKept + 1;

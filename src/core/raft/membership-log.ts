@@ -7,22 +7,22 @@ import type { Index, MemberId } from '../../base/ids.js';
 import { isVoter } from './membership.js';
 import type { Entry, Membership, MembershipCodec } from './types.js';
 
-interface Held {
+interface ConfigEntry {
   readonly index: Index;
   readonly membership: Membership;
 }
 
 export class MembershipLog {
   /** Oldest first and never empty. All but the first are in the log and not known to be committed. */
-  private held: Held[];
-  private newest: Held;
+  private configs: ConfigEntry[];
+  private newest: ConfigEntry;
 
   constructor(
     first: Membership,
     private readonly codec: MembershipCodec,
   ) {
     this.newest = { index: 0 as Index, membership: first };
-    this.held = [this.newest];
+    this.configs = [this.newest];
   }
 
   get current(): Membership {
@@ -40,7 +40,7 @@ export class MembershipLog {
    * (dissertation §4.2.2).
    */
   mayLead(id: MemberId): boolean {
-    return this.held.some(({ membership }) => isVoter(membership, id));
+    return this.configs.some(({ membership }) => isVoter(membership, id));
   }
 
   /** Encodes a configuration as the data of a log entry. */
@@ -52,22 +52,22 @@ export class MembershipLog {
   append(entry: Entry): void {
     assert(entry.index > this.index, 'membership entries must be appended in index order');
     this.newest = { index: entry.index, membership: this.codec.decode(entry.data) };
-    this.held.push(this.newest);
+    this.configs.push(this.newest);
   }
 
   /** Called when the log is truncated from `index` on. Returns true if that restores an earlier configuration. */
   truncateFrom(index: Index): boolean {
     if (this.newest.index < index) return false;
-    while (this.held.length > 1 && this.newest.index >= index) {
-      this.held.pop();
-      this.newest = this.held[this.held.length - 1] as Held;
+    while (this.configs.length > 1 && this.newest.index >= index) {
+      this.configs.pop();
+      this.newest = this.configs[this.configs.length - 1] as ConfigEntry;
     }
     return true;
   }
 
   /** Discards the configurations that a committed one has superseded. */
   committed(commit: Index): void {
-    while (this.held.length > 1 && (this.held[1] as Held).index <= commit) this.held.shift();
+    while (this.configs.length > 1 && (this.configs[1] as ConfigEntry).index <= commit) this.configs.shift();
   }
 
   /**
@@ -75,8 +75,8 @@ export class MembershipLog {
    * kept.
    */
   reset(membership: Membership): void {
-    const known = membership.voters.length > 0 ? membership : (this.held[0] as Held).membership;
+    const known = membership.voters.length > 0 ? membership : (this.configs[0] as ConfigEntry).membership;
     this.newest = { index: 0 as Index, membership: known };
-    this.held = [this.newest];
+    this.configs = [this.newest];
   }
 }

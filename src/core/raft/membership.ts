@@ -21,17 +21,21 @@ export function allMembers(membership: Membership): readonly MemberId[] {
 }
 
 /** Returns the joint configuration C_old,new, which requires majorities of both voter sets (dissertation §4.3). */
-export function joint(membership: Membership, voters: readonly MemberId[], learners: readonly MemberId[]): Membership {
+export function enterJoint(
+  membership: Membership,
+  voters: readonly MemberId[],
+  learners: readonly MemberId[],
+): Membership {
   return { ...membership, voters, outgoing: membership.voters, learners };
 }
 
 /** Returns the final configuration C_new. Outgoing voters that are not in it are removed permanently. */
-export function settled(membership: Membership): Membership {
-  return without(membership, { ...membership, outgoing: [] });
+export function leaveJoint(membership: Membership): Membership {
+  return recordRemoved(membership, { ...membership, outgoing: [] });
 }
 
 /** Returns `after`, with the members that were only in `before` recorded as removed. */
-export function without(before: Membership, after: Membership): Membership {
+export function recordRemoved(before: Membership, after: Membership): Membership {
   const present = new Set(allMembers(after));
   const gone = allMembers(before).filter((id) => !present.has(id));
   const removed = [...(before.removed ?? []), ...gone];

@@ -18,6 +18,6 @@ export function onEarlierLeader(raft: RaftState, leader: MemberId, term: Term): 
 }
 
 /** Returns true if there are voters that joined after the latest configuration in this member's log. */
-export function lacksVoters({ latestCampaigner, membership }: RaftState): boolean {
+export function hasUnknownVoters({ latestCampaigner, membership }: RaftState): boolean {
   return latestCampaigner !== undefined && !allVoters(membership).includes(latestCampaigner);
 }

@@ -23,7 +23,7 @@ export class Persistence {
   private readonly writes: Write[] = [];
   private newest = 0;
   /** The duration of the last completed write, in ticks. */
-  private lastTook = 0;
+  private lastWriteTicks = 0;
 
   constructor({ term, votedFor, recovering }: HardState) {
     this.term = term;
@@ -45,7 +45,7 @@ export class Persistence {
   /** Returns the current write latency in whole ticks, including queueing. Returns 0 on a fast disk. */
   ticksPerWrite(now: number): number {
     const oldest = this.writes[0];
-    return Math.max(this.lastTook, oldest === undefined ? 0 : now - oldest.began - 1);
+    return Math.max(this.lastWriteTicks, oldest === undefined ? 0 : now - oldest.began - 1);
   }
 
   /** Returns the tick at which the entry's write started, or undefined if the entry is not being written. */
@@ -81,7 +81,7 @@ export class Persistence {
       this.votedFor = write.votedFor;
       this.recovering = write.recovering;
       upTo = write.upTo;
-      this.lastTook = Math.max(0, now - write.began - 1);
+      this.lastWriteTicks = Math.max(0, now - write.began - 1);
       for (const message of write.messages) out.push(message);
     }
     return upTo;

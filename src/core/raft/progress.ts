@@ -22,7 +22,7 @@ export class Progress {
   /** The tick of the follower's last response in this term. */
   heardAt: number;
   /** True if the follower has responded to this leader and is not known to have exited since. */
-  answered = false;
+  hasResponded = false;
   /** True if the follower is recovering from data loss and cannot vote. Undefined until the follower reports it. */
   recovering: boolean | undefined;
   /** The latest ReadIndex round that the follower has confirmed. */
@@ -106,7 +106,7 @@ export class Progress {
    * member is caught up if its last round took less than `limit`, an election timeout plus the leader's own disk
    * latency. Making it a voter then does not delay commits.
    */
-  noteRound(now: number, last: Index, limit: number): void {
+  updateCatchUp(now: number, last: Index, limit: number): void {
     const late = now - this.roundBegan >= limit;
     if (this.match < this.roundTarget || this.roundTarget === 0) {
       if (late) this.caughtUp = false;
@@ -121,7 +121,7 @@ export class Progress {
    * is always safe and can only delay commits. Probing resumes at its previous position, since probing from the start
    * of the log would trigger a snapshot.
    */
-  forget(): void {
+  reset(): void {
     const next = this.state === 'probe' ? this.next : ((this.match + 1) as Index);
     this.match = 0 as Index;
     this.caughtUp = false;

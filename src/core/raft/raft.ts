@@ -8,34 +8,34 @@
 import { assert, unreachable } from '../../base/assert.js';
 import type { Index, MemberId, Term } from '../../base/ids.js';
 import {
-  askAgain,
   onElectionTimeout,
   onOwnVotePersisted,
   onPreCandidateTick,
   onPreVoteReply,
   onVoteReply,
+  resendVoteRequest,
 } from './candidate.js';
 import { changeMembership } from './change.js';
 import { awaitsDisks, type Pace, paceOf } from './disk-pace.js';
 import {
-  hearLeader,
   onAppendRequest,
   onHeartbeat,
+  onLeaderContact,
   onLeaderSending,
   onSnapshot,
   onTimeoutNow,
-  tellTerm,
+  sendTerm,
 } from './follower.js';
 import { onAppendReply, onHeartbeatReply, onLeaderTick, onPeerConnected, onSnapshotSent } from './leader.js';
-import { lacksVoters, onEarlierLeader } from './missing-voters.js';
-import { askRead, expirePassedReads, onReadIndexReply, onReadIndexRequest } from './read-index.js';
+import { hasUnknownVoters, onEarlierLeader } from './missing-voters.js';
+import { expireForwardedReads, onReadIndexReply, onReadIndexRequest, requestReadIndex } from './read-index.js';
 import { hasReady, takeReady } from './ready.js';
 import { advanceCommit, onEntriesLoaded } from './replication.js';
 import { becomeFollower } from './roles.js';
 import { RaftState } from './state.js';
 import { onTransferRequest, transferLeadership } from './transfer.js';
 import type {
-  ChangeAnswer,
+  ChangeResult,
   EntriesWanted,
   Entry,
   MembershipChange,
@@ -64,11 +64,11 @@ export class Raft {
       onLeaderTick(raft);
       return;
     }
-    if (raft.passedReads.size > 0) expirePassedReads(raft);
+    if (raft.forwardedReads.size > 0) expireForwardedReads(raft);
     if (awaitsDisks(raft)) return;
     raft.electionElapsed++;
     if (raft.electionElapsed >= raft.electionTimeout) {
-      raft.drawElectionTimeout();
+      raft.resetElectionTimer();
       onElectionTimeout(raft);
     } else if (raft.role === 'preCandidate') onPreCandidateTick(raft);
   }
@@ -77,9 +77,9 @@ export class Raft {
   step(message: RaftMessage): void {
     const raft = this.state;
     assert(message.to === raft.id, 'received a message addressed to another member');
-    if (raft.deadLeader !== undefined && isRemnant(raft, message)) return;
-    if (message.term > raft.term && !enterTerm(raft, message)) return;
-    if (message.term < raft.term && !countsLate(raft, message)) return;
+    if (raft.deadLeader !== undefined && isFromDeadLeader(raft, message)) return;
+    if (message.term > raft.term && !handleHigherTerm(raft, message)) return;
+    if (message.term < raft.term && !handleLowerTerm(raft, message)) return;
     dispatch(raft, message);
   }
 
@@ -87,11 +87,11 @@ export class Raft {
    * Appends one entry for each element of `datas`.
    * @returns the index of the last entry, or undefined if this member is not the leader or is transferring leadership
    */
-  propose(datas: readonly Uint8Array[], kind: 'commands' | 'level' = 'commands'): Index | undefined {
+  propose(payloads: readonly Uint8Array[], kind: 'commands' | 'level' = 'commands'): Index | undefined {
     const raft = this.state;
     if (raft.role !== 'leader' || raft.transferTarget !== undefined) return undefined;
-    for (let at = 0; at < datas.length; at++) {
-      const data = datas[at] as Uint8Array;
+    for (let at = 0; at < payloads.length; at++) {
+      const data = payloads[at] as Uint8Array;
       raft.log.push({ index: (raft.log.last + 1) as Index, term: raft.term, kind, data });
     }
     raft.replicationDue = true;
@@ -102,7 +102,7 @@ export class Raft {
    * Starts a membership change on the leader. Only one can be in progress at a time. A change of voters uses joint
    * consensus (dissertation §4.3), which the leader leaves automatically once it commits.
    */
-  changeMembership(change: MembershipChange): ChangeAnswer {
+  changeMembership(change: MembershipChange): ChangeResult {
     return changeMembership(this.state, change);
   }
 
@@ -110,7 +110,7 @@ export class Raft {
    * Requests a linearizable read. The result arrives in Ready.readStates. `token` must be unique among pending reads.
    */
   readIndex(token: number): void {
-    askRead(this.state, token);
+    requestReadIndex(this.state, token);
   }
 
   /**
@@ -128,8 +128,8 @@ export class Raft {
   peerGone(id: MemberId): void {
     const raft = this.state;
     const progress = raft.progress.get(id);
-    if (progress) progress.answered = false;
-    if (raft.backed?.candidate === id) raft.backed = undefined;
+    if (progress) progress.hasResponded = false;
+    if (raft.supported?.candidate === id) raft.supported = undefined;
     if (raft.role !== 'follower' || raft.leader !== id) return;
     raft.deadLeader = { leader: id, term: raft.term, at: raft.now };
     becomeFollower(raft, raft.term, undefined);
@@ -152,7 +152,7 @@ export class Raft {
     const raft = this.state;
     if (raft.deadLeader?.leader === id) raft.deadLeader = undefined;
     if (raft.role === 'leader') onPeerConnected(raft, id);
-    else askAgain(raft, id);
+    else resendVoteRequest(raft, id);
   }
 
   /** Reports that the writes of the Ready with this persistToken, and of all earlier ones, are durable. */
@@ -210,7 +210,7 @@ export class Raft {
     const raft = this.state;
     if (term < raft.term) return false;
     if (term > raft.term) becomeFollower(raft, term, from);
-    hearLeader(raft, from);
+    onLeaderContact(raft, from);
     return onSnapshot(raft, meta);
   }
 
@@ -267,7 +267,7 @@ export class Raft {
       membershipIndex: raft.memberships.index,
       transferTarget: raft.transferTarget,
       recovering: raft.recovering,
-      lacksVoters: lacksVoters(raft),
+      hasUnknownVoters: hasUnknownVoters(raft),
       leaderSilenceTicks: raft.role === 'leader' ? 0 : raft.now - raft.leaderHeardAt,
     };
   }
@@ -277,7 +277,7 @@ export class Raft {
  * Returns true for a delayed message from a leader that has exited. It must not make followers wait for that leader
  * again.
  */
-function isRemnant(raft: RaftState, message: RaftMessage): boolean {
+function isFromDeadLeader(raft: RaftState, message: RaftMessage): boolean {
   const { deadLeader } = raft;
   if (deadLeader === undefined || deadLeader.leader !== message.from || deadLeader.term !== message.term) return false;
   // Stop ignoring the leader after one heartbeat interval, in case the report of its exit was wrong.
@@ -289,7 +289,7 @@ function isRemnant(raft: RaftState, message: RaftMessage): boolean {
  * Handles a message with a higher term (Raft §5.1). Adopts the term, except for pre-votes and for vote requests that
  * leader stickiness ignores. Returns true if the message should be processed.
  */
-function enterTerm(raft: RaftState, message: RaftMessage): boolean {
+function handleHigherTerm(raft: RaftState, message: RaftMessage): boolean {
   switch (message.kind) {
     case 'preVoteRequest':
       return true;
@@ -313,7 +313,7 @@ function enterTerm(raft: RaftState, message: RaftMessage): boolean {
  * Handles a message with a lower term. Most are dropped, but some are still valid or need a reply with the current
  * term. Returns true if the message should be processed.
  */
-function countsLate(raft: RaftState, message: RaftMessage): boolean {
+function handleLowerTerm(raft: RaftState, message: RaftMessage): boolean {
   switch (message.kind) {
     case 'preVoteReply':
       // The reply is matched by `requestTerm`. A voter that was partitioned may not have reached this member's term
@@ -328,7 +328,7 @@ function countsLate(raft: RaftState, message: RaftMessage): boolean {
       onEarlierLeader(raft, message.from, message.term);
       // Without this reply, a member with a higher term would ignore the leader forever, and the leader would never
       // know.
-      tellTerm(raft, message.from);
+      sendTerm(raft, message.from);
       return false;
     }
     default:
@@ -351,11 +351,11 @@ function dispatch(raft: RaftState, message: RaftMessage): void {
       onVoteReply(raft, message);
       break;
     case 'appendRequest':
-      hearLeader(raft, message.from);
+      onLeaderContact(raft, message.from);
       onAppendRequest(raft, message);
       break;
     case 'heartbeat':
-      hearLeader(raft, message.from);
+      onLeaderContact(raft, message.from);
       onHeartbeat(raft, message);
       break;
     case 'appendReply':

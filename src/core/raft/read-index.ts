@@ -9,13 +9,13 @@ import type { RaftState, Read } from './state.js';
 import type { ReadIndexReply, ReadIndexRequest } from './types.js';
 
 /** Requests a read index for a caller on this member. */
-export function askRead(raft: RaftState, token: number): void {
+export function requestReadIndex(raft: RaftState, token: number): void {
   if (raft.role === 'leader') {
     raft.waitingReads.push({ from: raft.id, token });
   } else if (raft.leader === undefined) {
     raft.readStates.push({ token, index: 0 as Index, failed: true });
   } else {
-    raft.passedReads.set(token, raft.now);
+    raft.forwardedReads.set(token, raft.now);
     raft.send({ kind: 'readIndexRequest', from: raft.id, to: raft.leader, term: raft.term, token });
   }
 }
@@ -23,7 +23,7 @@ export function askRead(raft: RaftState, token: number): void {
 export function onReadIndexRequest(raft: RaftState, message: ReadIndexRequest): void {
   const read = { from: message.from, token: message.token };
   if (raft.role === 'leader' && message.term === raft.term) raft.waitingReads.push(read);
-  else answer(raft, read, 0 as Index, true);
+  else respond(raft, read, 0 as Index, true);
 }
 
 export function onReadIndexReply(raft: RaftState, message: ReadIndexReply): void {
@@ -31,7 +31,7 @@ export function onReadIndexReply(raft: RaftState, message: ReadIndexReply): void
     raft.checkRecovered();
     return;
   }
-  if (!raft.passedReads.delete(message.token)) return;
+  if (!raft.forwardedReads.delete(message.token)) return;
   raft.readStates.push({ token: message.token, index: message.index, failed: message.refused });
 }
 
@@ -58,36 +58,36 @@ export function endReadRound(raft: RaftState): boolean {
   if (!isQuorum(voters, outgoing, confirmed)) return false;
   const reads = raft.roundReads;
   raft.roundReads = [];
-  for (const read of reads) answer(raft, read, raft.readRoundIndex, false);
+  for (const read of reads) respond(raft, read, raft.readRoundIndex, false);
   return true;
 }
 
 /** Fails all pending reads after a leader change or loss. Callers retry. */
 export function failReads(raft: RaftState): void {
   if (raft.roundReads.length > 0 || raft.waitingReads.length > 0) {
-    for (const read of raft.roundReads) answer(raft, read, 0 as Index, true);
-    for (const read of raft.waitingReads) answer(raft, read, 0 as Index, true);
+    for (const read of raft.roundReads) respond(raft, read, 0 as Index, true);
+    for (const read of raft.waitingReads) respond(raft, read, 0 as Index, true);
     raft.roundReads = [];
     raft.waitingReads = [];
   }
-  if (raft.passedReads.size > 0) {
-    for (const token of raft.passedReads.keys()) raft.readStates.push({ token, index: 0 as Index, failed: true });
-    raft.passedReads.clear();
+  if (raft.forwardedReads.size > 0) {
+    for (const token of raft.forwardedReads.keys()) raft.readStates.push({ token, index: 0 as Index, failed: true });
+    raft.forwardedReads.clear();
   }
 }
 
 /**
  * Fails forwarded reads that have had no response for an election timeout. The request or response may have been lost.
  */
-export function expirePassedReads(raft: RaftState): void {
-  for (const [token, askedAt] of raft.passedReads) {
+export function expireForwardedReads(raft: RaftState): void {
+  for (const [token, askedAt] of raft.forwardedReads) {
     if (raft.now - askedAt < raft.options.electionTicks) return;
-    raft.passedReads.delete(token);
+    raft.forwardedReads.delete(token);
     raft.readStates.push({ token, index: 0 as Index, failed: true });
   }
 }
 
-function answer(raft: RaftState, read: Read, index: Index, refused: boolean): void {
+function respond(raft: RaftState, read: Read, index: Index, refused: boolean): void {
   const { from, token } = read;
   if (from === raft.id) raft.readStates.push({ token, index, failed: refused });
   else raft.send({ kind: 'readIndexReply', from: raft.id, to: from, term: raft.term, token, index, refused });

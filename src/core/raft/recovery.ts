@@ -50,7 +50,7 @@ export class Recovery {
     return true;
   }
 
-  isOver(raft: RaftState): boolean {
+  isComplete(raft: RaftState): boolean {
     if (this.target === undefined || Math.min(raft.commit, raft.log.persisted) < this.target) return false;
     return raft.now >= longestCandidacy(raft);
   }

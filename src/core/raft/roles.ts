@@ -25,10 +25,10 @@ export function becomeFollower(raft: RaftState, term: Term, leader: MemberId | u
   if (raft.role === 'leader') raft.leaderHeardAt = raft.now;
   raft.role = 'follower';
   raft.leader = leader;
-  if (leader !== undefined || raft.backed?.candidate === raft.id) raft.backed = undefined;
-  leave(raft);
+  if (leader !== undefined || raft.supported?.candidate === raft.id) raft.supported = undefined;
+  resetRoleState(raft);
   // Do not reset a follower's timer for a higher term alone, or a candidate that cannot win could block all elections.
-  if (!wasFollower || leader !== undefined) raft.drawElectionTimeout();
+  if (!wasFollower || leader !== undefined) raft.resetElectionTimer();
   if (leader === undefined) return;
   raft.leaderHeardAt = raft.now;
   raft.preVoteRounds = 0;
@@ -43,10 +43,10 @@ export function becomePreCandidate(raft: RaftState): void {
   raft.role = 'preCandidate';
   raft.leader = undefined;
   raft.acknowledgeUpTo = undefined;
-  leave(raft);
+  resetRoleState(raft);
   raft.preVoteRounds++;
   raft.statusChanged = true;
-  raft.drawElectionTimeout();
+  raft.resetElectionTimer();
 }
 
 /** Increments the term and votes for itself (Raft §5.2). */
@@ -58,17 +58,17 @@ export function becomeCandidate(raft: RaftState): void {
   raft.votedFor = raft.id;
   raft.leader = undefined;
   raft.acknowledgeUpTo = undefined;
-  leave(raft);
+  resetRoleState(raft);
   raft.statusChanged = true;
-  raft.drawElectionTimeout();
+  raft.resetElectionTimer();
 }
 
 /** Becomes leader and appends a no-op entry, so that entries from earlier terms can be committed (Raft §5.4.2, §8). */
 export function becomeLeader(raft: RaftState): void {
   assert(raft.role === 'candidate' && raft.votedFor === raft.id, 'only an elected candidate can become leader');
-  leave(raft);
+  resetRoleState(raft);
   raft.role = 'leader';
-  raft.backed = undefined;
+  raft.supported = undefined;
   raft.outpacedAt = undefined;
   raft.leader = raft.id;
   raft.leaderHeardAt = raft.now;
@@ -94,7 +94,7 @@ export function trackMembers(raft: RaftState): void {
 }
 
 /** Clears the state of the previous role. */
-function leave(raft: RaftState): void {
+function resetRoleState(raft: RaftState): void {
   raft.votes.clear();
   raft.progress.clear();
   raft.replicationDue = false;

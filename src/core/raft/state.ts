@@ -72,7 +72,7 @@ export class RaftState {
    * The candidate that this member last supported, possibly itself, and when. Cleared on leader contact. See
    * disk-pace.ts.
    */
-  backed: { readonly candidate: MemberId; readonly since: number } | undefined = undefined;
+  supported: { readonly candidate: MemberId; readonly since: number } | undefined = undefined;
 
   /** The index that all members have persisted, according to the last heartbeat sent or received. */
   replicated = 0 as Index;
@@ -95,7 +95,7 @@ export class RaftState {
   readRound = 0;
   readRoundIndex = 0 as Index;
   /** Followers only: the reads forwarded to the leader, with the tick at which each was sent. */
-  readonly passedReads = new Map<number, number>();
+  readonly forwardedReads = new Map<number, number>();
 
   /** The last leader or candidate seen whose log is at least as up to date as this member's. See missing-voters.ts. */
   latestCampaigner: MemberId | undefined = undefined;
@@ -147,11 +147,11 @@ export class RaftState {
       'the restored tail must hold all entries that may still be uncommitted',
     );
     assert(this.term >= this.log.lastTerm, 'the last log entry has a higher term than the hard state');
-    this.drawElectionTimeout();
+    this.resetElectionTimer();
   }
 
   /** Resets the election timer to a random timeout in [electionTicks, 2 * electionTicks) (Raft §5.2). */
-  drawElectionTimeout(): void {
+  resetElectionTimer(): void {
     const { electionTicks, random } = this.options;
     this.electionTimeout = electionTicks + Math.floor(random() * electionTicks);
     this.electionElapsed = 0;
@@ -211,7 +211,7 @@ export class RaftState {
 
   /** Ends recovery if it is complete, which lets the member take part in elections again. */
   checkRecovered(): void {
-    if (this.recovery === undefined || !this.recovery.isOver(this)) return;
+    if (this.recovery === undefined || !this.recovery.isComplete(this)) return;
     this.recovery = undefined;
     this.statusChanged = true;
   }

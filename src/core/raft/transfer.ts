@@ -8,7 +8,7 @@ import type { RaftState } from './state.js';
 import type { TransferRequest } from './types.js';
 
 /** As the target of a TransferRequest, selects the most up-to-date voter. It is never a real member id. */
-const anybody = 0 as MemberId;
+const anyVoter = 0 as MemberId;
 
 /**
  * Transfers leadership to `to`, or to the best successor if undefined. A follower forwards the request to the leader,
@@ -18,14 +18,14 @@ export function transferLeadership(raft: RaftState, to: MemberId | undefined): v
   if (raft.role === 'leader') {
     beginTransfer(raft, to ?? bestSuccessor(raft));
   } else if (raft.leader !== undefined) {
-    const target = to ?? anybody;
+    const target = to ?? anyVoter;
     raft.send({ kind: 'transferRequest', from: raft.id, to: raft.leader, term: raft.term, target });
   }
 }
 
 export function onTransferRequest(raft: RaftState, message: TransferRequest): void {
   if (raft.role !== 'leader') return;
-  beginTransfer(raft, message.target === anybody ? bestSuccessor(raft) : message.target);
+  beginTransfer(raft, message.target === anyVoter ? bestSuccessor(raft) : message.target);
 }
 
 function beginTransfer(raft: RaftState, target: MemberId | undefined): void {

@@ -81,7 +81,7 @@ export type MembershipChange =
       readonly peerAddress: string;
     };
 
-export type ChangeRefusal =
+export type ChangeRejection =
   /** Transient errors. Retry, possibly on another member. */
   | 'notLeader'
   | 'inProgress'
@@ -94,9 +94,9 @@ export type ChangeRefusal =
 /**
  * On success, `index` is the change's log entry. The change is complete once it commits and joint consensus has ended.
  */
-export type ChangeAnswer =
+export type ChangeResult =
   | { readonly index: Index; readonly refused: undefined; readonly why: '' }
-  | { readonly index: undefined; readonly refused: ChangeRefusal; readonly why: string };
+  | { readonly index: undefined; readonly refused: ChangeRejection; readonly why: string };
 
 /** The last log entry that a snapshot includes, and the configuration at that point. */
 export interface SnapshotMeta {
@@ -304,7 +304,7 @@ export interface RaftStatus {
   /**
    * True if the cluster has voters that this member does not know, because its log lacks the latest membership entries.
    */
-  readonly lacksVoters: boolean;
+  readonly hasUnknownVoters: boolean;
   /** Ticks since the last contact with a leader. Always 0 on the leader. */
   readonly leaderSilenceTicks: number;
 }

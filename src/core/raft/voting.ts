@@ -1,6 +1,6 @@
 /** Handlers for vote and pre-vote requests. They apply in every role. */
 import type { MemberId } from '../../base/ids.js';
-import { awaitsDisks, back } from './disk-pace.js';
+import { awaitsDisks, supportCandidate } from './disk-pace.js';
 import { onCampaigner } from './missing-voters.js';
 import type { RaftState } from './state.js';
 import type { PreVoteRequest, VoteRequest } from './types.js';
@@ -8,15 +8,15 @@ import type { PreVoteRequest, VoteRequest } from './types.js';
 /** Replies whether this member would vote for the sender. Changes neither the term nor the vote (dissertation §9.6). */
 export function onPreVoteRequest(raft: RaftState, message: PreVoteRequest): void {
   onCampaigner(raft, message);
-  const open = message.term > raft.term || (message.term === raft.term && isFree(raft, message.from));
+  const open = message.term > raft.term || (message.term === raft.term && canVoteFor(raft, message.from));
   const granted =
     open &&
     !raft.recovering &&
     !raft.hasLiveLeader &&
     raft.log.isUpToDate(message.lastIndex, message.lastTerm) &&
-    !goesFirst(raft, message) &&
-    (raft.backed?.candidate === message.from || !awaitsDisks(raft));
-  if (granted) back(raft, message.from);
+    !winsTieBreak(raft, message) &&
+    (raft.supported?.candidate === message.from || !awaitsDisks(raft));
+  if (granted) supportCandidate(raft, message.from);
   const { id: from, term } = raft;
   raft.send({ kind: 'preVoteReply', from, to: message.from, term, granted, requestTerm: message.term });
 }
@@ -26,7 +26,7 @@ export function onPreVoteRequest(raft: RaftState, message: PreVoteRequest): void
  * a pre-candidate rejects a rival with an identical log position and a higher id, unless that rival has already
  * rejected it. Later rounds rely on randomized timeouts alone.
  */
-function goesFirst(raft: RaftState, rival: PreVoteRequest): boolean {
+function winsTieBreak(raft: RaftState, rival: PreVoteRequest): boolean {
   return (
     raft.role === 'preCandidate' &&
     raft.preVoteRounds === 1 &&
@@ -43,7 +43,7 @@ function goesFirst(raft: RaftState, rival: PreVoteRequest): boolean {
 export function onVoteRequest(raft: RaftState, message: VoteRequest): void {
   const granted =
     message.term === raft.term &&
-    isFree(raft, message.from) &&
+    canVoteFor(raft, message.from) &&
     !raft.recovering &&
     raft.log.isUpToDate(message.lastIndex, message.lastTerm);
   const { id: from, term } = raft;
@@ -52,8 +52,8 @@ export function onVoteRequest(raft: RaftState, message: VoteRequest): void {
     return;
   }
   raft.votedFor = message.from;
-  raft.backed = { candidate: message.from, since: raft.now };
-  raft.drawElectionTimeout();
+  raft.supported = { candidate: message.from, since: raft.now };
+  raft.resetElectionTimer();
   raft.sendAfterPersist({ kind: 'voteReply', from, to: message.from, term, granted });
 }
 
@@ -61,6 +61,6 @@ export function onVoteRequest(raft: RaftState, message: VoteRequest): void {
  * Returns true if this member has neither voted for another candidate nor, if it has not voted, seen a leader in this
  * term.
  */
-function isFree(raft: RaftState, candidate: MemberId): boolean {
+function canVoteFor(raft: RaftState, candidate: MemberId): boolean {
   return raft.votedFor === candidate || (raft.votedFor === undefined && raft.leader === undefined);
 }

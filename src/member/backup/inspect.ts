@@ -4,18 +4,18 @@ import type { Key } from '../../base/ids.js';
 import { CHILD_BYTES, memoryOf, memoryOfZnode } from '../../core/machine/footprint.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { REGISTRY_ROOT } from '../../core/model/registry-keys.js';
-import { decodeImageRecord, decodeMachineState, type MachineState } from '../../storage/records.js';
+import { decodeSnapshotRecord, decodeStoredMeta, type StoredMeta } from '../../storage/records.js';
 import { GENERATION_BYTES, Kind } from '../../storage/schema.js';
-import type { SnapshotMetadata } from '../../storage/snapshot-layout.js';
+import type { SnapshotFileMetadata } from '../../storage/snapshot-file-layout.js';
 import { DecodeError } from '../../wire/proto/decode-error.js';
-import { imageRecords, type RawRecord } from './image-records.js';
-import { unusable } from './snapshot-error.js';
+import { invalidSnapshot } from './snapshot-error.js';
 import { SnapshotFile } from './snapshot-file.js';
+import { type RawRecord, snapshotRecords } from './snapshot-records.js';
 
 export interface SnapshotSummary {
   /** Undefined if etcdctl saved the file. */
-  readonly metadata: SnapshotMetadata | undefined;
-  readonly state: MachineState;
+  readonly metadata: SnapshotFileMetadata | undefined;
+  readonly state: StoredMeta;
   /** Number of live keys at the snapshot's revision. */
   readonly keys: number;
   /** Number of key versions, including old versions and tombstones. */
@@ -49,9 +49,9 @@ export async function verifySnapshot(
   { onVersion, signal }: { readonly onVersion?: OnVersion; readonly signal?: AbortSignal },
 ): Promise<Verified> {
   const file = await SnapshotFile.verified(path, signal);
-  const count = new Count(onVersion);
+  const count = new RecordCounter(onVersion);
   try {
-    for await (const records of imageRecords(file.image())) {
+    for await (const records of snapshotRecords(file.chunks())) {
       signal?.throwIfAborted();
       for (const record of records) count.add(record);
     }
@@ -59,7 +59,7 @@ export async function verifySnapshot(
     return { metadata, ...count.result, bytes, sha256 };
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    throw unusable(
+    throw invalidSnapshot(
       path,
       `cannot be decoded (${error.message}): it may have been saved by a newer version of Quorate`,
       error,
@@ -69,8 +69,8 @@ export async function verifySnapshot(
 
 const generation = Buffer.alloc(GENERATION_BYTES);
 
-class Count {
-  private state: MachineState | undefined;
+class RecordCounter {
+  private state: StoredMeta | undefined;
   private versions = 0;
   private leases = 0;
   private znodeBytes = 0;
@@ -79,10 +79,10 @@ class Count {
 
   add({ key, value }: RawRecord): void {
     if (key.length === 1 && key[0] === Kind.state) {
-      this.state = decodeMachineState(value);
+      this.state = decodeStoredMeta(value);
       return;
     }
-    const record = decodeImageRecord(Buffer.concat([generation, key]), value);
+    const record = decodeSnapshotRecord(Buffer.concat([generation, key]), value);
     if (record.kind === 'lease') this.leases++;
     if (record.kind === 'znode' && record.record)
       this.znodeBytes += CHILD_BYTES + memoryOfZnode(record.path, record.record.acl);

@@ -9,14 +9,14 @@ import path from 'node:path';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import { syncDirectory } from '../../base/sync-directory.js';
 import type { HardState, Membership, SnapshotMeta } from '../../core/raft/types.js';
-import { encodeMachineState, type MachineState } from '../../storage/records.js';
+import { encodeStoredMeta, type StoredMeta } from '../../storage/records.js';
 import { Kind } from '../../storage/schema.js';
 import { memberIdOf } from '../settings/identity.js';
 import type { MemberSettings, Settings } from '../settings/settings.js';
-import { framed, imageRecords, type RawRecord } from './image-records.js';
 import { inspectSnapshot, type SnapshotSummary } from './inspect.js';
 import { fileFailure } from './snapshot-error.js';
 import { SnapshotFile } from './snapshot-file.js';
+import { frameRecord, type RawRecord, snapshotRecords } from './snapshot-records.js';
 import { withStore } from './with-store.js';
 
 export interface RestoreOptions {
@@ -29,7 +29,7 @@ export interface RestoreOptions {
   /** Overrides the parent of the data directories given in the settings. */
   readonly data: string | undefined;
   /** How much data the members have memory for. Undefined if unknown, because they will run on other hosts. */
-  readonly mostBytes?: number | undefined;
+  readonly maxBytes?: number | undefined;
 }
 
 export interface Restored {
@@ -43,28 +43,28 @@ export async function restoreSnapshot({
   settings,
   name,
   data,
-  mostBytes = Number.POSITIVE_INFINITY,
+  maxBytes = Number.POSITIVE_INFINITY,
 }: RestoreOptions): Promise<Restored> {
-  const wanted = settings.members.filter((member) => name === undefined || member.name === name);
-  if (wanted.length === 0) throw unknownMember(name, settings);
-  const places = wanted.map((member) => ({ member, directory: directoryOf(member, data) }));
-  for (const { directory } of places) await refuseFilled(directory);
+  const selected = settings.members.filter((member) => name === undefined || member.name === name);
+  if (selected.length === 0) throw unknownMember(name, settings);
+  const targets = selected.map((member) => ({ member, directory: directoryOf(member, data) }));
+  for (const { directory } of targets) await assertEmpty(directory);
   const summary = await inspectSnapshot(file);
-  refuseSameCluster(file, summary, settings);
-  if (summary.memoryBytes > mostBytes) throw tooMuch(file, summary.memoryBytes, mostBytes);
-  const state = { ...summary.state, membership: firstMembersOf(settings) };
-  const made: string[] = [];
+  assertNewClusterName(file, summary, settings);
+  if (summary.memoryBytes > maxBytes) throw tooLargeError(file, summary.memoryBytes, maxBytes);
+  const state = { ...summary.state, membership: initialMembership(settings) };
+  const created: string[] = [];
   try {
-    for (const { member, directory } of places) {
-      made.push(unfinished(directory));
-      await fill(unfinished(directory), await SnapshotFile.verified(file), state, settings, member);
+    for (const { member, directory } of targets) {
+      created.push(stagingPath(directory));
+      await writeDataDirectory(stagingPath(directory), await SnapshotFile.verified(file), state, settings, member);
     }
   } catch (error) {
-    for (const directory of made) await rm(directory, { recursive: true, force: true });
+    for (const directory of created) await rm(directory, { recursive: true, force: true });
     throw error;
   }
-  for (const { directory } of places) await appear(directory);
-  return { summary, directories: places.map(({ member, directory }) => ({ name: member.name, directory })) };
+  for (const { directory } of targets) await moveIntoPlace(directory);
+  return { summary, directories: targets.map(({ member, directory }) => ({ name: member.name, directory })) };
 }
 
 function directoryOf({ name, dataDirectory }: MemberSettings, data: string | undefined): string {
@@ -72,11 +72,11 @@ function directoryOf({ name, dataDirectory }: MemberSettings, data: string | und
 }
 
 /** The staging directory is next to the target, so that a rename completes the restore. */
-function unfinished(directory: string): string {
+function stagingPath(directory: string): string {
   return `${directory}.restoring-${process.pid}`;
 }
 
-async function refuseFilled(directory: string): Promise<void> {
+async function assertEmpty(directory: string): Promise<void> {
   const names = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return [];
     throw fileFailure(directory, 'write', error);
@@ -92,7 +92,7 @@ async function refuseFilled(directory: string): Promise<void> {
  * IDs are derived from names. If the new cluster kept the old name, old members and clients would mistake it for the
  * old cluster.
  */
-function refuseSameCluster(file: string, { metadata, state }: SnapshotSummary, settings: Settings): void {
+function assertNewClusterName(file: string, { metadata, state }: SnapshotSummary, settings: Settings): void {
   const { clusterName, clusterId } = settings;
   const { records = [], removed = [] } = state.membership;
   const same =
@@ -109,10 +109,10 @@ function refuseSameCluster(file: string, { metadata, state }: SnapshotSummary, s
   );
 }
 
-function tooMuch(file: string, bytes: number, mostBytes: number): FatalError {
-  const mib = (some: number): number => Math.ceil(some / 1024 ** 2);
+function tooLargeError(file: string, bytes: number, maxBytes: number): FatalError {
+  const mib = (size: number): number => Math.ceil(size / 1024 ** 2);
   return new FatalError(
-    `snapshot ${file} needs about ${mib(bytes)} MiB of memory per member, but only ${mib(mostBytes)} MiB is available on this host: restore it on a host with more memory (quorate up then uses it), or use --data to create data directories for other hosts`,
+    `snapshot ${file} needs about ${mib(bytes)} MiB of memory per member, but only ${mib(maxBytes)} MiB is available on this host: restore it on a host with more memory (quorate up then uses it), or use --data to create data directories for other hosts`,
     ExitCode.SETTINGS,
   );
 }
@@ -122,17 +122,17 @@ function unknownMember(name: string | undefined, { file, members }: Settings): F
   return new FatalError(`${file} has no member "${name}"; its members are ${names}`, ExitCode.SETTINGS);
 }
 
-function firstMembersOf({ members }: Settings): Membership {
+function initialMembership({ members }: Settings): Membership {
   const records = members.map(({ id, name, clientAddress, peerAddress }) => {
     return { id, name, clientAddress, peerAddress, promote: false, replaces: undefined };
   });
   return { voters: members.map(({ id }) => id).sort((a, b) => a - b), outgoing: [], learners: [], records };
 }
 
-async function fill(
+async function writeDataDirectory(
   directory: string,
   snapshot: SnapshotFile,
-  state: MachineState,
+  state: StoredMeta,
   { clusterId }: Settings,
   { id: memberId, name: memberName }: MemberSettings,
 ): Promise<void> {
@@ -140,34 +140,34 @@ async function fill(
     throw fileFailure(directory, 'write', error);
   });
   await withStore(directory, { clusterId, memberId, memberName }, async (store) => {
-    const image = await store.stageImage();
+    const staged = await store.stageSnapshot();
     const hash = createHash('sha256');
-    for await (const records of imageRecords(snapshot.image())) {
-      const bytes = Buffer.concat(records.flatMap((record) => adapted(record, state)));
+    for await (const records of snapshotRecords(snapshot.chunks())) {
+      const bytes = Buffer.concat(records.flatMap((record) => rewriteRecord(record, state)));
       hash.update(bytes);
-      await image.write(bytes);
+      await staged.write(bytes);
     }
     const { appliedIndex: index, appliedTerm: term, membership } = state;
     const start: SnapshotMeta = { index, term, membership };
     const hardState: HardState = { term, votedFor: undefined, commit: index, recovering: false };
-    await image.commit(start, hash.digest('hex'), hardState);
+    await staged.commit(start, hash.digest('hex'), hardState);
     await store.clearReplaced();
   });
 }
 
 /** Substitutes the new membership into the state record, and drops the deduplication state of the old members. */
-function adapted(record: RawRecord, state: MachineState): Buffer[] {
-  if (record.key[0] === Kind.state) return [framed({ key: record.key, value: encodeMachineState(state) })];
-  return record.key[0] === Kind.origin ? [] : [framed(record)];
+function rewriteRecord(record: RawRecord, state: StoredMeta): Buffer[] {
+  if (record.key[0] === Kind.state) return [frameRecord({ key: record.key, value: encodeStoredMeta(state) })];
+  return record.key[0] === Kind.origin ? [] : [frameRecord(record)];
 }
 
-async function appear(directory: string): Promise<void> {
+async function moveIntoPlace(directory: string): Promise<void> {
   try {
     // The target may exist as an empty directory. If it has gained files in the meantime, rmdir fails and keeps them.
     await rmdir(directory).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOENT') throw error;
     });
-    await rename(unfinished(directory), directory);
+    await rename(stagingPath(directory), directory);
     await syncDirectory(path.dirname(directory));
   } catch (error) {
     throw fileFailure(directory, 'write', error);

@@ -7,9 +7,9 @@ import type { Log } from '../../base/log.js';
 import { packageVersion } from '../../base/package.js';
 import type { Alarms } from '../../replica/monitor/alarms.js';
 import type { Replica } from '../../replica/types.js';
-import type { Image } from '../../storage/store.js';
+import type { Snapshot } from '../../storage/store.js';
 import type { SnapshotSettings } from '../settings/settings.js';
-import { SnapshotFolder } from './folder.js';
+import { BackupDirectory } from './backup-directory.js';
 import { verifySnapshot } from './inspect.js';
 import { writeVerified } from './write.js';
 
@@ -21,13 +21,13 @@ const catchUpPauseMs = 200;
 
 type Source = Pick<
   Replica,
-  'clusterId' | 'memberId' | 'memberName' | 'differsFromMajority' | 'readBarrier' | 'openImage'
+  'clusterId' | 'memberId' | 'memberName' | 'differsFromMajority' | 'readBarrier' | 'openSnapshot'
 >;
 
 export class SnapshotSchedule {
   /** Exported as metrics. */
   readonly report = { saved: 0, failed: 0, lastAtMs: 0, lastBytes: 0 };
-  private readonly folder: SnapshotFolder;
+  private readonly directory: BackupDirectory;
   private readonly stopping = new AbortController();
   private running: Promise<void> | undefined;
   private failingSince: number | undefined;
@@ -38,7 +38,7 @@ export class SnapshotSchedule {
     private readonly alarms: Alarms,
     private readonly log: Log,
   ) {
-    this.folder = new SnapshotFolder(path.join(settings.directory, replica.memberName), replica.clusterId);
+    this.directory = new BackupDirectory(path.join(settings.directory, replica.memberName), replica.clusterId);
   }
 
   start(): void {
@@ -53,21 +53,21 @@ export class SnapshotSchedule {
 
   private async run(): Promise<void> {
     const { signal } = this.stopping;
-    while (!signal.aborted) await pause(await this.turn(), undefined, { signal }).catch(() => {});
+    while (!signal.aborted) await pause(await this.runOnce(), undefined, { signal }).catch(() => {});
   }
 
   /**
    * Saves a backup if one is due, and returns the delay until the next check. The due time comes from the existing
    * files, so restarts do not affect the schedule.
    */
-  async turn(): Promise<number> {
-    const { folder, settings } = this;
+  async runOnce(): Promise<number> {
+    const { directory, settings } = this;
     try {
-      await folder.prepare();
-      const [newest] = await folder.list(Date.now());
-      if (newest) this.note(newest.at, (await stat(newest.file)).size);
+      await directory.prepare();
+      const [newest] = await directory.list(Date.now());
+      if (newest) this.recordLatest(newest.at, (await stat(newest.file)).size);
       if (!newest || Date.now() >= newest.at + settings.everyMs) await this.save();
-      await folder.prune(settings.keep, Date.now());
+      await directory.prune(settings.keep, Date.now());
       this.failingSince = undefined;
       this.alarms.set('snapshot', []);
       return Math.min(settings.everyMs, Math.max(0, this.report.lastAtMs + settings.everyMs - Date.now()));
@@ -79,37 +79,37 @@ export class SnapshotSchedule {
 
   private async save(): Promise<void> {
     const { signal } = this.stopping;
-    const image = await this.currentImage();
+    const snapshot = await this.currentSnapshot();
     try {
       const at = Date.now();
-      const file = this.folder.fileAt(at);
+      const file = this.directory.fileAt(at);
       const { clusterId } = this.replica;
       const metadata = { clusterId, savedAt: new Date(at).toISOString(), version: packageVersion() };
       const verify = (written: string) => verifySnapshot(written, { signal });
-      const { bytes, state } = await writeVerified(file, chunksOf(image, signal), metadata, verify);
+      const { bytes, state } = await writeVerified(file, chunksOf(snapshot, signal), metadata, verify);
       this.report.saved++;
-      this.note(at, bytes);
+      this.recordLatest(at, bytes);
       this.log.info({ file, revision: state.revision, bytes, ms: Date.now() - at }, 'snapshot saved and verified');
     } finally {
-      await image.close();
+      await snapshot.close();
     }
   }
 
   /** Opens an up-to-date snapshot. A partitioned or diverged member must not replace good backups with bad ones. */
-  private async currentImage(): Promise<Image> {
+  private async currentSnapshot(): Promise<Snapshot> {
     const { replica, stopping } = this;
     if (replica.differsFromMajority) throw new Error("this member's data has diverged from the majority");
     const deadline = performance.now() + catchUpMs;
     while (performance.now() < deadline) {
       const behind = await new Promise((resolve) => replica.readBarrier(deadline, resolve));
-      const image = behind ? undefined : await replica.openImage().catch(unlessStarting);
-      if (image) return image;
+      const snapshot = behind ? undefined : await replica.openSnapshot().catch(ignoreStarting);
+      if (snapshot) return snapshot;
       await pause(catchUpPauseMs, undefined, { signal: stopping.signal });
     }
     throw new Error('cannot reach a leader to confirm that this member is up to date');
   }
 
-  private note(at: number, bytes: number): void {
+  private recordLatest(at: number, bytes: number): void {
     this.report.lastAtMs = at;
     this.report.lastBytes = bytes;
   }
@@ -124,15 +124,15 @@ export class SnapshotSchedule {
   }
 }
 
-function unlessStarting(error: unknown): undefined {
+function ignoreStarting(error: unknown): undefined {
   if (error instanceof QuorateError && error.reason === 'MEMBER_STARTING') return undefined;
   throw error;
 }
 
-async function* chunksOf(image: Image, signal: AbortSignal): AsyncGenerator<Uint8Array, string> {
-  for await (const chunk of image.chunks('file')) {
+async function* chunksOf(snapshot: Snapshot, signal: AbortSignal): AsyncGenerator<Uint8Array, string> {
+  for await (const chunk of snapshot.chunks('file')) {
     signal.throwIfAborted();
     yield chunk;
   }
-  return image.hash();
+  return snapshot.hash();
 }

@@ -2,23 +2,23 @@
 import { ExitCode, FatalError } from '../../base/errors.js';
 
 /** The error for a file that is corrupt or is not a snapshot. */
-export function unusable(file: string, what: string, cause?: unknown): FatalError {
-  return new FatalError(`snapshot ${file} ${what}`, ExitCode.DATA, { cause });
+export function invalidSnapshot(file: string, problem: string, cause?: unknown): FatalError {
+  return new FatalError(`snapshot ${file} ${problem}`, ExitCode.DATA, { cause });
 }
 
 /** Converts a file system error into a FatalError. `operation` is "read" or "write". */
-export function fileFailure(file: string, doing: string, error: unknown): FatalError {
+export function fileFailure(file: string, operation: string, error: unknown): FatalError {
   if (error instanceof FatalError) return error;
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
-  const exitCode = doing === 'read' ? ExitCode.DATA : ExitCode.DISK;
+  const exitCode = operation === 'read' ? ExitCode.DATA : ExitCode.DISK;
   return new FatalError(
-    `cannot ${doing} ${file}: ${why[code] ?? (error instanceof Error ? error.message : String(error))}`,
+    `cannot ${operation} ${file}: ${errorDescriptions[code] ?? (error instanceof Error ? error.message : String(error))}`,
     exitCode,
     { cause: error },
   );
 }
 
-const why: Readonly<Record<string, string>> = {
+const errorDescriptions: Readonly<Record<string, string>> = {
   ENOENT: 'no such file or directory',
   EISDIR: 'it is a directory',
   ENOTDIR: 'part of the path is not a directory',

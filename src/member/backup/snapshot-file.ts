@@ -4,13 +4,13 @@ import { createReadStream } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import {
   HASH_BYTES,
-  LARGEST_METADATA_BYTES,
   MAGIC,
+  MAX_METADATA_BYTES,
   parseMetadata,
-  type SnapshotMetadata,
+  type SnapshotFileMetadata,
   TAIL_BYTES,
-} from '../../storage/snapshot-layout.js';
-import { fileFailure, unusable } from './snapshot-error.js';
+} from '../../storage/snapshot-file-layout.js';
+import { fileFailure, invalidSnapshot } from './snapshot-error.js';
 
 const CHUNK_BYTES = 256 * 1024;
 /** The magic number of an etcd (bbolt) database, at offset 16 of the file. */
@@ -22,9 +22,9 @@ export class SnapshotFile {
     readonly path: string,
     /** File size. */
     readonly bytes: number,
-    readonly imageBytes: number,
+    readonly dataBytes: number,
     /** Undefined if etcdctl saved the file. */
-    readonly metadata: SnapshotMetadata | undefined,
+    readonly metadata: SnapshotFileMetadata | undefined,
     /** SHA-256 of everything before the trailing hash, in lowercase hex. */
     readonly sha256: string,
   ) {}
@@ -42,12 +42,12 @@ export class SnapshotFile {
     }
     const found = hash.digest('hex');
     if (found === file.sha256) return file;
-    throw unusable(path, `is corrupt: its SHA-256 is ${found}, but its footer says ${file.sha256}`);
+    throw invalidSnapshot(path, `is corrupt: its SHA-256 is ${found}, but its footer says ${file.sha256}`);
   }
 
   /** Streams the Raft snapshot inside the file. @throws FatalError if the file cannot be read */
-  image(): AsyncIterable<Buffer> {
-    return this.read(this.imageBytes);
+  chunks(): AsyncIterable<Buffer> {
+    return this.read(this.dataBytes);
   }
 
   private static async open(path: string): Promise<SnapshotFile> {
@@ -55,8 +55,8 @@ export class SnapshotFile {
       const handle = await open(path);
       try {
         const stats = await handle.stat();
-        if (!stats.isFile()) throw unusable(path, 'is not a file');
-        return await SnapshotFile.layOut(path, stats.size, handle);
+        if (!stats.isFile()) throw invalidSnapshot(path, 'is not a file');
+        return await SnapshotFile.readFooter(path, stats.size, handle);
       } finally {
         await handle.close();
       }
@@ -65,22 +65,23 @@ export class SnapshotFile {
     }
   }
 
-  private static async layOut(path: string, bytes: number, handle: FileHandle): Promise<SnapshotFile> {
-    const tail = await part(handle, bytes - TAIL_BYTES, TAIL_BYTES);
+  private static async readFooter(path: string, bytes: number, handle: FileHandle): Promise<SnapshotFile> {
+    const tail = await readRange(handle, bytes - TAIL_BYTES, TAIL_BYTES);
     if (!tail?.subarray(0, MAGIC.length).equals(MAGIC)) {
-      const head = await part(handle, ETCD_MAGIC_AT, ETCD_MAGIC.length);
+      const head = await readRange(handle, ETCD_MAGIC_AT, ETCD_MAGIC.length);
       if (head?.equals(ETCD_MAGIC))
-        throw unusable(
+        throw invalidSnapshot(
           path,
           'is an etcd snapshot: restore it into etcd, then copy the data with "quorate import --from-etcd"',
         );
-      throw unusable(path, 'is truncated or is not a snapshot: the footer is missing');
+      throw invalidSnapshot(path, 'is truncated or is not a snapshot: the footer is missing');
     }
-    const imageBytes = Number(tail.readBigUInt64BE(MAGIC.length));
-    const gap = bytes - TAIL_BYTES - imageBytes;
-    const between = gap > LARGEST_METADATA_BYTES ? undefined : await part(handle, imageBytes, gap);
-    if (!between) throw unusable(path, `is corrupt: its footer gives an invalid data size of ${imageBytes} bytes`);
-    return new SnapshotFile(path, bytes, imageBytes, metadataOf(path, between), tail.toString('hex', MAGIC.length + 8));
+    const dataBytes = Number(tail.readBigUInt64BE(MAGIC.length));
+    const gap = bytes - TAIL_BYTES - dataBytes;
+    const between = gap > MAX_METADATA_BYTES ? undefined : await readRange(handle, dataBytes, gap);
+    if (!between)
+      throw invalidSnapshot(path, `is corrupt: its footer gives an invalid data size of ${dataBytes} bytes`);
+    return new SnapshotFile(path, bytes, dataBytes, metadataOf(path, between), tail.toString('hex', MAGIC.length + 8));
   }
 
   private async *read(bytes: number): AsyncGenerator<Buffer> {
@@ -95,17 +96,17 @@ export class SnapshotFile {
 }
 
 /** Returns undefined if the range is outside the file. */
-async function part(handle: FileHandle, from: number, length: number): Promise<Buffer | undefined> {
+async function readRange(handle: FileHandle, from: number, length: number): Promise<Buffer | undefined> {
   if (!(from >= 0 && length >= 0)) return undefined;
   const bytes = Buffer.alloc(length);
   const { bytesRead } = await handle.read(bytes, 0, length, from);
   return bytesRead === length ? bytes : undefined;
 }
 
-function metadataOf(path: string, bytes: Buffer): SnapshotMetadata | undefined {
+function metadataOf(path: string, bytes: Buffer): SnapshotFileMetadata | undefined {
   try {
     return parseMetadata(bytes);
   } catch (error) {
-    throw unusable(path, 'is corrupt: its metadata cannot be parsed', error);
+    throw invalidSnapshot(path, 'is corrupt: its metadata cannot be parsed', error);
   }
 }

@@ -3,9 +3,9 @@ import { createHash } from 'node:crypto';
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { syncDirectory } from '../../base/sync-directory.js';
-import { footerOf, type SnapshotMetadata } from '../../storage/snapshot-layout.js';
+import { footerOf, type SnapshotFileMetadata } from '../../storage/snapshot-file-layout.js';
 import { inspectSnapshot, type SnapshotSummary } from './inspect.js';
-import { fileFailure, unusable } from './snapshot-error.js';
+import { fileFailure, invalidSnapshot } from './snapshot-error.js';
 
 /**
  * Writes a Raft snapshot to a file. An existing file is replaced only after the new one is synced and verified.
@@ -15,7 +15,7 @@ import { fileFailure, unusable } from './snapshot-error.js';
 export function writeSnapshot(
   file: string,
   chunks: AsyncGenerator<Uint8Array, string>,
-  metadata: SnapshotMetadata,
+  metadata: SnapshotFileMetadata,
 ): Promise<SnapshotSummary> {
   return writeVerified(file, chunks, metadata, inspectSnapshot);
 }
@@ -24,7 +24,7 @@ export function writeSnapshot(
 export async function writeVerified<Summary>(
   file: string,
   chunks: AsyncGenerator<Uint8Array, string>,
-  metadata: SnapshotMetadata,
+  metadata: SnapshotFileMetadata,
   verify: (written: string) => Promise<Summary>,
 ): Promise<Summary> {
   const partial = path.join(path.dirname(file), `.${path.basename(file)}.partial-${process.pid}`);
@@ -53,7 +53,7 @@ async function fill(
   handle: FileHandle,
   file: string,
   chunks: AsyncGenerator<Uint8Array, string>,
-  metadata: SnapshotMetadata,
+  metadata: SnapshotFileMetadata,
 ): Promise<void> {
   const write = (bytes: Uint8Array) =>
     handle.writeFile(bytes).catch((error: unknown) => {
@@ -66,7 +66,7 @@ async function fill(
     if (done) {
       const found = hash.copy().digest('hex');
       if (found !== value)
-        throw unusable(
+        throw invalidSnapshot(
           file,
           `was not saved: the received data has SHA-256 ${found}, but the sent data had ${value}; try again`,
         );

@@ -7,16 +7,16 @@ import {
   decodeEntry,
   decodeHardState,
   decodeIdentity,
-  decodeImageRecord,
   decodeLogStart,
-  decodeMachineState,
-  type MachineState,
+  decodeSnapshotRecord,
+  decodeStoredMeta,
+  type StoredMeta,
 } from '../../storage/records.js';
 import { describe, GENERATION_BYTES, generationKey, indexOf, Kind, keys, Prefix } from '../../storage/schema.js';
-import type { Identity, ImageRecord } from '../../storage/store.js';
+import type { Identity, SnapshotRecord } from '../../storage/store.js';
 import { DecodeError } from '../../wire/proto/decode-error.js';
 import * as wire from '../../wire/proto/gen/internal.js';
-import { HalfDocuments } from './documents.js';
+import { InconsistentDocuments } from './documents.js';
 import type { ReadableFiles } from './readable-files.js';
 
 const FIRST_REVISION = 1;
@@ -123,7 +123,7 @@ export class LogContents {
 
 /** The readable state machine records. */
 export class MachineContents {
-  state: MachineState | undefined;
+  state: StoredMeta | undefined;
   versions = 0;
   /** Revision of the newest key version. */
   revision = 0;
@@ -132,7 +132,7 @@ export class MachineContents {
   readonly leases = new Map<LeaseId, LeaseState>();
   /** The lease attached to each live key. */
   readonly live = new Map<Key, LeaseId>();
-  readonly documents = new HalfDocuments();
+  readonly documents = new InconsistentDocuments();
   /** Lower bounds for the applied index and the cluster clock, inferred from other records. */
   appliedIndex = 0;
   clock = 0;
@@ -142,20 +142,20 @@ export class MachineContents {
     return this.state !== undefined && this.state.revision >= this.revision;
   }
 
-  get isWhole(): boolean {
+  get isIntact(): boolean {
     return this.isCurrent && this.missing.length === 0 && this.versions >= (this.state?.versions ?? 0);
   }
 
   /** Expects records in key order: the state record first, and key versions last, by revision. @throws DecodeError */
   add(key: Buffer, value: Buffer): void {
     if (key.length === GENERATION_BYTES + 1 && key[GENERATION_BYTES] === Kind.state) {
-      this.state = decodeMachineState(value);
+      this.state = decodeStoredMeta(value);
       return;
     }
-    this.addRecord(decodeImageRecord(key, value));
+    this.addRecord(decodeSnapshotRecord(key, value));
   }
 
-  private addRecord(record: ImageRecord): void {
+  private addRecord(record: SnapshotRecord): void {
     switch (record.kind) {
       case 'lease':
         if (!record.lease) return;
@@ -163,10 +163,10 @@ export class MachineContents {
         this.clock = Math.max(this.clock, record.lease.deadline - record.lease.ttlMs);
         return;
       case 'request':
-        if (record.record) this.stoodAt(record.record.index, record.record.appliedAt);
+        if (record.record) this.advanceTo(record.record.index, record.record.appliedAt);
         return;
       case 'bulk':
-        if (record.state) this.stoodAt(record.state.index, record.state.appliedAt);
+        if (record.state) this.advanceTo(record.state.index, record.state.appliedAt);
         return;
       case 'version': {
         const { key, modRevision, deleted, lease } = record.version;
@@ -186,21 +186,21 @@ export class MachineContents {
    * compaction.
    */
   end(): void {
-    if (this.isCurrent && this.state) this.missAfter(this.state.revision + 1);
+    if (this.isCurrent && this.state) this.recordGapBefore(this.state.revision + 1);
     else this.missing.length = 0;
   }
 
-  private stoodAt(index: number, clock: number): void {
+  private advanceTo(index: number, clock: number): void {
     this.appliedIndex = Math.max(this.appliedIndex, index);
     this.clock = Math.max(this.clock, clock);
   }
 
   private reached(revision: number): void {
-    this.missAfter(revision);
+    this.recordGapBefore(revision);
     this.revision = revision;
   }
 
-  private missAfter(next: number): void {
+  private recordGapBefore(next: number): void {
     const last = Math.max(this.revision, this.state?.compactedRevision ?? 0, FIRST_REVISION);
     if (next > last + 1) this.missing.push({ first: last + 1, last: next - 1 });
   }

@@ -5,7 +5,7 @@
 
 import { createHash } from 'node:crypto';
 import { type Key, revision } from '../../base/ids.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import {
   type ConfigVersion,
   configKey,
@@ -15,10 +15,10 @@ import {
 } from '../../core/model/config-keys.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import type { ConfigChange } from '../../core/model/publication.js';
-import { KEYED_HASH, looksSealed } from '../../core/model/secret.js';
+import { KEYED_HASH, looksEncrypted } from '../../core/model/secret.js';
 
 /** Finds documents whose value record and newest history record have different revisions. */
-export class HalfDocuments {
+export class InconsistentDocuments {
   private readonly revisions = new Map<string, { readonly name: DocumentName; document: number; history: number }>();
 
   /** Key versions must be added in revision order. */
@@ -44,8 +44,8 @@ export class HalfDocuments {
 }
 
 /** Returns the change that repairs the document, or undefined if it is intact. */
-export function mended(machine: Machine, { namespace, key }: DocumentName): ConfigChange | undefined {
-  const found = machine.configForAll(namespace, key);
+export function repairChange(machine: StateMachine, { namespace, key }: DocumentName): ConfigChange | undefined {
+  const found = machine.stableConfig(namespace, key);
   // A version whose release record is lost was never promoted to the stable version.
   const history = found?.release === undefined ? found : undefined;
   const document = current(machine, configKey(namespace, key));
@@ -62,7 +62,7 @@ export function mended(machine: Machine, { namespace, key }: DocumentName): Conf
   if (history?.revision === document.modRevision) return undefined;
   // A secret stays a secret. Its keyed hash is lost, so the hash of the ciphertext is used instead.
   const sha256 =
-    (looksSealed(document.value) ? KEYED_HASH : '') + createHash('sha256').update(document.value).digest('hex');
+    (looksEncrypted(document.value) ? KEYED_HASH : '') + createHash('sha256').update(document.value).digest('hex');
   return change({ value: document.value, contentType: found?.contentType ?? '', sha256, source: history?.source });
 }
 
@@ -70,7 +70,7 @@ function contentOf({ value, contentType, sha256, source }: ConfigVersion): Confi
   return { value, contentType, sha256, source };
 }
 
-function current(machine: Machine, key: Key): KeyVersion | undefined {
+function current(machine: StateMachine, key: Key): KeyVersion | undefined {
   const ref = machine.versionBefore(key, revision(machine.revision + 1));
   return ref && machine.read(ref);
 }

@@ -53,9 +53,9 @@ async function lockHolder(file: string): Promise<string | undefined> {
 
 /** Confirms the lock holder. The match in /proc/locks is by inode number, which is not unique across file systems. */
 async function hasOpen(process: string, { ino, dev }: Stats): Promise<boolean> {
-  const folder = `/proc/${process}/fd`;
-  for (const name of await readdir(folder).catch(() => [])) {
-    const open = await stat(path.join(folder, name)).catch(() => undefined);
+  const directory = `/proc/${process}/fd`;
+  for (const name of await readdir(directory).catch(() => [])) {
+    const open = await stat(path.join(directory, name)).catch(() => undefined);
     if (open?.ino === ino && open.dev === dev) return true;
   }
   return false;

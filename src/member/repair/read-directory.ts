@@ -1,6 +1,6 @@
 import { ExitCode, FatalError } from '../../base/errors.js';
 import { KNOWN_LEVEL } from '../../base/levels.js';
-import { foreign } from '../../storage/damage.js';
+import { foreign } from '../../storage/corruption.js';
 import { type Contents, readContents } from './contents.js';
 import { ReadableFiles } from './readable-files.js';
 

@@ -5,12 +5,12 @@
  */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { FoundRecords, type OpenTable } from '../../storage/leveldb-files/found-records.js';
+import { MergingReader, type OpenTable } from '../../storage/leveldb-files/direct-reader.js';
+import { HardLinks } from '../../storage/leveldb-files/hard-links.js';
 import { type LogRecord, LogRun } from '../../storage/leveldb-files/log-run.js';
 import { type Manifest, readManifest } from '../../storage/leveldb-files/manifest.js';
-import { examine } from '../../storage/leveldb-files/mend.js';
+import { planRepair } from '../../storage/leveldb-files/repair.js';
 import { compareKeys } from '../../storage/leveldb-files/run.js';
-import { SecondNames } from '../../storage/leveldb-files/second-names.js';
 import type { BlockHandle } from '../../storage/leveldb-files/table.js';
 import { UnreadableFile } from '../../storage/leveldb-files/unreadable.js';
 import { Prefix } from '../../storage/schema.js';
@@ -33,7 +33,7 @@ interface Table {
 }
 
 /** The directory of hard links to the write-ahead logs, through which a deleted log can still be read. */
-const LINKS = SecondNames.folder;
+const LINKS = HardLinks.folder;
 
 export class ReadableFiles {
   constructor(
@@ -53,7 +53,7 @@ export class ReadableFiles {
     return this.files.some(({ name, bytes }) => bytes > 0 || /\.(?:ldb|log)$/.test(name)) || this.records.length > 0;
   }
 
-  get isWhole(): boolean {
+  get isIntact(): boolean {
     return !this.isTorn && this.files.every(({ problem }) => problem === undefined);
   }
 
@@ -67,14 +67,14 @@ export class ReadableFiles {
   }
 
   /** Returns the newest record of each key with from ≤ key < to, in key order. */
-  scan(from: Buffer, to: Buffer): FoundRecords {
+  scan(from: Buffer, to: Buffer): MergingReader {
     const tables = this.tables
       .filter(({ smallest, largest }) => compareKeys(largest, from) >= 0 && compareKeys(smallest, to) < 0)
       .sort((a, b) => compareKeys(b.smallest, a.smallest))
       .map(({ file, smallest, blocks }): OpenTable => {
         return { smallest, blocks, handle: { readFile: () => readFile(file), close: async () => {} } };
       });
-    return new FoundRecords(tables, new LogRun(this.records), from, to);
+    return new MergingReader(tables, new LogRun(this.records), from, to);
   }
 }
 
@@ -98,7 +98,7 @@ class Reader {
   private async readManifest(): Promise<Manifest | undefined> {
     try {
       // First try the recovery that a member runs at startup.
-      const { manifest, prefix } = await examine(this.directory);
+      const { manifest, prefix } = await planRepair(this.directory);
       if (prefix.loss !== undefined) this.add('the newest writes', prefix.loss);
       return manifest.manifest;
     } catch (error) {
@@ -130,8 +130,8 @@ class Reader {
   }
 
   private async readLogs(names: readonly string[], manifest: Manifest | undefined): Promise<void> {
-    const second = await readdir(path.join(this.directory, LINKS)).catch(() => []);
-    const found = [...numbered(names, /^(\d+)\.log$/), ...numbered(second, /^(\d+)$/, `${LINKS}/`)];
+    const links = await readdir(path.join(this.directory, LINKS)).catch(() => []);
+    const found = [...numbered(names, /^(\d+)\.log$/), ...numbered(links, /^(\d+)$/, `${LINKS}/`)];
     let next: number | undefined;
     // LevelDB always has a current write-ahead log, and a member writes to it at startup.
     if (manifest && !found.some(([number]) => manifest.isLive(number))) this.add('the newest .log', 'missing');
@@ -171,10 +171,10 @@ function problemOf({ records, lost }: SalvagedLog, before: number): string | und
 }
 
 /** Maps file numbers to file names, in ascending order. */
-function numbered(names: readonly string[], pattern: RegExp, folder = ''): ReadonlyMap<number, string> {
+function numbered(names: readonly string[], pattern: RegExp, prefix = ''): ReadonlyMap<number, string> {
   const found = names.flatMap((name): [number, string][] => {
     const digits = pattern.exec(name)?.[1];
-    return digits === undefined ? [] : [[Number(digits), `${folder}${name}`]];
+    return digits === undefined ? [] : [[Number(digits), `${prefix}${name}`]];
   });
   return new Map(found.sort(([a], [b]) => a - b));
 }

@@ -2,7 +2,7 @@
 import { type MemberId, term } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Command } from '../../core/machine/commands/all.js';
-import { Machine } from '../../core/machine/machine.js';
+import { StateMachine } from '../../core/machine/state-machine.js';
 import type { DocumentName } from '../../core/model/config-keys.js';
 import type { ConfigChange } from '../../core/model/publication.js';
 import { loadMachine } from '../../replica/snapshots/installer.js';
@@ -11,13 +11,13 @@ import { generationKey, logKey, Prefix } from '../../storage/schema.js';
 import type { Store } from '../../storage/store.js';
 import { noMembers } from '../../wire/proto/membership.js';
 import { type Contents, forEachRecord } from './contents.js';
-import { mended } from './documents.js';
+import { repairChange } from './documents.js';
 import type { ReadableFiles } from './readable-files.js';
 import { Replay } from './replay.js';
 import { stage } from './stage.js';
 
 /** The placeholder member ID under which repaired documents are published. */
-const NOBODY = 1 as MemberId;
+const PLACEHOLDER_MEMBER = 1 as MemberId;
 
 export interface Rebuilt {
   /** True if no data was lost. */
@@ -25,7 +25,7 @@ export interface Rebuilt {
   /** Number of Raft log entries that are missing and had not been applied yet. */
   readonly missingEntries: number;
   /** Documents that were reconstructed from one of their two records. */
-  readonly mended: readonly DocumentName[];
+  readonly repaired: readonly DocumentName[];
 }
 
 /**
@@ -36,16 +36,16 @@ export interface Rebuilt {
  */
 export async function rebuild(files: ReadableFiles, contents: Contents, store: Store, nowMs: number): Promise<Rebuilt> {
   const { machine: found, log, start, generation, damaged } = contents;
-  const stoodAt = found.isCurrent ? (found.state?.appliedIndex ?? 0) : 0;
-  const isJoined = log.missing === 0 && (log.first === 0 || log.first <= stoodAt + 1);
-  const isWhole = files.isWhole && damaged.length === 0 && isJoined && found.isWhole;
-  const isAnew = !isWhole && log.first === 1 && log.missing === 0 && stoodAt <= log.last;
-  const isComplete = isWhole || (isAnew && files.isEndKnown);
+  const appliedIndex = found.isCurrent ? (found.state?.appliedIndex ?? 0) : 0;
+  const isContiguous = log.missing === 0 && (log.first === 0 || log.first <= appliedIndex + 1);
+  const isIntact = files.isIntact && damaged.length === 0 && isContiguous && found.isIntact;
+  const replaysAll = !isIntact && log.first === 1 && log.missing === 0 && appliedIndex <= log.last;
+  const isComplete = isIntact || (replaysAll && files.isEndKnown);
 
-  const stored = isAnew ? undefined : await stage(files, contents, isWhole, store);
+  const stored = replaysAll ? undefined : await stage(files, contents, isIntact, store);
   const machine = stored
     ? await loadMachine(store, stored, limits.valueCacheBytes)
-    : new Machine({ reader: store, cacheBytes: limits.valueCacheBytes });
+    : new StateMachine({ reader: store, cacheBytes: limits.valueCacheBytes });
   const replay = new Replay(
     machine,
     store,
@@ -54,16 +54,16 @@ export async function rebuild(files: ReadableFiles, contents: Contents, store: S
   const rest = [logKey(generation, machine.appliedIndex + 1), generationKey(Prefix.log, generation + 1)] as const;
   await forEachRecord(files, ...rest, [], (key, value) => replay.apply(decodeEntry(key, value)));
 
-  const halves = isAnew || isComplete ? [] : found.documents.names;
-  const changes = halves.flatMap((name) => mended(machine, name) ?? []);
+  const inconsistent = replaysAll || isComplete ? [] : found.documents.names;
+  const changes = inconsistent.flatMap((name) => repairChange(machine, name) ?? []);
   await publish(machine, replay, changes, nowMs);
   await replay.end();
-  return { isComplete, missingEntries: replay.missing, mended: changes };
+  return { isComplete, missingEntries: replay.missing, repaired: changes };
 }
 
 /** Publishes each document with a separate command, as a client would. */
 async function publish(
-  machine: Machine,
+  machine: StateMachine,
   replay: Replay,
   changes: readonly ConfigChange[],
   nowMs: number,
@@ -81,7 +81,12 @@ async function publish(
       comment: 'reconstructed from the readable records',
       publishedAtMs: nowMs,
     };
-    const run = { member: NOBODY, incarnation: 1, firstSequence: i + 1, requests: [{ command, requestId: '' }] };
+    const run = {
+      member: PLACEHOLDER_MEMBER,
+      incarnation: 1,
+      firstSequence: i + 1,
+      requests: [{ command, requestId: '' }],
+    };
     await replay.applyOwn(run, nowMs);
   }
 }

@@ -1,26 +1,26 @@
 /** Replays Raft log entries on a state machine. */
 import { type ClusterTime, index, type Term } from '../../base/ids.js';
 import type { Batch, Run } from '../../core/machine/batch.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Entry, Membership, SnapshotMeta } from '../../core/raft/types.js';
 import { decodeBatch } from '../../replica/codec/batch-codec.js';
 import type { AppliedWrites, Store } from '../../storage/store.js';
 import { membershipCodec } from '../../wire/proto/membership.js';
 
 /** Number of entries that are applied before their writes are flushed to the store. */
-const ENTRIES_AT_ONCE = 64;
+const FLUSH_ENTRIES = 64;
 
 export class Replay {
   /** Number of missing entries that were skipped. */
   missing = 0;
-  private waiting: AppliedWrites[] = [];
+  private pending: AppliedWrites[] = [];
 
   private membership: Membership;
   private term: Term;
 
   /** @param start the membership and term at the state machine's applied index */
   constructor(
-    private readonly machine: Machine,
+    private readonly machine: StateMachine,
     private readonly store: Store,
     { membership, term }: Pick<SnapshotMeta, 'membership' | 'term'>,
   ) {
@@ -36,7 +36,7 @@ export class Replay {
       this.missing++;
       await this.applyBatch({ ...batch, index: index(at), clock: 0 as ClusterTime, runs: [] });
     }
-    if (this.missing > 0) for (const run of batch.runs) this.passGap(run);
+    if (this.missing > 0) for (const run of batch.runs) this.skipGap(run);
     this.membership = membership;
     await this.applyBatch(batch);
   }
@@ -48,8 +48,8 @@ export class Replay {
   }
 
   async end(): Promise<void> {
-    const applied = this.waiting;
-    this.waiting = [];
+    const applied = this.pending;
+    this.pending = [];
     if (applied.length === 0) return;
     await new Promise<void>((done) => {
       this.store.write({ entries: [], hardState: undefined, syncHardState: false, applied }, done);
@@ -60,15 +60,15 @@ export class Replay {
   private async applyBatch(batch: Batch): Promise<void> {
     const { writes, meta } = this.machine.apply(batch, () => false);
     this.term = batch.term;
-    this.waiting.push({ writes, meta, membership: this.membership });
-    if (this.waiting.length >= ENTRIES_AT_ONCE) await this.end();
+    this.pending.push({ writes, meta, membership: this.membership });
+    if (this.pending.length >= FLUSH_ENTRIES) await this.end();
   }
 
   /**
    * Skips a gap in a member's sequence numbers. The state machine would otherwise reject the commands after the gap and
    * expect the member to resend them.
    */
-  private passGap({ member, incarnation, firstSequence }: Run): void {
+  private skipGap({ member, incarnation, firstSequence }: Run): void {
     const known = this.machine.originState(member);
     const last = known?.incarnation === incarnation ? known.lastSequence : 0;
     if (known && known.incarnation > incarnation) return;

@@ -5,12 +5,12 @@ import path from 'node:path';
 import { asBuffer } from '../../base/bytes.js';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import { type ClusterId, type Key, type MemberId, revision } from '../../base/ids.js';
-import { decodeMachineState, encodeMachineState } from '../../storage/records.js';
+import { decodeStoredMeta, encodeStoredMeta } from '../../storage/records.js';
 import { Kind } from '../../storage/schema.js';
-import type { Identity, Image } from '../../storage/store.js';
-import { framed, imageRecords, type RawRecord } from '../backup/image-records.js';
+import type { Identity, Snapshot } from '../../storage/store.js';
 import type { SnapshotSummary } from '../backup/inspect.js';
 import { fileFailure } from '../backup/snapshot-error.js';
+import { frameRecord, type RawRecord, snapshotRecords } from '../backup/snapshot-records.js';
 import { withStore } from '../backup/with-store.js';
 import { writeSnapshot } from '../backup/write.js';
 import type { Contents } from './contents.js';
@@ -25,7 +25,7 @@ import { type Rebuilt, rebuild } from './rebuild.js';
  */
 export const SKIPPED_REVISIONS = 1_000_000_000;
 
-const NOBODY: Identity = { clusterId: 1 as ClusterId, memberId: 1 as MemberId, memberName: 'unknown' };
+const PLACEHOLDER_IDENTITY: Identity = { clusterId: 1 as ClusterId, memberId: 1 as MemberId, memberName: 'unknown' };
 
 export interface Rescued extends Rebuilt {
   readonly files: ReadableFiles['files'];
@@ -44,16 +44,16 @@ export async function rescue(directory: string, file: string, version: string): 
       throw fileFailure(file, 'write', error);
     });
     try {
-      return await withStore(path.join(scratch, 'db'), contents.identity ?? NOBODY, async (store) => {
+      return await withStore(path.join(scratch, 'db'), contents.identity ?? PLACEHOLDER_IDENTITY, async (store) => {
         const now = new Date();
         const rebuilt = await rebuild(files, contents, store, now.getTime());
-        const image = await store.openImage();
+        const snapshot = await store.openSnapshot();
         try {
           const metadata = { clusterId: contents.identity?.clusterId ?? 0, savedAt: now.toISOString(), version };
-          const summary = await writeSnapshot(file, chunksOf(image, rebuilt.isComplete), metadata);
+          const summary = await writeSnapshot(file, chunksOf(snapshot, rebuilt.isComplete), metadata);
           return { ...rebuilt, files: files.files, contents, summary };
         } finally {
-          await image.close();
+          await snapshot.close();
         }
       });
     } finally {
@@ -62,10 +62,10 @@ export async function rescue(directory: string, file: string, version: string): 
   });
 }
 
-async function* chunksOf(image: Image, isComplete: boolean): AsyncGenerator<Uint8Array, string> {
+async function* chunksOf(snapshot: Snapshot, isComplete: boolean): AsyncGenerator<Uint8Array, string> {
   const hash = createHash('sha256');
-  for await (const records of imageRecords(buffers(image.chunks('file')))) {
-    const bytes = Buffer.concat((isComplete ? records : records.flatMap(begunAnew)).map(framed));
+  for await (const records of snapshotRecords(buffers(snapshot.chunks('file')))) {
+    const bytes = Buffer.concat((isComplete ? records : records.flatMap(resetHistory)).map(frameRecord));
     hash.update(bytes);
     yield bytes;
   }
@@ -80,13 +80,13 @@ async function* buffers(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffe
  * Rewrites a record after data loss. All history is compacted, so that nothing reads across the gap. Deduplication
  * records are dropped, so that the retry of a lost write is not reported as already applied.
  */
-function begunAnew(record: RawRecord): RawRecord[] {
+function resetHistory(record: RawRecord): RawRecord[] {
   const [kind] = record.key;
   if (kind === Kind.request || kind === Kind.bulk) return [];
   if (kind !== Kind.state) return [record];
-  const state = decodeMachineState(record.value);
+  const state = decodeStoredMeta(record.value);
   const next = revision(state.revision + SKIPPED_REVISIONS);
-  const value = encodeMachineState({
+  const value = encodeStoredMeta({
     ...state,
     revision: next,
     compactedRevision: next,

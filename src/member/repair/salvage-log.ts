@@ -25,7 +25,7 @@ export async function salvageLog(file: string): Promise<SalvagedLog> {
   let to = 0;
   let lost = 0;
   const { torn } = readFragments(await readFile(file), (batch) => {
-    const found = whole(batch);
+    const found = tryDecodeBatch(batch);
     const first = found?.[0];
     if (!found || !first || first.sequence < to) return;
     from ??= first.sequence;
@@ -37,7 +37,7 @@ export async function salvageLog(file: string): Promise<SalvagedLog> {
 }
 
 /** Returns undefined if the data passed its checksum but is not a valid write batch. */
-function whole(batch: Buffer): LogRecord[] | undefined {
+function tryDecodeBatch(batch: Buffer): LogRecord[] | undefined {
   try {
     return [...recordsOf(batch)];
   } catch (error) {
@@ -54,11 +54,11 @@ function readFragments(bytes: Buffer, visit: (batch: Buffer) => void): { readonl
     let at = 0;
     while (block.length - at >= HEADER_BYTES) {
       const end = endOf(block, at);
-      if (!isSound(block, at)) {
+      if (!isIntact(block, at)) {
         parts = undefined;
         torn = true;
         // If only the payload is corrupt, the length field still locates the next fragment.
-        if (!isSound(block, end)) break;
+        if (!isIntact(block, end)) break;
         at = end;
         continue;
       }
@@ -82,7 +82,7 @@ function endOf(block: Buffer, at: number): number {
   return at + HEADER_BYTES + block.readUInt16LE(at + 4);
 }
 
-function isSound(block: Buffer, at: number): boolean {
+function isIntact(block: Buffer, at: number): boolean {
   if (block.length - at < HEADER_BYTES) return false;
   const end = endOf(block, at);
   return end <= block.length && crc32c(block, at + 6, end) === unmask(block.readUInt32LE(at));

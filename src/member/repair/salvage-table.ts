@@ -1,7 +1,7 @@
 /** Finds the readable blocks of a LevelDB table, even if its index is corrupt. */
 import { readFile } from 'node:fs/promises';
 import { intactValue } from '../../storage/checksum.js';
-import { Bytes } from '../../storage/leveldb-files/bytes.js';
+import { ByteReader } from '../../storage/leveldb-files/bytes.js';
 import { crc32c, unmask } from '../../storage/leveldb-files/crc32c.js';
 import { KEY_TRAILER_BYTES } from '../../storage/leveldb-files/manifest.js';
 import {
@@ -27,10 +27,10 @@ export interface SalvagedTable {
 
 export async function salvageTable(file: string): Promise<SalvagedTable> {
   const table = await readFile(file);
-  const named = namedBlocks(table);
-  const blocks = named?.filter((block) => isSound(table, block)) ?? findBlocks(table);
-  const all = named ? bytesOf(named) : table.length;
-  return { blocks, range: rangeOf(table, blocks), lostBytes: named ? all - bytesOf(blocks) : lostIn(table, blocks) };
+  const indexed = indexedBlocks(table);
+  const blocks = indexed?.filter((block) => isIntact(table, block)) ?? findBlocks(table);
+  const all = indexed ? bytesOf(indexed) : table.length;
+  return { blocks, range: rangeOf(table, blocks), lostBytes: indexed ? all - bytesOf(blocks) : lostIn(table, blocks) };
 }
 
 function bytesOf(blocks: readonly BlockHandle[]): number {
@@ -48,7 +48,7 @@ function lostIn(table: Buffer, blocks: readonly BlockHandle[]): number {
 }
 
 /** Returns the blocks that the index lists, or undefined if the index is corrupt. Valid blocks are contiguous. */
-function namedBlocks(table: Buffer): readonly BlockHandle[] | undefined {
+function indexedBlocks(table: Buffer): readonly BlockHandle[] | undefined {
   try {
     const blocks = recordBlocks(table);
     let at = 0;
@@ -63,7 +63,7 @@ function namedBlocks(table: Buffer): readonly BlockHandle[] | undefined {
   }
 }
 
-function isSound(table: Buffer, { offset, size }: BlockHandle): boolean {
+function isIntact(table: Buffer, { offset, size }: BlockHandle): boolean {
   const type = offset + size;
   return table[type] === UNCOMPRESSED && crc32c(table, offset, type + 1) === unmask(table.readUInt32LE(type + 1));
 }
@@ -86,7 +86,8 @@ function blockAt(table: Buffer, offset: number): BlockHandle | undefined {
     const restarts = Math.ceil(records / RECORDS_PER_RESTART);
     const size = end + 4 * restarts + 4 - offset;
     if (offset + size + BLOCK_TRAILER_BYTES > table.length) return undefined;
-    if (table.readUInt32LE(offset + size - 4) === restarts && isSound(table, { offset, size })) return { offset, size };
+    if (table.readUInt32LE(offset + size - 4) === restarts && isIntact(table, { offset, size }))
+      return { offset, size };
     end = recordEnd(table, end, false);
   }
   return undefined;
@@ -99,7 +100,7 @@ function blockAt(table: Buffer, offset: number): BlockHandle | undefined {
 function recordEnd(table: Buffer, at: number, isFirst: boolean): number | undefined {
   if (isFirst && table[at] !== 0) return undefined;
   try {
-    const record = new Bytes(table.subarray(at));
+    const record = new ByteReader(table.subarray(at));
     record.varint();
     const keyBytes = record.varint();
     const valueBytes = record.varint();

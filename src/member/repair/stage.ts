@@ -1,24 +1,24 @@
 /** Copies the readable state machine records into an empty store and makes them consistent. */
 import { createHash } from 'node:crypto';
 import { clusterTime, index, type LeaseId, revision, term } from '../../base/ids.js';
-import { MARK_KEPT_MS } from '../../core/machine/bounds.js';
+import { OVERRIDE_RETENTION_MS } from '../../core/machine/bounds.js';
 import type { LeaseState } from '../../core/machine/types.js';
-import { MARK_ROOT, REGISTRY_ROOT } from '../../core/model/registry-keys.js';
+import { OVERRIDE_ROOT, REGISTRY_ROOT } from '../../core/model/registry-keys.js';
 import type { SnapshotMeta } from '../../core/raft/types.js';
 import { EMPTY_CHAIN } from '../../storage/chain.js';
 import { RecordBuffer } from '../../storage/record-buffer.js';
 import {
-  decodeImageRecord,
-  decodeMachineState,
-  encodeMachineState,
-  type MachineState,
+  decodeSnapshotRecord,
+  decodeStoredMeta,
+  encodeStoredMeta,
+  type StoredMeta,
   writeLease,
 } from '../../storage/records.js';
 import { GENERATION_BYTES, generationKey, Kind, Prefix } from '../../storage/schema.js';
-import type { StagedImage, Store, StoredState } from '../../storage/store.js';
+import type { StagedSnapshot, Store, StoredState } from '../../storage/store.js';
 import * as wire from '../../wire/proto/gen/internal.js';
 import { membershipRecord, noMembers } from '../../wire/proto/membership.js';
-import { framed, type RawRecord } from '../backup/image-records.js';
+import { frameRecord, type RawRecord } from '../backup/snapshot-records.js';
 import { type Contents, forEachRecord } from './contents.js';
 import type { ReadableFiles } from './readable-files.js';
 
@@ -33,49 +33,59 @@ const WRITE_BYTES = 256 * 1024;
 export async function stage(
   files: ReadableFiles,
   contents: Contents,
-  isWhole: boolean,
+  isIntact: boolean,
   store: Store,
 ): Promise<StoredState> {
   const state = stateOf(contents);
-  const image = new ImageWriter(await store.stageImage());
-  await image.add({ key: Buffer.of(Kind.state), value: encodeMachineState(state) });
+  const snapshot = new SnapshotWriter(await store.stageSnapshot());
+  await snapshot.add({ key: Buffer.of(Kind.state), value: encodeStoredMeta(state) });
   // Records must be written in key order.
-  await copy(files, contents, Kind.bulk, image);
-  for (const [id, lease] of leasesOf(contents, state.clock, isWhole))
-    await image.add({
+  await copy(files, contents, Kind.bulk, snapshot);
+  for (const [id, lease] of leasesOf(contents, state.clock, isIntact))
+    await snapshot.add({
       key: Buffer.concat([Buffer.of(Kind.lease), Buffer.from(id, 'latin1')]),
       value: leaseValue(lease),
     });
   for (const kind of [Kind.znode, Kind.origin, Kind.request, Kind.auth, Kind.version])
-    await copy(files, contents, kind, image);
+    await copy(files, contents, kind, snapshot);
   const { appliedIndex, appliedTerm, membership } = state;
-  return image.commit({ index: appliedIndex, term: appliedTerm, membership });
+  return snapshot.commit({ index: appliedIndex, term: appliedTerm, membership });
 }
 
 /** Copies all records of one kind. */
-async function copy(files: ReadableFiles, { generation }: Contents, kind: number, image: ImageWriter): Promise<void> {
+async function copy(
+  files: ReadableFiles,
+  { generation }: Contents,
+  kind: number,
+  snapshot: SnapshotWriter,
+): Promise<void> {
   const of = generationKey(Prefix.machine, generation);
   const [from, to] = [Buffer.concat([of, Buffer.of(kind)]), Buffer.concat([of, Buffer.of(kind + 1)])];
   await forEachRecord(files, from, to, [], (key, value) => {
     // Skip records that cannot be decoded; they were not counted either.
-    decodeImageRecord(key, value);
-    return image.add({ key: key.subarray(GENERATION_BYTES), value });
+    decodeSnapshotRecord(key, value);
+    return snapshot.add({ key: key.subarray(GENERATION_BYTES), value });
   });
 }
 
 /**
  * Returns the leases sorted by ID. After data loss the last renewals may be missing, so expired leases get a full TTL.
  */
-function leasesOf({ machine }: Contents, clock: number, isWhole: boolean): readonly (readonly [LeaseId, LeaseState])[] {
+function leasesOf(
+  { machine }: Contents,
+  clock: number,
+  isIntact: boolean,
+): readonly (readonly [LeaseId, LeaseState])[] {
   const leases = new Map(machine.leases);
-  if (!isWhole) {
-    const anew = (ttlMs: number) => ({ ttlMs, deadline: clusterTime(clock + ttlMs) });
-    for (const [id, lease] of leases) if (lease.deadline <= clock) leases.set(id, { ...lease, ...anew(lease.ttlMs) });
+  if (!isIntact) {
+    const renewed = (ttlMs: number) => ({ ttlMs, deadline: clusterTime(clock + ttlMs) });
+    for (const [id, lease] of leases)
+      if (lease.deadline <= clock) leases.set(id, { ...lease, ...renewed(lease.ttlMs) });
     for (const [id, keys] of machine.lostLeases) {
       const ofRegistration = keys.every((key) => key.startsWith(REGISTRY_ROOT));
-      const ofMachine = keys.every((key) => key.startsWith(MARK_ROOT));
-      const ttlMs = ofRegistration ? INSTANCE_TTL_MS : ofMachine ? MARK_KEPT_MS : OTHER_TTL_MS;
-      leases.set(id, { ...anew(ttlMs), ofRegistration, ofMachine });
+      const ofMachine = keys.every((key) => key.startsWith(OVERRIDE_ROOT));
+      const ttlMs = ofRegistration ? INSTANCE_TTL_MS : ofMachine ? OVERRIDE_RETENTION_MS : OTHER_TTL_MS;
+      leases.set(id, { ...renewed(ttlMs), ofRegistration, ofMachine });
     }
   }
   return [...leases].sort(([a], [b]) => (a < b ? -1 : 1));
@@ -89,16 +99,16 @@ function leaseValue(lease: LeaseState): Buffer {
 }
 
 /** Writes records into a store as a Raft snapshot. */
-class ImageWriter {
+class SnapshotWriter {
   private readonly hash = createHash('sha256');
-  private waiting: Buffer[] = [];
+  private pending: Buffer[] = [];
   private bytes = 0;
 
-  constructor(private readonly image: StagedImage) {}
+  constructor(private readonly snapshot: StagedSnapshot) {}
 
   async add(record: RawRecord): Promise<void> {
-    const bytes = framed(record);
-    this.waiting.push(bytes);
+    const bytes = frameRecord(record);
+    this.pending.push(bytes);
     this.bytes += bytes.length;
     if (this.bytes >= WRITE_BYTES) await this.write();
   }
@@ -106,24 +116,24 @@ class ImageWriter {
   async commit(start: SnapshotMeta): Promise<StoredState> {
     await this.write();
     const hardState = { term: start.term, votedFor: undefined, commit: start.index, recovering: false };
-    return this.image.commit(start, this.hash.digest('hex'), hardState);
+    return this.snapshot.commit(start, this.hash.digest('hex'), hardState);
   }
 
   private async write(): Promise<void> {
-    const bytes = Buffer.concat(this.waiting);
-    this.waiting = [];
+    const bytes = Buffer.concat(this.pending);
+    this.pending = [];
     this.bytes = 0;
     this.hash.update(bytes);
-    await this.image.write(bytes);
+    await this.snapshot.write(bytes);
   }
 }
 
 /** Returns the state machine metadata. If its record is missing or stale, it is reconstructed from other records. */
-function stateOf({ machine, start, log, hardState, identity }: Contents): MachineState {
+function stateOf({ machine, start, log, hardState, identity }: Contents): StoredMeta {
   const { versions } = machine;
   if (machine.state && machine.isCurrent) return { ...machine.state, versions };
-  const nothing = { membership: membershipRecord(start?.membership ?? noMembers), chainHash: EMPTY_CHAIN };
-  const known = machine.state ?? decodeMachineState(wire.MachineRecord.encode(nothing));
+  const empty = { membership: membershipRecord(start?.membership ?? noMembers), chainHash: EMPTY_CHAIN };
+  const known = machine.state ?? decodeStoredMeta(wire.MachineRecord.encode(empty));
   return {
     ...known,
     appliedIndex: index(Math.max(1, known.appliedIndex, start?.index ?? 0, machine.appliedIndex)),

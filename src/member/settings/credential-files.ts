@@ -1,6 +1,6 @@
 /** Loads a member's certificate files from the paths in cluster.yml. */
 import { readFileSync } from 'node:fs';
-import { readPeoplePath } from '../../base/people-path.js';
+import { resolveUserPath } from '../../base/user-path.js';
 import type { CredentialSource } from '../../net/tls/credentials.js';
 import { memberPlaceholder } from '../../net/tls/member-names.js';
 
@@ -30,5 +30,5 @@ export function credentialsFrom(files: CredentialFiles, directory: string, membe
 
 /** Returns the absolute path. */
 export function credentialFile(given: string, directory: string, member: string): string {
-  return readPeoplePath(given.replaceAll(memberPlaceholder, member), directory).path;
+  return resolveUserPath(given.replaceAll(memberPlaceholder, member), directory).path;
 }

@@ -40,7 +40,7 @@ export function readJoinFile(file: string): JoinFile {
 }
 
 /** Reads the join file at member startup. @throws FatalError SETTINGS */
-export function invitationIn(file: string): JoinFile {
+export function loadJoinFile(file: string): JoinFile {
   try {
     return readJoinFile(file);
   } catch (error) {

@@ -3,10 +3,10 @@
  * everything else from an optional settings file.
  */
 import path from 'node:path';
-import { credentialsOfJoinFile, invitationIn } from './join-file.js';
+import { credentialsOfJoinFile, loadJoinFile } from './join-file.js';
 import { loadSettings, parseSettings, type Settings } from './settings.js';
 
-export interface Newcomer {
+export interface JoinOptions {
   readonly name: string;
   /** "host:port" */
   readonly client: string;
@@ -27,12 +27,12 @@ export interface Newcomer {
 }
 
 /** @throws FatalError SETTINGS */
-export function joinSettings(newcomer: Newcomer): Settings {
+export function joinSettings(newcomer: JoinOptions): Settings {
   const { name, client, peer, dns, probes, zookeeper, settingsPath, joinFile } = newcomer;
-  const invitation = joinFile === undefined ? undefined : invitationIn(joinFile);
+  const invitation = joinFile === undefined ? undefined : loadJoinFile(joinFile);
   // The settings file may omit fields that the join file provides.
-  const assumed = invitation && { cluster: invitation.cluster, members: [{ name, client, peer }], tls: {} };
-  const base = settingsPath === undefined ? undefined : loadSettings(settingsPath, assumed);
+  const defaults = invitation && { cluster: invitation.cluster, members: [{ name, client, peer }], tls: {} };
+  const base = settingsPath === undefined ? undefined : loadSettings(settingsPath, defaults);
   const insecure = newcomer.insecure || (base?.insecure ?? false);
   const own = parseSettings(
     JSON.stringify({

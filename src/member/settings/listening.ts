@@ -5,7 +5,7 @@ import { ExitCode, FatalError } from '../../base/errors.js';
 import type { Settings } from './settings.js';
 
 /** @throws FatalError SETTINGS if the listen address would expose a member without TLS to other hosts */
-export function listeningOn(listenHost: string | undefined, settings: Settings): Settings {
+export function withListenHost(listenHost: string | undefined, settings: Settings): Settings {
   if (listenHost === undefined) return settings;
   if (settings.tls || settings.insecure || isLoopback(listenHost)) return { ...settings, listenHost };
   throw new FatalError(

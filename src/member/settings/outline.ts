@@ -16,18 +16,18 @@ export interface Outline {
 }
 
 const cacheName = 'settings.json';
-const mostKept = 8;
+const maxCacheEntries = 8;
 
 /** @throws FatalError SETTINGS */
 export async function outlineOf(file: string): Promise<Outline> {
   const key = keyOf(file);
-  const kept = readCache(cacheName, (text) => new Map<string, Outline>(JSON.parse(text)));
-  const known = key && kept?.get(key);
-  if (known) return known;
+  const cache = readCache(cacheName, (text) => new Map<string, Outline>(JSON.parse(text)));
+  const cached = key && cache?.get(key);
+  if (cached) return cached;
   const { members, tls } = (await import('./settings.js')).loadSettings(file);
   const outline = { endpoints: members.map(({ clientAddress }) => clientAddress), ca: tls?.caFile };
   if (key && key === keyOf(file))
-    writeCache(cacheName, () => JSON.stringify([...(kept ?? []), [key, outline]].slice(-mostKept)));
+    writeCache(cacheName, () => JSON.stringify([...(cache ?? []), [key, outline]].slice(-maxCacheEntries)));
   return outline;
 }
 

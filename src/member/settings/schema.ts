@@ -49,65 +49,65 @@ const loopbackAddress = address.refine(
   'must be a loopback address, such as 127.0.0.1:8500: remote clients use the client addresses',
 );
 
-function duration(least: string, most: string) {
-  return durationText().transform((text, context) => durationWithin(text, least, most, context));
+function duration(min: string, max: string) {
+  return durationText().transform((text, context) => durationWithin(text, min, max, context));
 }
 
-function durationOrOff(least: string, most: string) {
+function durationOrOff(min: string, max: string) {
   return durationText(' or off').transform((text, context) =>
-    text === 'off' ? text : durationWithin(text, least, most, context, ' or off'),
+    text === 'off' ? text : durationWithin(text, min, max, context, ' or off'),
   );
 }
 
-function durationText(also = '') {
+function durationText(suffix = '') {
   return z.string({
-    error: (issue) => (issue.input === undefined ? undefined : `must be a duration: ${durationHelp}${also}`),
+    error: (issue) => (issue.input === undefined ? undefined : `must be a duration: ${durationHelp}${suffix}`),
   });
 }
 
-function durationWithin(text: string, least: string, most: string, context: Issues, also = ''): number {
+function durationWithin(text: string, min: string, max: string, context: Issues, suffix = ''): number {
   const ms = parseDuration(text);
-  const leastMs = present(parseDuration(least), 'the bound is a duration');
-  const mostMs = present(parseDuration(most), 'the bound is a duration');
-  if (ms !== undefined && ms >= leastMs && ms <= mostMs) return ms;
+  const minMs = present(parseDuration(min), 'the bound is a duration');
+  const maxMs = present(parseDuration(max), 'the bound is a duration');
+  if (ms !== undefined && ms >= minMs && ms <= maxMs) return ms;
   const message =
     ms === undefined
-      ? `must be a duration (${durationHelp}${also}), not "${text}"`
-      : `must be between ${least} and ${most}${also}, not ${text}`;
+      ? `must be a duration (${durationHelp}${suffix}), not "${text}"`
+      : `must be between ${min} and ${max}${suffix}, not ${text}`;
   context.addIssue({ code: 'custom', message });
   return z.NEVER;
 }
 
-function size(least: string, most: string) {
+function size(min: string, max: string) {
   return z
     .string({ error: (issue) => (issue.input === undefined ? undefined : `must be a size: ${sizeHelp}`) })
     .transform((text, context) => {
       const bytes = parseSize(text);
       const fits =
         bytes !== undefined &&
-        bytes >= present(parseSize(least), 'the bound is a size') &&
-        bytes <= present(parseSize(most), 'the bound is a size');
+        bytes >= present(parseSize(min), 'the bound is a size') &&
+        bytes <= present(parseSize(max), 'the bound is a size');
       if (fits) return bytes;
       const message =
         bytes === undefined
           ? `must be a size (${sizeHelp}), not "${text}"`
-          : `must be between ${least} and ${most}, not ${text}`;
+          : `must be between ${min} and ${max}, not ${text}`;
       context.addIssue({ code: 'custom', message });
       return z.NEVER;
     });
 }
 
-function sizeOrAuto(least: string, most: string) {
-  return z.union([z.literal('auto'), size(least, most)], {
+function sizeOrAuto(min: string, max: string) {
+  return z.union([z.literal('auto'), size(min, max)], {
     error: (issue) =>
       issue.input === undefined
         ? undefined
-        : `must be auto or a size between ${least} and ${most}, with a unit, such as ${least}`,
+        : `must be auto or a size between ${min} and ${max}, with a unit, such as ${min}`,
   });
 }
 
-function count(least: number) {
-  return z.int({ error: 'must be a whole number' }).min(least, `must be at least ${least}`);
+function count(min: number) {
+  return z.int({ error: 'must be a whole number' }).min(min, `must be at least ${min}`);
 }
 
 function choice<const Options extends readonly [string, ...string[]]>(options: Options) {
@@ -163,8 +163,12 @@ const file = (what: string) =>
 /** An IP address or a CIDR block, such as 10.0.0.0/8. */
 const addresses = z.string({ error: 'must be an address; put it in quotes' }).refine((text) => {
   const [host = '', bits, ...more] = text.split('/');
-  const longest = { 4: 32, 6: 128 }[isIP(host)] ?? -1;
-  return longest > 0 && more.length === 0 && (bits === undefined || (/^\d+$/.test(bits) && Number(bits) <= longest));
+  const maxPrefixBits = { 4: 32, 6: 128 }[isIP(host)] ?? -1;
+  return (
+    maxPrefixBits > 0 &&
+    more.length === 0 &&
+    (bits === undefined || (/^\d+$/.test(bits) && Number(bits) <= maxPrefixBits))
+  );
 }, 'must be an IP address or a network, such as 10.0.0.7 or 10.0.0.0/8');
 
 const addressList = z.array(addresses, {
@@ -346,7 +350,7 @@ function checkNames(members: SettingsFile['members'], context: Issues): void {
   });
 }
 
-function checkAddresses(members: SettingsFile['members'], mayBeReached: boolean, context: Issues): void {
+function checkAddresses(members: SettingsFile['members'], allowsRemote: boolean, context: Issues): void {
   const seen = new Map<string, string>();
   members.forEach((member, i) => {
     for (const port of ['client', 'peer', 'dns', 'probes', 'zookeeper'] as const) {
@@ -361,7 +365,7 @@ function checkAddresses(members: SettingsFile['members'], mayBeReached: boolean,
       }
       seen.set(same, `the ${port} address of ${member.name}`);
       // The probe port exposes nothing sensitive, so it may be reachable without TLS.
-      if (!mayBeReached && port !== 'probes' && !isLoopback(address.host)) {
+      if (!allowsRemote && port !== 'probes' && !isLoopback(address.host)) {
         context.addIssue({
           code: 'custom',
           path,

@@ -9,8 +9,8 @@ import type { ConfiguredLimits } from '../../base/caller-limits.js';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import type { ClusterId, MemberId } from '../../base/ids.js';
 import type { EnabledProtocols } from '../../base/optional-protocols.js';
-import { isInUse, type PeoplePath, readPeoplePath } from '../../base/people-path.js';
-import { readPeopleText } from '../../base/people-text.js';
+import { decodeTextFile } from '../../base/text-file.js';
+import { isInUse, resolveUserPath, type UserPath } from '../../base/user-path.js';
 import type { TlsSettings } from '../../net/tls/member-tls.js';
 import { credentialFile, credentialsFrom } from './credential-files.js';
 import { clusterIdOf, memberIdOf } from './identity.js';
@@ -127,9 +127,9 @@ export interface Settings {
  * @param defaults values for fields that the file may omit
  * @throws FatalError SETTINGS with the file, line, column and field
  */
-export function loadSettings(file: string, assumed?: object): Settings {
-  const { text, problem } = readPeopleText(readBytes(file));
-  return parseSettings(text, file, problem, assumed);
+export function loadSettings(file: string, defaults?: object): Settings {
+  const { text, problem } = decodeTextFile(readBytes(file));
+  return parseSettings(text, file, problem, defaults);
 }
 
 /**
@@ -138,21 +138,21 @@ export function loadSettings(file: string, assumed?: object): Settings {
  * @param problem the text encoding problem found while reading the file, if any
  * @throws FatalError SETTINGS
  */
-export function parseSettings(text: string, file: string, problem?: string, assumed?: object): Settings {
+export function parseSettings(text: string, file: string, problem?: string, defaults?: object): Settings {
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false });
-  if (problem !== undefined) refuseGarbled(document, lines, file, problem);
+  if (problem !== undefined) rejectGarbled(document, lines, file, problem);
   const broken = document.errors[0] ?? document.warnings[0];
   if (broken) {
     const { line, column } = at(lines, broken.pos[0]);
-    throw refused(`${file}:${line}:${column}: not valid YAML: ${broken.message}`);
+    throw settingsError(`${file}:${line}:${column}: not valid YAML: ${broken.message}`);
   }
   const contents = contentsOf(document, lines, file);
   const isSection = typeof contents === 'object' && !Array.isArray(contents);
-  const parsed = settingsSchema.safeParse(isSection ? { ...assumed, ...contents } : contents, {
+  const parsed = settingsSchema.safeParse(isSection ? { ...defaults, ...contents } : contents, {
     error: (issue) => (issue.input === undefined ? 'is missing' : undefined),
   });
-  if (!parsed.success) throw refused(firstComplaint(parsed.error, document, lines, file));
+  if (!parsed.success) throw settingsError(firstError(parsed.error, document, lines, file));
   const { data, audit, snapshots, secrets } = parsed.data;
   secrets.keys = pathAt(['secrets', 'keys'], secrets.keys, document, lines, file).path;
   if (snapshots)
@@ -161,12 +161,12 @@ export function parseSettings(text: string, file: string, problem?: string, assu
   return resolved(parsed.data, path.resolve(file), pathAt(['data'], data, document, lines, file));
 }
 
-function pathAt(field: string[], written: string, document: Document, lines: LineCounter, file: string): PeoplePath {
+function pathAt(field: string[], written: string, document: Document, lines: LineCounter, file: string): UserPath {
   try {
-    return readPeoplePath(written, path.dirname(path.resolve(file)));
+    return resolveUserPath(written, path.dirname(path.resolve(file)));
   } catch (error) {
     const { line, column } = positionOf(document, lines, field, false);
-    throw refused(
+    throw settingsError(
       `${file}:${line}:${column}: ${nameOf(field)} ${error instanceof Error ? error.message : String(error)}`,
       error,
     );
@@ -177,14 +177,14 @@ function pathAt(field: string[], written: string, document: Document, lines: Lin
  * Rejects values with encoding errors. Comments are exempt, and so is a garbled directory name that already holds data,
  * because version 0.1.0 created such directories.
  */
-function refuseGarbled(document: Document, lines: LineCounter, file: string, problem: string): void {
-  const folder = path.dirname(path.resolve(file));
+function rejectGarbled(document: Document, lines: LineCounter, file: string, problem: string): void {
+  const directory = path.dirname(path.resolve(file));
   visit(document, {
     Scalar(_key, { value, range }) {
       if (typeof value !== 'string' || !(value.includes('\0') || value.includes('\uFFFD'))) return;
-      if (isInUse(path.resolve(folder, value))) return;
+      if (isInUse(path.resolve(directory, value))) return;
       const { line, column } = at(lines, range?.[0] ?? 0);
-      throw refused(`${file}:${line}:${column}: the file ${problem}`);
+      throw settingsError(`${file}:${line}:${column}: the file ${problem}`);
     },
   });
 }
@@ -195,7 +195,7 @@ function readBytes(file: string): Uint8Array {
   } catch (error) {
     const reason = (error as NodeJS.ErrnoException).code ?? String(error);
     const what = reason === 'ENOENT' ? 'does not exist' : `cannot be read (${reason})`;
-    throw refused(`${file}: this settings file ${what}; specify another one with --settings`, error);
+    throw settingsError(`${file}: this settings file ${what}; specify another one with --settings`, error);
   }
 }
 
@@ -214,19 +214,19 @@ function contentsOf(document: Document, lines: LineCounter, file: string): unkno
     });
     const { line, column } = at(lines, offset);
     const reason = error instanceof Error ? error.message : String(error);
-    throw refused(`${file}:${line}:${column}: not valid YAML: ${reason}`, error);
+    throw settingsError(`${file}:${line}:${column}: not valid YAML: ${reason}`, error);
   }
 }
 
 /** Formats the validation error that comes first in the file. */
-function firstComplaint(error: z.ZodError, document: Document, lines: LineCounter, file: string): string {
-  const complaints = error.issues.map((issue) => {
+function firstError(error: z.ZodError, document: Document, lines: LineCounter, file: string): string {
+  const errors = error.issues.map((issue) => {
     const unknown = issue.code === 'unrecognized_keys';
     const field = unknown ? [...issue.path, issue.keys[0] ?? ''] : issue.path;
     return { field, message: issue.message, ...positionOf(document, lines, field, unknown) };
   });
-  complaints.sort((a, b) => a.line - b.line || a.column - b.column);
-  const [first] = complaints;
+  errors.sort((a, b) => a.line - b.line || a.column - b.column);
+  const [first] = errors;
   if (!first) return `${file}: not valid`;
   const field = first.field.length === 0 ? 'the file' : nameOf(first.field);
   return `${file}:${first.line}:${first.column}: ${field} ${first.message}`;
@@ -239,8 +239,8 @@ function nameOf(field: readonly PropertyKey[]): string {
     .join('');
 }
 
-function refused(sentence: string, cause?: unknown): FatalError {
-  return new FatalError(sentence, ExitCode.SETTINGS, { cause });
+function settingsError(message: string, cause?: unknown): FatalError {
+  return new FatalError(message, ExitCode.SETTINGS, { cause });
 }
 
 function resolvedTls(
@@ -256,7 +256,7 @@ function unlessAuto(value: number | 'auto'): number | undefined {
   return value === 'auto' ? undefined : value;
 }
 
-function resolved(settings: SettingsFile, file: string, { path: data, note }: PeoplePath): Settings {
+function resolved(settings: SettingsFile, file: string, { path: data, note }: UserPath): Settings {
   const { limits, snapshots } = settings;
   const { enabled: isConsulEnabled, ...consul } = settings.consul;
   const { enabled: isEurekaEnabled, ...eureka } = settings.eureka;

@@ -40,7 +40,7 @@ export class MemoryAccount {
   }
 
   /** @returns false, without reserving anything, if a limit would be exceeded */
-  tryTake(bytes: number, isLongLived: boolean): boolean {
+  tryReserve(bytes: number, isLongLived: boolean): boolean {
     const { all, address } = this;
     const max = isLongLived ? all.maxBytes * longLivedShare : all.maxBytes;
     const fits =
@@ -52,8 +52,8 @@ export class MemoryAccount {
   }
 
   /** Reserves memory for a watch or a long-running request. @throws QuorateError OVERLOADED */
-  take(bytes: number): void {
-    if (!this.tryTake(bytes, true)) throw watchMemoryFull(this.all.maxBytes);
+  reserve(bytes: number): void {
+    if (!this.tryReserve(bytes, true)) throw watchMemoryFull(this.all.maxBytes);
   }
 
   release(bytes: number): void {

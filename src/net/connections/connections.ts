@@ -8,18 +8,18 @@
  */
 
 import type { Socket } from 'node:net';
-import { Complaints } from '../../base/complaints.js';
 import { limits } from '../../base/limits.js';
 import { type Log, silentLog } from '../../base/log.js';
-import { moreFiles } from '../../base/open-files.js';
+import { raiseFileLimitHint } from '../../base/open-files.js';
+import { ThrottledLog } from '../../base/throttled-log.js';
 import { AddressCounts, addressShare } from './address-counts.js';
 
 /** A connection that has sent at least one request. */
 export interface ActiveConnection {
   /** The performance.now() time at which the connection became idle. Undefined while a request is in flight. */
-  restingSince(): number | undefined;
+  idleSince(): number | undefined;
   /** Closes the connection as gracefully as its protocol allows. */
-  leave(): void;
+  evict(): void;
 }
 
 /** A connection's place within the connection limit. */
@@ -28,21 +28,21 @@ export interface Slot {
    * Activates the connection on its first request.
    * @returns false if all other connections are busy, in which case the request must be rejected
    */
-  ask(connection: ActiveConnection): boolean;
+  activate(connection: ActiveConnection): boolean;
   /** The reason why activate() returned false. */
   rejection(): string;
 }
 
 export interface ConnectionsOptions {
   /** The connection limit across all ports. */
-  readonly room: number;
+  readonly capacity: number;
   /** Maximum number of active connections from one IP address. Defaults to a share of the total limit. */
   readonly perAddress?: number | undefined;
   readonly log: Log;
 }
 
 export class Connections {
-  readonly room: number;
+  readonly capacity: number;
   /** Counts of closed connections: never sent a request, idle for longest, or rejected because all others were busy. */
   readonly closed = { silent: 0, resting: 0, refused: 0 };
   private readonly inactive = new Map<Socket, 'silent' | 'leaving'>();
@@ -53,19 +53,19 @@ export class Connections {
   private readonly activeByAddress = new AddressCounts();
   readonly perAddress: number;
   /** Capacity reserved for inactive connections. Among active connections, only peers may use it. */
-  private readonly inactiveRoom: number;
-  private readonly complaints: Complaints;
+  private readonly inactiveCapacity: number;
+  private readonly throttledLog: ThrottledLog;
 
-  constructor({ room, perAddress, log }: ConnectionsOptions) {
-    this.room = room;
-    this.inactiveRoom = Math.ceil(Math.min(room / 4, limits.inactiveConnections));
-    this.perAddress = perAddress ?? Math.ceil((room - this.inactiveRoom) * addressShare);
-    this.complaints = new Complaints(log);
+  constructor({ capacity, perAddress, log }: ConnectionsOptions) {
+    this.capacity = capacity;
+    this.inactiveCapacity = Math.ceil(Math.min(capacity / 4, limits.inactiveConnections));
+    this.perAddress = perAddress ?? Math.ceil((capacity - this.inactiveCapacity) * addressShare);
+    this.throttledLog = new ThrottledLog(log);
   }
 
   /** Returns an instance with no connection limit. */
   static unbounded(): Connections {
-    return new Connections({ room: Number.POSITIVE_INFINITY, log: silentLog });
+    return new Connections({ capacity: Number.POSITIVE_INFINITY, log: silentLog });
   }
 
   get size(): number {
@@ -81,7 +81,7 @@ export class Connections {
     });
     this.closeInactive();
     return {
-      ask: (connection) => this.activate(socket, connection, fromMember),
+      activate: (connection) => this.activate(socket, connection, fromMember),
       // `quorate doctor` matches on "too many connections".
       rejection: () =>
         this.activeByAddress.of(socket.remoteAddress ?? '') >= this.perAddress
@@ -92,23 +92,23 @@ export class Connections {
 
   /** Called when a listener fails to accept a connection. */
   onPortError(error: Error): void {
-    this.complaints.tell(
+    this.throttledLog.warn(
       'port',
       { error: error.message },
-      `failed to accept a connection: ${error.message}; ${moreFiles}`,
+      `failed to accept a connection: ${error.message}; ${raiseFileLimitHint}`,
     );
   }
 
   private activate(socket: Socket, connection: ActiveConnection, fromMember: boolean): boolean {
     // Peers are exempt from the per-address limit, because on a single host they share an address with the clients.
     const address = fromMember ? undefined : socket.remoteAddress;
-    if (address !== undefined && this.activeByAddress.of(address) >= this.perAddress && !this.makeRoom(address)) {
-      this.tellOfAddress('refused', address);
+    if (address !== undefined && this.activeByAddress.of(address) >= this.perAddress && !this.evictIdle(address)) {
+      this.recordAddressClose('refused', address);
       return false;
     }
-    const isFull = this.active.size >= this.room - this.inactiveRoom;
-    if (isFull && !this.makeRoom() && !fromMember) {
-      this.tell('refused');
+    const isFull = this.active.size >= this.capacity - this.inactiveCapacity;
+    if (isFull && !this.evictIdle() && !fromMember) {
+      this.recordClose('refused');
       return false;
     }
     this.inactive.delete(socket);
@@ -131,11 +131,11 @@ export class Connections {
    * Evicts the longest-idle connection. A connection that has been idle only briefly is between requests and is kept.
    * @param from if set, only connections from this address are considered
    */
-  private makeRoom(from?: string): boolean {
-    let since = performance.now() - limits.connectionRestMs;
+  private evictIdle(from?: string): boolean {
+    let since = performance.now() - limits.connectionIdleMs;
     let longest: readonly [Socket, ActiveConnection] | undefined;
     for (const [socket, { connection, address }] of this.active) {
-      const resting = from === undefined || address === from ? connection.restingSince() : undefined;
+      const resting = from === undefined || address === from ? connection.idleSince() : undefined;
       if (resting === undefined || resting > since) continue;
       since = resting;
       longest = [socket, connection];
@@ -144,29 +144,29 @@ export class Connections {
     const [socket, connection] = longest;
     this.deactivate(socket);
     this.inactive.set(socket, 'leaving');
-    if (from === undefined) this.tell('resting');
-    else this.tellOfAddress('resting', from);
-    connection.leave();
+    if (from === undefined) this.recordClose('resting');
+    else this.recordAddressClose('resting', from);
+    connection.evict();
     return true;
   }
 
   private closeInactive(): void {
-    const most = Math.max(this.room - this.active.size, this.inactiveRoom);
+    const max = Math.max(this.capacity - this.active.size, this.inactiveCapacity);
     for (const [socket, state] of this.inactive) {
-      if (this.inactive.size <= most) return;
+      if (this.inactive.size <= max) return;
       this.inactive.delete(socket);
       // destroy() frees the file descriptor immediately.
       socket.destroy();
-      if (state === 'silent') this.tell('silent');
+      if (state === 'silent') this.recordClose('silent');
     }
   }
 
-  private tellOfAddress(cause: 'resting' | 'refused', address: string): void {
+  private recordAddressClose(cause: 'resting' | 'refused', address: string): void {
     this.closed[cause]++;
-    this.complaints.tell(
+    this.throttledLog.warn(
       'address',
       { address, limit: this.perAddress },
-      `${this.addressLimitText}: its idle connections are closed, and new ones are rejected while all are in use; ${moreFiles}, or raise the limit`,
+      `${this.addressLimitText}: its idle connections are closed, and new ones are rejected while all are in use; ${raiseFileLimitHint}, or raise the limit`,
     );
   }
 
@@ -174,12 +174,12 @@ export class Connections {
     return `one address may use at most ${this.perAddress} connections (limits.connectionsPerAddress)`;
   }
 
-  private tell(cause: keyof Connections['closed']): void {
+  private recordClose(cause: keyof Connections['closed']): void {
     this.closed[cause]++;
-    this.complaints.tell(
+    this.throttledLog.warn(
       'full',
-      { connections: this.size, room: this.room, closed: { ...this.closed } },
-      `reached the limit of ${this.room} connections, which is set by the open file limit and the heap size: idle connections are closed, and new ones are rejected while all are in use; ${moreFiles}, or close unneeded connections`,
+      { connections: this.size, room: this.capacity, closed: { ...this.closed } },
+      `reached the limit of ${this.capacity} connections, which is set by the open file limit and the heap size: idle connections are closed, and new ones are rejected while all are in use; ${raiseFileLimitHint}, or close unneeded connections`,
     );
   }
 }

@@ -13,9 +13,9 @@ const tlsHandshake = 0x16;
  * Reads enough bytes to detect the protocol, unshifts them and calls `onDetected` synchronously, so the next reader
  * sees the stream from its first byte. The connection is destroyed if it ends first or `waitMs` passes.
  */
-export function tellProtocol(
+export function detectProtocol(
   socket: Socket,
-  told: (protocol: Protocol) => void,
+  onDetected: (protocol: Protocol) => void,
   waitMs: number = limits.firstBytesMs,
 ): void {
   let seen: Buffer = Buffer.alloc(0);
@@ -26,18 +26,18 @@ export function tellProtocol(
     seen = seen.length === 0 ? bytes : Buffer.concat([seen, bytes]);
     const protocol = protocolOf(seen);
     if (!protocol) return;
-    leave();
+    cleanUp();
     socket.unshift(seen);
-    told(protocol);
+    onDetected(protocol);
   };
   const drop = (): void => void socket.destroy();
-  const leave = (): void => {
+  const cleanUp = (): void => {
     clearTimeout(timer);
-    socket.off('readable', onReadable).off('end', drop).off('close', leave);
+    socket.off('readable', onReadable).off('end', drop).off('close', cleanUp);
   };
 
   const timer = setTimeout(drop, waitMs);
-  socket.on('readable', onReadable).on('end', drop).on('close', leave);
+  socket.on('readable', onReadable).on('end', drop).on('close', cleanUp);
 }
 
 /** Returns undefined if more bytes are needed. */

@@ -2,29 +2,29 @@ import type { ActiveConnection, Slot } from './connections.js';
 
 /** Tracks the activity of a connection whose protocol handles requests sequentially. */
 export class SerialConnection implements ActiveConnection {
-  private asked = false;
-  private underWay = 0;
-  private restedAt = 0;
+  private isActive = false;
+  private inFlight = 0;
+  private idleAt = 0;
 
   constructor(
     readonly slot: Slot,
-    readonly leave: () => void,
+    readonly evict: () => void,
   ) {}
 
-  restingSince(): number | undefined {
-    return this.underWay > 0 ? undefined : this.restedAt;
+  idleSince(): number | undefined {
+    return this.inFlight > 0 ? undefined : this.idleAt;
   }
 
   /** Call when a request arrives. @returns false if the request must be rejected and the connection closed */
   begin(): boolean {
-    this.underWay++;
-    this.asked ||= this.slot.ask(this);
-    return this.asked;
+    this.inFlight++;
+    this.isActive ||= this.slot.activate(this);
+    return this.isActive;
   }
 
   /** Call when the request has been answered or rejected. */
   end(): void {
-    this.underWay--;
-    this.restedAt = performance.now();
+    this.inFlight--;
+    this.idleAt = performance.now();
   }
 }

@@ -1,8 +1,9 @@
 /** Builds gRPC request headers and interprets response headers, for the client side. */
-import { percentDecoded } from './answer.js';
+
 import { ErrorCode } from './frames.js';
 import { CallMetadata } from './head.js';
 import { contentType, literal, literalOf, literals } from './header-writer.js';
+import { percentDecoded } from './response-headers.js';
 import {
   CANCELLED,
   INTERNAL,
@@ -49,17 +50,17 @@ export function requestHead({ authority, isEncrypted }: Origin, path: string, me
 
 /** Formats a `grpc-timeout` value, which may have at most eight digits. */
 export function timeoutText(ms: number): string {
-  const whole = Math.max(1, Math.ceil(ms));
-  return whole < 1e8 ? `${whole}m` : `${Math.ceil(whole / 1_000)}S`;
+  const rounded = Math.max(1, Math.ceil(ms));
+  return rounded < 1e8 ? `${rounded}m` : `${Math.ceil(rounded / 1_000)}S`;
 }
 
 /** A call status that is generated locally, not received from the server. */
-export function ownEnd(code: number, details: string): CallEnd {
+export function localStatus(code: number, details: string): CallEnd {
   return { code, details, metadata: new CallMetadata([]) };
 }
 
 /** Maps the HTTP statuses of proxies to gRPC codes (gRPC, "HTTP to gRPC Status Code Mapping"). */
-export const ofProxies: Readonly<Record<number, number>> = {
+export const proxyStatusCodes: Readonly<Record<number, number>> = {
   400: INTERNAL,
   401: UNAUTHENTICATED,
   403: PERMISSION_DENIED,
@@ -71,10 +72,10 @@ export const ofProxies: Readonly<Record<number, number>> = {
 };
 
 /** Returns the call's final status from a header block, or undefined if the response continues. */
-export function endIn(
+export function finalStatusIn(
   metadata: CallMetadata,
   isLast: boolean,
-  ofHttpStatus: typeof ofProxies = {},
+  httpStatusCodes: typeof proxyStatusCodes = {},
 ): CallEnd | undefined {
   const status = textOf(metadata, 'grpc-status');
   if (isLast && status !== undefined) {
@@ -83,18 +84,18 @@ export function endIn(
   }
   const http = textOf(metadata, ':status');
   if (!isLast && (http === '200' || http?.startsWith('1'))) return undefined;
-  const code = ofHttpStatus[Number(http)] ?? UNKNOWN;
+  const code = httpStatusCodes[Number(http)] ?? UNKNOWN;
   return { code, details: `not a gRPC response: HTTP status ${http}`, metadata };
 }
 
-const ofReset: Readonly<Record<number, number>> = {
+const resetStatusCodes: Readonly<Record<number, number>> = {
   [ErrorCode.REFUSED_STREAM]: UNAVAILABLE,
   [ErrorCode.CANCEL]: CANCELLED,
   [ErrorCode.ENHANCE_YOUR_CALM]: RESOURCE_EXHAUSTED,
 };
 
-export function endByReset(code: number): CallEnd {
-  return ownEnd(ofReset[code] ?? INTERNAL, `the call was reset with code ${code}`);
+export function statusForReset(code: number): CallEnd {
+  return localStatus(resetStatusCodes[code] ?? INTERNAL, `the call was reset with code ${code}`);
 }
 
 export function textOf(headers: CallMetadata, name: string): string | undefined {

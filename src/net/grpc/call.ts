@@ -17,12 +17,12 @@ export interface ServerCall {
    * Adds a listener for when the client cancels or disconnects. For a streaming call it also fires once the status is
    * sent.
    */
-  onOver(listener: OverListener): void;
+  onClose(listener: CloseListener): void;
 }
 
 /** An interface instead of a callback, to avoid allocating a closure for every pending call. */
-export interface OverListener {
-  onOver(): void;
+export interface CloseListener {
+  onClose(): void;
 }
 
 /** The request metadata. */
@@ -40,7 +40,7 @@ export interface StreamCall extends ServerCall {
   /** Queues a message. */
   send(message: Buffer): void;
   /** Bytes of queued messages that are held back by flow control. */
-  readonly waitingBytes: number;
+  readonly queuedBytes: number;
   /** Sets the listener that is called whenever `queuedBytes` decreases. */
   onSent(listener: () => void): void;
   /** Ends the call after the queued messages are sent. Later calls to end() and send() do nothing. */
@@ -53,11 +53,11 @@ export interface StreamCall extends ServerCall {
 /** A unary call. */
 export interface SingleCall extends ServerCall {
   /** Sends the response: either an error status or a message. Call it once. */
-  respond(failure: CallStatus | null, answer?: Buffer): void;
+  respond(failure: CallStatus | null, response?: Buffer): void;
 }
 
 /** The handler for a stream of requests. */
-export interface Requests {
+export interface RequestStreamHandler {
   onMessage(message: Buffer): void;
   /** Called when part of a still incomplete message arrives. */
   onPart?(): void;
@@ -69,4 +69,4 @@ export interface Requests {
 export type Method =
   | { readonly kind: 'unary'; readonly onCall: (request: Buffer, call: SingleCall) => void }
   | { readonly kind: 'serverStream'; readonly onCall: (request: Buffer, call: StreamCall) => void }
-  | { readonly kind: 'bidi'; readonly onCall: (call: StreamCall) => Requests };
+  | { readonly kind: 'bidi'; readonly onCall: (call: StreamCall) => RequestStreamHandler };

@@ -1,6 +1,6 @@
 /** A gRPC client channel to one server. It connects on demand and reconnects as needed, but never retries a call. */
 import type { Socket } from 'node:net';
-import { type Origin, ownEnd } from './call-headers.js';
+import { localStatus, type Origin } from './call-headers.js';
 import { ClientConnection } from './client-connection.js';
 import { type CallEvents, type CallLimits, type CallRequest, OutgoingCall } from './outgoing-call.js';
 import type { SessionOptions } from './session.js';
@@ -55,7 +55,7 @@ export class Channel {
     if (this.waiting.size === 0) return;
     if (!this.connection) this.connect();
     for (const call of this.waiting) {
-      if (!this.connection?.takesCall) return;
+      if (!this.connection?.acceptsCalls) return;
       this.waiting.delete(call);
       this.connection.begin(call);
     }
@@ -65,15 +65,15 @@ export class Channel {
     const { options, failed } = this;
     if (failed && performance.now() < failed.at + failed.waitMs) {
       // Fail asynchronously, or a caller that retries immediately would starve the event loop.
-      const refused = [...this.waiting];
+      const rejected = [...this.waiting];
       this.waiting.clear();
       setImmediate(() => {
-        for (const call of refused) call.finish(ownEnd(UNAVAILABLE, notConnected + failed.why));
+        for (const call of rejected) call.finish(localStatus(UNAVAILABLE, notConnected + failed.why));
       });
       return;
     }
     const connection = new ClientConnection(options.dial(), options, {
-      onRoom: () => this.onRoom(),
+      onCapacity: () => this.onRoom(),
       onRetired: (why) => this.onRetired(connection, why),
     });
     this.connection = connection;
@@ -84,7 +84,7 @@ export class Channel {
   }
 
   private onRoom(): void {
-    if (!this.connection?.takesCall) return;
+    if (!this.connection?.acceptsCalls) return;
     clearTimeout(this.connecting);
     this.advance();
   }
@@ -96,6 +96,6 @@ export class Channel {
     this.connection = undefined;
     this.failed = wasUsed ? undefined : { why, at: performance.now(), waitMs };
     if (wasUsed) this.advance();
-    else for (const call of this.waiting) call.finish(ownEnd(UNAVAILABLE, notConnected + why));
+    else for (const call of this.waiting) call.finish(localStatus(UNAVAILABLE, notConnected + why));
   }
 }

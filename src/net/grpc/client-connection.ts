@@ -1,6 +1,6 @@
 /** The client side of an HTTP/2 connection (RFC 9113) that multiplexes calls. */
 import type { Socket } from 'node:net';
-import { endByReset, endIn, type Origin, ofProxies, ownEnd } from './call-headers.js';
+import { finalStatusIn, localStatus, type Origin, proxyStatusCodes, statusForReset } from './call-headers.js';
 import { Setting } from './frames.js';
 import { CallMetadata } from './head.js';
 import type { CallHost, OutgoingCall } from './outgoing-call.js';
@@ -10,7 +10,7 @@ import { INTERNAL, UNAVAILABLE } from './status.js';
 
 export interface ConnectionEvents {
   /** Called when the connection may be able to accept more calls. */
-  onRoom(): void;
+  onCapacity(): void;
   /** Called once, when the connection will accept no more calls. */
   onRetired(why: string): void;
 }
@@ -25,7 +25,7 @@ export class ClientConnection extends Session implements CallHost {
   private retired = false;
   private failure: string | undefined;
   /** The keepalive timer. It runs only while calls are open, so an idle client is never woken. */
-  private checking: NodeJS.Timeout | undefined;
+  private keepaliveTimer: NodeJS.Timeout | undefined;
 
   /** @param socket may still be connecting */
   constructor(
@@ -46,15 +46,18 @@ export class ClientConnection extends Session implements CallHost {
   }
 
   /** False until the server's SETTINGS arrive, so a call that fails before then is known not to have been sent. */
-  get takesCall(): boolean {
-    return this.settled && !this.retired && this.open.size < this.peerStreams && !this.output.full;
+  get acceptsCalls(): boolean {
+    return this.settingsReceived && !this.retired && this.open.size < this.peerStreams && !this.output.full;
   }
 
   begin(call: OutgoingCall): void {
     const id = this.nextId;
     this.nextId += 2;
     this.open.set(id, call);
-    this.checking ??= setInterval(() => this.check(), Math.min(checkEveryMs, this.options.keepaliveTimeMs)).unref();
+    this.keepaliveTimer ??= setInterval(
+      () => this.check(),
+      Math.min(checkEveryMs, this.options.keepaliveTimeMs),
+    ).unref();
     call.begin(this, this.options, id, this.peerWindow);
     if (id === lastId) this.retire('the connection has run out of stream IDs');
   }
@@ -69,21 +72,21 @@ export class ClientConnection extends Session implements CallHost {
 
   wantTurn(call: OutgoingCall): void {
     this.scheduler.add(call);
-    this.scheduler.run(this.hasRoom);
+    this.scheduler.run(this.canSend);
   }
 
   remove(call: OutgoingCall): void {
     this.open.delete(call.id);
     this.scheduler.delete(call);
     if (this.retired) this.closeWhenIdle();
-    else this.events.onRoom();
+    else this.events.onCapacity();
   }
 
-  private readonly hasRoom = (): boolean => this.sendWindow > 0 && !this.output.full;
+  private readonly canSend = (): boolean => this.sendWindow > 0 && !this.output.full;
 
   private closeWhenIdle(): void {
     if (this.open.size > 0) return;
-    clearInterval(this.checking);
+    clearInterval(this.keepaliveTimer);
     this.output.flush();
     this.destroy();
   }
@@ -91,8 +94,8 @@ export class ClientConnection extends Session implements CallHost {
   private check(): void {
     if (this.open.size > 0) this.checkAlive(performance.now());
     else {
-      clearInterval(this.checking);
-      this.checking = undefined;
+      clearInterval(this.keepaliveTimer);
+      this.keepaliveTimer = undefined;
     }
   }
 
@@ -103,7 +106,7 @@ export class ClientConnection extends Session implements CallHost {
   }
 
   protected onBlock(id: number, ended: boolean, block: Buffer): void {
-    const end = endIn(new CallMetadata(this.decoder.decode(block)), ended, ofProxies);
+    const end = finalStatusIn(new CallMetadata(this.decoder.decode(block)), ended, proxyStatusCodes);
     const call = this.callAt(id);
     if (end && ended) call?.onEnd(end);
     else if (end) call?.finish(end);
@@ -112,11 +115,11 @@ export class ClientConnection extends Session implements CallHost {
   protected onData(id: number, content: Buffer, taken: number, ended: boolean): void {
     const call = this.callAt(id);
     call?.onData(content, taken);
-    if (ended) call?.onEnd(ownEnd(INTERNAL, 'the response ended without a status'));
+    if (ended) call?.onEnd(localStatus(INTERNAL, 'the response ended without a status'));
   }
 
   protected onReset(id: number, code: number): void {
-    this.callAt(id)?.onGone(endByReset(code));
+    this.callAt(id)?.onGone(statusForReset(code));
   }
 
   protected onWindow(id: number, bytes: number): void {
@@ -128,26 +131,26 @@ export class ClientConnection extends Session implements CallHost {
     for (const call of this.open.values()) call.addWindow(more);
   }
 
-  protected override onSettled(): void {
-    this.events.onRoom();
+  protected override onSettingsReceived(): void {
+    this.events.onCapacity();
   }
 
   /** Start new calls first, so that a large transfer cannot starve them. */
-  protected onRoom(): void {
-    this.events.onRoom();
-    this.scheduler.run(this.hasRoom);
+  protected onWritable(): void {
+    this.events.onCapacity();
+    this.scheduler.run(this.canSend);
   }
 
   protected onGoAway(lastStream: number, reason: string): void {
-    this.giveUp(lastStream, reason);
+    this.failCalls(lastStream, reason);
   }
 
   protected onClosed(why: string): void {
-    this.giveUp(0, this.failure ?? (this.settled ? why : `no HTTP/2 response: ${why}`));
+    this.failCalls(0, this.failure ?? (this.settingsReceived ? why : `no HTTP/2 response: ${why}`));
   }
 
-  private giveUp(after: number, why: string): void {
+  private failCalls(after: number, why: string): void {
     this.retire(why);
-    for (const [id, call] of this.open) if (id > after) call.onGone(ownEnd(UNAVAILABLE, why));
+    for (const [id, call] of this.open) if (id > after) call.onGone(localStatus(UNAVAILABLE, why));
   }
 }

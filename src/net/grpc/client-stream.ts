@@ -7,10 +7,10 @@
  */
 
 import type { Socket } from 'node:net';
-import { type CallEnd, endIn, ownEnd, requestHead, textOf } from './call-headers.js';
+import { type CallEnd, finalStatusIn, localStatus, requestHead, textOf } from './call-headers.js';
 import { ErrorCode, maxWindow, Setting } from './frames.js';
 import { CallMetadata } from './head.js';
-import { SendQueue, sendFrame, sendWhole } from './send-queue.js';
+import { SendQueue, sendFrame, trySendMessage } from './send-queue.js';
 import { defaultWindow, protocolError, Session, type SessionOptions } from './session.js';
 import { INTERNAL, UNAVAILABLE } from './status.js';
 
@@ -43,9 +43,9 @@ export class ClientStream extends Session {
   private readonly queue = new SendQueue();
   private readonly timer: NodeJS.Timeout;
   private accepted = false;
-  private over = false;
+  private finished = false;
   /** Bytes received of the single response message, whose content is ignored. */
-  private answerBytes = 0;
+  private responseBytes = 0;
   private failure: string | undefined;
   private pingedAt = Number.NEGATIVE_INFINITY;
   private awaitsPing = false;
@@ -66,7 +66,7 @@ export class ClientStream extends Session {
   }
 
   /** Bytes that are still buffered in this process. */
-  get waitingBytes(): number {
+  get queuedBytes(): number {
     return this.queue.bytes + this.output.waiting;
   }
 
@@ -75,20 +75,20 @@ export class ClientStream extends Session {
    * afterwards.
    */
   write(message: Buffer): void {
-    if (this.over || (this.queue.bytes === 0 && sendWhole(this, this.stream, message))) return;
+    if (this.finished || (this.queue.bytes === 0 && trySendMessage(this, this.stream, message))) return;
     this.queue.push(message);
-    this.sendWaiting();
+    this.sendQueued();
   }
 
   /** Writes as much to the socket as flow control allows. */
   flush(): void {
     do this.output.flush();
-    while (this.sendWaiting());
+    while (this.sendQueued());
   }
 
   /** Cancels the call and closes its connection. */
   cancel(): void {
-    this.over = true;
+    this.finished = true;
     this.closed = true;
     this.queue.clear();
     this.output.flush();
@@ -101,7 +101,7 @@ export class ClientStream extends Session {
   }
 
   private timeRoundTrip(now: number): void {
-    if (!this.events.onRoundTrip || !this.accepted || this.over) return;
+    if (!this.events.onRoundTrip || !this.accepted || this.finished) return;
     if (this.awaitsPing || now - this.pingedAt < roundTripEveryMs) return;
     this.awaitsPing = true;
     this.pingedAt = now;
@@ -109,14 +109,14 @@ export class ClientStream extends Session {
   }
 
   /** @returns whether anything was sent */
-  private sendWaiting(): boolean {
+  private sendQueued(): boolean {
     let sent = false;
     while (this.queue.bytes > 0 && !this.output.full && sendFrame(this, this.stream, this.queue)) sent = true;
     return sent;
   }
 
   private finish(end: CallEnd): void {
-    if (this.over) return;
+    if (this.finished) return;
     this.cancel();
     this.events.onEnded(end);
   }
@@ -126,7 +126,7 @@ export class ClientStream extends Session {
   protected onBlock(stream: number, ended: boolean, block: Buffer): void {
     if (stream !== id) throw protocolError(`stream ${stream} is not open`);
     const headers = new CallMetadata(this.decoder.decode(block));
-    const end = endIn(headers, ended);
+    const end = finalStatusIn(headers, ended);
     if (end) this.finish(end);
     else if (textOf(headers, ':status') === '200') {
       if (this.accepted) throw protocolError('unexpected HEADERS in the middle of a response');
@@ -143,15 +143,15 @@ export class ClientStream extends Session {
 
   protected onData(stream: number, _content: Buffer, taken: number, ended: boolean): void {
     if (stream !== id) throw protocolError(`stream ${stream} is not open`);
-    this.answerBytes += taken;
-    if (ended || this.answerBytes > this.options.windowBytes)
-      this.finish(ownEnd(INTERNAL, ended ? 'the response ended without a status' : 'the response is too large'));
+    this.responseBytes += taken;
+    if (ended || this.responseBytes > this.options.windowBytes)
+      this.finish(localStatus(INTERNAL, ended ? 'the response ended without a status' : 'the response is too large'));
   }
 
   protected onReset(stream: number, code: number): void {
     if (stream !== id) throw protocolError(`stream ${stream} is not open`);
     this.finish(
-      ownEnd(code === ErrorCode.REFUSED_STREAM ? UNAVAILABLE : INTERNAL, `the call was reset with code ${code}`),
+      localStatus(code === ErrorCode.REFUSED_STREAM ? UNAVAILABLE : INTERNAL, `the call was reset with code ${code}`),
     );
   }
 
@@ -164,20 +164,20 @@ export class ClientStream extends Session {
   protected onPeerWindow(more: number): void {
     this.stream.sendWindow += more;
     if (this.stream.sendWindow > maxWindow) throw protocolError('flow control window overflow');
-    this.onRoom();
+    this.onWritable();
   }
 
-  protected onRoom(): void {
+  protected onWritable(): void {
     this.flush();
-    if (this.accepted && !this.over) this.events.onSent();
+    if (this.accepted && !this.finished) this.events.onSent();
   }
 
   /** A call that the server has already accepted continues after GOAWAY. */
   protected onGoAway(lastStream: number, reason: string): void {
-    if (lastStream < id) this.finish(ownEnd(UNAVAILABLE, reason));
+    if (lastStream < id) this.finish(localStatus(UNAVAILABLE, reason));
   }
 
   protected onClosed(why: string): void {
-    this.finish(ownEnd(UNAVAILABLE, this.failure ?? why));
+    this.finish(localStatus(UNAVAILABLE, this.failure ?? why));
   }
 }

@@ -2,11 +2,11 @@
 
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import { httpStatus } from './answer.js';
 import type { Method } from './call.js';
 import { ErrorCode, Flag, Setting } from './frames.js';
 import { parseHead, type RequestHead } from './head.js';
 import { type ConnectionMemory, unlimitedMemory } from './memory.js';
+import { httpStatus } from './response-headers.js';
 import { SendScheduler } from './send-scheduler.js';
 import { protocolError, Session, type SessionOptions } from './session.js';
 import { Stream, type StreamHost } from './stream.js';
@@ -24,8 +24,8 @@ export interface ConnectionOptions extends SessionOptions {
 /**
  * Size of the cache of parsed request headers. A small cache suffices, because clients repeat the same header blocks.
  */
-const knownHeads = 64;
-const knownHeadBytes = 512;
+const maxCachedHeads = 64;
+const maxCachedHeadBytes = 512;
 
 /**
  * The key of the fallback handler for unregistered methods. It cannot collide, because real paths start with a slash.
@@ -51,7 +51,7 @@ export class Connection extends Session implements StreamHost {
   private draining = false;
   /** When the connection was last busy (one-second resolution), and the highest stream ID at that time. */
   private busyAt = 0;
-  private streamThen = 0;
+  private lastStreamAtCheck = 0;
 
   constructor(
     socket: Socket,
@@ -69,18 +69,18 @@ export class Connection extends Session implements StreamHost {
   }
 
   /** Returns when the connection became idle (one-second resolution), or undefined while a call is in flight. */
-  restingSince(): number | undefined {
+  idleSince(): number | undefined {
     if (this.open.size > 0) return undefined;
-    return this.lastStream === this.streamThen ? this.busyAt : performance.now();
+    return this.lastStream === this.lastStreamAtCheck ? this.busyAt : performance.now();
   }
 
   override checkAlive(now: number): void {
-    if (this.restingSince() !== this.busyAt) this.busyAt = now;
-    this.streamThen = this.lastStream;
+    if (this.idleSince() !== this.busyAt) this.busyAt = now;
+    this.lastStreamAtCheck = this.lastStream;
     super.checkAlive(now);
   }
 
-  leave(): void {
+  evict(): void {
     this.drain();
   }
 
@@ -88,7 +88,7 @@ export class Connection extends Session implements StreamHost {
   drain(reason = ''): void {
     if (this.draining || this.closed) return;
     this.draining = true;
-    this.output.goAway(this.lastTaken, ErrorCode.NO_ERROR, reason);
+    this.output.goAway(this.lastAccepted, ErrorCode.NO_ERROR, reason);
     this.endWhenIdle();
   }
 
@@ -100,7 +100,7 @@ export class Connection extends Session implements StreamHost {
 
   wantTurn(stream: Stream): void {
     this.scheduler.add(stream);
-    this.scheduler.run(this.hasRoom);
+    this.scheduler.run(this.canSend);
   }
 
   remove(stream: Stream): void {
@@ -113,12 +113,12 @@ export class Connection extends Session implements StreamHost {
     this.floodLimit.onReset(performance.now());
   }
 
-  private readonly hasRoom = (): boolean => this.sendWindow > 0 && !this.output.full;
+  private readonly canSend = (): boolean => this.sendWindow > 0 && !this.output.full;
 
   // ---- incoming frames ----
 
-  protected onRoom(): void {
-    this.scheduler.run(this.hasRoom);
+  protected onWritable(): void {
+    this.scheduler.run(this.canSend);
   }
 
   protected onClosed(): void {
@@ -157,9 +157,9 @@ export class Connection extends Session implements StreamHost {
       this.output.reset(id, ErrorCode.REFUSED_STREAM);
       return;
     }
-    this.lastTaken = id;
+    this.lastAccepted = id;
     if (!head) this.output.reset(id, ErrorCode.PROTOCOL_ERROR);
-    else if (head.refusal !== undefined) this.refuse(id, head.refusal, ended);
+    else if (head.refusal !== undefined) this.reject(id, head.refusal, ended);
     else if (this.open.size >= this.options.streams) this.output.reset(id, ErrorCode.REFUSED_STREAM);
     else this.begin(id, head, ended);
   }
@@ -181,7 +181,7 @@ export class Connection extends Session implements StreamHost {
     if (ended) stream.onEnd();
   }
 
-  private refuse(id: number, status: number, ended: boolean): void {
+  private reject(id: number, status: number, ended: boolean): void {
     this.output.headers(Flag.END_STREAM, id, httpStatus(status));
     if (!ended) this.output.reset(id, ErrorCode.NO_ERROR);
   }
@@ -195,15 +195,15 @@ export class Connection extends Session implements StreamHost {
       this.headsAt = decoder.changes;
     }
     if (this.lastHead && isSame(block, this.lastHead.key)) return this.lastHead.head;
-    const key = block.length <= knownHeadBytes ? block.toString('latin1') : undefined;
-    const known = key === undefined ? undefined : heads.get(key);
-    if (known && key !== undefined) {
-      this.lastHead = { key, head: known };
-      return known;
+    const key = block.length <= maxCachedHeadBytes ? block.toString('latin1') : undefined;
+    const cached = key === undefined ? undefined : heads.get(key);
+    if (cached && key !== undefined) {
+      this.lastHead = { key, head: cached };
+      return cached;
     }
     const head = parseHead(decoder.decode(block));
     if (head && key !== undefined && this.headsAt === decoder.changes) {
-      if (heads.size >= knownHeads) heads.clear();
+      if (heads.size >= maxCachedHeads) heads.clear();
       heads.set(key, head);
     }
     return head;

@@ -5,30 +5,30 @@
 import { ConnectionError, ErrorCode } from './frames.js';
 
 /** A token bucket with a burst size and a refill rate. */
-class Bucket {
-  private left: number;
+class TokenBucket {
+  private tokens: number;
   private at = 0;
 
   constructor(
-    private readonly atOnce: number,
+    private readonly burst: number,
     private readonly perSecond: number,
     private readonly why: string,
   ) {
-    this.left = atOnce;
+    this.tokens = burst;
   }
 
   /** @throws ConnectionError ENHANCE_YOUR_CALM */
   take(now: number): void {
-    this.left = Math.min(this.atOnce, this.left + ((now - this.at) / 1_000) * this.perSecond) - 1;
+    this.tokens = Math.min(this.burst, this.tokens + ((now - this.at) / 1_000) * this.perSecond) - 1;
     this.at = now;
-    if (this.left < 0) throw new ConnectionError(ErrorCode.ENHANCE_YOUR_CALM, this.why);
+    if (this.tokens < 0) throw new ConnectionError(ErrorCode.ENHANCE_YOUR_CALM, this.why);
   }
 }
 
 /** Each method throws ConnectionError ENHANCE_YOUR_CALM when its limit is exceeded. */
 export class FloodLimit {
-  private readonly resets = new Bucket(20_000, 2_000, 'too many stream resets');
-  private readonly settings = new Bucket(500, 10, 'too many SETTINGS frames');
+  private readonly resets = new TokenBucket(20_000, 2_000, 'too many stream resets');
+  private readonly settings = new TokenBucket(500, 10, 'too many SETTINGS frames');
 
   /** Counts a stream reset. The burst allowance is large because many calls can reach their deadline together. */
   onReset(now: number): void {

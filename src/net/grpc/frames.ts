@@ -62,19 +62,19 @@ export class ConnectionError extends Error {
 /** Splits a connection's byte stream into frames. */
 export class FrameReader {
   private rest: Buffer = Buffer.alloc(0);
-  private begun: boolean;
+  private prefaceRead: boolean;
 
   /** @param expectPreface true on the server side, where the client's preface comes first */
   constructor(
-    afterPreface: boolean,
+    expectPreface: boolean,
     private readonly onFrame: (type: number, flags: number, stream: number, payload: Buffer) => void,
   ) {
-    this.begun = !afterPreface;
+    this.prefaceRead = !expectPreface;
   }
 
   /** @throws ConnectionError if the bytes are not valid HTTP/2; also rethrows errors from onFrame */
   push(chunk: Buffer): void {
-    const bytes = this.begun ? this.complete(chunk) : this.begin(chunk);
+    const bytes = this.prefaceRead ? this.complete(chunk) : this.begin(chunk);
     const { length } = bytes;
     let at = 0;
     while (length - at >= frameHeadBytes) {
@@ -91,13 +91,13 @@ export class FrameReader {
     let taken = 0;
     while (this.rest.length > 0) {
       const { rest } = this;
-      const whole = rest.length < frameHeadBytes ? frameHeadBytes : frameBytes(rest, 0);
-      if (rest.length === whole) {
+      const needed = rest.length < frameHeadBytes ? frameHeadBytes : frameBytes(rest, 0);
+      if (rest.length === needed) {
         this.rest = none;
-        this.deliver(rest, 0, whole);
+        this.deliver(rest, 0, needed);
       } else if (taken === chunk.length) return none;
       else {
-        const part = chunk.subarray(taken, taken + whole - rest.length);
+        const part = chunk.subarray(taken, taken + needed - rest.length);
         taken += part.length;
         this.rest = Buffer.concat([rest, part]);
       }
@@ -116,8 +116,8 @@ export class FrameReader {
     const length = Math.min(bytes.length, preface.length);
     if (preface.compare(bytes, 0, length, 0, length) !== 0)
       throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, 'invalid HTTP/2 connection preface');
-    this.begun = bytes.length >= preface.length;
-    this.rest = this.begun ? none : bytes;
+    this.prefaceRead = bytes.length >= preface.length;
+    this.rest = this.prefaceRead ? none : bytes;
     return bytes.subarray(preface.length);
   }
 }

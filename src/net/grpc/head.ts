@@ -50,7 +50,7 @@ export function parseHead(headers: readonly string[]): RequestHead | undefined {
     const name = headers[n] ?? '';
     const value = headers[n + 1] ?? '';
     bytes += name.length + value.length + headerOverheadBytes;
-    if (noValue.test(value)) return undefined;
+    if (invalidValue.test(value)) return undefined;
     if (name.charCodeAt(0) === colon) {
       // Pseudo-headers must come first and must not repeat.
       if (regular) return undefined;
@@ -70,8 +70,15 @@ export function parseHead(headers: readonly string[]): RequestHead | undefined {
   }
   if (!path || method === undefined || scheme === undefined) return undefined;
   // This also blocks cross-origin pages: a browser sends this content type only after a CORS preflight, which fails.
-  const refusal = method !== 'POST' ? 405 : isGrpc(contentType) ? undefined : 415;
-  return { path, timeoutMs: parseTimeout(timeout), encoding, metadata: new CallMetadata(headers), bytes, refusal };
+  const rejectionStatus = method !== 'POST' ? 405 : isGrpc(contentType) ? undefined : 415;
+  return {
+    path,
+    timeoutMs: parseTimeout(timeout),
+    encoding,
+    metadata: new CallMetadata(headers),
+    bytes,
+    refusal: rejectionStatus,
+  };
 }
 
 /** RFC 7541 §4.1 */
@@ -79,7 +86,7 @@ const headerOverheadBytes = 32;
 const colon = 58;
 /** RFC 9113 §8.2.1: no uppercase letters, no invisible characters and no colon. */
 const isName = /^[!-9;-@[-~]+$/;
-const noValue = /[\0\r\n]/;
+const invalidValue = /[\0\r\n]/;
 /** HTTP/1.1 connection-specific headers, which HTTP/2 forbids (RFC 9113 §8.2.2). */
 const forbidden = new Set(['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding', 'upgrade']);
 

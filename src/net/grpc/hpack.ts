@@ -102,7 +102,7 @@ export class HeaderDecoder {
     while (this.at < block.length) {
       const head = this.byte();
       if (head >= 0x20 && head < 0x40) {
-        if (headers.length > 0) throw broken('dynamic table size update after a header field');
+        if (headers.length > 0) throw compressionError('dynamic table size update after a header field');
         this.resize(this.integer(head, 0x1f));
         continue;
       }
@@ -132,7 +132,7 @@ export class HeaderDecoder {
       index < staticTable.length
         ? staticTable[index]
         : this.entries[this.entries.length - 1 - (index - staticTable.length)];
-    if (index === 0 || !found) throw broken(`invalid header table index ${index}`);
+    if (index === 0 || !found) throw compressionError(`invalid header table index ${index}`);
     return found;
   }
 
@@ -144,7 +144,7 @@ export class HeaderDecoder {
   }
 
   private resize(bytes: number): void {
-    if (bytes > tableBytes) throw broken(`dynamic table size of ${bytes} bytes exceeds the limit`);
+    if (bytes > tableBytes) throw compressionError(`dynamic table size of ${bytes} bytes exceeds the limit`);
     this.changes++;
     this.maxBytes = bytes;
     this.evict();
@@ -162,7 +162,7 @@ export class HeaderDecoder {
 
   private byte(): number {
     const byte = this.block[this.at++];
-    if (byte === undefined) throw broken('truncated header block');
+    if (byte === undefined) throw compressionError('truncated header block');
     return byte;
   }
 
@@ -172,7 +172,7 @@ export class HeaderDecoder {
     if (prefix < mask) return prefix;
     let value = mask;
     for (let shift = 0; ; shift += 7) {
-      if (shift > 21) throw broken('HPACK integer overflow');
+      if (shift > 21) throw compressionError('HPACK integer overflow');
       const byte = this.byte();
       value += (byte & 0x7f) << shift;
       if (byte < 0x80) return value;
@@ -184,12 +184,12 @@ export class HeaderDecoder {
     const head = this.byte();
     const length = this.integer(head, 0x7f);
     const end = this.at + length;
-    if (end > this.block.length) throw broken('truncated header block');
+    if (end > this.block.length) throw compressionError('truncated header block');
     const bytes = this.block.subarray(this.at, end);
     this.at = end;
     if (head < 0x80) return bytes.toString('latin1');
     const text = decodeHuffman(bytes);
-    if (text === undefined) throw broken('invalid Huffman encoding');
+    if (text === undefined) throw compressionError('invalid Huffman encoding');
     return text;
   }
 }
@@ -198,6 +198,6 @@ function sizeOf([name, value]: readonly [string, string]): number {
   return name.length + value.length + entryBytes;
 }
 
-function broken(why: string): ConnectionError {
+function compressionError(why: string): ConnectionError {
   return new ConnectionError(ErrorCode.COMPRESSION_ERROR, why);
 }

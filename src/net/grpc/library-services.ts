@@ -7,9 +7,9 @@ import type { ServiceDefinition } from '@grpc/grpc-js';
 import type { Method, SingleCall, StreamCall } from './call.js';
 import { type CallStatus, INTERNAL, OK, UNKNOWN } from './status.js';
 
-type Answer = (error: { code?: number; details?: string } | null, value?: object | null) => void;
+type Callback = (error: { code?: number; details?: string } | null, value?: object | null) => void;
 /** The signature that unary and server-streaming grpc-js handlers have in common. */
-type Handler = (call: EventEmitter, answer: Answer) => void;
+type Handler = (call: EventEmitter, respond: Callback) => void;
 
 /** The subset of the grpc-js call object that those services use. */
 class LibraryCall extends EventEmitter {
@@ -19,7 +19,7 @@ class LibraryCall extends EventEmitter {
     private readonly encode: (value: object) => Buffer,
   ) {
     super();
-    call?.onOver({ onOver: () => this.emit('cancelled') });
+    call?.onClose({ onClose: () => this.emit('cancelled') });
   }
 
   write(value: object): boolean {
@@ -57,7 +57,7 @@ export class LibraryServices {
   }
 }
 
-const none: Answer = () => {};
+const none: Callback = () => {};
 
 function answer(
   call: SingleCall,

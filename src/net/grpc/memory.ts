@@ -17,7 +17,7 @@ export interface ConnectionMemory {
   /** Reserves memory for outgoing messages that the client has not read yet. */
   reserveOutput(isStream: boolean, onEvicted: () => void): BufferShare;
   /** Reserves memory for an open call. @returns false, without reserving anything, if the budget is exhausted */
-  take(bytes: number, isStream: boolean): boolean;
+  reserve(bytes: number, isStream: boolean): boolean;
   release(bytes: number): void;
   /** The status for a call that is rejected because the input budget or the call budget is exhausted. */
   statusOf(full: 'input' | 'calls'): CallStatus;
@@ -28,7 +28,7 @@ const unlimitedShare: BufferShare = { resize: () => true, noteProgress() {}, ret
 export const unlimitedMemory: ConnectionMemory = {
   reserveInput: () => unlimitedShare,
   reserveOutput: () => unlimitedShare,
-  take: () => true,
+  reserve: () => true,
   release() {},
   statusOf: () => ({ code: RESOURCE_EXHAUSTED, details: 'out of memory' }),
 };

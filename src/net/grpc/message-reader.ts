@@ -8,8 +8,8 @@ const prefixBytes = 5;
  * buffer alive.
  */
 const smallBytes = 1024;
-const leastGathered = 64;
-const mostGathered = 16 * 1024;
+const minCoalesceBytes = 64;
+const maxCoalesceBytes = 16 * 1024;
 
 /** An incoming message is malformed or too large. */
 export class MessageError extends Error {
@@ -29,11 +29,11 @@ export class MessageReader {
   /** Number of bytes that must be buffered before parsing can continue. */
   private needed = prefixBytes;
   /** The buffer into which small chunks are coalesced, and its used length. It backs the last of `parts`. */
-  private gathered: Buffer | undefined;
-  private gatheredLength = 0;
+  private coalesced: Buffer | undefined;
+  private coalescedLength = 0;
 
   constructor(
-    private readonly mostBytes: number,
+    private readonly maxBytes: number,
     private readonly encoding: string,
   ) {}
 
@@ -45,9 +45,9 @@ export class MessageReader {
   push(bytes: Buffer): void {
     if (bytes.length === 0) return;
     this.length += bytes.length;
-    if (bytes.length < smallBytes && this.length < this.needed) this.gather(bytes);
+    if (bytes.length < smallBytes && this.length < this.needed) this.coalesce(bytes);
     else {
-      this.gathered = undefined;
+      this.coalesced = undefined;
       // There is almost always a single part, and pushing to an empty array allocates sixteen spare slots.
       if (this.parts.length === 0) this.parts = [bytes];
       else this.parts.push(bytes);
@@ -58,14 +58,14 @@ export class MessageReader {
   next(): Buffer | undefined {
     if (this.length < this.needed) return this.wait();
     const length = this.first(prefixBytes).readUInt32BE(1);
-    if (length > this.mostBytes) throw tooLong(length, this.mostBytes);
+    if (length > this.maxBytes) throw tooLong(length, this.maxBytes);
     const end = prefixBytes + length;
     this.needed = end;
     if (this.length < end) return this.wait();
     const first = this.first(end);
     this.needed = prefixBytes;
     this.length -= end;
-    this.gathered = undefined;
+    this.coalesced = undefined;
     if (end === first.length) this.parts.shift();
     else this.parts[0] = first.subarray(end);
     const message = first.subarray(prefixBytes, end);
@@ -81,40 +81,40 @@ export class MessageReader {
     for (let have = 0; have < bytes && count < parts.length; count++) have += parts[count]?.length ?? 0;
     const joined = Buffer.concat(parts.slice(0, count));
     parts.splice(0, count, joined);
-    this.gathered = undefined;
+    this.coalesced = undefined;
     return joined;
   }
 
   /** Before waiting for more data, copies a small remainder out of its large chunk so that the chunk can be freed. */
   private wait(): undefined {
     const [first] = this.parts;
-    if (!first || first.length >= smallBytes || first.buffer.byteLength <= 4 * first.length + leastGathered) return;
+    if (!first || first.length >= smallBytes || first.buffer.byteLength <= 4 * first.length + minCoalesceBytes) return;
     this.parts[0] = copyOf(first, first.length);
-    this.gathered = undefined;
+    this.coalesced = undefined;
   }
 
-  private gather(bytes: Buffer): void {
-    const { gathered, gatheredLength, parts } = this;
-    if (gathered && gatheredLength + bytes.length <= gathered.length) {
-      bytes.copy(gathered, gatheredLength);
-      this.gatheredLength += bytes.length;
-      parts[parts.length - 1] = gathered.subarray(0, this.gatheredLength);
+  private coalesce(bytes: Buffer): void {
+    const { coalesced, coalescedLength, parts } = this;
+    if (coalesced && coalescedLength + bytes.length <= coalesced.length) {
+      bytes.copy(coalesced, coalescedLength);
+      this.coalescedLength += bytes.length;
+      parts[parts.length - 1] = coalesced.subarray(0, this.coalescedLength);
       return;
     }
     // Size the buffer in proportion to the data so far, because most of it may never be used.
-    this.gathered = copyOf(bytes, Math.max(leastGathered, Math.min(mostGathered, this.length)));
-    this.gatheredLength = bytes.length;
-    parts.push(this.gathered.subarray(0, bytes.length));
+    this.coalesced = copyOf(bytes, Math.max(minCoalesceBytes, Math.min(maxCoalesceBytes, this.length)));
+    this.coalescedLength = bytes.length;
+    parts.push(this.coalesced.subarray(0, bytes.length));
   }
 
   private decompress(message: Buffer, flag: number | undefined): Buffer {
     if (flag !== 1) throw new MessageError(INTERNAL, `invalid compression flag ${flag} in a message`);
-    const bound = { maxOutputLength: this.mostBytes };
+    const bound = { maxOutputLength: this.maxBytes };
     try {
       if (this.encoding === 'gzip') return gunzipSync(message, bound);
       if (this.encoding === 'deflate') return inflateSync(message, bound);
     } catch (error) {
-      if (error instanceof RangeError) throw tooLong(`over ${this.mostBytes}`, this.mostBytes);
+      if (error instanceof RangeError) throw tooLong(`over ${this.maxBytes}`, this.maxBytes);
       throw new MessageError(INTERNAL, `failed to decompress a message with ${this.encoding}`);
     }
     throw new MessageError(
@@ -125,13 +125,13 @@ export class MessageReader {
 }
 
 /** The text copies grpc-js, and the client matches on " larger ". */
-function tooLong(length: number | string, most: number): MessageError {
-  return new MessageError(RESOURCE_EXHAUSTED, `Received message larger than max (${length} vs. ${most})`);
+function tooLong(length: number | string, max: number): MessageError {
+  return new MessageError(RESOURCE_EXHAUSTED, `Received message larger than max (${length} vs. ${max})`);
 }
 
 /** Copies bytes into a new, unpooled buffer. */
-function copyOf(bytes: Buffer, room: number): Buffer {
-  const copy = Buffer.allocUnsafeSlow(room);
+function copyOf(bytes: Buffer, size: number): Buffer {
+  const copy = Buffer.allocUnsafeSlow(size);
   bytes.copy(copy);
   return copy;
 }

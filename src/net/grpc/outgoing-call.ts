@@ -1,7 +1,7 @@
 /**
  * The client side of a call, with any number of messages in each direction. Writes are queued until it is connected.
  */
-import { type CallEnd, type Origin, ownEnd, requestHead, type SentMetadata, timeoutText } from './call-headers.js';
+import { type CallEnd, localStatus, type Origin, requestHead, type SentMetadata, timeoutText } from './call-headers.js';
 import { ErrorCode, Flag, FrameType, maxWindow } from './frames.js';
 import { MessageError, MessageReader } from './message-reader.js';
 import { type SendingHost, SendQueue, sendFrame } from './send-queue.js';
@@ -34,8 +34,8 @@ export interface CallHost extends SendingHost {
   remove(call: OutgoingCall): void;
 }
 
-const longestTimerMs = 2 ** 31 - 1;
-const nothing = Buffer.alloc(0);
+const maxTimerMs = 2 ** 31 - 1;
+const empty = Buffer.alloc(0);
 
 export class OutgoingCall {
   id = 0;
@@ -48,28 +48,31 @@ export class OutgoingCall {
   private readonly deadline: number | undefined;
   private sending: 'open' | 'ending' | 'ended' = 'open';
   /** Bytes of the receive window that were consumed and not yet returned with WINDOW_UPDATE. */
-  private taken = 0;
+  private consumed = 0;
   private paused = false;
   /** An OK status that is held until all messages have been delivered. */
   private ending: CallEnd | undefined;
-  private over = false;
+  private finished = false;
 
   constructor(
     private readonly request: CallRequest,
     private readonly limits: CallLimits,
     private readonly events: CallEvents,
-    private readonly onOver: (call: OutgoingCall) => void,
+    private readonly onFinished: (call: OutgoingCall) => void,
   ) {
     this.reader = new MessageReader(limits.messageBytes, 'identity');
     const { timeoutMs } = request;
-    if (timeoutMs === undefined || timeoutMs > longestTimerMs) return;
+    if (timeoutMs === undefined || timeoutMs > maxTimerMs) return;
     this.deadline = performance.now() + timeoutMs;
-    this.timer = setTimeout(() => this.finish(ownEnd(DEADLINE_EXCEEDED, 'deadline exceeded')), Math.ceil(timeoutMs));
+    this.timer = setTimeout(
+      () => this.finish(localStatus(DEADLINE_EXCEEDED, 'deadline exceeded')),
+      Math.ceil(timeoutMs),
+    );
   }
 
   /** The caller must not modify the buffer afterwards. */
   write(message: Buffer): void {
-    if (this.over || this.sending !== 'open') return;
+    if (this.finished || this.sending !== 'open') return;
     this.queue.push(message);
     this.send();
   }
@@ -90,15 +93,15 @@ export class OutgoingCall {
   }
 
   cancel(): void {
-    this.finish(ownEnd(CANCELLED, 'the call was canceled'));
+    this.finish(localStatus(CANCELLED, 'the call was canceled'));
   }
 
   finish(end: CallEnd): void {
-    if (this.over) return;
-    this.over = true;
+    if (this.finished) return;
+    this.finished = true;
     clearTimeout(this.timer);
-    this.leave(true);
-    this.onOver(this);
+    this.detach(true);
+    this.onFinished(this);
     process.nextTick(() => this.events.onEnded(end));
   }
 
@@ -124,9 +127,9 @@ export class OutgoingCall {
     if (this.host && sendFrame(this.host, this, this.queue)) this.send();
   }
 
-  onData(content: Buffer, taken: number): void {
-    this.taken += taken;
-    if (this.taken > this.limits.windowBytes)
+  onData(content: Buffer, consumed: number): void {
+    this.consumed += consumed;
+    if (this.consumed > this.limits.windowBytes)
       throw protocolError('received more data than the flow control window allows');
     this.reader.push(content);
     this.deliver();
@@ -134,7 +137,7 @@ export class OutgoingCall {
 
   /** Called when the server's trailers arrive. */
   onEnd(end: CallEnd): void {
-    this.leave(this.sending !== 'ended');
+    this.detach(this.sending !== 'ended');
     if (end.code !== OK) this.finish(end);
     this.ending = end;
     this.deliver();
@@ -142,7 +145,7 @@ export class OutgoingCall {
 
   /** Called when the stream was reset or the connection was lost. No more frames may be sent on the stream. */
   onGone(end: CallEnd): void {
-    this.leave(false);
+    this.detach(false);
     this.finish(end);
   }
 
@@ -152,34 +155,34 @@ export class OutgoingCall {
       if (this.sendWindow > 0) this.host.wantTurn(this);
     } else if (this.sending === 'ending') {
       this.sending = 'ended';
-      this.host.output.frame(FrameType.DATA, Flag.END_STREAM, this.id, nothing);
+      this.host.output.frame(FrameType.DATA, Flag.END_STREAM, this.id, empty);
     } else this.events.onDrained?.();
   }
 
   private deliver(): void {
     for (let message = this.next(); message; message = this.next()) this.events.onMessage(message);
-    if (this.paused || this.over) return;
+    if (this.paused || this.finished) return;
     if (this.ending)
       this.finish(
-        this.reader.bytes === 0 ? this.ending : ownEnd(INTERNAL, 'the response ended in the middle of a message'),
+        this.reader.bytes === 0 ? this.ending : localStatus(INTERNAL, 'the response ended in the middle of a message'),
       );
-    else if (this.taken * 2 >= this.limits.windowBytes) {
-      this.host?.output.windowUpdate(this.id, this.taken);
-      this.taken = 0;
+    else if (this.consumed * 2 >= this.limits.windowBytes) {
+      this.host?.output.windowUpdate(this.id, this.consumed);
+      this.consumed = 0;
     }
   }
 
   private next(): Buffer | undefined {
     try {
-      return this.paused || this.over ? undefined : this.reader.next();
+      return this.paused || this.finished ? undefined : this.reader.next();
     } catch (error) {
       if (!(error instanceof MessageError)) throw error;
-      this.finish(ownEnd(error.code, error.message));
+      this.finish(localStatus(error.code, error.message));
       return undefined;
     }
   }
 
-  private leave(withReset: boolean): void {
+  private detach(withReset: boolean): void {
     const { host } = this;
     this.host = undefined;
     this.queue.clear();

@@ -10,8 +10,8 @@ import { TableSize } from './table-size.js';
 const slabBytes = 256 * 1024;
 let slab = Buffer.allocUnsafeSlow(slabBytes);
 let slabUsed = 0;
-const leastRoom = 512;
-const mostRoom = 16 * 1024;
+const minReserveBytes = 512;
+const maxReserveBytes = 16 * 1024;
 /** Payloads larger than this are not copied. */
 const copiedBytes = 4 * 1024;
 const none = Buffer.alloc(0);
@@ -28,7 +28,7 @@ export class Output {
   private before: Buffer[] = [];
   private beforeBytes = 0;
   /** The allocation size, estimated from recent flushes. */
-  private usual = leastRoom;
+  private typicalBytes = minReserveBytes;
   private scheduled = false;
 
   constructor(private readonly socket: Socket) {}
@@ -45,14 +45,14 @@ export class Output {
 
   /** Writes the client connection preface. */
   preface(): void {
-    const at = this.room(preface.length);
+    const at = this.reserve(preface.length);
     preface.copy(this.buffer, at);
   }
 
   frame(type: number, flags: number, stream: number, payload: Buffer): void {
     const { length } = payload;
     const copied = length <= copiedBytes;
-    const at = this.room(frameHeadBytes + (copied ? length : 0));
+    const at = this.reserve(frameHeadBytes + (copied ? length : 0));
     this.head(at, length, type, flags, stream);
     if (copied) this.buffer.set(payload, at + frameHeadBytes);
     else this.append(payload);
@@ -62,7 +62,7 @@ export class Output {
   message(flags: number, stream: number, message: Buffer): void {
     const { length } = message;
     const copied = length <= copiedBytes;
-    const at = this.room(frameHeadBytes + 5 + (copied ? length : 0));
+    const at = this.reserve(frameHeadBytes + 5 + (copied ? length : 0));
     this.head(at, 5 + length, FrameType.DATA, flags, stream);
     this.buffer[at + frameHeadBytes] = 0;
     putWord(this.buffer, at + frameHeadBytes + 1, length);
@@ -117,9 +117,9 @@ export class Output {
     const { socket, start, end, before } = this;
     const bytes = this.beforeBytes + end - start;
     if (bytes === 0) return;
-    this.usual = Math.min(mostRoom, Math.max(leastRoom, (this.usual + bytes) >> 1, bytes));
+    this.typicalBytes = Math.min(maxReserveBytes, Math.max(minReserveBytes, (this.typicalBytes + bytes) >> 1, bytes));
     const last = end > start ? this.buffer.subarray(start, end) : undefined;
-    this.giveBack();
+    this.releaseUnused();
     if (before.length > 0) {
       this.before = [];
       this.beforeBytes = 0;
@@ -136,7 +136,7 @@ export class Output {
   };
 
   private word(type: number, stream: number, word: number): void {
-    const at = this.room(frameHeadBytes + 4);
+    const at = this.reserve(frameHeadBytes + 4);
     this.head(at, 4, type, 0, stream);
     putWord(this.buffer, at + frameHeadBytes, word);
   }
@@ -149,7 +149,7 @@ export class Output {
   }
 
   /** Reserves `bytes` in `buffer` and returns their offset. */
-  private room(bytes: number): number {
+  private reserve(bytes: number): number {
     if (!this.scheduled) {
       this.scheduled = true;
       process.nextTick(this.flush);
@@ -161,20 +161,20 @@ export class Output {
   }
 
   private grow(bytes: number): void {
-    const wanted = Math.max(bytes, this.usual);
+    const wanted = Math.max(bytes, this.typicalBytes);
     // Extend in place if possible, because one contiguous buffer is cheaper to write than several.
     if (
       this.buffer === slab &&
       this.limit === slabUsed &&
       slabUsed + wanted <= slab.length &&
-      this.end - this.start < 4 * mostRoom
+      this.end - this.start < 4 * maxReserveBytes
     ) {
       slabUsed += wanted;
       this.limit = slabUsed;
       return;
     }
     this.setAside();
-    this.giveBack();
+    this.releaseUnused();
     if (slabUsed + wanted > slab.length) {
       slab = Buffer.allocUnsafeSlow(Math.max(slabBytes, wanted));
       slabUsed = 0;
@@ -187,7 +187,7 @@ export class Output {
   }
 
   /** Returns the unused space to the slab, unless another connection has allocated after it. */
-  private giveBack(): void {
+  private releaseUnused(): void {
     if (this.buffer === slab && this.limit === slabUsed) slabUsed = this.end;
     this.buffer = none;
     this.start = 0;

@@ -19,7 +19,7 @@ export interface SendingHost {
 }
 
 /** Sends a message if it fits in one frame and in both windows. @returns whether it was sent */
-export function sendWhole(host: SendingHost, stream: SendingStream, message: Buffer): boolean {
+export function trySendMessage(host: SendingHost, stream: SendingStream, message: Buffer): boolean {
   const bytes = message.length + 5;
   const fits = bytes <= stream.sendWindow && bytes <= host.sendWindow && bytes <= host.peerFrameBytes;
   if (!fits || host.output.full) return false;
@@ -31,9 +31,9 @@ export function sendWhole(host: SendingHost, stream: SendingStream, message: Buf
 
 /** Sends one frame from the queue. @returns false if flow control prevented it */
 export function sendFrame(host: SendingHost, stream: SendingStream, queue: SendQueue): boolean {
-  const room = Math.min(stream.sendWindow, host.sendWindow, host.peerFrameBytes);
-  if (room <= 0) return false;
-  const bytes = queue.take(room);
+  const available = Math.min(stream.sendWindow, host.sendWindow, host.peerFrameBytes);
+  if (available <= 0) return false;
+  const bytes = queue.take(available);
   host.output.frame(FrameType.DATA, 0, stream.id, bytes);
   stream.sendWindow -= bytes.length;
   host.sendWindow -= bytes.length;
@@ -57,7 +57,7 @@ export class SendQueue {
   private at = 0;
   bytes = 0;
   /** The block that small messages are copied into once the queue is long, and its used length. */
-  private block = nothing;
+  private block = empty;
   private blockUsed = 0;
 
   push(message: Buffer): void {
@@ -92,12 +92,12 @@ export class SendQueue {
   }
 
   /** Dequeues up to `max` bytes. The result is empty only if the queue is empty. */
-  take(most: number): Buffer {
-    const first = this.parts[this.at] ?? nothing;
-    const taken = first.length <= most ? first : first.subarray(0, most);
+  take(max: number): Buffer {
+    const first = this.parts[this.at] ?? empty;
+    const taken = first.length <= max ? first : first.subarray(0, max);
     this.bytes -= taken.length;
-    if (taken.length < first.length) this.parts[this.at] = first.subarray(most);
-    else this.forgetFirst();
+    if (taken.length < first.length) this.parts[this.at] = first.subarray(max);
+    else this.dropFirst();
     return taken;
   }
 
@@ -107,13 +107,13 @@ export class SendQueue {
     this.bytes = 0;
   }
 
-  private forgetFirst(): void {
-    this.parts[this.at++] = nothing;
+  private dropFirst(): void {
+    this.parts[this.at++] = empty;
     if (this.at * 2 < this.parts.length) return;
     this.parts = this.parts.slice(this.at);
-    if (this.parts.length === 0) this.block = nothing;
+    if (this.parts.length === 0) this.block = empty;
     this.at = 0;
   }
 }
 
-const nothing = Buffer.alloc(0);
+const empty = Buffer.alloc(0);

@@ -7,24 +7,24 @@ export interface Sender {
 
 /** Round-robin scheduler for streams that are blocked only by the connection window or a full socket. */
 export class SendScheduler {
-  private readonly line = new Set<Sender>();
+  private readonly queue = new Set<Sender>();
   private running = false;
 
   add(sender: Sender): void {
-    this.line.add(sender);
+    this.queue.add(sender);
   }
 
   delete(sender: Sender): void {
-    this.line.delete(sender);
+    this.queue.delete(sender);
   }
 
   /** Runs while `canSend` is true. A sender with more data adds itself again, possibly during this loop. */
-  run(hasRoom: () => boolean): void {
+  run(canSend: () => boolean): void {
     if (this.running) return;
     this.running = true;
-    for (const sender of this.line) {
-      if (!hasRoom()) break;
-      this.line.delete(sender);
+    for (const sender of this.queue) {
+      if (!canSend()) break;
+      this.queue.delete(sender);
       sender.takeTurn();
     }
     this.running = false;

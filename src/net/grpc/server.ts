@@ -26,7 +26,7 @@ export class GrpcServer {
   }
 
   /** Registers the fallback handler for unknown methods. */
-  registerOthers(method: Method): void {
+  registerFallback(method: Method): void {
     this.methods.set(otherMethods, method);
   }
 

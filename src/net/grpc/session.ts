@@ -46,12 +46,12 @@ export abstract class Session {
   protected readonly decoder = new HeaderDecoder(headerListBytes);
   protected readonly floodLimit = new FloodLimit();
   /** The highest peer-initiated stream ID that was accepted. */
-  protected lastTaken = 0;
+  protected lastAccepted = 0;
   protected closed = false;
   private readonly frames: FrameReader;
   private receiveWindow = defaultWindow;
   /** True once the peer's first SETTINGS frame has arrived. */
-  protected settled = false;
+  protected settingsReceived = false;
   /** The peer's limit on concurrent streams. */
   protected peerStreams = Number.POSITIVE_INFINITY;
   /** A header block that is waiting for CONTINUATION frames. */
@@ -99,13 +99,13 @@ export abstract class Session {
   /** Called when SETTINGS changes the send window of every open stream by `more`, which may be negative. */
   protected abstract onPeerWindow(more: number): void;
   /** Called when sending may be possible again. */
-  protected abstract onRoom(): void;
+  protected abstract onWritable(): void;
   /** Called on GOAWAY. The peer still serves streams up to `lastStream`. */
   protected abstract onGoAway(lastStream: number, reason: string): void;
   /** Called when the connection has closed in both directions. */
   protected abstract onClosed(why: string): void;
   /** Called after each SETTINGS frame from the peer. */
-  protected onSettled(): void {}
+  protected onSettingsReceived(): void {}
   /** Called when the peer acknowledges sendTimedPing(). */
   protected onTimedPing(): void {}
 
@@ -139,7 +139,7 @@ export abstract class Session {
 
   private onBytes(chunk: Buffer): void {
     if (this.closed) return;
-    this.liveness.onHeard();
+    this.liveness.onData();
     try {
       this.frames.push(chunk);
     } catch (error) {
@@ -149,7 +149,7 @@ export abstract class Session {
   }
 
   private onDrain(): void {
-    if (!this.closed) this.onRoom();
+    if (!this.closed) this.onWritable();
     this.socket.resume();
   }
 
@@ -168,10 +168,10 @@ export abstract class Session {
   }
 
   private fail(error: unknown): void {
-    const told = error instanceof ConnectionError;
-    if (!told) this.onBug(error);
-    const why = told ? error.message : 'an internal error';
-    this.output.goAway(this.lastTaken, told ? error.code : ErrorCode.INTERNAL_ERROR, why);
+    const isProtocolError = error instanceof ConnectionError;
+    if (!isProtocolError) this.onBug(error);
+    const why = isProtocolError ? error.message : 'an internal error';
+    this.output.goAway(this.lastAccepted, isProtocolError ? error.code : ErrorCode.INTERNAL_ERROR, why);
     this.end(why);
   }
 
@@ -179,7 +179,7 @@ export abstract class Session {
 
   private onFrame(type: number, flags: number, stream: number, payload: Buffer): void {
     if (this.closed) return;
-    if (!this.settled && type !== FrameType.SETTINGS) throw protocolError('the first frame must be SETTINGS');
+    if (!this.settingsReceived && type !== FrameType.SETTINGS) throw protocolError('the first frame must be SETTINGS');
     if (this.headers && (type !== FrameType.CONTINUATION || stream !== this.headers.stream))
       throw protocolError('expected a CONTINUATION frame');
     switch (type) {
@@ -257,20 +257,20 @@ export abstract class Session {
   private onSettings(flags: number, stream: number, payload: Buffer): void {
     if (stream !== 0) throw protocolError('SETTINGS frame on a nonzero stream');
     if ((flags & Flag.ACK) !== 0) {
-      if (!this.settled) throw protocolError('the first SETTINGS frame must not be an ACK');
+      if (!this.settingsReceived) throw protocolError('the first SETTINGS frame must not be an ACK');
       if (payload.length > 0) throw sizeError('SETTINGS ACK');
       return;
     }
     if (payload.length % 6 !== 0) throw sizeError('SETTINGS');
-    if (this.settled) this.floodLimit.onSettings(performance.now());
-    this.settled = true;
+    if (this.settingsReceived) this.floodLimit.onSettings(performance.now());
+    this.settingsReceived = true;
     const { peerWindow } = this;
     for (let at = 0; at < payload.length; at += 6)
       this.onSetting(payload.readUInt16BE(at), payload.readUInt32BE(at + 2));
-    this.output.frame(FrameType.SETTINGS, Flag.ACK, 0, nothing);
+    this.output.frame(FrameType.SETTINGS, Flag.ACK, 0, empty);
     const more = this.peerWindow - peerWindow;
     if (more !== 0) this.onPeerWindow(more);
-    this.onSettled();
+    this.onSettingsReceived();
   }
 
   private onSetting(setting: number, value: number): void {
@@ -292,7 +292,7 @@ export abstract class Session {
     if (payload.length !== 8) throw sizeError('PING');
     if ((flags & Flag.ACK) !== 0) {
       if (payload.equals(timedPingBytes)) this.onTimedPing();
-      else this.liveness.onAnswer();
+      else this.liveness.onPingAck();
       return;
     }
     this.output.frame(FrameType.PING, Flag.ACK, 0, payload);
@@ -309,11 +309,11 @@ export abstract class Session {
     this.sendWindow += bytes;
     if (this.sendWindow > maxWindow)
       throw new ConnectionError(ErrorCode.FLOW_CONTROL_ERROR, 'flow control window overflow');
-    this.onRoom();
+    this.onWritable();
   }
 }
 
-const nothing = Buffer.alloc(0);
+const empty = Buffer.alloc(0);
 
 function sizeError(what: string): ConnectionError {
   return new ConnectionError(ErrorCode.FRAME_SIZE_ERROR, `${what} frame has an invalid size`);

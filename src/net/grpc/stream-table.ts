@@ -5,19 +5,19 @@
  * A plain Map would hurt V8's garbage collector: each hash table that a Map outgrows keeps its successor alive, with
  * all entries. Once one such table reaches the old generation, no call is collected young anymore.
  */
-const leastSlots = 16;
+const minSlots = 16;
 
 export class StreamTable<T extends { readonly id: number }> {
   size = 0;
   /** The ring grows on a collision if it has fewer than four slots per stream. */
-  private slots = emptySlots<T>(leastSlots);
+  private slots = emptySlots<T>(minSlots);
   /** Streams that a newer stream has displaced from the ring. */
-  private readonly lasting = new Map<number, T>();
+  private readonly longLived = new Map<number, T>();
 
   get(id: number): T | undefined {
     const stream = this.slots[this.slotOf(id)];
     if (stream?.id === id) return stream;
-    return this.lasting.size === 0 ? undefined : this.lasting.get(id);
+    return this.longLived.size === 0 ? undefined : this.longLived.get(id);
   }
 
   /** @param stream must have a higher ID than every stream added before */
@@ -36,14 +36,14 @@ export class StreamTable<T extends { readonly id: number }> {
       this.size--;
       return stream;
     }
-    const lasting = this.lasting.size === 0 ? undefined : this.lasting.get(id);
-    if (lasting && this.lasting.delete(id)) this.size--;
-    return lasting;
+    const longLived = this.longLived.size === 0 ? undefined : this.longLived.get(id);
+    if (longLived && this.longLived.delete(id)) this.size--;
+    return longLived;
   }
 
   /** Returns a copy of the current list of streams. */
   all(): T[] {
-    return [...this.lasting.values(), ...this.slots.filter((stream) => stream !== undefined)];
+    return [...this.longLived.values(), ...this.slots.filter((stream) => stream !== undefined)];
   }
 
   /** The IDs from one endpoint are all odd or all even, so the lowest bit is dropped. */
@@ -54,14 +54,14 @@ export class StreamTable<T extends { readonly id: number }> {
   private place(stream: T): void {
     const slot = this.slotOf(stream.id);
     const former = this.slots[slot];
-    if (former) this.lasting.set(former.id, former);
+    if (former) this.longLived.set(former.id, former);
     this.slots[slot] = stream;
   }
 
   private grow(): void {
     const streams = this.all().sort((a, b) => a.id - b.id);
     this.slots = emptySlots(2 ** Math.ceil(Math.log2(this.size * 4)));
-    this.lasting.clear();
+    this.longLived.clear();
     for (const stream of streams) this.place(stream);
   }
 }

@@ -1,14 +1,14 @@
 /** The server side of one gRPC call on an HTTP/2 stream (RFC 9113 §5). */
 
 import type { Socket } from 'node:net';
-import { messagesFollow, messagesFollowWith, okTrailers, trailersOf } from './answer.js';
-import type { Method, OverListener, Requests, SingleCall, StreamCall } from './call.js';
+import type { CloseListener, Method, RequestStreamHandler, SingleCall, StreamCall } from './call.js';
 import { ErrorCode, Flag, maxWindow } from './frames.js';
 import type { CallMetadata, RequestHead } from './head.js';
 import type { BufferShare, ConnectionMemory } from './memory.js';
 import { MessageError, MessageReader } from './message-reader.js';
 import { OutputCharge } from './output-charge.js';
-import { type SendingHost, type SendingStream, SendQueue, sendFrame, sendWhole } from './send-queue.js';
+import { okTrailers, responseHeaders, responseHeadersWith, trailersOf } from './response-headers.js';
+import { type SendingHost, type SendingStream, SendQueue, sendFrame, trySendMessage } from './send-queue.js';
 import type { Sender } from './send-scheduler.js';
 import { type CallStatus, DEADLINE_EXCEEDED, INTERNAL, OK, UNIMPLEMENTED } from './status.js';
 
@@ -32,19 +32,19 @@ export interface StreamHost extends SendingHost {
 }
 
 /** The maximum delay of setTimeout(). */
-const longestTimerMs = 0x7fff_ffff;
+const maxTimerMs = 0x7fff_ffff;
 
 /** The estimated heap usage of a stream and its call, excluding headers and messages. */
 const callBytes = 1_024;
 
 /** A shared placeholder that replaces the reader once the request has ended, so that waiting calls use less memory. */
-const spent = new MessageReader(0, '');
+const finishedReader = new MessageReader(0, '');
 
 export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
   readonly deadline: number;
   private reader: MessageReader;
   private readonly method: Method;
-  private requests: Requests | undefined;
+  private requests: RequestStreamHandler | undefined;
   private request: Buffer | undefined;
   private receiveWindow: number;
   /** Bytes consumed but not yet returned to the peer with WINDOW_UPDATE. */
@@ -54,15 +54,15 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
   private input: BufferShare | undefined;
   private output: OutputCharge | undefined;
   /** The memory charged to the call until it ends. */
-  private takenBytes = 0;
+  private reservedBytes = 0;
   private remoteEnded = false;
-  private endTold = false;
+  private endReported = false;
   private headersSent = false;
   private queue: SendQueue | undefined;
   private trailers: Buffer | undefined;
-  private over = false;
-  private listener: OverListener | undefined;
-  private otherListeners: OverListener[] | undefined;
+  private closed = false;
+  private listener: CloseListener | undefined;
+  private otherListeners: CloseListener[] | undefined;
   private sentListener: (() => void) | undefined;
   private timer: NodeJS.Timeout | undefined;
 
@@ -91,7 +91,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     return this.host.caller;
   }
 
-  get waitingBytes(): number {
+  get queuedBytes(): number {
     return this.queue?.bytes ?? 0;
   }
 
@@ -99,7 +99,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     return this.head.metadata;
   }
 
-  onOver(listener: OverListener): void {
+  onClose(listener: CloseListener): void {
     if (!this.listener) this.listener = listener;
     else if (this.otherListeners) this.otherListeners.push(listener);
     else this.otherListeners = [listener];
@@ -107,9 +107,9 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
 
   /** Starts the call after its headers are parsed. */
   open(): void {
-    if (!this.take(callBytes + this.head.bytes) || this.method.kind === 'unary') return;
+    if (!this.reserve(callBytes + this.head.bytes) || this.method.kind === 'unary') return;
     // A deadline beyond the timer range is left to the client to enforce.
-    if (this.head.timeoutMs <= longestTimerMs) this.timer = setTimeout(() => this.onDeadline(), this.head.timeoutMs);
+    if (this.head.timeoutMs <= maxTimerMs) this.timer = setTimeout(() => this.onDeadline(), this.head.timeoutMs);
     try {
       if (this.method.kind === 'bidi') this.requests = this.method.onCall(this);
     } catch (thrown) {
@@ -118,17 +118,17 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
   }
 
   /** Reserves memory for the call, and ends the call if none is available. */
-  private take(bytes: number): boolean {
+  private reserve(bytes: number): boolean {
     const { memory } = this.host;
-    const fits = memory.take(bytes, this.method.kind !== 'unary');
-    if (fits) this.takenBytes += bytes;
+    const fits = memory.reserve(bytes, this.method.kind !== 'unary');
+    if (fits) this.reservedBytes += bytes;
     else this.end(memory.statusOf('calls'));
     return fits;
   }
 
   private onDeadline(): void {
     // A status would queue behind data that the client is not reading, so reset the stream instead.
-    if (this.waitingBytes > 0) this.reset(ErrorCode.CANCEL);
+    if (this.queuedBytes > 0) this.reset(ErrorCode.CANCEL);
     else this.end({ code: DEADLINE_EXCEEDED, details: 'Deadline exceeded' });
   }
 
@@ -156,9 +156,9 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
   }
 
   /** @param isValid whether the header block is valid as trailers */
-  onTrailers(proper: boolean): void {
+  onTrailers(isValid: boolean): void {
     if (this.remoteEnded) this.abort(ErrorCode.STREAM_CLOSED);
-    else if (proper) this.onEnd();
+    else if (isValid) this.onEnd();
     else this.abort(ErrorCode.PROTOCOL_ERROR);
   }
 
@@ -167,41 +167,41 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     if (this.reading) return;
     this.reading = true;
     try {
-      while (this.listens) {
+      while (this.acceptsInput) {
         const message = this.reader.next();
         if (!message) break;
         if (this.requests) this.input?.noteProgress();
         this.onMessage(message);
       }
-      if (this.remoteEnded && this.listens) this.onRequestEnd();
-      else if (this.reader.bytes > 0 && this.listens) this.requests?.onPart?.();
+      if (this.remoteEnded && this.acceptsInput) this.onRequestEnd();
+      else if (this.reader.bytes > 0 && this.acceptsInput) this.requests?.onPart?.();
     } catch (thrown) {
       this.onThrown(thrown);
     }
     this.reading = false;
     this.chargeInput();
-    if (!this.remoteEnded && this.uncredited * 2 >= this.host.windowBytes && this.listens) this.credit();
+    if (!this.remoteEnded && this.uncredited * 2 >= this.host.windowBytes && this.acceptsInput) this.credit();
   }
 
   private chargeInput(): void {
     const bytes = this.reader.bytes + (this.request?.length ?? 0);
     if (!this.input && bytes === 0) return;
-    this.input ??= this.host.memory.reserveInput(() => this.onNoRoom());
-    if (!this.input.resize(bytes)) this.onNoRoom();
+    this.input ??= this.host.memory.reserveInput(() => this.onInputBudgetExceeded());
+    if (!this.input.resize(bytes)) this.onInputBudgetExceeded();
   }
 
-  private onNoRoom(): void {
+  private onInputBudgetExceeded(): void {
     this.end(this.host.memory.statusOf('input'));
   }
 
   private dropInput(): void {
-    this.reader = spent;
+    this.reader = finishedReader;
     this.request = undefined;
     this.input?.resize(0);
   }
 
-  private get listens(): boolean {
-    return !this.paused && !this.over && !this.trailers;
+  private get acceptsInput(): boolean {
+    return !this.paused && !this.closed && !this.trailers;
   }
 
   private onThrown(thrown: unknown): void {
@@ -221,18 +221,18 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
   }
 
   private onRequestEnd(): void {
-    if (this.endTold) return;
-    this.endTold = true;
+    if (this.endReported) return;
+    this.endReported = true;
     const { method, request } = this;
     // Drop the request: it is a view that keeps the whole socket chunk alive, and a watch can last for days.
     this.request = undefined;
     const { reader } = this;
-    this.reader = spent;
+    this.reader = finishedReader;
     if (reader.bytes > 0) this.end({ code: UNIMPLEMENTED, details: 'the last message is truncated' });
     else if (this.requests) this.requests.onEnd();
     else if (!request)
       this.end({ code: UNIMPLEMENTED, details: 'the method expects one request message, but received none' });
-    else if (!this.take(request.length)) return;
+    else if (!this.reserve(request.length)) return;
     else if (method.kind === 'unary') method.onCall(request, this);
     else if (method.kind === 'serverStream') method.onCall(request, this);
   }
@@ -255,7 +255,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
 
   /** Called when the client resets the stream or disconnects. */
   onGone(): void {
-    if (this.over) return;
+    if (this.closed) return;
     this.close();
   }
 
@@ -269,7 +269,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
 
   /** Resets the stream for a stream-level protocol error (RFC 9113 §5.4.2). */
   abort(code: ErrorCode): void {
-    if (this.over) return;
+    if (this.closed) return;
     this.reset(code);
     this.host.onAborted();
   }
@@ -281,30 +281,30 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
 
   // ---- to the client ----
 
-  respond(failure: CallStatus | null, answer?: Buffer): void {
-    if (failure || !answer) {
+  respond(failure: CallStatus | null, response?: Buffer): void {
+    if (failure || !response) {
       this.end(failure ?? { code: OK, details: '' });
       return;
     }
-    if (this.over || this.trailers) return;
-    this.send(answer);
+    if (this.closed || this.trailers) return;
+    this.send(response);
     this.finish(okTrailers);
   }
 
   accept(metadata: Readonly<Record<string, string>>): void {
-    if (!this.headersSent) this.begin(messagesFollowWith(metadata));
+    if (!this.headersSent) this.begin(responseHeadersWith(metadata));
   }
 
   private begin(head: Buffer): void {
-    if (this.over || this.trailers) return;
+    if (this.closed || this.trailers) return;
     this.headersSent = true;
     this.host.output.headers(0, this.id, head);
   }
 
   send(message: Buffer): void {
-    if (this.over || this.trailers) return;
-    if (!this.headersSent) this.begin(messagesFollow);
-    if (this.waitingBytes === 0 && sendWhole(this.host, this, message)) return;
+    if (this.closed || this.trailers) return;
+    if (!this.headersSent) this.begin(responseHeaders);
+    if (this.queuedBytes === 0 && trySendMessage(this.host, this, message)) return;
     this.queue ??= new SendQueue();
     const before = this.queue.bytes;
     this.queue.push(message);
@@ -317,7 +317,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
   }
 
   private wantTurn(): void {
-    if (this.waitingBytes > 0 && this.sendWindow > 0) this.host.wantTurn(this);
+    if (this.queuedBytes > 0 && this.sendWindow > 0) this.host.wantTurn(this);
   }
 
   onSent(listener: () => void): void {
@@ -325,14 +325,14 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
   }
 
   end(status: CallStatus): void {
-    if (this.over || this.trailers) return;
+    if (this.closed || this.trailers) return;
     this.finish(status.code === OK && this.headersSent ? okTrailers : trailersOf(status, !this.headersSent));
   }
 
   private finish(trailers: Buffer): void {
     this.trailers = trailers;
     this.dropInput();
-    if (this.waitingBytes === 0) this.sendTrailers(trailers);
+    if (this.queuedBytes === 0) this.sendTrailers(trailers);
   }
 
   private sendTrailers(trailers: Buffer): void {
@@ -350,12 +350,12 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     const before = queue.bytes;
     if (!sendFrame(host, this, queue)) return;
     this.output?.onSent(before - queue.bytes);
-    if (!this.trailers) this.tellSent();
+    if (!this.trailers) this.notifySent();
     else if (queue.bytes === 0) this.sendTrailers(this.trailers);
     this.wantTurn();
   }
 
-  private tellSent(): void {
+  private notifySent(): void {
     try {
       this.sentListener?.();
     } catch (thrown) {
@@ -364,19 +364,19 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
   }
 
   private close(): void {
-    this.over = true;
+    this.closed = true;
     this.queue = undefined;
     clearTimeout(this.timer);
     this.dropInput();
     this.output?.clear();
-    this.host.memory.release(this.takenBytes);
-    this.takenBytes = 0;
+    this.host.memory.release(this.reservedBytes);
+    this.reservedBytes = 0;
     this.host.remove(this);
     const { listener, otherListeners } = this;
     if (!listener) return;
     this.forgetListeners();
-    this.tellOver(listener);
-    if (otherListeners) for (const other of otherListeners) this.tellOver(other);
+    this.notifyClosed(listener);
+    if (otherListeners) for (const other of otherListeners) this.notifyClosed(other);
   }
 
   private forgetListeners(): void {
@@ -384,9 +384,9 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     this.otherListeners = undefined;
   }
 
-  private tellOver(listener: OverListener): void {
+  private notifyClosed(listener: CloseListener): void {
     try {
-      listener.onOver();
+      listener.onClose();
     } catch (thrown) {
       this.host.onBug(thrown);
     }

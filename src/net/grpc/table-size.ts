@@ -9,7 +9,7 @@ const defaultBytes = 4_096;
  */
 export class TableSize {
   /** The size that was last sent to the peer. */
-  private told = defaultBytes;
+  private announced = defaultBytes;
   private smallest = defaultBytes;
   private last = defaultBytes;
 
@@ -21,12 +21,12 @@ export class TableSize {
 
   /** Whether the next header block must start with update(). A higher limit needs no update. */
   get hasShrunk(): boolean {
-    return this.smallest < this.told;
+    return this.smallest < this.announced;
   }
 
   update(): Buffer {
     const { smallest, last } = this;
-    this.told = last;
+    this.announced = last;
     this.smallest = last;
     const shrunk = tableSizeUpdate(smallest);
     return last === smallest ? shrunk : Buffer.concat([shrunk, tableSizeUpdate(last)]);

@@ -23,13 +23,13 @@ export interface CredentialSource {
   readonly renewal: string;
 }
 
-const lookEveryMs = 5_000;
+const reloadIntervalMs = 5_000;
 const day = 86_400_000;
 /** How long before a certificate expires the member starts to warn. */
 export const warnBeforeMs = 30 * day;
 
 /** Expiry times, as Unix time in milliseconds. */
-export type CertificateEnds = Readonly<Record<'member' | 'ca', number>>;
+export type CertificateExpiry = Readonly<Record<'member' | 'ca', number>>;
 
 export class Credentials {
   private readonly listeners: (() => void)[] = [];
@@ -41,10 +41,10 @@ export class Credentials {
     private readonly source: CredentialSource,
     private readonly log: Log,
     private texts: CredentialTexts,
-    private lasting: CertificateEnds,
+    private expiry: CertificateExpiry,
   ) {
-    this.warnOfEnd();
-    this.timer = setInterval(() => this.look(), lookEveryMs);
+    this.warnOfExpiry();
+    this.timer = setInterval(() => this.reload(), reloadIntervalMs);
     this.timer.unref();
   }
 
@@ -52,9 +52,9 @@ export class Credentials {
   static open(source: CredentialSource, log: Log): Credentials {
     try {
       const texts = source.read();
-      return new Credentials(source, log, texts, endsOf(texts));
+      return new Credentials(source, log, texts, validateCredentials(texts));
     } catch (error) {
-      throw new FatalError(sentenceOf(error), ExitCode.SETTINGS, { cause: error });
+      throw new FatalError(messageOf(error), ExitCode.SETTINGS, { cause: error });
     }
   }
 
@@ -62,8 +62,8 @@ export class Credentials {
     return this.texts;
   }
 
-  get ends(): CertificateEnds {
-    return this.lasting;
+  get expiresAt(): CertificateExpiry {
+    return this.expiry;
   }
 
   onChange(listener: () => void): void {
@@ -78,55 +78,55 @@ export class Credentials {
    * Reloads the files if they have changed. A mismatched set may be a rotation in progress, so the old credentials stay
    * in use.
    */
-  look(): void {
-    this.warnOfEnd();
+  reload(): void {
+    this.warnOfExpiry();
     try {
       const texts = this.source.read();
       const { cert, key, ca } = this.texts;
-      if (texts.cert !== cert || texts.key !== key || texts.ca !== ca) this.take(texts);
+      if (texts.cert !== cert || texts.key !== key || texts.ca !== ca) this.install(texts);
       this.problem = undefined;
     } catch (error) {
-      const problem = sentenceOf(error);
+      const problem = messageOf(error);
       if (problem !== this.problem) this.log.warn({}, `${problem}; still using the previously loaded certificate`);
       this.problem = problem;
     }
   }
 
-  private take(texts: CredentialTexts): void {
-    this.lasting = endsOf(texts);
+  private install(texts: CredentialTexts): void {
+    this.expiry = validateCredentials(texts);
     this.texts = texts;
     this.warnedAt = Number.NEGATIVE_INFINITY;
     for (const listener of this.listeners) listener();
     this.log.info(
       {},
-      `loaded a new certificate, valid until ${dayOf(this.lasting.member)}; it applies to new connections`,
+      `loaded a new certificate, valid until ${dayOf(this.expiry.member)}; it applies to new connections`,
     );
-    this.warnOfEnd();
+    this.warnOfExpiry();
   }
 
-  private warnOfEnd(): void {
+  private warnOfExpiry(): void {
     const now = Date.now();
     if (now - this.warnedAt < day) return;
-    for (const [whose, end] of Object.entries(this.lasting)) {
+    for (const [whose, end] of Object.entries(this.expiry)) {
       if (end - now > warnBeforeMs) continue;
       this.warnedAt = now;
       const what = whose === 'ca' ? 'the CA certificate' : "this member's certificate";
-      const ends = end <= now ? `expired on ${dayOf(end)} and is no longer trusted` : `expires on ${dayOf(end)}`;
+      const expiresAt = end <= now ? `expired on ${dayOf(end)} and is no longer trusted` : `expires on ${dayOf(end)}`;
       const how = whose === 'ca' ? 'rotate the CA: quorate certs rotate-ca' : `renew it: ${this.source.renewal}`;
-      this.log.warn({ expires: new Date(end).toISOString() }, `${what} ${ends}; ${how}`);
+      this.log.warn({ expires: new Date(end).toISOString() }, `${what} ${expiresAt}; ${how}`);
     }
   }
 }
 
 /** @throws Error if the key does not match the certificate, or if OpenSSL rejects the credentials */
-function endsOf(texts: CredentialTexts): CertificateEnds {
+function validateCredentials(texts: CredentialTexts): CertificateExpiry {
   const { cert, key, ca } = texts;
   const own = certificatesIn(cert, 'certificate')[0];
   if (!own?.checkPrivateKey(createPrivateKey(key))) throw new Error('the private key does not match the certificate');
   createSecureContext(texts);
-  const authorities = certificatesIn(ca, 'CA').map(endOf);
+  const authorities = certificatesIn(ca, 'CA').map(expiryOf);
   // During a rotation the bundle holds the old and the new CA, so use the latest expiry.
-  return { member: endOf(own), ca: Math.max(...authorities) };
+  return { member: expiryOf(own), ca: Math.max(...authorities) };
 }
 
 /** Splits a PEM bundle into one PEM string per certificate. */
@@ -141,7 +141,7 @@ export function certificatesIn(pem: string, what: string): X509Certificate[] {
   return blocks.map((block) => new X509Certificate(block));
 }
 
-export function endOf(certificate: X509Certificate): number {
+export function expiryOf(certificate: X509Certificate): number {
   return Date.parse(certificate.validTo);
 }
 
@@ -149,6 +149,6 @@ export function dayOf(time: number): string {
   return new Date(time).toISOString().slice(0, 10);
 }
 
-function sentenceOf(error: unknown): string {
+function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

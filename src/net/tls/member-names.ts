@@ -27,7 +27,7 @@ export class MemberNames {
   }
 
   /** Describes the subject alternative name that a member's certificate needs, for error messages. */
-  wanted(member: string): string {
+  expected(member: string): string {
     return `${this.kind} ${this.before}${member}${this.after}`;
   }
 }

@@ -41,7 +41,7 @@ export function openMemberTls(settings: TlsSettings, cluster: string, member: st
   const credentials = Credentials.open(settings.credentialsOf(member), log);
   const { clients: certificates, members: mode } = settings;
   return {
-    clientPort: { credentials, minVersion: 'TLSv1.2', certificates, takesPlain: plainRule(settings) },
+    clientPort: { credentials, minVersion: 'TLSv1.2', certificates, allowsPlaintext: plainRule(settings) },
     peers: { credentials, names: new MemberNames(cluster, settings.names), mode },
   };
 }

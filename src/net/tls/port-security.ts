@@ -4,12 +4,12 @@
  */
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
-import { Complaints } from '../../base/complaints.js';
 import type { Log } from '../../base/log.js';
-import { type Protocol, tellProtocol } from '../connections/protocol.js';
+import { ThrottledLog } from '../../base/throttled-log.js';
+import { detectProtocol, type Protocol } from '../connections/protocol.js';
+import { ConnectionRejector } from './connection-rejector.js';
 import type { Credentials } from './credentials.js';
-import { Refusals } from './refusals.js';
-import { handshakeProblem, untrusted } from './words.js';
+import { describeUntrusted, handshakeProblem } from './error-messages.js';
 
 export interface PortTls {
   readonly credentials: Credentials;
@@ -17,9 +17,9 @@ export interface PortTls {
   /** Whether TLS clients must present a certificate. A presented certificate must always be valid. */
   readonly certificates: 'none' | 'optional' | 'required';
   /** Returns the reason to reject a certificate that a trusted CA has signed, or undefined to accept it. */
-  readonly refuses?: (altNames: string | undefined) => string | undefined;
+  readonly rejectionOf?: (altNames: string | undefined) => string | undefined;
   /** Whether a host may connect without TLS. */
-  takesPlain(host: string): boolean;
+  allowsPlaintext(host: string): boolean;
 }
 
 export interface PortSecurityOptions {
@@ -31,7 +31,7 @@ export interface PortSecurityOptions {
 }
 
 /** Receives an accepted connection, positioned at the first byte of its application protocol. */
-type Take = (socket: Socket, protocol: Exclude<Protocol, 'tls'>) => void;
+type ConnectionHandler = (socket: Socket, protocol: Exclude<Protocol, 'tls'>) => void;
 
 const handshakeMs = 5_000;
 /** SSL_OP_NO_TICKET, because a resumed session would outlive a CA rotation. */
@@ -39,25 +39,26 @@ const noTickets = 0x4000;
 
 export class PortSecurity {
   private readonly server: Server | undefined;
-  private readonly complaints: Complaints;
-  private readonly refusals: Refusals;
+  private readonly throttledLog: ThrottledLog;
+  private readonly rejector: ConnectionRejector;
   /** The handlers of connections that are in the TLS handshake, by remote address. */
-  private readonly shaking = new Map<string, Take>();
+  private readonly handshakes = new Map<string, ConnectionHandler>();
 
   constructor(private readonly options: PortSecurityOptions) {
-    this.complaints = new Complaints(options.log);
+    this.throttledLog = new ThrottledLog(options.log);
     const { tls, log } = options;
-    this.refusals = new Refusals((thrown) =>
+    this.rejector = new ConnectionRejector((thrown) =>
       log.error({ err: thrown }, 'failed to reject a connection; this is a bug'),
     );
     if (tls) this.server = this.open(tls);
   }
 
-  take(socket: Socket, take: Take): void {
-    tellProtocol(socket, (protocol) => {
-      if (protocol === 'tls') this.shake(socket, take);
-      else if (this.options.tls?.takesPlain(socket.remoteAddress ?? '') === false) this.refusePlain(socket, protocol);
-      else take(socket, protocol);
+  accept(socket: Socket, accept: ConnectionHandler): void {
+    detectProtocol(socket, (protocol) => {
+      if (protocol === 'tls') this.startHandshake(socket, accept);
+      else if (this.options.tls?.allowsPlaintext(socket.remoteAddress ?? '') === false)
+        this.rejectPlaintext(socket, protocol);
+      else accept(socket, protocol);
     });
   }
 
@@ -77,75 +78,75 @@ export class PortSecurity {
     server.on('secureConnection', (socket) => this.onSecure(socket, tls));
     server.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
       const problem = handshakeProblem(error);
-      if (problem !== undefined) this.complain(error.code ?? 'handshake', callerOf(socket), problem);
+      if (problem !== undefined) this.logRejection(error.code ?? 'handshake', callerOf(socket), problem);
       socket.destroy();
     });
     return server;
   }
 
-  private shake(socket: Socket, take: Take): void {
+  private startHandshake(socket: Socket, accept: ConnectionHandler): void {
     const { server } = this;
     const caller = callerOf(socket);
     if (!server) {
-      this.complain('tls', caller, 'uses TLS, but this member has no certificate: see tls in cluster.yml');
+      this.logRejection('tls', caller, 'uses TLS, but this member has no certificate: see tls in cluster.yml');
       socket.destroy();
       return;
     }
-    this.shaking.set(caller, take);
-    socket.once('close', () => this.shaking.delete(caller));
+    this.handshakes.set(caller, accept);
+    socket.once('close', () => this.handshakes.delete(caller));
     server.emit('connection', socket);
   }
 
   private onSecure(socket: TLSSocket, tls: PortTls): void {
     const caller = callerOf(socket);
-    const take = this.shaking.get(caller);
-    this.shaking.delete(caller);
+    const accept = this.handshakes.get(caller);
+    this.handshakes.delete(caller);
     // The client disconnected during the handshake.
-    if (!take) {
+    if (!accept) {
       socket.destroy();
       return;
     }
     socket.on('error', () => {});
     const problem = problemOf(socket, tls);
-    tellProtocol(socket, (protocol) => {
+    detectProtocol(socket, (protocol) => {
       if (protocol === 'tls') socket.destroy();
-      else if (problem === undefined) take(socket, protocol);
+      else if (problem === undefined) accept(socket, protocol);
       else {
-        this.complain(problem.cause, caller, problem.sentence);
-        this.refusals.refuse(socket, protocol, problem.sentence);
+        this.logRejection(problem.cause, caller, problem.message);
+        this.rejector.reject(socket, protocol, problem.message);
       }
     });
   }
 
-  private refusePlain(socket: Socket, protocol: Exclude<Protocol, 'tls'>): void {
-    const sentence = 'does not use TLS, and this port accepts plaintext only from addresses in tls.plain: use https://';
-    this.complain('plain', callerOf(socket), sentence);
-    this.refusals.refuse(socket, protocol, sentence);
+  private rejectPlaintext(socket: Socket, protocol: Exclude<Protocol, 'tls'>): void {
+    const message = 'does not use TLS, and this port accepts plaintext only from addresses in tls.plain: use https://';
+    this.logRejection('plain', callerOf(socket), message);
+    this.rejector.reject(socket, protocol, message);
   }
 
-  private complain(cause: string, caller: string, sentence: string): void {
+  private logRejection(cause: string, caller: string, message: string): void {
     const { port } = this.options;
-    this.complaints.tell(cause, { port, caller }, `rejected a connection to the ${port} port: ${caller} ${sentence}`);
+    this.throttledLog.warn(cause, { port, caller }, `rejected a connection to the ${port} port: ${caller} ${message}`);
   }
 }
 
 interface Problem {
   readonly cause: string;
-  readonly sentence: string;
+  readonly message: string;
 }
 
-function problemOf(socket: TLSSocket, { certificates, refuses }: PortTls): Problem | undefined {
+function problemOf(socket: TLSSocket, { certificates, rejectionOf }: PortTls): Problem | undefined {
   if (certificates === 'none') return undefined;
   const certificate = socket.getPeerX509Certificate();
   if (!certificate) {
     if (certificates === 'optional') return undefined;
-    return { cause: 'no certificate', sentence: 'presented no certificate, but this port requires one' };
+    return { cause: 'no certificate', message: 'presented no certificate, but this port requires one' };
   }
   const reason = socket.authorizationError;
   if (!socket.authorized)
-    return { cause: String(reason), sentence: `presented ${untrusted(certificate, String(reason))}` };
-  const sentence = refuses?.(certificate.subjectAltName);
-  return sentence === undefined ? undefined : { cause: 'name', sentence };
+    return { cause: String(reason), message: `presented ${describeUntrusted(certificate, String(reason))}` };
+  const message = rejectionOf?.(certificate.subjectAltName);
+  return message === undefined ? undefined : { cause: 'name', message };
 }
 
 function callerOf(socket: Socket): string {

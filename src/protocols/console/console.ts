@@ -5,8 +5,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Log } from '../../base/log.js';
 import { packageFile } from '../../base/package.js';
-import { takesGzip } from '../../server/http/encoding.js';
-import type { HttpHandler, HttpSide } from '../../server/http/http-side.js';
+import { acceptsGzip } from '../../server/http/encoding.js';
+import type { HttpHandler, HttpServer } from '../../server/http/http-server.js';
 import { sendText } from '../../server/http/responses.js';
 import { type ConsoleFile, readConsole } from './files.js';
 
@@ -38,7 +38,7 @@ const pagePolicy = [
 /** The SVG icon uses inline styles for its colors. */
 const imagePolicy = "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'";
 
-export function serveConsole(http: HttpSide, log: Log, directory = packageFile('dist/console')): void {
+export function serveConsole(http: HttpServer, log: Log, directory = packageFile('dist/console')): void {
   // Loaded lazily on the first request.
   let files: ReturnType<typeof readConsole> | undefined;
   const handler: HttpHandler = (request, response, { file: name = page }) => {
@@ -78,7 +78,7 @@ function send(request: IncomingMessage, response: ServerResponse, file: ConsoleF
     response.writeHead(304, headers).end();
     return;
   }
-  const gzip = takesGzip(request.headers['accept-encoding'] ?? '');
+  const gzip = acceptsGzip(request.headers['accept-encoding'] ?? '');
   const body = gzip ? file.gzipped : file.plain;
   if (gzip) response.setHeader('content-encoding', 'gzip');
   response.writeHead(200, { ...headers, 'content-type': file.type, 'content-length': body.length }).end(body);

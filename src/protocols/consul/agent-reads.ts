@@ -6,19 +6,19 @@ import { prefixRange } from '../../base/ranges.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import { isObject } from '../../core/machine/registry/json-object.js';
 import { nodeKey } from '../../core/model/agent-record.js';
-import { instanceNeed } from '../../core/model/instance-need.js';
+import { instancePermission } from '../../core/model/instance-permission.js';
 import { ReadFilter } from '../../core/model/read-filter.js';
 import { REGISTRY_ROOT } from '../../core/model/registry-keys.js';
-import { answerWhenHashChanged, type Look } from './blocking.js';
+import { type Query, serveHashBlockingQuery } from './blocking.js';
+import { consulError } from './errors.js';
 import { filterIn } from './filter.js';
 import { filteredHeader } from './filtered.js';
 import { isCopiedNode, isCopiedService } from './import-marks.js';
 import { indexedInstance, recordsIn } from './index-records.js';
 import { serviceKey, servicesOf } from './names.js';
-import { refusal } from './refusal.js';
 import type { ConsulRequest, Json } from './request.js';
 import type { Endpoints } from './router.js';
-import { someService, wholeCatalog } from './service-rights.js';
+import { entireCatalog, someService } from './service-permissions.js';
 import { agentServiceJson, checkJson, nodeOfVersion, type ServiceView, serviceOf } from './views.js';
 
 export const agentReadEndpoints: Endpoints = {
@@ -28,17 +28,17 @@ export const agentReadEndpoints: Endpoints = {
 };
 
 /** Returns the services that the calling host has registered through the agent API. */
-export function ownServices({ call, machine }: ConsulRequest): readonly ServiceView[] {
-  return recordsIn(call.machine, servicesOf(machine.node)).flatMap((index) => {
+export function ownServices({ call, clientHost }: ConsulRequest): readonly ServiceView[] {
+  return recordsIn(call.machine, servicesOf(clientHost.node)).flatMap((index) => {
     const version = indexedInstance(call.machine, index);
     const view = version && serviceOf(version);
-    return view && !isCopiedService(call.machine, machine.node, view.agent.id) ? [view] : [];
+    return view && !isCopiedService(call.machine, clientHost.node, view.agent.id) ? [view] : [];
   });
 }
 
 function readableServices(request: ConsulRequest, readable: ReadFilter): readonly ServiceView[] {
   if (!readable.shows(someService('read'))) return [];
-  return ownServices(request).filter(({ key }) => readable.shows(instanceNeed('read', key)));
+  return ownServices(request).filter(({ key }) => readable.shows(instancePermission('read', key)));
 }
 
 function onServices(request: ConsulRequest): void {
@@ -59,28 +59,28 @@ function onServices(request: ConsulRequest): void {
 const allInstances = prefixRange(REGISTRY_ROOT as Key);
 
 function onService(request: ConsulRequest): void {
-  const { call, name: id, machine: host } = request;
+  const { call, name: id, clientHost: host } = request;
   call.caller.requireAtLeast(someService('read'));
   const indexKey = serviceKey(host.node, id);
   let authorized: Key | undefined;
-  const look: Look = (machine, found) => {
+  const query: Query = (machine, found) => {
     const index = current(machine, indexKey);
     const version = index && indexedInstance(machine, index);
     const view = version && serviceOf(version);
     if (view?.agent.id !== id || isCopiedService(machine, host.node, id))
-      throw refusal(404, `unknown service ID: ${id}`);
+      throw consulError(404, `unknown service ID: ${id}`);
     // The request remembers each required permission and rechecks it before every read.
-    if (view.key !== authorized) call.require(instanceNeed('read', view.key));
+    if (view.key !== authorized) call.require(instancePermission('read', view.key));
     authorized = view.key;
     const service = agentServiceJson(view, request.settings.datacenter);
     const contentHash = hashOf(service);
     found({ index: view.modifyIndex, contentHash, body: JSON.stringify({ ...service, ContentHash: contentHash }) });
   };
-  answerWhenHashChanged(
+  serveHashBlockingQuery(
     request,
     [{ key: indexKey, end: undefined }, allInstances],
-    look,
-    `${request.question} ${host.node}`,
+    query,
+    `${request.queryKey} ${host.node}`,
   );
 }
 
@@ -95,14 +95,14 @@ function onChecks(request: ConsulRequest): void {
   request.call.caller.requireOrFilter(someService('read'));
   const filter = filterIn(request);
   request.call.readAt(undefined, (state) => {
-    const version = current(state, nodeKey(request.machine.node));
-    const ofNode =
-      version && !isCopiedNode(state, request.machine.node)
+    const version = current(state, nodeKey(request.clientHost.node));
+    const nodeChecks =
+      version && !isCopiedNode(state, request.clientHost.node)
         ? nodeOfVersion(version).checks.filter(({ id }) => id !== 'serfHealth')
         : [];
     const readable = new ReadFilter(request.call.rights);
     const services = readableServices(request, readable);
-    const shown = ofNode.filter(() => services.length > 0 || readable.shows(wholeCatalog(request, 'read')));
+    const shown = nodeChecks.filter(() => services.length > 0 || readable.shows(entireCatalog(request, 'read')));
     const checks = [...shown, ...services.flatMap((service) => service.checks)].map((check) =>
       // Agent endpoints report no catalog indexes, as in Consul.
       checkJson({ ...check, createIndex: 0, modifyIndex: 0 }),

@@ -1,20 +1,20 @@
 /** Agent endpoints that register, update and remove the calling host's services and checks. */
 
-import { instanceNeed } from '../../core/model/instance-need.js';
+import { instancePermission } from '../../core/model/instance-permission.js';
 import { parseInstanceKey } from '../../core/model/registry-keys.js';
 import { type RecordTxn, transact } from '../../server/call/record-txn.js';
 import { addChecks, removeCheck, setChecks, withLastResults } from './check-writes.js';
 import { ownCheckToChange, type ReportedChecks } from './checks.js';
 import { checkBody, checkRecord, checksOfService, serviceBody, serviceDefinition, statusOf } from './definitions.js';
+import { consulError } from './errors.js';
 import { isCopiedService } from './import-marks.js';
 import { takeOverOwnNode, takeOverService } from './import-takeover.js';
 import { struct, text } from './json-body.js';
 import { isInMaintenance, maintenanceOperator } from './maintenance.js';
-import { refusal } from './refusal.js';
 import { ensureNode, findRegistration, type Registration, registrationOf } from './registrations.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
-import { ServiceRights, serviceNamed, someService, toChangeNodes } from './service-rights.js';
+import { ServicePermissions, serviceNamed, someService, toChangeNodes } from './service-permissions.js';
 import { deregisterService, registerService } from './service-writes.js';
 import { nodeMaintenance } from './views.js';
 
@@ -43,21 +43,21 @@ function onUpdate(request: ConsulRequest, reported: ReportedChecks): void {
 }
 
 function onRegister(request: ConsulRequest): void {
-  const { call, machine } = request;
+  const { call, clientHost } = request;
   const body = request.json(serviceBody);
   const now = Date.now();
-  const definition = serviceDefinition(machine.node, body);
+  const definition = serviceDefinition(clientHost.node, body);
   const checks = checksOfService(definition.agent, body, now);
   const replacesChecks = request.has('replace-existing-checks');
   call.require(serviceNamed(request, 'register', definition.agent.name));
   transact(
     call,
     (txn) => {
-      const rights = new ServiceRights(request, txn);
+      const rights = new ServicePermissions(request, txn);
       rights.register(definition, checks);
       takeOverOwnNode(request, txn);
-      takeOverService(request, txn, definition, machine.address);
-      registerService(txn, definition, withLastResults(txn, machine.node, checks), {
+      takeOverService(request, txn, definition, clientHost.address);
+      registerService(txn, definition, withLastResults(txn, clientHost.node, checks), {
         namespace: request.namespace,
         address: rights.ownAddress(),
         replacesChecks,
@@ -71,10 +71,10 @@ function onRegister(request: ConsulRequest): void {
 
 /** Returns the calling host's service with the requested ID. Services with the same ID on other hosts are ignored. */
 function serviceIn(txn: RecordTxn, request: ConsulRequest): Registration {
-  const { name: id, machine } = request;
-  const own = findRegistration(txn, machine.node, id);
-  if (own && !isCopiedService(txn.machine, machine.node, id)) return own;
-  throw refusal(404, `Unknown service ID "${id}". Ensure that the service ID is passed, not the service name.`);
+  const { name: id, clientHost } = request;
+  const own = findRegistration(txn, clientHost.node, id);
+  if (own && !isCopiedService(txn.machine, clientHost.node, id)) return own;
+  throw consulError(404, `Unknown service ID "${id}". Ensure that the service ID is passed, not the service name.`);
 }
 
 function onDeregister(request: ConsulRequest): void {
@@ -84,7 +84,7 @@ function onDeregister(request: ConsulRequest): void {
     call,
     (txn) => {
       const registration = serviceIn(txn, request);
-      new ServiceRights(request, txn).remove(registration);
+      new ServicePermissions(request, txn).remove(registration);
       deregisterService(txn, registration);
     },
     () => request.done(),
@@ -100,42 +100,44 @@ function onServiceMaintenance(request: ConsulRequest): void {
     call,
     (txn) => {
       const { key } = serviceIn(txn, request);
-      call.require(instanceNeed('manage', key));
+      call.require(instancePermission('manage', key));
       return { key, isEnabled: isInMaintenance(txn, key) };
     },
     ({ key, isEnabled }) => {
       // As in Consul, enabling maintenance again keeps the original reason.
       if (enable && isEnabled) return request.done();
       const { namespace = '', service = '', instance = '' } = parseInstanceKey(key) ?? {};
-      const word = {
+      const override = {
         status: enable ? 'DOWN' : 'UP',
         reason: request.text('reason') || (enable ? 'Maintenance mode is enabled for this service' : ''),
         operatorName: maintenanceOperator,
         atMs: Date.now(),
       };
-      call.apply({ kind: 'setStatus', namespace, service, instance, ...word }, '', 'setStatus', () => request.done());
+      call.apply({ kind: 'setStatus', namespace, service, instance, ...override }, '', 'setStatus', () =>
+        request.done(),
+      );
     },
   );
 }
 
 function enableIn(request: ConsulRequest): boolean {
-  if (!request.has('enable')) throw refusal(400, 'Missing value for enable');
+  if (!request.has('enable')) throw consulError(400, 'Missing value for enable');
   const value = request.text('enable');
-  if (!/^(?:1|t|true|0|f|false)$/i.test(value)) throw refusal(400, 'Invalid value for enable: not a boolean');
+  if (!/^(?:1|t|true|0|f|false)$/i.test(value)) throw consulError(400, 'Invalid value for enable: not a boolean');
   return /^(?:1|t)/i.test(value);
 }
 
 function onNodeMaintenance(request: ConsulRequest): void {
   request.call.require(toChangeNodes);
   const enable = enableIn(request);
-  const { machine } = request;
+  const { clientHost } = request;
   const now = Date.now();
   const reason = request.text('reason') || 'Maintenance mode is enabled for this node';
   transact(
     request.call,
     (txn) => {
       takeOverOwnNode(request, txn);
-      const node = ensureNode(txn, { name: machine.node, address: machine.address });
+      const node = ensureNode(txn, { name: clientHost.node, address: clientHost.address });
       const others = (node.checks ?? []).filter(({ id }) => id !== nodeMaintenance);
       if (enable && others.length < (node.checks ?? []).length) return;
       const own = { id: nodeMaintenance, name: 'Node Maintenance Mode', status: 'critical', notes: reason } as const;
@@ -147,25 +149,25 @@ function onNodeMaintenance(request: ConsulRequest): void {
 }
 
 function onCheckRegister(request: ConsulRequest): void {
-  const { call, machine } = request;
+  const { call, clientHost } = request;
   const body = request.json(checkBody);
   const { Name: name = '', ServiceID: serviceId = '' } = body;
-  if (name === '') throw refusal(400, 'Missing check name');
+  if (name === '') throw consulError(400, 'Missing check name');
   const now = Date.now();
   const given = checkRecord(body.ID || body.CheckID || name, name, body, now);
   call.caller.requireAtLeast(someService('register'));
   transact(
     call,
     (txn) => {
-      const { node } = machine;
+      const { node } = clientHost;
       takeOverOwnNode(request, txn);
       const registration = serviceId === '' ? undefined : registrationOf(txn, node, serviceId);
       if (serviceId !== '' && (!registration || isCopiedService(txn.machine, node, serviceId)))
-        throw refusal(404, `ServiceID "${serviceId}" does not exist`);
-      new ServiceRights(request, txn).addChecks(node, registration, [given]);
+        throw consulError(404, `ServiceID "${serviceId}" does not exist`);
+      new ServicePermissions(request, txn).addChecks(node, registration, [given]);
       const owner = registration
         ? { node, registration }
-        : { node, nodeRecord: ensureNode(txn, { name: node, address: machine.address }) };
+        : { node, nodeRecord: ensureNode(txn, { name: node, address: clientHost.address }) };
       addChecks(txn, owner, withLastResults(txn, node, [given]), now, call.limits.consulRecordBytes);
     },
     () => request.done(),

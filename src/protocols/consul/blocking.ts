@@ -5,25 +5,25 @@
  */
 
 import type { Revision } from '../../base/ids.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import { Rights } from '../../core/model/rights.js';
 import type { Waiting } from '../../replica/types.js';
 import type { KeyRange } from '../../replica/watch/types.js';
-import { asItIs } from '../../server/call/call.js';
-import type { HttpAnswer, HttpCall } from '../../server/http/http-call.js';
+import { staleRead } from '../../server/call/call.js';
+import type { HttpCall, HttpResponse } from '../../server/http/http-call.js';
 import { parseGoDuration } from './duration.js';
-import type { AnswerForm, EncodedAnswer, Fingerprint } from './encoded-answer.js';
-import { refusal } from './refusal.js';
+import type { EncodedResponse, Fingerprint, ResponseFormat } from './encoded-response.js';
+import { consulError } from './errors.js';
 import type { ConsulRequest } from './request.js';
-import type { Asker } from './shared-answers.js';
-import type { Sleeper } from './shared-watches.js';
+import type { Requester } from './shared-responses.js';
+import type { Waiter } from './shared-watches.js';
 
 const defaultWaitMs = 300_000;
-const mostWaitMs = 600_000;
+const maxWaitMs = 600_000;
 /** Random jitter added to the wait time. Consul clients allow for up to 1/16 more than they requested. */
-const spread = 1 / 20;
+const jitter = 1 / 20;
 
-export interface Found {
+export interface QueryResult {
   /** The index of the last change to the result. */
   readonly index: number;
   /** Set if the index is a hash and therefore unordered: any different value means that the result has changed. */
@@ -33,49 +33,49 @@ export interface Found {
   readonly body: string | Uint8Array;
   readonly status?: number;
   /** Extra response headers, such as a non-JSON content type or the ACL filtering flag. */
-  readonly headers?: HttpAnswer['headers'];
+  readonly headers?: HttpResponse['headers'];
 }
 
 /** Runs a query against the state machine and passes the result to the callback, either synchronously or later. */
-export type Look = (machine: Machine, found: (found: Found) => void) => void;
+export type Query = (machine: StateMachine, found: (found: QueryResult) => void) => void;
 
 /**
  * Serves a blocking query.
  * @param ranges the key ranges whose changes may affect the result
  * @param queryKey identifies requests that get the same result
  */
-export function answerWhenChanged(
+export function serveBlockingQuery(
   request: ConsulRequest,
   ranges: readonly KeyRange[],
-  look: Look,
-  question = request.question,
+  runQuery: Query,
+  queryKey = request.queryKey,
 ): void {
-  new BlockingRead(request, ranges, look, question, indexIn(request) || undefined).run();
+  new BlockingQuery(request, ranges, runQuery, queryKey, indexIn(request) || undefined).run();
 }
 
 /** Like serveBlockingQuery, but blocks while `?hash=` equals the content hash. */
-export function answerWhenHashChanged(
+export function serveHashBlockingQuery(
   request: ConsulRequest,
   ranges: readonly KeyRange[],
-  look: Look,
-  question: string,
+  runQuery: Query,
+  queryKey: string,
 ): void {
-  new BlockingRead(request, ranges, look, question, request.text('hash') || undefined).run();
+  new BlockingQuery(request, ranges, runQuery, queryKey, request.text('hash') || undefined).run();
 }
 
 /** The index or content hash that the caller already has. Undefined if the request does not block. */
 type Known = number | string | undefined;
 
-function isNewer({ index, isHash, contentHash }: Found, known: Known): boolean {
+function isNewer({ index, isHash, contentHash }: QueryResult, known: Known): boolean {
   if (typeof known !== 'number') return known === undefined || contentHash !== known;
   return isHash ? index !== known : index > known;
 }
 
-class BlockingRead implements Asker, Sleeper, Waiting {
+class BlockingQuery implements Requester, Waiter, Waiting {
   readonly call: HttpCall;
   rights = Rights.none;
   private readonly end: number;
-  private readonly form: AnswerForm;
+  private readonly form: ResponseFormat;
   /** Fingerprint of the result that the client already has. */
   private seen: Fingerprint | undefined;
   private timer: NodeJS.Timeout | undefined;
@@ -83,8 +83,8 @@ class BlockingRead implements Asker, Sleeper, Waiting {
   constructor(
     private readonly request: ConsulRequest,
     readonly ranges: readonly KeyRange[],
-    readonly look: Look,
-    readonly question: string,
+    readonly runQuery: Query,
+    readonly queryKey: string,
     private readonly known: Known,
   ) {
     this.call = request.call;
@@ -94,53 +94,53 @@ class BlockingRead implements Asker, Sleeper, Waiting {
   }
 
   run(): void {
-    this.call.onRightsChanged = () => this.onRights();
-    this.call.readAt(this.request.has('stale') ? asItIs : undefined, this.read);
+    this.call.onPermissionsChanged = () => this.onPermissionsChanged();
+    this.call.readAt(this.request.has('stale') ? staleRead : undefined, this.read);
   }
 
   readonly wake = (): void => {
     this.cancel();
-    if (!this.call.over) this.call.readAt(asItIs, this.read);
+    if (!this.call.over) this.call.readAt(staleRead, this.read);
   };
 
   cancel(): void {
     clearTimeout(this.timer);
-    this.request.answers.watches.remove(this);
+    this.request.responses.watches.remove(this);
   }
 
-  private onRights(): void {
-    if (this.seen && this.rights !== this.call.rights) this.request.answers.watches.onChange(this.question);
+  private onPermissionsChanged(): void {
+    if (this.seen && this.rights !== this.call.rights) this.request.responses.watches.onChange(this.queryKey);
   }
 
-  onAnswer(answer: EncodedAnswer, revision: Revision): void {
+  onResponse(response: EncodedResponse, revision: Revision): void {
     const { call } = this;
     // The caller's permissions changed while the query ran, or its token expired just before, so run the query again.
     if (this.rights !== call.rights || this.rights === Rights.none) {
       this.wake();
       return;
     }
-    const isNews = this.seen ? answer.differsFrom(this.seen) : isNewer(answer.found, this.known);
-    if (isNews || performance.now() >= this.end) {
-      call.reply(answer.in(this.form, this.request.answers.knowsLeader(call.replica)));
+    const hasChanged = this.seen ? response.differsFrom(this.seen) : isNewer(response.found, this.known);
+    if (hasChanged || performance.now() >= this.end) {
+      call.reply(response.encodeAs(this.form, this.request.responses.knowsLeader(call.replica)));
       return;
     }
-    this.seen = answer.fingerprint;
+    this.seen = response.fingerprint;
     call.endsAtStop = true;
-    this.request.answers.watches.add(this, revision);
+    this.request.responses.watches.add(this, revision);
     this.timer = setTimeout(this.wake, Math.max(0, this.end - performance.now()));
     call.wait(this);
   }
 
-  private readonly read = (machine: Machine): void => {
+  private readonly read = (machine: StateMachine): void => {
     this.rights = this.call.rights;
-    this.request.answers.find(this, machine);
+    this.request.responses.find(this, machine);
   };
 }
 
-function formOf(request: ConsulRequest): AnswerForm {
+function formOf(request: ConsulRequest): ResponseFormat {
   return {
     isPretty: request.has('pretty'),
-    consistency: request.tellsConsistency ? consistencyOf(request) : undefined,
+    consistency: request.reportsConsistency ? consistencyOf(request) : undefined,
   };
 }
 
@@ -152,14 +152,14 @@ function consistencyOf(request: ConsulRequest): string {
 function indexIn(request: ConsulRequest): number {
   const text = request.text('index');
   if (text === '') return 0;
-  if (!/^\d+$/.test(text)) throw refusal(400, 'Invalid index');
+  if (!/^\d+$/.test(text)) throw consulError(400, 'Invalid index');
   return Number(text);
 }
 
 function waitIn(request: ConsulRequest): number {
   const text = request.text('wait');
   const ms = text === '' ? 0 : parseGoDuration(text);
-  if (ms === undefined) throw refusal(400, 'Invalid wait time');
-  const wanted = ms <= 0 ? defaultWaitMs : Math.min(ms, mostWaitMs);
-  return wanted * (1 + Math.random() * spread);
+  if (ms === undefined) throw consulError(400, 'Invalid wait time');
+  const wanted = ms <= 0 ? defaultWaitMs : Math.min(ms, maxWaitMs);
+  return wanted * (1 + Math.random() * jitter);
 }

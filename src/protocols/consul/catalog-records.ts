@@ -5,18 +5,18 @@
 import { isDeepStrictEqual } from 'node:util';
 import type * as z from 'zod';
 import type { CheckRecord, NodeRecord } from '../../core/model/agent-record.js';
-import { instanceNeed } from '../../core/model/instance-need.js';
+import { instancePermission } from '../../core/model/instance-permission.js';
 import type { RecordTxn } from '../../server/call/record-txn.js';
 import { addChecks, removeCheck, setChecks } from './check-writes.js';
 import { checkFields, lastOfEachId, serviceDefinition, serviceFields, statusOf } from './definitions.js';
 import { takeOverService } from './import-takeover.js';
 import { struct, text } from './json-body.js';
 import { checkGrowth } from './record-limits.js';
-import { checksWithIds, findPlaceOn, findRegistration, nodeIn, type Owner, putNode } from './registrations.js';
+import { checksWithIds, findAnyCheck, findRegistration, nodeIn, type Owner, putNode } from './registrations.js';
 import type { ConsulRequest } from './request.js';
-import { ServiceRights, toChangeNodes } from './service-rights.js';
+import { ServicePermissions, toChangeNodes } from './service-permissions.js';
 import { deregisterNode, deregisterService, inheritAddress, instancesOn, registerService } from './service-writes.js';
-import { requireEnd } from './session-rights.js';
+import { requireEnd } from './session-permissions.js';
 import { sessionsOn } from './sessions.js';
 
 export const catalogServiceFields = { ...serviceFields, Service: text };
@@ -39,14 +39,14 @@ export function idOfCheck({ CheckID, ID, Name = '' }: CatalogCheck): string {
 
 /** Writes catalog records in a txn. Each method authorizes its own change. */
 export class CatalogWriter {
-  private readonly rights: ServiceRights;
+  private readonly rights: ServicePermissions;
   private readonly now = Date.now();
 
   constructor(
     private readonly request: ConsulRequest,
     private readonly txn: RecordTxn,
   ) {
-    this.rights = new ServiceRights(request, txn);
+    this.rights = new ServicePermissions(request, txn);
   }
 
   /** Creates or replaces a node, keeping its checks. */
@@ -115,7 +115,7 @@ export class CatalogWriter {
 
   deleteNode(node: string): void {
     const { call } = this.request;
-    call.require(toChangeNodes, ...instancesOn(this.txn, node).map((key) => instanceNeed('register', key)));
+    call.require(toChangeNodes, ...instancesOn(this.txn, node).map((key) => instancePermission('register', key)));
     for (const session of sessionsOn(this.txn.machine, node)) requireEnd(call, session);
     deregisterNode(this.txn, node);
   }
@@ -128,7 +128,7 @@ export class CatalogWriter {
   }
 
   deleteCheck(node: string, id: string): void {
-    const place = findPlaceOn(this.txn, node, id);
+    const place = findAnyCheck(this.txn, node, id);
     if (!place) return;
     this.rights.changeCheck(node, id);
     removeCheck(this.txn, place, this.now);

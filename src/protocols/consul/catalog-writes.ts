@@ -9,13 +9,13 @@ import {
   isNodeId,
   missingCheckId,
 } from './catalog-records.js';
+import { consulError } from './errors.js';
 import { flag, listOf, struct, text, textMap } from './json-body.js';
 import { checkCheckCount } from './record-limits.js';
-import { refusal } from './refusal.js';
 import { nodeIn, ownerIn } from './registrations.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
-import { someService } from './service-rights.js';
+import { someService } from './service-permissions.js';
 
 export const catalogWriteEndpoints: Endpoints = {
   'catalog/register': { PUT: onRegister },
@@ -40,12 +40,12 @@ function onRegister(request: ConsulRequest): void {
   request.call.caller.requireAtLeast(someService('register'));
   const body = request.json(registerBody);
   const { Node: name = '', Address: address = '', Service: service, Check: one, Checks: more = [] } = body;
-  request.mustBeHere(body.Datacenter);
-  if (body.ID && !isNodeId(body.ID)) throw refusal(500, `Bad node ID: ${body.ID} is not a UUID`);
-  if (name === '' || (address === '' && !body.SkipNodeUpdate)) throw refusal(500, 'Must provide node and address');
+  request.requireLocalDatacenter(body.Datacenter);
+  if (body.ID && !isNodeId(body.ID)) throw consulError(500, `Bad node ID: ${body.ID} is not a UUID`);
+  if (name === '' || (address === '' && !body.SkipNodeUpdate)) throw consulError(500, 'Must provide node and address');
   const given = { name, address, id: body.ID, meta: body.NodeMeta, taggedAddresses: body.TaggedAddresses };
   const checks = byServiceId([...(one ? [one] : []), ...more]);
-  if ([...checks.values()].flat().some((check) => idOfCheck(check) === '')) throw refusal(500, missingCheckId);
+  if ([...checks.values()].flat().some((check) => idOfCheck(check) === '')) throw consulError(500, missingCheckId);
   const ownId = service && (service.ID || service.Service || service.Name || '');
   transact(
     request.call,
@@ -57,7 +57,7 @@ function onRegister(request: ConsulRequest): void {
         if (serviceId === ownId) continue;
         const owner = ownerIn(txn, name, serviceId);
         if (!owner)
-          throw refusal(500, `Unknown service ID '${serviceId}' for check ID '${idOfCheck(ofOwner[0] ?? {})}'`);
+          throw consulError(500, `Unknown service ID '${serviceId}' for check ID '${idOfCheck(ofOwner[0] ?? {})}'`);
         writer.setChecks(owner, ofOwner);
       }
     },
@@ -78,8 +78,8 @@ function byServiceId(checks: readonly CatalogCheck[]): ReadonlyMap<string, reado
 function onDeregister(request: ConsulRequest): void {
   const body = request.json(deregisterBody);
   const { Node: node = '', ServiceID: serviceId = '', CheckID: checkId = '' } = body;
-  request.mustBeHere(body.Datacenter);
-  if (node === '') throw refusal(500, 'Must provide node');
+  request.requireLocalDatacenter(body.Datacenter);
+  if (node === '') throw consulError(500, 'Must provide node');
   request.call.caller.requireAtLeast(someService('register'));
   transact(
     request.call,

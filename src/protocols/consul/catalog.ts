@@ -1,5 +1,5 @@
 import { filterIn } from './filter.js';
-import { answerNodes, answerServices, type Located } from './reading.js';
+import { type Located, serveNodes, serveServices } from './reading.js';
 import type { ConsulRequest, Json } from './request.js';
 import type { Endpoints } from './router.js';
 import { byNodeAndId, catalogServiceJson, type NodeView, nodeJson, serviceJson } from './views.js';
@@ -8,10 +8,10 @@ export const catalogEndpoints: Endpoints = {
   'catalog/services': { GET: onServices },
   'catalog/service/': { GET: onService },
   'catalog/nodes': { GET: onNodes },
-  'catalog/node/': { GET: (request) => answerNode(request, 'null', Object.fromEntries) },
+  'catalog/node/': { GET: (request) => serveNode(request, 'null', Object.fromEntries) },
   'catalog/node-services/': {
     GET: (request) =>
-      answerNode(request, '{"Node":null,"Services":null}', (services) => services.map(([, service]) => service)),
+      serveNode(request, '{"Node":null,"Services":null}', (services) => services.map(([, service]) => service)),
   },
 };
 
@@ -19,7 +19,7 @@ function onServices(request: ConsulRequest): void {
   const { datacenter } = request.settings;
   const filter = filterIn(request);
   const isWanted = nodeFilterIn(request);
-  answerServices(request, undefined, (located) => {
+  serveServices(request, undefined, (located) => {
     const tags = new Map<string, Set<string>>();
     for (const { node, service } of located) {
       if (!isWanted(node) || !filter(() => catalogServiceJson(node, service, datacenter))) continue;
@@ -35,14 +35,16 @@ function onServices(request: ConsulRequest): void {
 function onService(request: ConsulRequest): void {
   const { datacenter } = request.settings;
   const filter = filterIn(request);
-  answerServices(request, request.nameOf('service'), (located) => {
-    const items = chosen(request, located).map(({ node, service }) => catalogServiceJson(node, service, datacenter));
+  serveServices(request, request.nameOf('service'), (located) => {
+    const items = matchingInstances(request, located).map(({ node, service }) =>
+      catalogServiceJson(node, service, datacenter),
+    );
     return JSON.stringify(items.filter((item) => filter(() => item)));
   });
 }
 
 /** Returns the instances that match all requested tags and node metadata, sorted in Consul's order. */
-export function chosen(request: ConsulRequest, located: readonly Located[]): readonly Located[] {
+export function matchingInstances(request: ConsulRequest, located: readonly Located[]): readonly Located[] {
   const tags = request.call.query.getAll('tag').map((tag) => tag.toLowerCase());
   const isWanted = nodeFilterIn(request);
   return located
@@ -66,14 +68,14 @@ function onNodes(request: ConsulRequest): void {
   const { datacenter } = request.settings;
   const filter = filterIn(request);
   const isWanted = nodeFilterIn(request);
-  answerNodes(request, (nodes) => {
+  serveNodes(request, (nodes) => {
     const items = nodes.filter(isWanted).map((node) => nodeJson(node, datacenter));
     return JSON.stringify(items.filter((item) => filter(() => item)));
   });
 }
 
 /** @param unknown the response body if the node does not exist */
-function answerNode(
+function serveNode(
   request: ConsulRequest,
   unknown: string,
   collect: (services: readonly (readonly [id: string, service: Json])[]) => Json,
@@ -81,7 +83,7 @@ function answerNode(
   const { datacenter } = request.settings;
   const filter = filterIn(request);
   const wanted = request.nameOf('node');
-  answerNodes(request, (nodes, located) => {
+  serveNodes(request, (nodes, located) => {
     const node = nodes.find(({ name }) => name === wanted);
     if (!node) return unknown;
     const own = located.filter(({ service }) => service.agent.node === wanted);

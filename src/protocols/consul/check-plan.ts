@@ -1,7 +1,7 @@
 /** Translates a Consul check definition into a check of the health-check engine. */
 import { type Address, parseAddress } from '../../base/address.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import { type CheckDefinition, type CheckRecord, nodeKey } from '../../core/model/agent-record.js';
 import { withoutLogins } from '../../core/model/check-secrets.js';
 import type { AliasCheck, AnyCheck, Timing } from '../../server/registry/checks/check.js';
@@ -17,7 +17,7 @@ const aliasMs = 1_000;
 const invalidIntervalMs = 60_000;
 const defaultHeaders = { 'User-Agent': ['Consul Health Check'], Accept: ['text/plain, text/*, */*'] };
 
-export function planOf(node: string, record: CheckRecord, machine: () => Machine): CheckPlan {
+export function planOf(node: string, record: CheckRecord, machine: () => StateMachine): CheckPlan {
   const { id, definition = {} } = record;
   return {
     subject: `check ${id} of node ${node}`,
@@ -29,7 +29,7 @@ export function planOf(node: string, record: CheckRecord, machine: () => Machine
 function checkOf(
   node: string,
   { definition = {}, problem, output = '' }: CheckRecord,
-  machine: () => Machine,
+  machine: () => StateMachine,
 ): AnyCheck {
   const timing = timingOf(definition);
   if (problem !== undefined) return { ...timing, intervalMs: invalidIntervalMs, kind: 'invalid', why: output };
@@ -90,7 +90,11 @@ function targetOf(text: string): Address | undefined {
   return address && { host, port: address.port };
 }
 
-function aliasTarget(machine: Machine, node: string, serviceId: string | undefined): ReturnType<AliasCheck['read']> {
+function aliasTarget(
+  machine: StateMachine,
+  node: string,
+  serviceId: string | undefined,
+): ReturnType<AliasCheck['read']> {
   const version = current(machine, nodeKey(node));
   const ofNode = version ? nodeOfVersion(version).checks : [];
   // A caller who can read the alias check may lack permission to read its target.

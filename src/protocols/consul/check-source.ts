@@ -8,8 +8,8 @@ import type { Replica } from '../../replica/types.js';
 import type { Watcher, WatchSink } from '../../replica/watch/types.js';
 import { CommandQueue } from '../../replica/writes/command-queue.js';
 import type { HealthChecks } from '../../server/registry/checks/health-checks.js';
-import type { Pool } from '../../server/registry/checks/shares.js';
 import type { CheckStore, StoredCheck } from '../../server/registry/checks/stored-check.js';
+import type { Pool } from '../../server/registry/checks/work-assignments.js';
 import type { InstanceMirror, InstanceSubscriber } from '../../server/registry/mirror.js';
 import { planOf } from './check-plan.js';
 import { allNodes, nodeAndId, ttlKey, ttlSpan } from './names.js';
@@ -66,7 +66,7 @@ export class CheckSource implements InstanceSubscriber {
 
   onInstance(version: KeyVersion): void {
     const agent = agentOfVersion(version);
-    this.settle(version.key, agent?.node ?? '', agent?.checks ?? []);
+    this.reconcile(version.key, agent?.node ?? '', agent?.checks ?? []);
   }
 
   onGone(key: Key): void {
@@ -85,7 +85,7 @@ export class CheckSource implements InstanceSubscriber {
     const sink: WatchSink = {
       isOwn: true,
       onChanges: (_revision, changes) => {
-        for (const change of changes) this.take(change.current);
+        for (const change of changes) this.onVersion(change.current);
         return true;
       },
       onCompacted: () => this.startWatch(),
@@ -94,14 +94,14 @@ export class CheckSource implements InstanceSubscriber {
     this.watcher = hub.watch([allNodes, ttlSpan], machine.revision, sink);
     for (const key of machine.keysAt({ ...allNodes, ...everything }).keys) {
       const version = current(machine, key);
-      if (version) this.take(version);
+      if (version) this.onVersion(version);
     }
     // After a compaction, deletions may have been missed.
     for (const key of this.holders.keys()) if (key.startsWith(allNodes.key) && !current(machine, key)) this.drop(key);
     for (const handle of this.byTtlKey.values()) handle.checkTtl();
   }
 
-  private take(version: KeyVersion): void {
+  private onVersion(version: KeyVersion): void {
     const { key, deleted } = version;
     this.pool.boundary.retry(key, () => {
       if (key.startsWith(ttlSpan.key)) {
@@ -114,18 +114,18 @@ export class CheckSource implements InstanceSubscriber {
   private onNodeRecord(version: KeyVersion): void {
     const { name, address, checks = [] } = nodeRecordOf(version);
     const own = checks.filter(({ id }) => id !== 'serfHealth');
-    this.settle(version.key, name, own);
+    this.reconcile(version.key, name, own);
     // Checks of "localhost" follow the node to a new address.
     for (const key of [...(this.onNode.get(name) ?? [])]) {
       const holder = this.holders.get(key);
       if (!holder || holder.nodeAddress === address) continue;
       const records = [...holder.checks.values()].map(({ record }) => record);
-      this.settle(key, name, records);
+      this.reconcile(key, name, records);
     }
   }
 
   /** Reconciles the health-check engine with the current checks of a service or node. */
-  private settle(key: Key, node: string, records: readonly CheckRecord[]): void {
+  private reconcile(key: Key, node: string, records: readonly CheckRecord[]): void {
     const wanted = new Map(records.filter(({ definition }) => definition).map((record) => [record.id, record]));
     if (wanted.size === 0) {
       this.drop(key);
@@ -149,7 +149,7 @@ export class CheckSource implements InstanceSubscriber {
     if (known?.node === node && known.nodeAddress === nodeAddress) return known;
     this.drop(key);
     const results = new ResultBatch((batch, done) => {
-      if (!this.pool.boundary.guard(key, () => this.writer.report(node, batch, done))) done();
+      if (!this.pool.boundary.attempt(key, () => this.writer.report(node, batch, done))) done();
     });
     const holder: Holder = { node, nodeAddress, checks: new Map(), results };
     this.holders.set(key, holder);
@@ -171,7 +171,7 @@ export class CheckSource implements InstanceSubscriber {
     return {
       report: (status, output, done) => results.add(id, { status, output }, done),
       isRenewed: () => current(this.options.replica.machine, ttlKey(node, id)) !== undefined,
-      expire: () => writer.lapsed(node, id),
+      expire: () => writer.expireTtl(node, id),
       deregister: (afterMs) => writer.removeCritical(node, id, afterMs),
     };
   }

@@ -11,10 +11,10 @@ import { checkGrowth, truncateOutput } from './record-limits.js';
 import {
   checksOfOwner,
   checksWithIds,
+  findCheck,
   keyOfOwner,
+  type OwnedCheck,
   type Owner,
-  type Place,
-  placeOn,
   putNode,
   sized,
 } from './registrations.js';
@@ -47,17 +47,23 @@ export function addChecks(
 }
 
 /** @param maxBytes the record size limit; undefined when storing a check result, which is never rejected */
-export function replaceCheck(txn: RecordTxn, place: Place, check: CheckRecord, now: number, maxBytes?: number): void {
+export function replaceCheck(
+  txn: RecordTxn,
+  place: OwnedCheck,
+  check: CheckRecord,
+  now: number,
+  maxBytes?: number,
+): void {
   const checks = checksOfOwner(place).map((each) => (each.id === check.id ? check : each));
   setChecks(txn, place, checks, now, maxBytes);
 }
 
-export function removeCheck(txn: RecordTxn, place: Place, now: number): void {
+export function removeCheck(txn: RecordTxn, place: OwnedCheck, now: number): void {
   setChecks(txn, place, othersAt(place), now);
 }
 
 /** Returns the check record updated with a new result. */
-export function reported(place: Place, { status, output }: Report, now: number): CheckRecord {
+export function withResult(place: OwnedCheck, { status, output }: Report, now: number): CheckRecord {
   const { check } = place;
   return {
     ...check,
@@ -97,14 +103,14 @@ export function setChecks(
   }
   storeChecks(txn, owner, checks, now);
   const key = keyOfOwner(owner);
-  settleChecks(txn, owner.node, { owner: key, checks: checksOfOwner(owner) }, { owner: key, checks }, now);
+  reconcileChecks(txn, owner.node, { owner: key, checks: checksOfOwner(owner) }, { owner: key, checks }, now);
 }
 
 /**
  * Updates the records that depend on a list of checks. Call this after writing the owner's record, and do not write any
  * record that was read before the call. A check counts as unchanged if both lists contain the same object.
  */
-export function settleChecks(txn: RecordTxn, node: string, before: Owned, after: Owned, now: number): void {
+export function reconcileChecks(txn: RecordTxn, node: string, before: Owned, after: Owned, now: number): void {
   const kept = new Set(after.checks.map(({ id }) => id));
   const removed = before.checks.filter(({ id }) => !kept.has(id));
   const lost = removed.map(({ id }) => id).filter((id) => pointsTo(txn, checkKey(node, id), before.owner));
@@ -147,12 +153,12 @@ export function restartTtl(txn: RecordTxn, node: string, id: string, ttlMs: numb
 function takeOver(txn: RecordTxn, node: string, id: string, owner: Key | '', now: number): void {
   const index = checkKey(node, id);
   if (pointsTo(txn, index, owner)) return;
-  const previous = placeOn(txn, node, id);
+  const previous = findCheck(txn, node, id);
   if (previous) storeChecks(txn, previous, othersAt(previous), now);
   pointTo(txn, index, owner);
 }
 
-function othersAt(place: Place): readonly CheckRecord[] {
+function othersAt(place: OwnedCheck): readonly CheckRecord[] {
   return checksOfOwner(place).filter(({ id }) => id !== place.check.id);
 }
 

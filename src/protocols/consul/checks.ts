@@ -2,19 +2,19 @@
 
 import type { Key, LeaseId } from '../../base/ids.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import type { Machine as State } from '../../core/machine/machine.js';
-import { instanceNeed } from '../../core/model/instance-need.js';
+import type { StateMachine as State } from '../../core/machine/state-machine.js';
+import { instancePermission } from '../../core/model/instance-permission.js';
 import { type RecordTxn, transact } from '../../server/call/record-txn.js';
 import type { KeepAliveBatcher } from '../../server/grpc/keep-alive.js';
 import { outputEveryMs } from '../../server/registry/checks/stored-check.js';
-import { type Report, replaceCheck, reported, restartTtl } from './check-writes.js';
+import { type Report, replaceCheck, restartTtl, withResult } from './check-writes.js';
+import { consulError } from './errors.js';
 import { isCopiedOwner } from './import-marks.js';
 import { indexedInstance } from './index-records.js';
 import { checkKey, ttlKey } from './names.js';
-import { refusal } from './refusal.js';
-import { findPlaceOn, type Place } from './registrations.js';
+import { findAnyCheck, type OwnedCheck } from './registrations.js';
 import type { ConsulRequest } from './request.js';
-import { ServiceRights, someService } from './service-rights.js';
+import { ServicePermissions, someService } from './service-permissions.js';
 import { serviceOf } from './views.js';
 
 /**
@@ -22,11 +22,11 @@ import { serviceOf } from './views.js';
  * ignored.
  * @throws QuorateError 404
  */
-export function ownCheckToChange(request: ConsulRequest, txn: RecordTxn, id: string): Place {
-  const place = findPlaceOn(txn, request.machine.node, id);
+export function ownCheckToChange(request: ConsulRequest, txn: RecordTxn, id: string): OwnedCheck {
+  const place = findAnyCheck(txn, request.clientHost.node, id);
   if (!place || isCopiedOwner(txn.machine, place))
-    throw refusal(404, `Unknown check ID "${id}". Ensure that the check ID is passed, not the check name.`);
-  new ServiceRights(request, txn).changeCheck(place.node, id);
+    throw consulError(404, `Unknown check ID "${id}". Ensure that the check ID is passed, not the check name.`);
+  new ServicePermissions(request, txn).changeCheck(place.node, id);
   return place;
 }
 
@@ -36,15 +36,15 @@ export class ReportedChecks {
 
   report(request: ConsulRequest, id: string, report: Report): void {
     const { call } = request;
-    const { node } = request.machine;
+    const { node } = request.clientHost;
     call.caller.requireAtLeast(someService('register'));
-    const known = this.isNoNews(call.machine, node, id, report);
+    const known = this.renewalFor(call.machine, node, id, report);
     if (!known) {
       this.write(request, id, report);
       return;
     }
     const { lease, instance } = known;
-    call.require(instanceNeed('register', instance));
+    call.require(instancePermission('register', instance));
     // The status is unchanged, so only renew the TTL lease. Many renewals are batched into one command.
     call.after(this.batcher.renew(lease, call.caller.principal), (isRenewed) => {
       if (isRenewed) request.done();
@@ -56,7 +56,7 @@ export class ReportedChecks {
    * Returns the check's TTL lease and its instance if the update only needs to renew the lease. Returns undefined if it
    * must be written.
    */
-  private isNoNews(
+  private renewalFor(
     machine: State,
     node: string,
     id: string,
@@ -78,8 +78,8 @@ export class ReportedChecks {
       (txn) => {
         const place = ownCheckToChange(request, txn, id);
         const ttlMs = place.check.definition?.ttlMs;
-        if (ttlMs === undefined) throw refusal(500, `CheckID "${id}" does not have associated TTL`);
-        replaceCheck(txn, place, reported(place, report, now), now);
+        if (ttlMs === undefined) throw consulError(500, `CheckID "${id}" does not have associated TTL`);
+        replaceCheck(txn, place, withResult(place, report, now), now);
         // Keep a lease for a critical check too, so that repeating the same failure only renews the lease.
         if (report.status === 'critical') restartTtl(txn, place.node, id, ttlMs);
       },

@@ -6,8 +6,7 @@ import type { Log } from '../../base/log.js';
 
 import type { Calls } from '../../server/call/calls.js';
 import { KeepAliveBatcher } from '../../server/grpc/keep-alive.js';
-import type { HttpSide } from '../../server/http/http-side.js';
-import { aboutEndpoints } from './about.js';
+import type { HttpServer } from '../../server/http/http-server.js';
 import { agentEndpoints } from './agent.js';
 import { agentReadEndpoints } from './agent-reads.js';
 import { catalogEndpoints } from './catalog.js';
@@ -17,6 +16,7 @@ import { eventEndpoints } from './events.js';
 import { agentHealthEndpoints, healthEndpoints } from './health.js';
 import { IgnoredInput } from './ignored-input.js';
 import { importEndpoints } from './import-endpoint.js';
+import { infoEndpoints } from './info.js';
 import { kvEndpoints } from './kv.js';
 import { operatorEndpoints, type Survey } from './operator.js';
 import type { ConsulSettings } from './request.js';
@@ -25,14 +25,14 @@ import { sessionEndpoints } from './session.js';
 import { txnEndpoints } from './txn.js';
 
 export function serveConsul(
-  sides: readonly HttpSide[],
+  sides: readonly HttpServer[],
   calls: Calls,
   settings: ConsulSettings,
   survey: Survey,
   log: Log,
 ): void {
   const router = new Router(calls, settings, new IgnoredInput(log));
-  router.add(aboutEndpoints);
+  router.add(infoEndpoints);
   router.add(agentEndpoints(new ReportedChecks(new KeepAliveBatcher(calls.replica))));
   router.add(agentReadEndpoints);
   router.add(catalogEndpoints);

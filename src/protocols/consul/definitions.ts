@@ -3,9 +3,9 @@ import type * as z from 'zod';
 import type { AgentRecord, CheckDefinition, CheckRecord, CheckStatus } from '../../core/model/agent-record.js';
 import { defaultTimeoutMs, minIntervalMs } from '../../core/model/agent-record-reader.js';
 import { goDuration } from './duration.js';
+import { consulError } from './errors.js';
 import { duration, flag, integer, listOf, mapOf, struct, text, textMap, texts } from './json-body.js';
 import { checkCheckCount } from './record-limits.js';
-import { refusal } from './refusal.js';
 
 /** Check fields common to the agent, catalog and transaction APIs. */
 export const checkFields = { ID: text, CheckID: text, Name: text, Notes: text, Status: text, ServiceID: text };
@@ -65,20 +65,21 @@ export interface ServiceDefinition {
   readonly meta: Readonly<Record<string, string>>;
 }
 
-const mostDnsWeight = 65_535;
-const leastDeregisterMs = 60_000;
+const maxDnsWeight = 65_535;
+const minDeregisterMs = 60_000;
 
 /** @throws QuorateError 400 */
 export function serviceDefinition(node: string, body: ServiceBody): ServiceDefinition {
   const { Name: name = '', Address: address = '', Port: port = 0, Meta: meta = {}, Weights: weights } = body;
-  if (name === '') throw refusal(400, 'Missing service name');
-  if (address === '0.0.0.0' || address === '::' || address === '[::]') throw refusal(400, 'Invalid service address');
-  if (port < 0 || port > 65_535) throw refusal(400, `Invalid port ${port}`);
+  if (name === '') throw consulError(400, 'Missing service name');
+  if (address === '0.0.0.0' || address === '::' || address === '[::]')
+    throw consulError(400, 'Invalid service address');
+  if (port < 0 || port > 65_535) throw consulError(400, `Invalid port ${port}`);
   const { Passing = 1, Warning = 1 } = weights ?? {};
   if (Passing < 1 || Warning < 0)
-    throw refusal(400, 'Invalid Weights: Passing must be greater than 0 and Warning greater or equal than 0');
-  if (Math.max(Passing, Warning) > mostDnsWeight)
-    throw refusal(400, `Invalid Weights: DNS Weight must be between 0 and ${mostDnsWeight}`);
+    throw consulError(400, 'Invalid Weights: Passing must be greater than 0 and Warning greater or equal than 0');
+  if (Math.max(Passing, Warning) > maxDnsWeight)
+    throw consulError(400, `Invalid Weights: DNS Weight must be between 0 and ${maxDnsWeight}`);
   checkMeta(meta);
   const tagged = Object.entries(body.TaggedAddresses ?? {}).map(([tag, one]) => {
     const found = { address: one.Address ?? '', port: one.Port ?? 0 };
@@ -103,15 +104,15 @@ export function serviceDefinition(node: string, body: ServiceBody): ServiceDefin
 
 function checkMeta(meta: Readonly<Record<string, string>>): void {
   const entries = Object.entries(meta);
-  const refuse = (why: string) => refusal(400, `Invalid Service Meta: ${why}`);
-  if (entries.length > 64) throw refuse('Node metadata cannot contain more than 64 key/value pairs');
+  const invalid = (why: string) => consulError(400, `Invalid Service Meta: ${why}`);
+  if (entries.length > 64) throw invalid('Node metadata cannot contain more than 64 key/value pairs');
   for (const [key, value] of entries) {
     if (!/^[A-Za-z0-9_-]{1,128}$/.test(key) || key.startsWith('consul-'))
-      throw refuse(
+      throw invalid(
         `Couldn't load metadata pair (${JSON.stringify(key)}, ${JSON.stringify(value)}): Key contains invalid characters or is too long`,
       );
     if (value.length > 512)
-      throw refuse(`Couldn't load metadata pair (${JSON.stringify(key)}): Value is too long (limit: 512 characters)`);
+      throw invalid(`Couldn't load metadata pair (${JSON.stringify(key)}): Value is too long (limit: 512 characters)`);
   }
 }
 
@@ -152,13 +153,13 @@ export function checkRecord(id: string, name: string, body: CheckBody, now: numb
 /** @throws QuorateError 400 if the text is not a check status */
 export function statusOf(text: string, what: string): CheckStatus {
   if (text === 'passing' || text === 'warning' || text === 'critical') return text;
-  throw refusal(400, `Invalid ${what}: '${text}'`);
+  throw consulError(400, `Invalid ${what}: '${text}'`);
 }
 
 function definitionOf(body: CheckBody): CheckDefinition {
-  const refuse = (why: string) => refusal(400, `Invalid check: ${why}`);
+  const invalid = (why: string) => consulError(400, `Invalid check: ${why}`);
   if (body.Args?.length || body.ScriptArgs?.length || body.DockerContainerID)
-    throw refusal(
+    throw consulError(
       500,
       'Scripts are disabled on this agent from remote calls; to enable, configure an agent of your own',
     );
@@ -177,10 +178,10 @@ function definitionOf(body: CheckBody): CheckDefinition {
   } = body;
   const probes = [http, tcp, udp, grpc, h2ping].filter(Boolean).length;
   const isAlias = Boolean(aliasNode || aliasService);
-  if (ttlMs > 0 && (intervalMs > 0 || probes > 0)) throw refuse('Interval and TTL cannot both be specified');
+  if (ttlMs > 0 && (intervalMs > 0 || probes > 0)) throw invalid('Interval and TTL cannot both be specified');
   if (probes > 0 && intervalMs <= 0)
-    throw refuse('Interval must be > 0 for Script, HTTP, H2PING, TCP, UDP or GRPC checks');
-  if (probes + Number(ttlMs > 0) + Number(isAlias) === 0) throw refuse('TTL must be > 0 for TTL checks');
+    throw invalid('Interval must be > 0 for Script, HTTP, H2PING, TCP, UDP or GRPC checks');
+  if (probes + Number(ttlMs > 0) + Number(isAlias) === 0) throw invalid('TTL must be > 0 for TTL checks');
   return {
     ...(ttlMs > 0 && { ttlMs }),
     ...(http && { http }),
@@ -204,7 +205,7 @@ function definitionOf(body: CheckBody): CheckDefinition {
     ...(body.SuccessBeforePassing && { successBeforePassing: body.SuccessBeforePassing }),
     ...(body.FailuresBeforeWarning && { failuresBeforeWarning: body.FailuresBeforeWarning }),
     ...(body.FailuresBeforeCritical && { failuresBeforeCritical: body.FailuresBeforeCritical }),
-    ...(deregisterMs > 0 && { deregisterAfterMs: Math.max(leastDeregisterMs, deregisterMs) }),
+    ...(deregisterMs > 0 && { deregisterAfterMs: Math.max(minDeregisterMs, deregisterMs) }),
   };
 }
 

@@ -11,17 +11,17 @@ const units: Readonly<Record<string, number>> = {
   m: 60_000,
   h: 3_600_000,
 };
-const one = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h)/y;
+const component = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h)/y;
 
 /** Parses a duration such as "1h5m", "15.0s" or "120000ms". Returns undefined if it is invalid. */
 export function parseGoDuration(text: string): number | undefined {
   if (text === '0') return 0;
   const sign = /^[+-]/.exec(text)?.[0] ?? '';
   let ms = 0;
-  one.lastIndex = sign.length;
+  component.lastIndex = sign.length;
   if (text.length === sign.length) return undefined;
-  while (one.lastIndex < text.length) {
-    const found = one.exec(text);
+  while (component.lastIndex < text.length) {
+    const found = component.exec(text);
     if (!found) return undefined;
     ms += Number(found[1]) * (units[found[2] ?? ''] ?? 0);
   }

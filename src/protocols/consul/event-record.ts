@@ -2,9 +2,9 @@
 import type { RE2JS } from 're2js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { StoredFields } from '../../core/model/stored-fields.js';
+import { consulError } from './errors.js';
 import { eventRoot } from './names.js';
 import { compilePattern, expandedLength } from './pattern.js';
-import { refusal } from './refusal.js';
 
 type Filters = Readonly<Record<'NodeFilter' | 'ServiceFilter' | 'TagFilter', string>>;
 
@@ -27,12 +27,12 @@ const maxFilterLength = 512;
 /** @throws QuorateError 400 */
 export function compileFilters({ NodeFilter, ServiceFilter, TagFilter }: Filters): EventPatterns {
   if (expandedLength(NodeFilter) + expandedLength(ServiceFilter) + expandedLength(TagFilter) > maxFilterLength)
-    throw refusal(
+    throw consulError(
       400,
       `Invalid filter: the filters of an event must not expand to more than ${maxFilterLength} characters in total`,
     );
   const compile = (name: string, pattern: string) =>
-    pattern === '' ? undefined : compilePattern(pattern, (why) => refusal(400, `Invalid ${name} filter: ${why}`));
+    pattern === '' ? undefined : compilePattern(pattern, (why) => consulError(400, `Invalid ${name} filter: ${why}`));
   return {
     node: compile('node', NodeFilter),
     service: compile('service', ServiceFilter),

@@ -3,24 +3,24 @@
 import { createHash, randomUUID } from 'node:crypto';
 import type { Key } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
-import { instanceNeed } from '../../core/model/instance-need.js';
+import { instancePermission } from '../../core/model/instance-permission.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { transact } from '../../server/call/record-txn.js';
 import { ownServices } from './agent-reads.js';
-import { answerWhenChanged } from './blocking.js';
+import { serveBlockingQuery } from './blocking.js';
+import { consulError } from './errors.js';
 import { compileFilters, type EventPatterns, eventNumber, parseEvent } from './event-record.js';
-import { filteredLook } from './filtered.js';
+import { filteredQuery } from './filtered.js';
 import { recordsIn } from './index-records.js';
 import { eventRoot } from './names.js';
 import { checkRecordSize } from './record-limits.js';
-import { refusal } from './refusal.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
-import { wholeCatalog } from './service-rights.js';
+import { entireCatalog } from './service-permissions.js';
 
 export const eventEndpoints: Endpoints = { 'event/fire/': { PUT: onFire }, 'event/list': { GET: onList } };
 
-const kept = 256;
+const maxEvents = 256;
 const all = prefixRange(eventRoot as Key);
 const digits = 16;
 
@@ -33,9 +33,9 @@ function cachedEvent(version: KeyVersion): ReturnType<typeof parseEvent> {
 }
 
 function onFire(request: ConsulRequest): void {
-  request.call.require(wholeCatalog(request, 'manage'));
+  request.call.require(entireCatalog(request, 'manage'));
   const { name, body } = request;
-  if (name === '') throw refusal(400, 'Missing name');
+  if (name === '') throw consulError(400, 'Missing name');
   const sent = {
     ID: randomUUID(),
     Name: name,
@@ -53,7 +53,7 @@ function onFire(request: ConsulRequest): void {
       txn.unchanged(all);
       const events = recordsIn(txn.machine, all);
       const number = Math.max(0, ...events.map(eventNumber)) + 1;
-      for (const { key } of events.slice(0, Math.max(0, events.length + 1 - kept))) txn.delete(key);
+      for (const { key } of events.slice(0, Math.max(0, events.length + 1 - maxEvents))) txn.delete(key);
       txn.put(`${eventRoot}${String(number).padStart(digits, '0')}` as Key, JSON.stringify({ ...sent, LTime: number }));
     },
     // As in Consul, the response to firing an event has no Lamport time yet.
@@ -63,24 +63,24 @@ function onFire(request: ConsulRequest): void {
 
 function onList(request: ConsulRequest): void {
   const wanted = request.text('name');
-  const look = filteredLook(request, wholeCatalog(request, 'read'), { body: '[]' }, (machine, found) => {
+  const query = filteredQuery(request, entireCatalog(request, 'read'), { body: '[]' }, (machine, found) => {
     const events = recordsIn(machine, all)
       .flatMap((version) => cachedEvent(version) ?? [])
-      .filter(({ event, patterns }) => (wanted === '' || event.Name === wanted) && isFor(patterns, request))
+      .filter(({ event, patterns }) => (wanted === '' || event.Name === wanted) && matchesHost(patterns, request))
       .map(({ event }) => event);
     const last = events.at(-1);
     found({ index: last ? hashOf(last.ID) : 1, isHash: true, body: JSON.stringify(events) });
   });
-  answerWhenChanged(request, [all], look, `${request.question} ${request.machine.node}`);
+  serveBlockingQuery(request, [all], query, `${request.queryKey} ${request.clientHost.node}`);
 }
 
 /** Whether the calling host matches the event's node, service and tag filters. */
-function isFor({ node, service, tag }: EventPatterns, request: ConsulRequest): boolean {
-  if (node && !node.matcher(request.machine.node).find()) return false;
+function matchesHost({ node, service, tag }: EventPatterns, request: ConsulRequest): boolean {
+  if (node && !node.matcher(request.clientHost.node).find()) return false;
   if (!service) return true;
   return ownServices(request).some(
     ({ key, agent: { name, tags = [] } }) =>
-      request.call.rights.allows(instanceNeed('read', key)) &&
+      request.call.rights.allows(instancePermission('read', key)) &&
       service.matcher(name).find() &&
       (!tag || tags.some((each) => tag.matcher(each).find())),
   );

@@ -4,15 +4,15 @@
  * parser is a Go library, so this file reimplements it.
  */
 import type { RE2JS } from 're2js';
+import { consulError } from './errors.js';
 import { compilePattern, expandedLength } from './pattern.js';
-import { refusal } from './refusal.js';
 import type { ConsulRequest, Json } from './request.js';
 
 /** Tests one response item. The item is built lazily, only if the request has a filter. */
 export type Filter = (item: () => Json) => boolean;
 type Test = (item: Json) => boolean;
 
-const mostDepth = 100;
+const maxDepth = 100;
 /** Maximum combined length of a filter's regular expressions, with counted repetitions expanded. */
 const maxPatternLength = 2_048;
 
@@ -39,7 +39,7 @@ function tokensOf(text: string): Token[] {
   while (tokens.lastIndex < end) {
     const at = tokens.lastIndex;
     const match = tokens.exec(text);
-    if (!match) throw refused(`no match found at position ${at + 1}`);
+    if (!match) throw filterError(`no match found at position ${at + 1}`);
     const [, quoted, sign, word] = match;
     if (quoted !== undefined) found.push({ kind: 'text', text: unquoted(quoted) });
     else if (sign !== undefined) found.push({ kind: 'sign', text: sign });
@@ -53,12 +53,12 @@ function unquoted(quoted: string): string {
   try {
     return String(JSON.parse(quoted));
   } catch {
-    throw refused(`${quoted} is not a valid string literal`);
+    throw filterError(`${quoted} is not a valid string literal`);
   }
 }
 
-function refused(why: string) {
-  return refusal(500, `Failed to create boolean expression evaluator: ${why}`);
+function filterError(why: string) {
+  return consulError(500, `Failed to create boolean expression evaluator: ${why}`);
 }
 
 class Parser {
@@ -74,13 +74,13 @@ class Parser {
   parse(): Test {
     const test = this.or();
     const left = this.tokens[this.at];
-    if (left) throw refused(`unexpected "${left.text}"`);
+    if (left) throw filterError(`unexpected "${left.text}"`);
     return test;
   }
 
   private or(): Test {
     let left = this.and();
-    while (this.takes('or')) {
+    while (this.accept('or')) {
       const [a, b] = [left, this.and()];
       left = (item) => a(item) || b(item);
     }
@@ -89,7 +89,7 @@ class Parser {
 
   private and(): Test {
     let left = this.not();
-    while (this.takes('and')) {
+    while (this.accept('and')) {
       const [a, b] = [left, this.not()];
       left = (item) => a(item) && b(item);
     }
@@ -97,8 +97,8 @@ class Parser {
   }
 
   private not(): Test {
-    if (++this.depth > mostDepth) throw refused('the expression is nested too deeply');
-    const test = this.takes('not') ? this.negated(this.not()) : this.one();
+    if (++this.depth > maxDepth) throw filterError('the expression is nested too deeply');
+    const test = this.accept('not') ? this.negated(this.not()) : this.primary();
     this.depth--;
     return test;
   }
@@ -107,10 +107,10 @@ class Parser {
     return (item) => !test(item);
   }
 
-  private one(): Test {
-    if (this.takes('(')) {
+  private primary(): Test {
+    if (this.accept('(')) {
       const test = this.or();
-      this.mustTake(')');
+      this.expect(')');
       return test;
     }
     const first = this.next();
@@ -120,27 +120,27 @@ class Parser {
       follows?.text === 'in' ||
       (follows?.text === 'not' && this.tokens[this.at + 1]?.text === 'in');
     if (isValue) {
-      const negates = this.takes('not');
-      this.mustTake('in');
+      const negates = this.accept('not');
+      this.expect('in');
       return this.compare(this.selector(this.next()), negates, (value) => contains(value, first.text));
     }
     return this.comparison(this.selector(first));
   }
 
   private comparison(path: readonly string[]): Test {
-    if (this.takes('==')) return this.equals(path, false);
-    if (this.takes('!=')) return this.equals(path, true);
-    if (this.takes('is')) {
-      const negates = this.takes('not');
-      this.mustTake('empty');
+    if (this.accept('==')) return this.equals(path, false);
+    if (this.accept('!=')) return this.equals(path, true);
+    if (this.accept('is')) {
+      const negates = this.accept('not');
+      this.expect('empty');
       return this.compare(path, negates, isEmpty);
     }
-    const negates = this.takes('not');
-    if (this.takes('contains')) {
+    const negates = this.accept('not');
+    if (this.accept('contains')) {
       const { text } = this.next();
       return this.compare(path, negates, (value) => contains(value, text));
     }
-    this.mustTake('matches');
+    this.expect('matches');
     const pattern = this.pattern(this.next().text);
     return this.compare(path, negates, (value) => typeof value === 'string' && pattern.matcher(value).find());
   }
@@ -148,8 +148,8 @@ class Parser {
   private pattern(text: string): RE2JS {
     this.patternLength += expandedLength(text);
     if (this.patternLength > maxPatternLength)
-      throw refused(`the regular expressions must not expand to more than ${maxPatternLength} characters in total`);
-    return compilePattern(text, refused);
+      throw filterError(`the regular expressions must not expand to more than ${maxPatternLength} characters in total`);
+    return compilePattern(text, filterError);
   }
 
   private equals(path: readonly string[], negates: boolean): Test {
@@ -158,38 +158,39 @@ class Parser {
   }
 
   /** Builds a test of the field at `path`. If the path goes through a list, one matching element is enough. */
-  private compare(path: readonly string[], negates: boolean, holds: (value: Json) => boolean): Test {
-    return (item) => valuesAt(item, path).some((value) => holds(value) !== negates);
+  private compare(path: readonly string[], negates: boolean, predicate: (value: Json) => boolean): Test {
+    return (item) => valuesAt(item, path).some((value) => predicate(value) !== negates);
   }
 
   /** Parses a field selector, such as `Service.Meta["a-b"]`. */
   private selector(first: Token): readonly string[] {
-    if (first.kind !== 'word') throw refused(`"${first.text}" is not a field name`);
+    if (first.kind !== 'word') throw filterError(`"${first.text}" is not a field name`);
     const path = [first.text];
     for (;;) {
-      if (this.takes('.')) path.push(this.next().text);
-      else if (this.takes('[')) {
+      if (this.accept('.')) path.push(this.next().text);
+      else if (this.accept('[')) {
         path.push(this.next().text);
-        this.mustTake(']');
+        this.expect(']');
       } else return path;
     }
   }
 
   private next(): Token {
     const token = this.tokens[this.at++];
-    if (!token) throw refused('unexpected end of expression');
+    if (!token) throw filterError('unexpected end of expression');
     return token;
   }
 
-  private takes(text: string): boolean {
+  private accept(text: string): boolean {
     const token = this.tokens[this.at];
     if (!token || token.kind === 'text' || token.text !== text) return false;
     this.at++;
     return true;
   }
 
-  private mustTake(text: string): void {
-    if (!this.takes(text)) throw refused(`expected "${text}" but found "${this.tokens[this.at]?.text ?? 'the end'}"`);
+  private expect(text: string): void {
+    if (!this.accept(text))
+      throw filterError(`expected "${text}" but found "${this.tokens[this.at]?.text ?? 'the end'}"`);
   }
 }
 
@@ -212,7 +213,8 @@ function fieldOf(value: Json, name: string, depth: number): Json {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return undefined;
   const fields = value as { readonly [name: string]: Json };
   if (Object.hasOwn(fields, name)) return fields[name];
-  if (depth === 0) throw refusal(500, `Failed to create boolean expression evaluator: Selector "${name}" is not valid`);
+  if (depth === 0)
+    throw consulError(500, `Failed to create boolean expression evaluator: Selector "${name}" is not valid`);
   return undefined;
 }
 

@@ -1,15 +1,15 @@
 /** Filters list responses down to the entries that the caller may read. */
 
-import type { Machine } from '../../core/machine/machine.js';
-import type { Need } from '../../core/model/grant.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
+import type { RequiredPermission } from '../../core/model/grant.js';
 import { ReadFilter } from '../../core/model/read-filter.js';
-import type { HttpAnswer } from '../../server/http/http-call.js';
-import type { Found, Look } from './blocking.js';
+import type { HttpResponse } from '../../server/http/http-call.js';
+import type { Query, QueryResult } from './blocking.js';
 import type { ConsulRequest } from './request.js';
 
 /** Returns the header that marks a filtered response. Anonymous callers are not told that results were filtered. */
-export function filteredHeader({ call }: ConsulRequest, { lacked }: ReadFilter): HttpAnswer['headers'] {
-  return lacked && !call.caller.isAnonymous ? { 'x-consul-results-filtered-by-acls': 'true' } : {};
+export function filteredHeader({ call }: ConsulRequest, { missing }: ReadFilter): HttpResponse['headers'] {
+  return missing && !call.caller.isAnonymous ? { 'x-consul-results-filtered-by-acls': 'true' } : {};
 }
 
 /**
@@ -18,17 +18,17 @@ export function filteredHeader({ call }: ConsulRequest, { lacked }: ReadFilter):
  * @param empty the response without that permission. It reads nothing and has a constant index, so it reveals neither
  * whether the list has entries nor when they change.
  */
-export function filteredLook(
+export function filteredQuery(
   request: ConsulRequest,
-  toList: Need,
-  empty: Pick<Found, 'body' | 'status'>,
-  look: (machine: Machine, found: (found: Found) => void, readable: ReadFilter) => void,
-): Look {
+  toList: RequiredPermission,
+  empty: Pick<QueryResult, 'body' | 'status'>,
+  query: (machine: StateMachine, found: (found: QueryResult) => void, readable: ReadFilter) => void,
+): Query {
   request.call.caller.requireOrFilter(toList);
   return (machine, found) => {
     const readable = new ReadFilter(request.call.rights);
-    const answer = (list: Found): void => found({ ...list, headers: filteredHeader(request, readable) });
-    if (readable.shows(toList)) look(machine, answer, readable);
-    else answer({ ...empty, index: 1 });
+    const respond = (list: QueryResult): void => found({ ...list, headers: filteredHeader(request, readable) });
+    if (readable.shows(toList)) query(machine, respond, readable);
+    else respond({ ...empty, index: 1 });
   };
 }

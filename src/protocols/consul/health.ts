@@ -1,14 +1,14 @@
 import { current } from '../../core/machine/kv/range-query.js';
 import { type AgentRecord, nodeKey } from '../../core/model/agent-record.js';
-import { instanceNeed } from '../../core/model/instance-need.js';
+import { instancePermission } from '../../core/model/instance-permission.js';
 import { ownServices } from './agent-reads.js';
-import { chosen, nodeFilterIn } from './catalog.js';
+import { matchingInstances, nodeFilterIn } from './catalog.js';
+import { consulError } from './errors.js';
 import { filterIn } from './filter.js';
-import { answerNodes, answerServices } from './reading.js';
-import { refusal } from './refusal.js';
+import { serveNodes, serveServices } from './reading.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
-import { serviceNamed, someService } from './service-rights.js';
+import { serviceNamed, someService } from './service-permissions.js';
 import {
   agentServiceJson,
   byNodeAndCheck,
@@ -38,22 +38,22 @@ export const agentHealthEndpoints: Endpoints = {
   'agent/health/service/id/': { GET: (request) => onAgentHealth(request, ({ id }) => id === request.name, true) },
 };
 
-const worstLast = ['passing', 'warning', 'critical', 'maintenance'] as const;
+const bySeverity = ['passing', 'warning', 'critical', 'maintenance'] as const;
 const statusCodes = { passing: 200, warning: 429, critical: 503, maintenance: 503 } as const;
 const unknownService = { AggregatedStatus: 'critical', Service: null, Checks: null };
-type Aggregated = (typeof worstLast)[number];
+type Aggregated = (typeof bySeverity)[number];
 
-function onAgentHealth(request: ConsulRequest, wants: (agent: AgentRecord) => boolean, isOne: boolean): void {
+function onAgentHealth(request: ConsulRequest, matches: (agent: AgentRecord) => boolean, isOne: boolean): void {
   const { call } = request;
   call.caller.requireAtLeast(someService('read'));
   call.readAt(undefined, (machine) => {
-    const version = current(machine, nodeKey(request.machine.node));
+    const version = current(machine, nodeKey(request.clientHost.node));
     const ofNode = version ? nodeOfVersion(version).checks : [];
     // Services in several namespaces may have this name.
     const found = ownServices(request).filter(
-      ({ agent, key }) => wants(agent) && (isOne || call.rights.allows(instanceNeed('read', key))),
+      ({ agent, key }) => matches(agent) && (isOne || call.rights.allows(instancePermission('read', key))),
     );
-    call.require(...found.map(({ key }) => instanceNeed('read', key)));
+    call.require(...found.map(({ key }) => instancePermission('read', key)));
     if (!isOne && found.length === 0) call.require(serviceNamed(request, 'read', request.name));
     const items = found.map((service) => {
       const checks = [...ofNode.filter(({ id }) => id !== 'serfHealth'), ...service.checks];
@@ -66,7 +66,7 @@ function onAgentHealth(request: ConsulRequest, wants: (agent: AgentRecord) => bo
       };
     });
     const worst = items.reduce<Aggregated>(
-      (a, { AggregatedStatus: b }) => (worstLast.indexOf(b) > worstLast.indexOf(a) ? b : a),
+      (a, { AggregatedStatus: b }) => (bySeverity.indexOf(b) > bySeverity.indexOf(a) ? b : a),
       'passing',
     );
     const status = items.length === 0 ? 404 : statusCodes[worst];
@@ -79,7 +79,7 @@ function onAgentHealth(request: ConsulRequest, wants: (agent: AgentRecord) => bo
 
 function aggregated(checks: readonly CheckView[]): Aggregated {
   if (checks.some(({ id }) => id === nodeMaintenance || id.startsWith(`${serviceMaintenance}:`))) return 'maintenance';
-  return worstLast.findLast((status) => checks.some((check) => check.status === status)) ?? 'passing';
+  return bySeverity.findLast((status) => checks.some((check) => check.status === status)) ?? 'passing';
 }
 
 function onService(request: ConsulRequest): void {
@@ -87,8 +87,8 @@ function onService(request: ConsulRequest): void {
   const { datacenter } = request.settings;
   const onlyPassing = request.isTrue('passing');
   const filter = filterIn(request);
-  answerServices(request, name, (located) => {
-    const items = chosen(request, located).flatMap(({ node, service }) => {
+  serveServices(request, name, (located) => {
+    const items = matchingInstances(request, located).flatMap(({ node, service }) => {
       const checks = checksFor(node, service);
       if (onlyPassing && !isPassing(checks)) return [];
       return [{ Node: nodeJson(node, datacenter), Service: serviceJson(service), Checks: checks.map(checkJson) }];
@@ -99,8 +99,8 @@ function onService(request: ConsulRequest): void {
 
 function onChecks(request: ConsulRequest): void {
   const filter = filterIn(request);
-  answerServices(request, request.nameOf('service'), (located) => {
-    const checks = chosen(request, located).flatMap(({ service }) => service.checks);
+  serveServices(request, request.nameOf('service'), (located) => {
+    const checks = matchingInstances(request, located).flatMap(({ service }) => service.checks);
     return JSON.stringify(
       [...checks]
         .sort(byNodeAndCheck)
@@ -112,23 +112,23 @@ function onChecks(request: ConsulRequest): void {
 
 function onNode(request: ConsulRequest): void {
   const name = request.nameOf('node');
-  answerChecks(request, ({ node }) => node === name);
+  serveChecks(request, ({ node }) => node === name);
 }
 
 function onState(request: ConsulRequest): void {
   const { name: state } = request;
-  if (state === '') throw refusal(400, 'Missing check state');
-  answerChecks(request, ({ status }) => state === 'any' || status === state);
+  if (state === '') throw consulError(400, 'Missing check state');
+  serveChecks(request, ({ status }) => state === 'any' || status === state);
 }
 
 /** Responds with the matching node checks and service checks. */
-function answerChecks(request: ConsulRequest, wants: (check: CheckView) => boolean): void {
+function serveChecks(request: ConsulRequest, matches: (check: CheckView) => boolean): void {
   const filter = filterIn(request);
   const isWanted = nodeFilterIn(request);
-  answerNodes(request, (nodes, located) => {
+  serveNodes(request, (nodes, located) => {
     const ofNodes = nodes.filter(isWanted).flatMap(({ checks }) => checks);
     const ofServices = located.filter(({ node }) => isWanted(node)).flatMap(({ service }) => service.checks);
-    const items = [...ofNodes, ...ofServices].filter(wants).sort(byNodeAndCheck).map(checkJson);
+    const items = [...ofNodes, ...ofServices].filter(matches).sort(byNodeAndCheck).map(checkJson);
     return JSON.stringify(items.filter((item) => filter(() => item)));
   });
 }

@@ -1,7 +1,7 @@
 /** Warns about fields and query parameters of Consul's API that are accepted but have no effect. */
 
-import { Complaints } from '../../base/complaints.js';
 import type { Log } from '../../base/log.js';
+import { ThrottledLog } from '../../base/throttled-log.js';
 import { isObject } from '../../core/machine/registry/json-object.js';
 import { folded } from './json-body.js';
 import type { ConsulRequest } from './request.js';
@@ -74,10 +74,10 @@ const maxDepth = 8;
 const maxLoggedLength = 100;
 
 export class IgnoredInput {
-  private readonly complaints: Complaints;
+  private readonly throttledLog: ThrottledLog;
 
   constructor(log: Log) {
-    this.complaints = new Complaints(log);
+    this.throttledLog = new ThrottledLog(log);
   }
 
   /**
@@ -120,7 +120,7 @@ export class IgnoredInput {
       endpoint: `/v1/${path}`,
       from: call.caller.origin.address,
     };
-    this.complaints.tell(field, details, `ignoring ${field} in a Consul API request: ${why}`);
+    this.throttledLog.warn(field, details, `ignoring ${field} in a Consul API request: ${why}`);
   }
 }
 

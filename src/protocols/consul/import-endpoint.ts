@@ -10,6 +10,7 @@ import { hostsOf } from '../../core/model/same-instance.js';
 import { type RecordTxn, transact } from '../../server/call/record-txn.js';
 import { scan } from '../../server/paging/scan.js';
 import { type CatalogService, CatalogWriter, catalogCheck, catalogService } from './catalog-records.js';
+import { consulError } from './errors.js';
 import {
   markNode,
   markOf,
@@ -26,11 +27,10 @@ import { indexedAgents } from './index-records.js';
 import { listOf, struct, text, textMap } from './json-body.js';
 import { nodeAndId, servicesOf } from './names.js';
 import { checkCheckCount } from './record-limits.js';
-import { refusal } from './refusal.js';
 import { nodeIn, registrationOf } from './registrations.js';
 import type { ConsulRequest, Json } from './request.js';
 import type { Endpoints } from './router.js';
-import { toChangeNodes, wholeCatalog } from './service-rights.js';
+import { entireCatalog, toChangeNodes } from './service-permissions.js';
 import { instancesOn } from './service-writes.js';
 
 export const importEndpoints: Endpoints = { 'internal/import': { GET: onList, PUT: onWrite } };
@@ -50,7 +50,7 @@ type WriteBody = z.output<typeof writeBody>;
 
 function onList(request: ConsulRequest): void {
   const { call } = request;
-  call.require(wholeCatalog(request, 'read'));
+  call.require(entireCatalog(request, 'read'));
   const list = (root: Key, fieldsOf: (key: Key) => object, done: (items: Json) => void) => {
     const items: Json[] = [];
     scan(
@@ -81,8 +81,8 @@ function onWrite(request: ConsulRequest): void {
   const body = request.json(writeBody);
   const { Verb: verb, Node: node = '', Service: service } = body;
   const id = service?.ID ?? '';
-  if (node === '') throw refusal(400, 'Missing node name');
-  if (service && id === '') throw refusal(400, 'Missing service ID');
+  if (node === '') throw consulError(400, 'Missing node name');
+  if (service && id === '') throw consulError(400, 'Missing service ID');
   transact(
     request.call,
     (txn) => {
@@ -90,7 +90,7 @@ function onWrite(request: ConsulRequest): void {
       if (verb === 'set') return service ? writer.setService(id, service, body) : writer.setNode(body);
       if (verb === 'delete') return service ? writer.deleteService(id) : writer.deleteNode();
       if (verb === 'move' && service) return writer.moveService(id);
-      throw refusal(400, 'Verb must be "set" or "delete", or "move" for a service');
+      throw consulError(400, 'Verb must be "set" or "delete", or "move" for a service');
     },
     (isChanged) => request.reply({ Changed: isChanged }),
   );
@@ -110,7 +110,7 @@ class CopyWriter {
 
   setNode({ Address: address = '', ID: id, NodeMeta: meta, TaggedAddresses, Checks = [] }: WriteBody): boolean {
     const { txn, node, catalog } = this;
-    if (address === '') throw refusal(400, 'Missing node address');
+    if (address === '') throw consulError(400, 'Missing node address');
     const isLive = this.isLiveNode();
     markNode(txn, node, isLive ? 'moved' : 'copy');
     if (isLive) return false;
@@ -122,7 +122,7 @@ class CopyWriter {
   deleteNode(): boolean {
     const { txn, node } = this;
     const isCopy = markOf(txn.get(nodeMarkKey(node))) === 'copy' && !this.isLiveNode();
-    if (isCopy && instancesOn(txn, node).length > 0) throw refusal(409, `Node "${node}" still has services`);
+    if (isCopy && instancesOn(txn, node).length > 0) throw consulError(409, `Node "${node}" still has services`);
     txn.delete(nodeMarkKey(node));
     if (isCopy) this.catalog.deleteNode(node);
     return isCopy;
@@ -135,7 +135,7 @@ class CopyWriter {
       return false;
     }
     const record = nodeIn(txn, node);
-    if (!record) throw refusal(409, `Node "${node}" has not been imported`);
+    if (!record) throw consulError(409, `Node "${node}" has not been imported`);
     this.catalog.setService(record, service, Checks, 'copy');
     const hosts = hostsOf({ nodeAddress: record.address, address: service.Address || record.address });
     markServiceCopied(txn, node, id, service.Service ?? service.Name ?? '', hosts);

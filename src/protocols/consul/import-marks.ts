@@ -6,7 +6,7 @@
 import type { Key } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import { keyPart } from '../../core/model/agent-record.js';
 import { consulRoot } from '../../core/model/consul-keys.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
@@ -34,15 +34,15 @@ export function markOf(version: KeyVersion | undefined): Mark | undefined {
   return version && (StoredFields.parse(version.value).flag('moved') ? 'moved' : 'copy');
 }
 
-export function isCopiedNode(machine: Machine, node: string): boolean {
+export function isCopiedNode(machine: StateMachine, node: string): boolean {
   return markOf(current(machine, nodeMarkKey(node))) === 'copy';
 }
 
-export function isCopiedService(machine: Machine, node: string, id: string): boolean {
+export function isCopiedService(machine: StateMachine, node: string, id: string): boolean {
   return markOf(current(machine, serviceMarkKey(node, id))) === 'copy';
 }
 
-export function isCopiedOwner(machine: Machine, owner: Owner): boolean {
+export function isCopiedOwner(machine: StateMachine, owner: Owner): boolean {
   if ('nodeRecord' in owner) return isCopiedNode(machine, owner.node);
   return isCopiedService(machine, owner.node, owner.registration.json.agent.id);
 }
@@ -79,7 +79,7 @@ export function unmarkService(txn: RecordTxn, node: string, id: string): void {
 
 /** Returns the node and ID of each imported copy of the service on any of the hosts. */
 export function copiesOn(
-  machine: Machine,
+  machine: StateMachine,
   hosts: readonly string[],
   service: string,
 ): readonly (readonly [node: string, id: string])[] {

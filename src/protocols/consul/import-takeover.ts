@@ -10,7 +10,7 @@ import { indexedInstance } from './index-records.js';
 import { serviceKey } from './names.js';
 import { nodeIn, registrationOf } from './registrations.js';
 import type { ConsulRequest } from './request.js';
-import { ServiceRights } from './service-rights.js';
+import { ServicePermissions } from './service-permissions.js';
 import { deregisterService } from './service-writes.js';
 import { nodeOf, serviceOf } from './views.js';
 
@@ -19,8 +19,8 @@ import { nodeOf, serviceOf } from './views.js';
  * checks are dropped, because nothing would update them. No permission is needed, because the caller's address proves
  * that it is that host.
  */
-export function takeOverOwnNode({ machine }: ConsulRequest, txn: RecordTxn): void {
-  const { node } = machine;
+export function takeOverOwnNode({ clientHost }: ConsulRequest, txn: RecordTxn): void {
+  const { node } = clientHost;
   if (!isCopiedNode(txn.machine, node)) return;
   markNode(txn, node, 'moved');
   const known = nodeIn(txn, node);
@@ -49,7 +49,7 @@ export function takeOverService(
 export function retireCopy(request: ConsulRequest, txn: RecordTxn, node: string, id: string): void {
   const registration = registrationOf(txn, node, id);
   if (registration) {
-    new ServiceRights(request, txn).remove(registration);
+    new ServicePermissions(request, txn).remove(registration);
     deregisterService(txn, registration);
   }
   markServiceMoved(txn, node, id);

@@ -5,7 +5,7 @@
 import { asBuffer } from '../../base/bytes.js';
 import type { Key } from '../../base/ids.js';
 import { current, rangeQuery } from '../../core/machine/kv/range-query.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import { type AgentRecord, agentOfVersion, mayHaveAgent } from '../../core/model/agent-record.js';
 import { checkRoot, ttlRoot } from '../../core/model/consul-keys.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
@@ -21,21 +21,21 @@ export function indexTarget({ value }: KeyVersion): Key | '' {
   return asBuffer(value).toString('latin1') as Key;
 }
 
-export function recordsIn(machine: Machine, { key, end }: Range): readonly KeyVersion[] {
+export function recordsIn(machine: StateMachine, { key, end }: Range): readonly KeyVersion[] {
   return machine.range(rangeQuery(key, end, { revision: machine.revision, limit: 0, keysOnly: false })).items;
 }
 
 /**
  * Returns the instance that an index record points to, or undefined if the record is stale or belongs to a node check.
  */
-export function indexedInstance(machine: Machine, index: KeyVersion): KeyVersion | undefined {
+export function indexedInstance(machine: StateMachine, index: KeyVersion): KeyVersion | undefined {
   const key = indexTarget(index);
   const version = key === '' ? undefined : current(machine, key);
   return version && mayHaveAgent(version) ? version : undefined;
 }
 
 /** Returns the services that a range of index records points to. */
-export function indexedAgents(machine: Machine, range: Range): readonly (readonly [Key, AgentRecord])[] {
+export function indexedAgents(machine: StateMachine, range: Range): readonly (readonly [Key, AgentRecord])[] {
   return recordsIn(machine, range).flatMap((index) => {
     const version = indexedInstance(machine, index);
     const agent = version && agentOfVersion(version);
@@ -44,7 +44,7 @@ export function indexedAgents(machine: Machine, range: Range): readonly (readonl
 }
 
 /** Finds an instance's index records without relying on its stored IDs. This scans the entire index. */
-export function indexKeysOf(machine: Machine, instance: Key): readonly Key[] {
+export function indexKeysOf(machine: StateMachine, instance: Key): readonly Key[] {
   return [allServices, allChecks]
     .flatMap((range) => recordsIn(machine, range))
     .flatMap((index) => (indexTarget(index) === instance ? [index.key] : []));

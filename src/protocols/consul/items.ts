@@ -8,13 +8,13 @@ import { asBuffer } from '../../base/bytes.js';
 import { type Key, keyBytes, type LeaseId, NO_LEASE } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
 import { current, rangeQuery } from '../../core/machine/kv/range-query.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import { delayRoot, lockRoot } from '../../core/model/consul-keys.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { StoredFields } from '../../core/model/stored-fields.js';
 import type { KeyRange } from '../../replica/watch/types.js';
 import type { RecordTxn } from '../../server/call/record-txn.js';
-import { beside, itemRoot, keyNamed, keysBelow, lastLockKey } from './names.js';
+import { companionKey, itemRoot, keyNamed, keysBelow, lastLockKey } from './names.js';
 import type { SessionRecord } from './sessions.js';
 
 export interface Item {
@@ -53,18 +53,18 @@ export function parseItemRecord({ value }: KeyVersion, problems: string[] = []):
 
 type Get = (key: Key) => KeyVersion | undefined;
 
-export function itemOf(machine: Machine, version: KeyVersion): Item {
+export function itemOf(machine: StateMachine, version: KeyVersion): Item {
   return assembled(machine, version, (key) => current(machine, key));
 }
 
-function assembled(machine: Machine, version: KeyVersion, get: Get): Item {
+function assembled(machine: StateMachine, version: KeyVersion, get: Get): Item {
   const { key, value, createRevision, modRevision, lease } = version;
   // A companion record that is older than its key is stale: the key was deleted through another protocol and then
   // recreated.
   const valid = (found: KeyVersion | undefined): KeyVersion | undefined =>
     found && found.modRevision >= createRevision ? found : undefined;
-  const record = valid(get(beside(itemRoot, key)));
-  const lock = valid(get(beside(lockRoot, key)));
+  const record = valid(get(companionKey(itemRoot, key)));
+  const lock = valid(get(companionKey(lockRoot, key)));
   const { flags, lockIndex } = record ? parseItemRecord(record) : plain;
   return {
     key,
@@ -74,7 +74,7 @@ function assembled(machine: Machine, version: KeyVersion, get: Get): Item {
     session: lock && textOf(lock),
     createIndex: createRevision,
     // Ending a session releases the lock without writing the key, so the lock record's last change counts too.
-    modifyIndex: Math.max(modRevision, machine.lastChange({ key: beside(lockRoot, key), end: undefined })),
+    modifyIndex: Math.max(modRevision, machine.lastChange({ key: companionKey(lockRoot, key), end: undefined })),
     lease,
   };
 }
@@ -92,14 +92,14 @@ export function itemJson(item: Item, hasValue = true): string {
 }
 
 /** Returns the key ranges whose changes can affect the KV entries under a prefix. */
-export function rangesBelow(prefix: string): readonly KeyRange[] {
-  return [...keysBelow(prefix), prefixRange(beside(lockRoot, keyNamed(prefix)))];
+export function rangesUnder(prefix: string): readonly KeyRange[] {
+  return [...keysBelow(prefix), prefixRange(companionKey(lockRoot, keyNamed(prefix)))];
 }
 
 export function rangesOf(key: Key): readonly KeyRange[] {
   return [
     { key, end: undefined },
-    { key: beside(lockRoot, key), end: undefined },
+    { key: companionKey(lockRoot, key), end: undefined },
   ];
 }
 
@@ -120,7 +120,7 @@ export class Items {
   }
 
   /** Returns all entries under a prefix, sorted by key. */
-  below(prefix: string): readonly Item[] {
+  list(prefix: string): readonly Item[] {
     const { machine } = this.txn;
     const everything = { revision: machine.revision, limit: 0, keysOnly: false };
     const keys = new Set<Key>();
@@ -149,15 +149,15 @@ export class Items {
     const known = this.get(key);
     const holder = known?.session;
     if (holder !== undefined && holder !== session.id) return false;
-    if (holder === undefined && this.txn.get(beside(delayRoot, key))) return false;
+    if (holder === undefined && this.txn.get(companionKey(delayRoot, key))) return false;
     if (known && holder !== undefined && isSame(known, value, flags)) return true;
     const lockIndex = (known?.lockIndex ?? 0) + (holder === undefined ? 1 : 0);
     const lease = session.behavior === 'delete' ? session.lease : NO_LEASE;
     this.write(key, { ...known, value, flags: flags ?? '0', lockIndex, session: session.id }, lease);
     if (holder === undefined) {
-      this.txn.put(beside(lockRoot, key), session.id, session.lease);
+      this.txn.put(companionKey(lockRoot, key), session.id, session.lease);
       this.txn.put(lastLockKey(session.id), '', session.lease);
-      if (session.delayLease !== NO_LEASE) this.txn.put(beside(delayRoot, key), session.id, session.delayLease);
+      if (session.delayLease !== NO_LEASE) this.txn.put(companionKey(delayRoot, key), session.id, session.delayLease);
     }
     return true;
   }
@@ -176,20 +176,20 @@ export class Items {
     if (!known) return;
     this.changed.set(key, undefined);
     this.txn.delete(key);
-    this.txn.delete(beside(itemRoot, key));
+    this.txn.delete(companionKey(itemRoot, key));
     this.free(key);
   }
 
   /** Deletes all entries under a prefix. */
-  deleteBelow(prefix: string): void {
+  deleteTree(prefix: string): void {
     for (const range of keysBelow(prefix)) this.txn.deleteRange(range);
     for (const root of [itemRoot, lockRoot, delayRoot])
-      this.txn.deleteRange(prefixRange(beside(root, keyNamed(prefix))));
+      this.txn.deleteRange(prefixRange(companionKey(root, keyNamed(prefix))));
   }
 
   private free(key: Key): void {
-    this.txn.delete(beside(lockRoot, key));
-    this.txn.delete(beside(delayRoot, key));
+    this.txn.delete(companionKey(lockRoot, key));
+    this.txn.delete(companionKey(delayRoot, key));
   }
 
   private write(key: Key, item: Partial<Item> & Pick<Item, 'value' | 'flags'>, lease: LeaseId): void {
@@ -198,7 +198,7 @@ export class Items {
     const [createIndex, modifyIndex] = [item.createIndex ?? 0, 0];
     this.changed.set(key, { key, value, flags, lockIndex, session, lease, createIndex, modifyIndex });
     this.txn.put(key, value, lease);
-    const record = beside(itemRoot, key);
+    const record = companionKey(itemRoot, key);
     if (flags !== '0' || lockIndex > 0) this.txn.put(record, JSON.stringify({ flags, lockIndex }));
     else this.txn.delete(record);
   }

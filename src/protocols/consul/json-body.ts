@@ -8,7 +8,7 @@ import { wellFormed } from '../../base/well-formed.js';
 import { isObject, type JsonObject } from '../../core/machine/registry/json-object.js';
 import { maxDurationMs } from '../../core/model/agent-record-reader.js';
 import { parseGoDuration } from './duration.js';
-import { refusal } from './refusal.js';
+import { consulError } from './errors.js';
 
 /** @throws QuorateError 400, naming the first invalid field */
 export function decodeBody<T>(json: string, schema: z.ZodType<T>): T {
@@ -19,7 +19,7 @@ export function decodeBody<T>(json: string, schema: z.ZodType<T>): T {
 }
 
 export function decodeError(why: string): Error {
-  return refusal(400, `Request decode failed: ${why}`);
+  return consulError(400, `Request decode failed: ${why}`);
 }
 
 function parseJson(json: string): unknown {

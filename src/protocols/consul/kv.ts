@@ -1,21 +1,21 @@
 import { type Key, keyBytes } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import type { Machine } from '../../core/machine/machine.js';
-import { type Need, namesBelow, need } from '../../core/model/grant.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
+import { namesBelow, need, type RequiredPermission } from '../../core/model/grant.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import type { ReadFilter } from '../../core/model/read-filter.js';
 import type { KeyRange } from '../../replica/watch/types.js';
 import { type RecordTxn, transact } from '../../server/call/record-txn.js';
 import { KeyPages, type Span } from '../../server/paging/key-pages.js';
-import { answerWhenChanged, type Found } from './blocking.js';
-import { filteredLook } from './filtered.js';
-import { type Item, Items, isUint64, itemJson, itemOf, rangesBelow, rangesOf } from './items.js';
+import { type QueryResult, serveBlockingQuery } from './blocking.js';
+import { consulError } from './errors.js';
+import { filteredQuery } from './filtered.js';
+import { type Item, Items, isUint64, itemJson, itemOf, rangesOf, rangesUnder } from './items.js';
 import { keyNamed, keysBelow } from './names.js';
-import { refusal } from './refusal.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
-import { requireUse } from './session-rights.js';
+import { requireUse } from './session-permissions.js';
 import { checkSessionId, sessionIn } from './sessions.js';
 
 export const kvEndpoints: Endpoints = { 'kv/': { GET: onGet, PUT: onPut, DELETE: onDelete } };
@@ -32,15 +32,15 @@ function onOne(request: ConsulRequest): void {
   const key = keyIn(request);
   request.call.require(need.keys('read', key));
   const isRaw = request.has('raw');
-  answerWhenChanged(request, rangesOf(key), (machine, found) => {
+  serveBlockingQuery(request, rangesOf(key), (machine, found) => {
     const version = current(machine, key);
-    if (!version) return found(nothing(machine, rangesOf(key)));
+    if (!version) return found(emptyResult(machine, rangesOf(key)));
     const item = itemOf(machine, version);
-    found(isRaw ? rawAnswer(item) : { index: item.modifyIndex, body: `[${itemJson(item)}]` });
+    found(isRaw ? rawResult(item) : { index: item.modifyIndex, body: `[${itemJson(item)}]` });
   });
 }
 
-function rawAnswer({ modifyIndex, value }: Item): Found {
+function rawResult({ modifyIndex, value }: Item): QueryResult {
   // Prevent stored XSS: a browser must not run a raw value as HTML or script.
   const headers = {
     'content-type': 'text/plain',
@@ -52,7 +52,7 @@ function rawAnswer({ modifyIndex, value }: Item): Found {
 
 function onRecurse(request: ConsulRequest): void {
   const { name } = request;
-  const look = filteredLook(request, toListBelow(name), notFound, (machine, found, readable) => {
+  const query = filteredQuery(request, toListBelow(name), notFound, (machine, found, readable) => {
     const items: string[] = [];
     visit(
       request,
@@ -62,19 +62,19 @@ function onRecurse(request: ConsulRequest): void {
       () =>
         found(
           items.length === 0
-            ? nothing(machine, rangesBelow(name))
+            ? emptyResult(machine, rangesUnder(name))
             : { index: indexBelow(machine, name), body: `[${items.join(',')}]` },
         ),
     );
   });
-  answerWhenChanged(request, rangesBelow(name), look);
+  serveBlockingQuery(request, rangesUnder(name), query);
 }
 
 function onKeys(request: ConsulRequest): void {
   const { name } = request;
   const separator = request.text('separator') || request.text('seperator');
   const empty = name === '' ? { body: '[]' } : notFound;
-  const look = filteredLook(request, toListBelow(name), empty, (machine, found, readable) => {
+  const query = filteredQuery(request, toListBelow(name), empty, (machine, found, readable) => {
     const names = new Set<string>();
     visit(
       request,
@@ -88,20 +88,20 @@ function onKeys(request: ConsulRequest): void {
       () =>
         found(
           names.size === 0 && name !== ''
-            ? nothing(machine, rangesBelow(name))
+            ? emptyResult(machine, rangesUnder(name))
             : { index: indexBelow(machine, name), body: JSON.stringify([...names]) },
         ),
     );
   });
-  answerWhenChanged(request, rangesBelow(name), look);
+  serveBlockingQuery(request, rangesUnder(name), query);
 }
 
-export function toListBelow(prefix: string): Need {
+export function toListBelow(prefix: string): RequiredPermission {
   const { key, end } = namesBelow(keyNamed(prefix));
   return need.some(need.keys('read', key, end));
 }
 
-export function toDeleteBelow(prefix: string): readonly Need[] {
+export function toDeleteBelow(prefix: string): readonly RequiredPermission[] {
   return keysBelow(prefix).map(({ key, end }) => need.keys('write', key, end));
 }
 
@@ -110,7 +110,7 @@ function visit(
   { call }: ConsulRequest,
   ranges: readonly KeyRange[],
   readable: ReadFilter,
-  each: (version: KeyVersion, machine: Machine) => void,
+  each: (version: KeyVersion, machine: StateMachine) => void,
   done: () => void,
 ): void {
   const page = { keysOnly: false, pageKeys: 100, pageBytes: limits.pageBytes };
@@ -131,11 +131,11 @@ function spanOf({ key, end }: KeyRange): Span {
  * Returns the blocking index for a prefix. Compaction discards tombstones, so the index is at least the compacted
  * revision. Otherwise a client with an older index could miss a deletion and keep blocking.
  */
-function indexBelow(machine: Machine, prefix: string): number {
-  return Math.max(machine.compactedRevision, ...rangesBelow(prefix).map((range) => machine.lastChange(range)));
+function indexBelow(machine: StateMachine, prefix: string): number {
+  return Math.max(machine.compactedRevision, ...rangesUnder(prefix).map((range) => machine.lastChange(range)));
 }
 
-function nothing(machine: Machine, ranges: readonly KeyRange[]): Found {
+function emptyResult(machine: StateMachine, ranges: readonly KeyRange[]): QueryResult {
   const last = Math.max(...ranges.map((range) => machine.lastChange(range)));
   return { index: last > 0 ? last : machine.revision, ...notFound };
 }
@@ -148,28 +148,28 @@ function onPut(request: ConsulRequest): void {
   const key = keyIn(request);
   const { call } = request;
   call.require(need.keys('write', key));
-  const ways = ['cas', 'acquire', 'release'].filter((way) => request.has(way));
-  if (ways.length > 1) {
-    const told = new URLSearchParams(call.query);
-    told.delete('token');
-    throw refusal(400, `Conflicting flags: ${told}`);
+  const modes = ['cas', 'acquire', 'release'].filter((mode) => request.has(mode));
+  if (modes.length > 1) {
+    const params = new URLSearchParams(call.query);
+    params.delete('token');
+    throw consulError(400, `Conflicting flags: ${params}`);
   }
   const value = request.body;
   const flags = flagsIn(request.text('flags'));
   const cas = request.has('cas') ? casIn(request) : undefined;
   const holder = request.text('acquire') || request.text('release');
-  const session = ways[0] === 'acquire' || ways[0] === 'release' ? checkSessionId(holder) : undefined;
+  const session = modes[0] === 'acquire' || modes[0] === 'release' ? checkSessionId(holder) : undefined;
   if (session !== undefined) call.require(need.session);
   const act = (txn: RecordTxn): boolean => {
     const items = new Items(txn);
-    if (session !== undefined && ways[0] === 'release') return items.unlock(key, value, flags, session);
+    if (session !== undefined && modes[0] === 'release') return items.unlock(key, value, flags, session);
     if (session !== undefined) {
       const found = sessionIn(txn, session);
-      if (!found) throw refusal(500, `invalid session "${session}"`);
+      if (!found) throw consulError(500, `invalid session "${session}"`);
       requireUse(call, found);
       return items.lock(key, value, flags, found);
     }
-    if (cas !== undefined && !isAt(txn.machine, items.get(key), cas)) return false;
+    if (cas !== undefined && !matchesCas(txn.machine, items.get(key), cas)) return false;
     items.set(key, { value, flags });
     return true;
   };
@@ -179,11 +179,11 @@ function onPut(request: ConsulRequest): void {
 function onDelete(request: ConsulRequest): void {
   const { name } = request;
   if (request.has('recurse')) {
-    if (request.has('cas')) throw refusal(400, 'Conflicting flags: recurse and cas');
+    if (request.has('cas')) throw consulError(400, 'Conflicting flags: recurse and cas');
     request.call.require(...toDeleteBelow(name));
     transact(
       request.call,
-      (txn) => new Items(txn).deleteBelow(name),
+      (txn) => new Items(txn).deleteTree(name),
       () => request.reply(true),
     );
     return;
@@ -197,7 +197,7 @@ function onDelete(request: ConsulRequest): void {
       const items = new Items(txn);
       const item = items.get(key);
       // Deleting a missing key succeeds regardless of the CAS index.
-      if (cas !== undefined && item && !isAt(txn.machine, item, cas)) return false;
+      if (cas !== undefined && item && !matchesCas(txn.machine, item, cas)) return false;
       items.delete(key);
       return true;
     },
@@ -209,7 +209,7 @@ function onDelete(request: ConsulRequest): void {
  * Whether a key matches a check-and-set index, where 0 means that the key must not exist. Compaction discards the index
  * of a released lock, so a compacted index after the key's own is accepted too.
  */
-export function isAt({ compactedRevision }: Machine, item: Item | undefined, index: number): boolean {
+export function matchesCas({ compactedRevision }: StateMachine, item: Item | undefined, index: number): boolean {
   if (!item) return index === 0;
   // A key written earlier in this txn has no index yet.
   if (index === 0 || item.modifyIndex === 0) return false;
@@ -218,7 +218,7 @@ export function isAt({ compactedRevision }: Machine, item: Item | undefined, ind
 
 function casIn(request: ConsulRequest): number {
   const text = request.text('cas');
-  if (!/^\d+$/.test(text)) throw refusal(400, `Invalid cas: ${JSON.stringify(text)} is not a valid index`);
+  if (!/^\d+$/.test(text)) throw consulError(400, `Invalid cas: ${JSON.stringify(text)} is not a valid index`);
   return Number(text);
 }
 
@@ -226,6 +226,6 @@ function casIn(request: ConsulRequest): number {
 export function flagsIn(text: string): string {
   if (text === '') return '0';
   const digits = text.replace(/^0+(?=\d)/, '');
-  if (!isUint64(digits)) throw refusal(400, `Invalid flags: ${JSON.stringify(text)}`);
+  if (!isUint64(digits)) throw consulError(400, `Invalid flags: ${JSON.stringify(text)}`);
   return digits;
 }

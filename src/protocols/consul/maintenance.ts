@@ -3,8 +3,8 @@
  */
 import type { Key } from '../../base/ids.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import { parseMark } from '../../core/machine/registry/instance-status-json.js';
-import { markKey } from '../../core/model/registry-keys.js';
+import { parseOverride } from '../../core/machine/registry/instance-status-json.js';
+import { overrideKey } from '../../core/model/registry-keys.js';
 import type { RecordTxn } from '../../server/call/record-txn.js';
 
 /** The operator name recorded in status overrides that `agent/service/maintenance` sets. */
@@ -16,8 +16,8 @@ export const maintenanceOperator = 'consul';
  */
 export function isInMaintenance(txn: RecordTxn, instance: Key): boolean {
   // Read outside the txn, or deleting a large node would need one more comparison per service.
-  const mark = current(txn.machine, markKey(instance));
-  return mark !== undefined && parseMark(mark.value)?.operatorName === maintenanceOperator;
+  const mark = current(txn.machine, overrideKey(instance));
+  return mark !== undefined && parseOverride(mark.value)?.operatorName === maintenanceOperator;
 }
 
 /**
@@ -27,5 +27,5 @@ export function isInMaintenance(txn: RecordTxn, instance: Key): boolean {
 export function deregisterAndEndMaintenance(txn: RecordTxn, instance: Key): void {
   txn.deregister(instance);
   // Now read through the txn, so that an override which concurrently replaces this one is not deleted.
-  if (isInMaintenance(txn, instance) && txn.get(markKey(instance))) txn.delete(markKey(instance));
+  if (isInMaintenance(txn, instance) && txn.get(overrideKey(instance))) txn.delete(overrideKey(instance));
 }

@@ -7,8 +7,8 @@ import { prefixRange, TO_THE_END } from '../../base/ranges.js';
 import { nodeRoot, keyPart as part, textOfKeyPart } from '../../core/model/agent-record.js';
 import { checkRoot, claimRoot, consulRoot, sessionRoot, ttlRoot } from '../../core/model/consul-keys.js';
 import type { KeyRange } from '../../replica/watch/types.js';
-import { takenName } from '../../server/registry/taken-name.js';
-import { refusal } from './refusal.js';
+import { sanitizeName } from '../../server/registry/sanitize-name.js';
+import { consulError } from './errors.js';
 
 /** Prefix of the records that hold a KV entry's flags and lock index, when either is nonzero. */
 export const itemRoot = `${consulRoot}item/`;
@@ -40,7 +40,7 @@ export function nodeAndId(key: Key): readonly [node: string, id: string] {
 }
 
 /** Returns the key of a KV entry's companion record under the given prefix. */
-export function beside(rootOfRecord: string, key: Key): Key {
+export function companionKey(rootOfRecord: string, key: Key): Key {
   return `${rootOfRecord}${key}` as Key;
 }
 
@@ -49,7 +49,7 @@ export function beside(rootOfRecord: string, key: Key): Key {
  * Quorate itself.
  */
 export function keyNamed(name: string): Key {
-  if (name.startsWith('/')) throw refusal(400, `Invalid key. Key must not begin with a '/': ${name}`);
+  if (name.startsWith('/')) throw consulError(400, `Invalid key. Key must not begin with a '/': ${name}`);
   return keyOfText(name);
 }
 
@@ -61,21 +61,21 @@ export function keysBelow(prefix: string): readonly KeyRange[] {
   ];
 }
 
-const between = '_at_';
+const separator = '_at_';
 
 /**
  * Builds an instance ID from a node and a service ID. Service IDs are unique only per agent, so two hosts may use the
  * same one.
  */
 export function instanceId(node: string, id: string): string {
-  const whole = `${id}${between}${node}`;
-  return whole.split(between).length === 2 ? takenName(whole) : takenName(JSON.stringify([id, node]));
+  const joined = `${id}${separator}${node}`;
+  return joined.split(separator).length === 2 ? sanitizeName(joined) : sanitizeName(JSON.stringify([id, node]));
 }
 
 /** Whether the last segment of this key could have been produced by instanceId. */
 export function mayBeConsulInstance(key: Key): boolean {
   const id = key.slice(key.lastIndexOf('/') + 1);
-  return id.includes(between) || id !== takenName(id);
+  return id.includes(separator) || id !== sanitizeName(id);
 }
 
 /** Derives a node name for a host that is known only by its address. */

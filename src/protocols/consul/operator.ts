@@ -3,8 +3,8 @@
 import { limits } from '../../base/limits.js';
 import { need } from '../../core/model/grant.js';
 import type { Cluster, Member } from '../../wire/http/cluster.js';
-import { consulVersion, raftProtocol, serverId } from './about.js';
 import { goDuration } from './duration.js';
+import { consulVersion, raftProtocol, serverId } from './info.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints, Handlers } from './router.js';
 
@@ -16,10 +16,10 @@ export interface Survey {
 }
 
 export function operatorEndpoints(survey: Survey): Endpoints {
-  const surveying = (answer: (request: ConsulRequest, cluster: Cluster) => void): Handlers => ({
+  const surveying = (respond: (request: ConsulRequest, cluster: Cluster) => void): Handlers => ({
     GET(request) {
       request.call.require(need.status);
-      request.call.after(survey.read(), ({ cluster }) => answer(request, cluster));
+      request.call.after(survey.read(), ({ cluster }) => respond(request, cluster));
     },
   });
   return {
@@ -78,7 +78,7 @@ function onAutopilotConfiguration(request: ConsulRequest, survey: Survey): void 
   request.call.require(need.status);
   request.reply({
     CleanupDeadServers: false,
-    LastContactThreshold: goDuration(limits.inquiryMs),
+    LastContactThreshold: goDuration(limits.peerQueryMs),
     MaxTrailingLogs: survey.maxTrailingEntries,
     MinQuorum: 0,
     ServerStabilizationTime: '0s',

@@ -4,19 +4,19 @@ import { parseAddress } from '../../base/address.js';
 import { QuorateError } from '../../base/errors.js';
 import type { Key } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import { membersService } from '../../core/model/agent-record.js';
-import { type Need, need } from '../../core/model/grant.js';
-import { instanceNeed } from '../../core/model/instance-need.js';
+import { need, type RequiredPermission } from '../../core/model/grant.js';
+import { instancePermission } from '../../core/model/instance-permission.js';
 import type { ReadFilter } from '../../core/model/read-filter.js';
 import { namespacePrefix, servicePrefix } from '../../core/model/registry-keys.js';
 import { scan } from '../../server/paging/scan.js';
-import { takenName } from '../../server/registry/taken-name.js';
-import { answerWhenChanged } from './blocking.js';
-import { filteredLook } from './filtered.js';
+import { sanitizeName } from '../../server/registry/sanitize-name.js';
+import { serveBlockingQuery } from './blocking.js';
+import { filteredQuery } from './filtered.js';
 import { allNodes } from './names.js';
 import type { ConsulRequest } from './request.js';
-import { serviceNamed, wholeCatalog } from './service-rights.js';
+import { entireCatalog, serviceNamed } from './service-permissions.js';
 import { type NodeView, nodeOf, nodeOfRecord, nodeOfVersion, type ServiceView, serviceOf } from './views.js';
 
 export interface Located {
@@ -26,7 +26,7 @@ export interface Located {
 
 /** Returns the key prefix of a service's instances. */
 function rangeOfService({ namespace }: ConsulRequest, service: string): Key {
-  return servicePrefix(namespace, takenName(service));
+  return servicePrefix(namespace, sanitizeName(service));
 }
 
 function membersOf({ call }: ConsulRequest): readonly Located[] {
@@ -51,31 +51,31 @@ function rangeOfAll({ namespace }: ConsulRequest): Key {
  * instances.
  * @param name the service, or undefined for all services that the caller may read
  */
-export function answerServices(
+export function serveServices(
   request: ConsulRequest,
   name: string | undefined,
-  made: (services: readonly Located[]) => string,
+  render: (services: readonly Located[]) => string,
 ): void {
   const toRead = name === undefined ? toList(request) : serviceNamed(request, 'read', name);
   const prefix = name === undefined ? rangeOfAll(request) : rangeOfService(request, name);
-  const look = filteredLook(request, toRead, { body: made([]) }, (machine, found, readable) =>
-    readServices(request, machine, prefix, readable, (services, index) => found({ index, body: made(services) })),
+  const query = filteredQuery(request, toRead, { body: render([]) }, (machine, found, readable) =>
+    readServices(request, machine, prefix, readable, (services, index) => found({ index, body: render(services) })),
   );
-  answerWhenChanged(request, [prefixRange(prefix), allNodes], look);
+  serveBlockingQuery(request, [prefixRange(prefix), allNodes], query);
 }
 
 /**
  * Like serveServices, but also passes all nodes, sorted by name. They include nodes without services and the caller's
  * own node, even if it is not registered yet.
  */
-export function answerNodes(
+export function serveNodes(
   request: ConsulRequest,
-  made: (nodes: readonly NodeView[], services: readonly Located[]) => string,
+  render: (nodes: readonly NodeView[], services: readonly Located[]) => string,
 ): void {
-  const toReadAll = wholeCatalog(request, 'read');
+  const toReadAll = entireCatalog(request, 'read');
   const prefix = rangeOfAll(request);
-  const { node: name, address } = request.machine;
-  const look = filteredLook(request, toList(request), { body: made([], []) }, (machine, found, readable) =>
+  const { node: name, address } = request.clientHost;
+  const query = filteredQuery(request, toList(request), { body: render([], []) }, (machine, found, readable) =>
     readServices(request, machine, prefix, readable, (services, index) => {
       const nodes = new Map(services.map(({ node }) => [node.name, node]));
       scan(
@@ -89,15 +89,15 @@ export function answerNodes(
         () => {
           if (!nodes.has(name)) nodes.set(name, nodeOfRecord({ name, address }, 1, 1));
           const sorted = [...nodes.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
-          found({ index: Math.max(index, machine.lastChange(allNodes)), body: made(sorted, services) });
+          found({ index: Math.max(index, machine.lastChange(allNodes)), body: render(sorted, services) });
         },
       );
     }),
   );
-  answerWhenChanged(request, [prefixRange(prefix), allNodes], look, `${request.question} ${name}`);
+  serveBlockingQuery(request, [prefixRange(prefix), allNodes], query, `${request.queryKey} ${name}`);
 }
 
-function toList({ namespace }: ConsulRequest): Need {
+function toList({ namespace }: ConsulRequest): RequiredPermission {
   return need.some(need.services('read', namespace));
 }
 
@@ -112,7 +112,7 @@ function tooManyInstances(): QuorateError {
 
 function readServices(
   request: ConsulRequest,
-  machine: Machine,
+  machine: StateMachine,
   prefix: Key,
   readable: ReadFilter,
   done: (services: readonly Located[], index: number) => void,
@@ -127,7 +127,7 @@ function readServices(
     request.call,
     prefix,
     (version) => {
-      if (!showsAll && !readable.shows(instanceNeed('read', version.key))) return true;
+      if (!showsAll && !readable.shows(instancePermission('read', version.key))) return true;
       bytes += version.value.length;
       if (bytes > request.call.limits.watchMemoryBytes) throw tooManyInstances();
       const service = serviceOf(version);

@@ -3,7 +3,7 @@
  * but may not grow.
  */
 import type { CheckRecord } from '../../core/model/agent-record.js';
-import { refusal } from './refusal.js';
+import { consulError } from './errors.js';
 
 /**
  * Deregistering deletes two keys per check in one transaction, which holds at most `limits.recordsPerTxn` operations.
@@ -17,12 +17,13 @@ const maxTotalOutputBytes = 32 * 1024;
 /** @throws QuorateError 413 */
 export function checkRecordSize(kind: string, bytes: number, maxBytes: number): void {
   if (bytes > maxBytes)
-    throw refusal(413, `The ${kind} is too large: ${bytes} bytes, but limits.consulRecord allows ${maxBytes}`);
+    throw consulError(413, `The ${kind} is too large: ${bytes} bytes, but limits.consulRecord allows ${maxBytes}`);
 }
 
 /** @throws QuorateError 413 */
 export function checkCheckCount(count: number): void {
-  if (count > maxChecks) throw refusal(413, `Too many checks: ${count}, but a service or node may have ${maxChecks}`);
+  if (count > maxChecks)
+    throw consulError(413, `Too many checks: ${count}, but a service or node may have ${maxChecks}`);
 }
 
 /** The caller-defined part of a service or node, which counts toward its size limit. */

@@ -5,9 +5,9 @@
 
 import type { Key } from '../../base/ids.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import type { Machine } from '../../core/machine/machine.js';
 import { type JsonObject, parseObject } from '../../core/machine/registry/json-object.js';
 import { faultOfChecks } from '../../core/machine/registry/reported-health.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import {
   type AgentRecord,
   type CheckRecord,
@@ -42,7 +42,7 @@ export type Owner = { readonly node: string } & (
 );
 
 /** A check and its owner. */
-export type Place = Owner & { readonly check: CheckRecord };
+export type OwnedCheck = Owner & { readonly check: CheckRecord };
 
 /** Returns the service registered with this ID on this node, or undefined if there is none. */
 export function registrationOf(txn: RecordTxn, node: string, id: string): Registration | undefined {
@@ -76,12 +76,12 @@ export function parseRegistration(version: KeyVersion): Registration | undefined
  * Finds the owner of an invalid check, which may have no index record. Returns the key of an instance, or '' for the
  * node.
  */
-export function ownerOfInvalidCheck(machine: Machine, node: string, id: string): Key | '' | undefined {
-  const hasIt = ({ checks = [] }: Pick<NodeRecord, 'checks'>) =>
+export function ownerOfInvalidCheck(machine: StateMachine, node: string, id: string): Key | '' | undefined {
+  const hasCheck = ({ checks = [] }: Pick<NodeRecord, 'checks'>) =>
     checks.some((check) => check.id === id && check.problem !== undefined);
   const version = current(machine, nodeKey(node));
-  if (version && hasIt(nodeRecordOf(version))) return '';
-  return indexedAgents(machine, servicesOf(node)).find(([, agent]) => hasIt(agent))?.[0];
+  if (version && hasCheck(nodeRecordOf(version))) return '';
+  return indexedAgents(machine, servicesOf(node)).find(([, agent]) => hasCheck(agent))?.[0];
 }
 
 /** Creates the registering host's node if it does not exist, or updates its address unless the node is external. */
@@ -131,9 +131,9 @@ export function checksOfOwner(owner: Owner): readonly CheckRecord[] {
 }
 
 /** Returns the check with this ID on a node, together with its owner. */
-export function placeOn(txn: RecordTxn, node: string, id: string): Place | undefined {
+export function findCheck(txn: RecordTxn, node: string, id: string): OwnedCheck | undefined {
   const index = txn.get(checkKey(node, id));
-  return index && placeAt(txn, node, id, indexTarget(index));
+  return index && checkOfOwner(txn, node, id, indexTarget(index));
 }
 
 /** Returns the checks with these IDs on a node, reading each owner only once. */
@@ -153,20 +153,20 @@ export function checksWithIds(txn: RecordTxn, node: string, ids: readonly string
 }
 
 /** Like findCheck, but also finds an invalid check that has no index record, by reading all services on the node. */
-export function findPlaceOn(txn: RecordTxn, node: string, id: string): Place | undefined {
+export function findAnyCheck(txn: RecordTxn, node: string, id: string): OwnedCheck | undefined {
   const index = txn.get(checkKey(node, id));
   const owner = index ? indexTarget(index) : ownerOfInvalidCheck(txn.machine, node, id);
-  return owner === undefined ? undefined : placeAt(txn, node, id, owner);
+  return owner === undefined ? undefined : checkOfOwner(txn, node, id, owner);
 }
 
-function placeAt(txn: RecordTxn, node: string, id: string, owner: Key | ''): Place | undefined {
-  const isIt = (check: CheckRecord) => check.id === id;
+function checkOfOwner(txn: RecordTxn, node: string, id: string, owner: Key | ''): OwnedCheck | undefined {
+  const matches = (check: CheckRecord) => check.id === id;
   if (owner !== '') {
     const registration = registrationAt(txn, owner);
-    const check = registration?.json.agent.checks?.find(isIt);
+    const check = registration?.json.agent.checks?.find(matches);
     return registration && check && { node, check, registration };
   }
   const nodeRecord = nodeIn(txn, node);
-  const check = nodeRecord?.checks?.find(isIt);
+  const check = nodeRecord?.checks?.find(matches);
   return nodeRecord && check && { node, check, nodeRecord };
 }

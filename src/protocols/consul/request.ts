@@ -3,13 +3,13 @@
 import { isIP } from 'node:net';
 import type * as z from 'zod';
 import { isLoopback, parseAddress } from '../../base/address.js';
-import type { HttpAnswer, HttpCall } from '../../server/http/http-call.js';
-import { takenName } from '../../server/registry/taken-name.js';
+import type { HttpCall, HttpResponse } from '../../server/http/http-call.js';
+import { sanitizeName } from '../../server/registry/sanitize-name.js';
+import { consulError } from './errors.js';
 import { decodeBody } from './json-body.js';
 import { indented } from './json-text.js';
 import { nodeOfAddress } from './names.js';
-import { refusal } from './refusal.js';
-import type { SharedAnswers } from './shared-answers.js';
+import type { SharedResponses } from './shared-responses.js';
 
 export interface ConsulSettings {
   readonly datacenter: string;
@@ -18,7 +18,7 @@ export interface ConsulSettings {
 }
 
 /** The calling host, which the agent API treats as a Consul node. */
-export interface Machine {
+export interface ClientHost {
   readonly node: string;
   readonly address: string;
 }
@@ -29,23 +29,23 @@ export class ConsulRequest {
   constructor(
     readonly call: HttpCall,
     readonly settings: ConsulSettings,
-    readonly answers: SharedAnswers,
+    readonly responses: SharedResponses,
     /** The endpoint, without /v1/. */
     readonly path: string,
     /** The rest of the path after the endpoint, such as a key or service name. */
     readonly name: string,
     readonly body: Buffer,
   ) {
-    this.mustBeHere(this.text('dc'));
+    this.requireLocalDatacenter(this.text('dc'));
     if (this.has('stale') && this.has('consistent'))
-      throw refusal(400, 'Cannot specify ?stale with ?consistent, conflicting semantics.');
+      throw consulError(400, 'Cannot specify ?stale with ?consistent, conflicting semantics.');
     if (this.has('cached') && this.has('consistent'))
-      throw refusal(400, 'Cannot specify ?cached with ?consistent, conflicting semantics.');
+      throw consulError(400, 'Cannot specify ?cached with ?consistent, conflicting semantics.');
   }
 
   /** Rejects a request for any datacenter other than this cluster's. */
-  mustBeHere(datacenter = ''): void {
-    if (datacenter !== '' && datacenter !== this.settings.datacenter) throw refusal(500, 'No path to datacenter');
+  requireLocalDatacenter(datacenter = ''): void {
+    if (datacenter !== '' && datacenter !== this.settings.datacenter) throw consulError(500, 'No path to datacenter');
   }
 
   /**
@@ -53,7 +53,7 @@ export class ConsulRequest {
    * @param kind what the name identifies, for the error message
    */
   nameOf(kind: string): string {
-    if (this.name === '') throw refusal(400, `Missing ${kind} name`);
+    if (this.name === '') throw consulError(400, `Missing ${kind} name`);
     return this.name;
   }
 
@@ -73,15 +73,15 @@ export class ConsulRequest {
     if (value === null) return false;
     if (['', '1', 't', 'T', 'true', 'TRUE', 'True'].includes(value)) return true;
     if (['0', 'f', 'F', 'false', 'FALSE', 'False'].includes(value)) return false;
-    throw refusal(400, `Invalid value for ?${name}`);
+    throw consulError(400, `Invalid value for ?${name}`);
   }
 
-  get tellsConsistency(): boolean {
+  get reportsConsistency(): boolean {
     return /^(catalog|health)\//.test(this.path);
   }
 
   /** A key that is equal for all requests with the same result, so that blocking queries can share work. */
-  get question(): string {
+  get queryKey(): string {
     const query = new URLSearchParams(this.call.query);
     for (const name of ['index', 'hash', 'wait', 'token', 'pretty', 'stale', 'consistent']) query.delete(name);
     return `${this.path} ${this.name}?${query} ${this.namespace}`;
@@ -90,7 +90,7 @@ export class ConsulRequest {
   /** The namespace that the request's services are in. */
   get namespace(): string {
     const header = String(this.call.metadata.get('x-consul-namespace')[0] ?? '');
-    return takenName(this.text('ns') || header || this.settings.namespace);
+    return sanitizeName(this.text('ns') || header || this.settings.namespace);
   }
 
   /** @throws QuorateError 400 if the body does not match the schema */
@@ -99,7 +99,7 @@ export class ConsulRequest {
   }
 
   /** The calling host. A request from a loopback address counts as coming from this member's host. */
-  get machine(): Machine {
+  get clientHost(): ClientHost {
     const from = (this.call.caller.origin.address || '127.0.0.1').replace(/%.*$/, '');
     const address = isLoopback(from) ? this.ownAddress : from;
     return { node: nodeOfAddress(address), address };
@@ -112,12 +112,12 @@ export class ConsulRequest {
     return isIP(host) === 0 && isLoopback(host) ? '127.0.0.1' : host;
   }
 
-  reply(value: Json, headers: HttpAnswer['headers'] = {}): void {
+  reply(value: Json, headers: HttpResponse['headers'] = {}): void {
     this.replyText(JSON.stringify(value), headers);
   }
 
   /** Responds with JSON that is already serialized. */
-  replyText(json: string, headers: HttpAnswer['headers'] = {}, status = 200): void {
+  replyText(json: string, headers: HttpResponse['headers'] = {}, status = 200): void {
     const body = this.has('pretty') ? indented(json) : json;
     this.call.reply({ status, headers: { 'content-type': 'application/json', ...headers }, body });
   }

@@ -6,13 +6,13 @@ import { current, previous } from '../../core/machine/kv/range-query.js';
 import type { CheckRecord } from '../../core/model/agent-record.js';
 import type { Replica } from '../../replica/types.js';
 import type { CommandQueue } from '../../replica/writes/command-queue.js';
-import { type RecordTxn, transactAlone } from '../../server/call/record-txn.js';
+import { type RecordTxn, transactAsMember } from '../../server/call/record-txn.js';
 import type { Clock } from '../../server/registry/checks/clock.js';
-import { isNews } from '../../server/registry/checks/stored-check.js';
-import { type Report, replaceCheck, reported, setChecks } from './check-writes.js';
+import { shouldStore } from '../../server/registry/checks/stored-check.js';
+import { type Report, replaceCheck, setChecks, withResult } from './check-writes.js';
 import { indexKeysOf, indexTarget } from './index-records.js';
 import { mayBeConsulInstance, serviceKey, ttlKey } from './names.js';
-import { checksOfOwner, findPlaceOn, type Place, parseRegistration } from './registrations.js';
+import { checksOfOwner, findAnyCheck, type OwnedCheck, parseRegistration } from './registrations.js';
 import { deregisterService } from './service-writes.js';
 
 /** Stores the check results from this member, unless they are outdated by the time they are written. */
@@ -33,15 +33,15 @@ export class ResultWriter {
       const before = checksOfOwner(place);
       const after = before.map((check) => {
         const result = results.get(check.id);
-        return result && isNews(check, result, now) ? reported({ ...place, check }, result, now) : check;
+        return result && shouldStore(check, result, now) ? withResult({ ...place, check }, result, now) : check;
       });
       if (after.some((check, at) => check !== before[at])) setChecks(txn, place, after, now);
     });
   }
 
   /** Marks a TTL check as critical because it was not updated in time. */
-  lapsed(node: string, id: string): void {
-    this.change(node, id, nothing, (txn, place) => {
+  expireTtl(node: string, id: string): void {
+    this.change(node, id, noop, (txn, place) => {
       const { status, output = '', definition } = place.check;
       if (status === 'critical' || definition?.ttlMs === undefined || txn.get(ttlKey(node, id))) return;
       const last = output.replace(/^TTL expired.*?follows\): /s, '');
@@ -51,7 +51,7 @@ export class ResultWriter {
 
   /** Deregisters the service of a check that has been critical for at least `afterMs`. */
   removeCritical(node: string, id: string, afterMs: number): void {
-    this.change(node, id, nothing, (txn, place) => {
+    this.change(node, id, noop, (txn, place) => {
       const { status, changedAtMs } = place.check;
       if (!('registration' in place) || status !== 'critical' || this.clock.wallMs() - changedAtMs < afterMs) return;
       deregisterService(txn, place.registration);
@@ -76,25 +76,25 @@ export class ResultWriter {
     const index = current(machine, serviceKey(node, id));
     const isIndexed = registration.isValid ? index && indexTarget(index) === key : indexKeysOf(machine, key).length > 0;
     if (!isIndexed) return;
-    this.transact(`cleaning up after ${key}`, nothing, (txn) => {
+    this.transact(`cleaning up after ${key}`, noop, (txn) => {
       if (!txn.get(key)) deregisterService(txn, registration);
     });
   }
 
-  private write(txn: RecordTxn, place: Place, status: CheckRecord['status'], output: string): void {
+  private write(txn: RecordTxn, place: OwnedCheck, status: CheckRecord['status'], output: string): void {
     const now = this.clock.wallMs();
-    replaceCheck(txn, place, reported(place, { status, output }, now), now);
+    replaceCheck(txn, place, withResult(place, { status, output }, now), now);
   }
 
-  private change(node: string, id: string, done: () => void, act: (txn: RecordTxn, place: Place) => void): void {
+  private change(node: string, id: string, done: () => void, act: (txn: RecordTxn, place: OwnedCheck) => void): void {
     this.transact(`writing check ${id} of node ${node}`, done, (txn) => {
-      const place = findPlaceOn(txn, node, id);
+      const place = findAnyCheck(txn, node, id);
       if (place) act(txn, place);
     });
   }
 
   private transact(subject: string, done: () => void, plan: (txn: RecordTxn) => void): void {
-    transactAlone(this.replica, this.queue, plan, (error) => {
+    transactAsMember(this.replica, this.queue, plan, (error) => {
       // No retry is needed, because the next probe produces the result again.
       if (error instanceof QuorateError) this.log.debug({ subject, err: error }, 'failed to write a check update');
       else if (error) this.boundary.report(subject, error);
@@ -103,4 +103,4 @@ export class ResultWriter {
   }
 }
 
-const nothing = (): void => {};
+const noop = (): void => {};

@@ -3,13 +3,13 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { limits } from '../../base/limits.js';
 import type { Calls } from '../../server/call/calls.js';
-import { type HttpAnswer, HttpCall, type HttpDialect } from '../../server/http/http-call.js';
-import type { HttpMethod, HttpSide } from '../../server/http/http-side.js';
+import { HttpCall, type HttpDialect, type HttpResponse } from '../../server/http/http-call.js';
+import type { HttpMethod, HttpServer } from '../../server/http/http-server.js';
 import { targetOf } from '../../server/http/target.js';
+import { consulError, errorResponse } from './errors.js';
 import type { IgnoredInput } from './ignored-input.js';
-import { failureAnswer, refusal } from './refusal.js';
 import { ConsulRequest, type ConsulSettings } from './request.js';
-import { SharedAnswers } from './shared-answers.js';
+import { SharedResponses } from './shared-responses.js';
 import { unsupportedMessage } from './unsupported-endpoints.js';
 
 export type Handler = (request: ConsulRequest) => void;
@@ -22,15 +22,15 @@ const base = '/v1/';
 const methods: readonly HttpMethod[] = ['GET', 'PUT', 'DELETE', 'POST', 'HEAD', 'PATCH', 'OPTIONS'];
 
 const dialect: HttpDialect = {
-  failureAnswer,
+  errorResponse,
   tokenOf: ({ headersDistinct }, query) => query.get('token') || headersDistinct['x-consul-token']?.[0] || undefined,
   // Consul returns 401 only to say that ACLs are disabled, so no WWW-Authenticate header is sent.
   omitsChallenge: true,
 };
 
-const tooLarge = () => refusal(413, `Request body too large, max size: ${limits.consulBodyBytes} bytes.`);
+const tooLarge = () => consulError(413, `Request body too large, max size: ${limits.consulBodyBytes} bytes.`);
 
-interface Found {
+interface Route {
   readonly path: string;
   readonly handlers: Handlers;
   readonly name: string;
@@ -38,7 +38,7 @@ interface Found {
 
 export class Router {
   private readonly endpoints = new Map<string, Handlers>();
-  private readonly answers = new SharedAnswers();
+  private readonly responses = new SharedResponses();
 
   constructor(
     private readonly calls: Calls,
@@ -50,33 +50,33 @@ export class Router {
     for (const [path, handlers] of Object.entries(endpoints)) this.endpoints.set(path, handlers);
   }
 
-  serve(side: HttpSide): void {
+  serve(side: HttpServer): void {
     for (const method of methods)
       side.route(method, `${base}{path...}`, (request, response) => this.onRequest(method, request, response));
   }
 
   private onRequest(method: HttpMethod, request: IncomingMessage, response: ServerResponse): void {
     const { path, query } = targetOf(request);
-    const written = this.pathToServe(path.slice(base.length), query);
-    const asked = decoded(written);
-    const found = asked === undefined ? undefined : this.find(asked);
+    const rawPath = this.pathToServe(path.slice(base.length), query);
+    const decodedPath = decoded(rawPath);
+    const found = decodedPath === undefined ? undefined : this.find(decodedPath);
     const call = new HttpCall(this.calls, request, response, base + (found?.path ?? ''), {}, dialect);
-    if (asked === undefined) {
-      call.fail(refusal(400, 'invalid URL escape'));
+    if (decodedPath === undefined) {
+      call.fail(consulError(400, 'invalid URL escape'));
       return;
     }
-    const clean = cleaned(written);
+    const clean = cleaned(rawPath);
     const handler = found?.handlers[method];
-    const unsupported = handler ? undefined : unsupportedMessage(asked);
-    if (clean !== written) tellAnybody(call, redirection(clean, query));
-    else if (!found && this.endpoints.has(`${asked}/`)) tellAnybody(call, redirection(`${clean}/`, query));
-    else if (!found) call.fail(refusal(404, unsupported ?? 'Invalid URL path: not a recognized HTTP API endpoint'));
-    else if (method === 'OPTIONS') tellAnybody(call, { status: 200, headers: { allow: allowed(found.handlers) } });
-    else if (unsupported !== undefined) call.fail(refusal(404, unsupported));
-    else if (!handler) tellAnybody(call, otherMethods(method, found.handlers));
+    const unsupported = handler ? undefined : unsupportedMessage(decodedPath);
+    if (clean !== rawPath) replyPublic(call, redirection(clean, query));
+    else if (!found && this.endpoints.has(`${decodedPath}/`)) replyPublic(call, redirection(`${clean}/`, query));
+    else if (!found) call.fail(consulError(404, unsupported ?? 'Invalid URL path: not a recognized HTTP API endpoint'));
+    else if (method === 'OPTIONS') replyPublic(call, { status: 200, headers: { allow: allowed(found.handlers) } });
+    else if (unsupported !== undefined) call.fail(consulError(404, unsupported));
+    else if (!handler) replyPublic(call, methodNotAllowed(method, found.handlers));
     else {
       const serve = (body: Buffer): void => {
-        const parsed = new ConsulRequest(call, this.settings, this.answers, found.path, found.name, body);
+        const parsed = new ConsulRequest(call, this.settings, this.responses, found.path, found.name, body);
         call.onSent = (status) => status === 200 && this.ignored.warnAbout(parsed);
         handler(parsed);
       };
@@ -89,20 +89,20 @@ export class Router {
    * A redirect would echo a token from the query string, so such a request is served directly from the redirect's
    * target.
    */
-  private pathToServe(written: string, query: string): string {
-    if (this.calls.replica.machine.auth.users.size === 0 || !new URLSearchParams(query).has('token')) return written;
-    const clean = cleaned(written);
-    const asked = decoded(clean) ?? '';
-    return !this.find(asked) && this.endpoints.has(`${asked}/`) ? `${clean}/` : clean;
+  private pathToServe(rawPath: string, query: string): string {
+    if (this.calls.replica.machine.auth.users.size === 0 || !new URLSearchParams(query).has('token')) return rawPath;
+    const clean = cleaned(rawPath);
+    const decodedPath = decoded(clean) ?? '';
+    return !this.find(decodedPath) && this.endpoints.has(`${decodedPath}/`) ? `${clean}/` : clean;
   }
 
-  private find(asked: string): Found | undefined {
-    const fixed = this.endpoints.get(asked);
-    if (fixed) return { path: asked, handlers: fixed, name: '' };
-    for (let slash = asked.lastIndexOf('/'); slash >= 0; slash = asked.lastIndexOf('/', slash - 1)) {
-      const path = asked.slice(0, slash + 1);
+  private find(decodedPath: string): Route | undefined {
+    const fixed = this.endpoints.get(decodedPath);
+    if (fixed) return { path: decodedPath, handlers: fixed, name: '' };
+    for (let slash = decodedPath.lastIndexOf('/'); slash >= 0; slash = decodedPath.lastIndexOf('/', slash - 1)) {
+      const path = decodedPath.slice(0, slash + 1);
       const handlers = this.endpoints.get(path);
-      if (handlers) return { path, handlers, name: asked.slice(slash + 1) };
+      if (handlers) return { path, handlers, name: decodedPath.slice(slash + 1) };
       if (slash === 0) break;
     }
     return undefined;
@@ -110,13 +110,13 @@ export class Router {
 }
 
 /** Sends a response that contains no cluster data and therefore requires no permission. */
-function tellAnybody(call: HttpCall, answer: HttpAnswer): void {
+function replyPublic(call: HttpCall, response: HttpResponse): void {
   call.require();
-  call.reply(answer);
+  call.reply(response);
 }
 
 /** Builds a 307 redirect, which preserves the method and body. */
-function redirection(clean: string, query: string): HttpAnswer {
+function redirection(clean: string, query: string): HttpResponse {
   return { status: 307, headers: { location: `${base}${clean}${query === '' ? '' : `?${query}`}` } };
 }
 
@@ -124,7 +124,7 @@ function allowed(handlers: Handlers): string {
   return ['OPTIONS', ...Object.keys(handlers)].join(',');
 }
 
-function otherMethods(method: HttpMethod, handlers: Handlers): HttpAnswer {
+function methodNotAllowed(method: HttpMethod, handlers: Handlers): HttpResponse {
   const headers = { allow: allowed(handlers), 'content-type': 'text/plain; charset=utf-8' };
   return { status: 405, headers, body: `method ${method} not allowed` };
 }

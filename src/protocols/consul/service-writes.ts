@@ -5,9 +5,9 @@ import { type CheckRecord, type NodeRecord, nodeKey } from '../../core/model/age
 import { instanceJson } from '../../core/model/instance.js';
 import { instanceKey } from '../../core/model/registry-keys.js';
 import type { RecordTxn } from '../../server/call/record-txn.js';
-import { takenName } from '../../server/registry/taken-name.js';
+import { sanitizeName } from '../../server/registry/sanitize-name.js';
 import { InstanceStatus } from '../../wire/proto/gen/quorate/v1/InstanceStatus.js';
-import { setChecks, settleChecks } from './check-writes.js';
+import { reconcileChecks, setChecks } from './check-writes.js';
 import type { ServiceDefinition } from './definitions.js';
 import {
   deleteIndex,
@@ -49,7 +49,7 @@ export function registerService(
   const { node, id } = agent;
   const instance = {
     namespace,
-    service: takenName(agent.name),
+    service: sanitizeName(agent.name),
     id: instanceId(node, id),
     address: agent.address ?? address,
     port,
@@ -70,7 +70,7 @@ export function registerService(
   if (known && known.key !== key) deregisterAndEndMaintenance(txn, known.key);
   txn.register(key, instanceJson(instance, now, { agent: { ...agent, checks: all, nodeFault } }));
   const before = { owner: known?.key ?? key, checks: known?.json.agent.checks ?? [] };
-  settleChecks(txn, node, before, { owner: key, checks: all }, now);
+  reconcileChecks(txn, node, before, { owner: key, checks: all }, now);
   if (known && !indexed?.isValid) deleteStrayIndexes(txn, known, all);
   pointTo(txn, serviceKey(node, id), key);
   return key;
@@ -92,7 +92,7 @@ export function deregisterService(txn: RecordTxn, registration: Registration): v
   const { key, json, isValid } = registration;
   const { node, id, checks = [] } = json.agent;
   deregisterAndEndMaintenance(txn, key);
-  settleChecks(txn, node, { owner: key, checks }, { owner: key, checks: [] }, 0);
+  reconcileChecks(txn, node, { owner: key, checks }, { owner: key, checks: [] }, 0);
   // A service whose invalid ID was repaired by a later write is still indexed under the old one.
   if (isValid && pointsTo(txn, serviceKey(node, id), key)) txn.delete(serviceKey(node, id));
   else deleteStrayIndexes(txn, registration, []);

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { NO_LEASE } from '../../base/ids.js';
-import { denied } from '../../core/machine/auth/refusals.js';
+import { denied } from '../../core/machine/auth/errors.js';
 import { NOT_ALLOWED } from '../../core/machine/commands/lease-keep-alive.js';
 import { asError } from '../../core/machine/failure.js';
 import { current } from '../../core/machine/kv/range-query.js';
@@ -8,19 +8,19 @@ import { maxDurationMs } from '../../core/model/agent-record-reader.js';
 import { need } from '../../core/model/grant.js';
 import { type RecordTxn, transact } from '../../server/call/record-txn.js';
 import { KeyPages } from '../../server/paging/key-pages.js';
-import { answerWhenChanged } from './blocking.js';
+import { serveBlockingQuery } from './blocking.js';
 import { parseGoDuration } from './duration.js';
-import { filteredLook } from './filtered.js';
+import { consulError } from './errors.js';
+import { filteredQuery } from './filtered.js';
 import { takeOverOwnNode } from './import-takeover.js';
 import { decodeError, listOf, struct, text, texts } from './json-body.js';
 import { sessionKey } from './names.js';
 import { checkCheckCount, checkRecordSize } from './record-limits.js';
-import { refusal } from './refusal.js';
-import { nodeIn, placeOn } from './registrations.js';
+import { findCheck, nodeIn } from './registrations.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
-import { ServiceRights } from './service-rights.js';
-import { requireEnd, requireUse, userOf } from './session-rights.js';
+import { ServicePermissions } from './service-permissions.js';
+import { requireEnd, requireUse, userOf } from './session-permissions.js';
 import {
   allSessions,
   checkSessionId,
@@ -37,9 +37,9 @@ export const sessionEndpoints: Endpoints = {
   'session/create': { PUT: onCreate },
   'session/renew/': { PUT: onRenew },
   'session/destroy/': { PUT: onDestroy },
-  'session/info/': { GET: (request) => answerSessions(request, ofId(request)) },
+  'session/info/': { GET: (request) => serveSessions(request, ofId(request)) },
   'session/node/': { GET: onNode },
-  'session/list': { GET: (request) => answerSessions(request, () => true) },
+  'session/list': { GET: (request) => serveSessions(request, () => true) },
 };
 
 const createBody = struct({
@@ -53,8 +53,8 @@ const createBody = struct({
   TTL: text,
 });
 
-const leastTtlMs = 10_000;
-const mostTtlMs = 86_400_000;
+const minTtlMs = 10_000;
+const maxTtlMs = 86_400_000;
 const defaultDelayMs = 15_000;
 
 function onCreate(request: ConsulRequest): void {
@@ -62,7 +62,7 @@ function onCreate(request: ConsulRequest): void {
   const wanted = request.body.length === 0 ? {} : request.json(createBody);
   const { Name: name = '', TTL: ttl = '' } = wanted;
   const behavior = wanted.Behavior || 'release';
-  if (behavior !== 'release' && behavior !== 'delete') throw refusal(500, `Invalid Behavior setting '${behavior}'`);
+  if (behavior !== 'release' && behavior !== 'delete') throw consulError(500, `Invalid Behavior setting '${behavior}'`);
   const ttlMs = ttlOf(ttl);
   const lockDelayMs = delayOf(wanted.LockDelay);
   const { call } = request;
@@ -71,7 +71,7 @@ function onCreate(request: ConsulRequest): void {
     id: newSessionId(),
     name,
     user: userOf(call),
-    node: wanted.Node ?? request.machine.node,
+    node: wanted.Node ?? request.clientHost.node,
     behavior,
     ttl,
     lockDelayMs,
@@ -83,8 +83,8 @@ function onCreate(request: ConsulRequest): void {
   transact(
     call,
     (txn) => {
-      if (session.node === request.machine.node) takeOverOwnNode(request, txn);
-      mustHold(request, txn, session);
+      if (session.node === request.clientHost.node) takeOverOwnNode(request, txn);
+      requireHealthyChecks(request, txn, session);
       createSession(txn, session, leaseMs);
     },
     () => request.reply({ ID: session.id }),
@@ -94,20 +94,20 @@ function onCreate(request: ConsulRequest): void {
 /**
  * Verifies that a session's node and checks exist and that no check is critical. The caller's own node needs no record.
  */
-function mustHold(
+function requireHealthyChecks(
   request: ConsulRequest,
   txn: RecordTxn,
   { node, nodeChecks, serviceChecks }: Pick<SessionRecord, 'node' | 'nodeChecks' | 'serviceChecks'>,
 ): void {
   const record = nodeIn(txn, node);
-  if (!record && node !== request.machine.node) throw refusal(500, 'Missing node registration');
+  if (!record && node !== request.clientHost.node) throw consulError(500, 'Missing node registration');
   for (const id of [...(nodeChecks ?? []), ...(serviceChecks ?? []).map(({ ID }) => ID)]) {
     // The calling host is alive, even if its node was registered through the catalog.
-    if (id === 'serfHealth' && (!record?.external || node === request.machine.node)) continue;
-    new ServiceRights(request, txn).readCheck(node, id);
-    const check = placeOn(txn, node, id)?.check;
-    if (!check) throw refusal(500, `Missing check '${id}' registration`);
-    if (check.status === 'critical') throw refusal(500, `Check '${id}' is in critical state`);
+    if (id === 'serfHealth' && (!record?.external || node === request.clientHost.node)) continue;
+    new ServicePermissions(request, txn).readCheck(node, id);
+    const check = findCheck(txn, node, id)?.check;
+    if (!check) throw consulError(500, `Missing check '${id}' registration`);
+    if (check.status === 'critical') throw consulError(500, `Check '${id}' is in critical state`);
   }
 }
 
@@ -116,8 +116,8 @@ function ttlOf(ttl: string): number {
   const ms = parseGoDuration(ttl || '0');
   if (ms === undefined) throw decodeError(`TTL: time: invalid duration ${JSON.stringify(ttl)}`);
   if (ms === 0) return 0;
-  if (ms >= leastTtlMs && ms <= mostTtlMs) return ms;
-  throw refusal(500, `Invalid Session TTL '${Math.round(ms * 1e6)}', must be between [10s=24h0m0s]`);
+  if (ms >= minTtlMs && ms <= maxTtlMs) return ms;
+  throw consulError(500, `Invalid Session TTL '${Math.round(ms * 1e6)}', must be between [10s=24h0m0s]`);
 }
 
 /** Parses a lock delay. As in Consul, a number means nanoseconds, or seconds if it is below 1,000. */
@@ -130,14 +130,14 @@ function delayOf(value: string | number | undefined): number {
 }
 
 function idIn({ name }: ConsulRequest): string {
-  if (name === '') throw refusal(400, 'Missing session');
+  if (name === '') throw consulError(400, 'Missing session');
   return checkSessionId(name);
 }
 
 function onRenew(request: ConsulRequest): void {
   request.call.require(need.session);
   const id = idIn(request);
-  const missing = () => refusal(404, `Session id '${id}' not found`);
+  const missing = () => consulError(404, `Session id '${id}' not found`);
   const { call } = request;
   call.readAt(undefined, (machine) => {
     const version = current(machine, sessionKey(id));
@@ -175,7 +175,7 @@ function onDestroy(request: ConsulRequest): void {
 
 function onNode(request: ConsulRequest): void {
   const name = request.nameOf('node');
-  answerSessions(request, ({ node }) => node === name);
+  serveSessions(request, ({ node }) => node === name);
 }
 
 function ofId(request: ConsulRequest): (session: SessionRecord) => boolean {
@@ -183,15 +183,15 @@ function ofId(request: ConsulRequest): (session: SessionRecord) => boolean {
   return ({ id }) => id === wanted;
 }
 
-function answerSessions(request: ConsulRequest, wants: (session: SessionRecord) => boolean): void {
-  const look = filteredLook(request, need.session, { body: '[]' }, (machine, found) => {
+function serveSessions(request: ConsulRequest, matches: (session: SessionRecord) => boolean): void {
+  const query = filteredQuery(request, need.session, { body: '[]' }, (machine, found) => {
     const sessions: string[] = [];
     const page = { keysOnly: false, pageKeys: 100, pageBytes: 1 << 20 };
     const pages = new KeyPages([allSessions], machine.revision, page);
     request.call.inTurns((now) => {
       for (const version of pages.next(now)) {
         const session = parseSession(version);
-        if (wants(session)) sessions.push(sessionJson(session, version.createRevision));
+        if (matches(session)) sessions.push(sessionJson(session, version.createRevision));
       }
       if (pages.done) {
         const index = Math.max(machine.lastChange(allSessions), machine.compactedRevision);
@@ -200,7 +200,7 @@ function answerSessions(request: ConsulRequest, wants: (session: SessionRecord) 
       return pages.done;
     });
   });
-  answerWhenChanged(request, [allSessions], look);
+  serveBlockingQuery(request, [allSessions], query);
 }
 
 function sessionJson(session: SessionRecord, createIndex: number): string {

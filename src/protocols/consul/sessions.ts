@@ -9,15 +9,15 @@ import { type Key, type LeaseId, NO_LEASE, type Principal, UNKNOWN_CALLER } from
 import { since } from '../../base/levels.js';
 import { prefixRange } from '../../base/ranges.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import { maxDurationMs } from '../../core/model/agent-record-reader.js';
 import { delayRoot, lockRoot, sessionRoot } from '../../core/model/consul-keys.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { printableId, StoredFields } from '../../core/model/stored-fields.js';
 import type { RecordTxn } from '../../server/call/record-txn.js';
+import { consulError } from './errors.js';
 import { recordsIn } from './index-records.js';
 import { claimKey, dependentsOn, lastLockKey, sessionKey } from './names.js';
-import { refusal } from './refusal.js';
 
 export interface SessionRecord {
   readonly id: string;
@@ -39,7 +39,7 @@ export interface SessionRecord {
 /** The lease TTL for sessions that never expire: 100 years. */
 export const foreverMs = 100 * 365 * 86_400_000;
 /** Longer lock delays are capped at this value. */
-const mostDelayMs = 60_000;
+const maxDelayMs = 60_000;
 /** The check that a session depends on by default. */
 export const nodeAlive = 'serfHealth';
 const uuid = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
@@ -91,7 +91,7 @@ export function newSessionId(): string {
 /** @throws QuorateError 500 if the ID is not a UUID */
 export function checkSessionId(id: string): string {
   if (uuid.test(id)) return id.toLowerCase();
-  throw refusal(
+  throw consulError(
     500,
     `invalid session "${id}": UUID must be 36 characters`.replace('invalid session ""', 'missing session id'),
   );
@@ -112,7 +112,7 @@ export function createSession(
   leaseMs: number,
 ): SessionRecord {
   const { id, node, lockDelayMs } = session;
-  const delayMs = Math.min(lockDelayMs, mostDelayMs);
+  const delayMs = Math.min(lockDelayMs, maxDelayMs);
   const lease = txn.grant(leaseMs);
   const record = { ...session, lease, delayLease: delayMs > 0 ? txn.grant(leaseMs + delayMs) : NO_LEASE };
   txn.put(sessionKey(id), JSON.stringify(record), lease);
@@ -122,7 +122,7 @@ export function createSession(
 }
 
 /** Returns the keys attached to a session's lease, other than the session record itself. */
-export function heldBy(machine: Machine, { lease }: SessionRecord): readonly Key[] {
+export function heldBy(machine: StateMachine, { lease }: SessionRecord): readonly Key[] {
   return (machine.lease(lease)?.keys ?? []).filter((key) => !key.startsWith(sessionRoot));
 }
 
@@ -152,7 +152,7 @@ export function endSession(txn: RecordTxn, session: SessionRecord): void {
 }
 
 function releaseKeys(txn: RecordTxn, session: SessionRecord, keys: readonly Key[]): void {
-  const delayMs = Math.min(session.lockDelayMs, mostDelayMs);
+  const delayMs = Math.min(session.lockDelayMs, maxDelayMs);
   let delayLease: LeaseId | undefined;
   for (const key of keys) {
     if (key.startsWith(sessionRoot) || txn.get(key)?.lease !== session.lease) continue;
@@ -202,13 +202,13 @@ function dependentSessions(txn: RecordTxn, node: string): readonly SessionRecord
   );
 }
 
-const unindexed = new WeakMap<Machine, readonly SessionRecord[]>();
+const unindexed = new WeakMap<StateMachine, readonly SessionRecord[]>();
 
 /**
  * Returns the dependent sessions that version 0.2.0 created without an index record. No new ones appear once all
  * members are upgraded, so one scan is enough.
  */
-function unindexedSessions(machine: Machine): readonly SessionRecord[] {
+function unindexedSessions(machine: StateMachine): readonly SessionRecord[] {
   const found =
     unindexed.get(machine) ??
     storedSessions(machine).filter(
@@ -219,10 +219,10 @@ function unindexedSessions(machine: Machine): readonly SessionRecord[] {
   return found;
 }
 
-function storedSessions(machine: Machine): readonly SessionRecord[] {
+function storedSessions(machine: StateMachine): readonly SessionRecord[] {
   return recordsIn(machine, allSessions).map((version) => parseSession(version));
 }
 
-export function sessionsOn(machine: Machine, node: string): readonly SessionRecord[] {
+export function sessionsOn(machine: StateMachine, node: string): readonly SessionRecord[] {
   return storedSessions(machine).filter((session) => session.node === node);
 }

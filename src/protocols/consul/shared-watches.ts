@@ -2,9 +2,9 @@ import type { Revision } from '../../base/ids.js';
 import type { KeyRange, Watcher } from '../../replica/watch/types.js';
 import type { HttpCall } from '../../server/http/http-call.js';
 
-export interface Sleeper {
+export interface Waiter {
   readonly call: Pick<HttpCall, 'watch'>;
-  readonly question: string;
+  readonly queryKey: string;
   /** The ranges to watch, which are identical for all waiters with the same query key. */
   readonly ranges: readonly KeyRange[];
   /** Called when the result may have changed. Must not throw. */
@@ -14,14 +14,14 @@ export interface Sleeper {
 interface Watch {
   readonly after: Revision;
   readonly watcher: Watcher;
-  readonly sleepers: Set<Sleeper>;
+  readonly waiters: Set<Waiter>;
 }
 
 /**
  * Maximum blocking queries woken per event loop turn. Each client re-polls immediately, and reading its request costs
  * more than responding, so many are woken before any is read. The cap keeps heartbeats from being delayed.
  */
-export const wokenInTurn = 1024;
+export const maxWokenPerTurn = 1024;
 
 /**
  * Shares one watch among all blocking queries with the same key, regardless of their permissions. The watch only wakes
@@ -29,43 +29,43 @@ export const wokenInTurn = 1024;
  */
 export class SharedWatches {
   private readonly watches = new Map<string, Watch>();
-  private due = new Set<Sleeper>();
+  private due = new Set<Waiter>();
   private isWaking = false;
 
   /** Wakes the waiter once, no later than the first change after the given revision. */
-  add(sleeper: Sleeper, after: Revision): void {
-    const { call, question, ranges } = sleeper;
-    const known = this.watches.get(question);
+  add(waiter: Waiter, after: Revision): void {
+    const { call, queryKey, ranges } = waiter;
+    const known = this.watches.get(queryKey);
     if (known && known.after <= after) {
-      known.sleepers.add(sleeper);
+      known.waiters.add(waiter);
       return;
     }
     // A query that took several event loop turns may predate the existing watch, so restart the watch from its
     // revision.
     const onChange = (): boolean => {
-      this.onChange(question);
+      this.onChange(queryKey);
       return true;
     };
     const watcher = call.watch(ranges, after, { onChanges: onChange, onCompacted: onChange });
     known?.watcher.cancel();
-    this.watches.set(question, { after, watcher, sleepers: (known?.sleepers ?? new Set<Sleeper>()).add(sleeper) });
+    this.watches.set(queryKey, { after, watcher, waiters: (known?.waiters ?? new Set<Waiter>()).add(waiter) });
   }
 
-  remove(sleeper: Sleeper): void {
-    this.due.delete(sleeper);
-    const watch = this.watches.get(sleeper.question);
-    if (watch?.sleepers.delete(sleeper) && watch.sleepers.size === 0) this.end(sleeper.question);
+  remove(waiter: Waiter): void {
+    this.due.delete(waiter);
+    const watch = this.watches.get(waiter.queryKey);
+    if (watch?.waiters.delete(waiter) && watch.waiters.size === 0) this.end(waiter.queryKey);
   }
 
-  private end(question: string): void {
-    this.watches.get(question)?.watcher.cancel();
-    this.watches.delete(question);
+  private end(queryKey: string): void {
+    this.watches.get(queryKey)?.watcher.cancel();
+    this.watches.delete(queryKey);
   }
 
   /** Wakes all waiters with this query key. */
-  onChange(question: string): void {
-    for (const sleeper of this.watches.get(question)?.sleepers ?? []) this.due.add(sleeper);
-    this.end(question);
+  onChange(queryKey: string): void {
+    for (const waiter of this.watches.get(queryKey)?.waiters ?? []) this.due.add(waiter);
+    this.end(queryKey);
     // Defer, so that waiters do not run in the middle of watch event dispatch.
     if (!this.isWaking) setImmediate(this.wakeSome);
     this.isWaking = true;
@@ -73,10 +73,10 @@ export class SharedWatches {
 
   private readonly wakeSome = (): void => {
     let woken = 0;
-    for (const sleeper of this.due) {
-      this.due.delete(sleeper);
-      sleeper.wake();
-      if (++woken === wokenInTurn) break;
+    for (const waiter of this.due) {
+      this.due.delete(waiter);
+      waiter.wake();
+      if (++woken === maxWokenPerTurn) break;
     }
     this.isWaking = this.due.size > 0;
     if (this.isWaking) setImmediate(this.wakeSome);

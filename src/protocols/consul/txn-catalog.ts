@@ -3,7 +3,7 @@ import type * as z from 'zod';
 import { QuorateError } from '../../base/errors.js';
 import type { Key } from '../../base/ids.js';
 import { nodeKey } from '../../core/model/agent-record.js';
-import { instanceNeed } from '../../core/model/instance-need.js';
+import { instancePermission } from '../../core/model/instance-permission.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import type { RecordTxn } from '../../server/call/record-txn.js';
 import {
@@ -14,13 +14,13 @@ import {
   isNodeId,
   missingCheckId,
 } from './catalog-records.js';
-import { replaceCheck, reported } from './check-writes.js';
+import { replaceCheck, withResult } from './check-writes.js';
 import { statusOf } from './definitions.js';
 import { struct, text, textMap } from './json-body.js';
 import { allNodes, checkKey, serviceKey } from './names.js';
-import { keyOfOwner, nodeIn, ownerIn, type Place, placeOn, registrationOf } from './registrations.js';
+import { findCheck, keyOfOwner, nodeIn, type OwnedCheck, ownerIn, registrationOf } from './registrations.js';
 import type { ConsulRequest, Json } from './request.js';
-import { ServiceRights, serviceNamed, someService, toChangeNodes } from './service-rights.js';
+import { ServicePermissions, serviceNamed, someService, toChangeNodes } from './service-permissions.js';
 import { Failure, indexField, type Result } from './txn-operation.js';
 import { checkJson, nodeJson, nodeOfVersion, serviceJson, serviceOf } from './views.js';
 
@@ -54,7 +54,7 @@ const missingNode = 'Missing node registration';
 
 export class CatalogOperations {
   private readonly writer: CatalogWriter;
-  private readonly rights: ServiceRights;
+  private readonly rights: ServicePermissions;
   /** The nodes, services and checks that this txn has set, by the key of their record or index record. */
   private readonly written = new Set<Key>();
 
@@ -63,7 +63,7 @@ export class CatalogOperations {
     private readonly txn: RecordTxn,
   ) {
     this.writer = new CatalogWriter(request, txn);
-    this.rights = new ServiceRights(request, txn);
+    this.rights = new ServicePermissions(request, txn);
   }
 
   onNode({ Verb: verb = '', Node: given = {} }: z.output<typeof nodeOperation>): readonly Result[] {
@@ -97,11 +97,11 @@ export class CatalogOperations {
     const subject = `service ${quoted(id)} on node ${quoted(node)}`;
     const known = this.serviceVersion(node, id);
     if (verb === 'get') {
-      call.require(known ? instanceNeed('read', known.key) : someService('read'));
+      call.require(known ? instancePermission('read', known.key) : someService('read'));
       if (!known) throw new Failure(`${subject} doesn't exist`);
       return this.serviceResult(known);
     }
-    call.require(known ? instanceNeed('register', known.key) : someService('register'));
+    call.require(known ? instancePermission('register', known.key) : someService('register'));
     if (verb === 'set' || verb === 'cas') {
       if (name === '') throw new Failure('Must provide service name (Service.Service) when service ID is provided');
       call.require(serviceNamed(this.request, 'register', name));
@@ -128,7 +128,7 @@ export class CatalogOperations {
     const id = idOfCheck(given);
     if (id === '') throw new Failure(missingCheckId);
     const subject = `check ${quoted(id)} on node ${quoted(node)}`;
-    const place = placeOn(this.txn, node, id);
+    const place = findCheck(this.txn, node, id);
     if (!place) this.request.call.require(someService(verb === 'get' ? 'read' : 'register'));
     else if (verb === 'get') this.rights.readCheck(node, id);
     else this.rights.changeCheck(node, id);
@@ -143,20 +143,20 @@ export class CatalogOperations {
     }
     this.setCheck(node, given, place);
     this.written.add(checkKey(node, id));
-    return this.checkResult(placeOn(this.txn, node, id));
+    return this.checkResult(findCheck(this.txn, node, id));
   }
 
   /**
    * Sets a check. If its owner is unchanged it keeps its definition, so that tools such as consul-esm can report
    * results.
    */
-  private setCheck(node: string, given: TxnCheck, place: Place | undefined): void {
+  private setCheck(node: string, given: TxnCheck, place: OwnedCheck | undefined): void {
     const ownerId = place && ('registration' in place ? place.registration.json.agent.id : '');
     const { ServiceID: serviceId = ownerId ?? '', Name: name, Notes: notes, Status, Output: output = '' } = given;
     if (place && serviceId === ownerId) {
       const now = Date.now();
       const status = Status ? statusOf(Status, 'check status') : 'critical';
-      const result = reported(place, { status, output }, now);
+      const result = withResult(place, { status, output }, now);
       const check = { ...result, name: name || result.name, notes: notes || (result.definition && result.notes) };
       const isResult = check.name === place.check.name && (!notes || notes === place.check.notes);
       replaceCheck(this.txn, place, check, now, isResult ? undefined : this.request.call.limits.consulRecordBytes);
@@ -198,7 +198,7 @@ export class CatalogOperations {
     return registration && this.txn.get(registration.key);
   }
 
-  private versionAt(place: Place): KeyVersion | undefined {
+  private versionAt(place: OwnedCheck): KeyVersion | undefined {
     return this.txn.get(keyOfOwner(place) || nodeKey(place.node));
   }
 
@@ -213,7 +213,7 @@ export class CatalogOperations {
     return this.result('Service', version, (found, indexes) => serviceJson({ ...serviceOf(found), ...indexes }));
   }
 
-  private checkResult(place: Place | undefined): readonly Result[] {
+  private checkResult(place: OwnedCheck | undefined): readonly Result[] {
     if (!place) return [];
     const { node, check } = place;
     const service = 'registration' in place ? place.registration.json.agent : undefined;

@@ -1,6 +1,6 @@
 /** KV reads in a transaction are filtered rather than denied: a read without permission yields no result. */
 
-import { type Need, need } from '../../core/model/grant.js';
+import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { ReadFilter } from '../../core/model/read-filter.js';
 import { filteredHeader } from './filtered.js';
 import { toListBelow } from './kv.js';
@@ -16,13 +16,13 @@ interface KvOperation {
  * Returns the permission that the caller is missing for a KV read. Returns undefined if the read is allowed or the
  * operation is not a read.
  */
-export function lackedToRead(
+export function missingReadPermission(
   { call }: ConsulRequest,
   { Verb: verb, Key: name = '' }: KvOperation = {},
-): Need | undefined {
+): RequiredPermission | undefined {
   if (name === '') return undefined;
-  if (verb === 'get-tree') return call.rights.lacks(toListBelow(name));
-  if (verb === 'get' || verb === 'get-or-empty') return call.rights.lacks(need.keys('read', keyNamed(name)));
+  if (verb === 'get-tree') return call.rights.missing(toListBelow(name));
+  if (verb === 'get' || verb === 'get-or-empty') return call.rights.missing(need.keys('read', keyNamed(name)));
   return undefined;
 }
 
@@ -35,8 +35,8 @@ export function unlessAllFiltered(
   operations: readonly { readonly KV?: KvOperation }[],
   run: () => void,
 ): void {
-  const isAllFiltered = (): boolean => operations.every(({ KV }) => lackedToRead(request, KV));
-  const lacked = lackedToRead(request, operations[0]?.KV);
+  const isAllFiltered = (): boolean => operations.every(({ KV }) => missingReadPermission(request, KV));
+  const lacked = missingReadPermission(request, operations[0]?.KV);
   if (!lacked || !isAllFiltered()) {
     run();
     return;
@@ -46,7 +46,7 @@ export function unlessAllFiltered(
   request.call.readAt(undefined, () => {
     if (!isAllFiltered()) return run();
     const readable = new ReadFilter(request.call.rights);
-    readable.lacked = lacked;
+    readable.missing = lacked;
     request.reply({ Results: [], Errors: null }, filteredHeader(request, readable));
   });
 }

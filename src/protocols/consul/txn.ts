@@ -1,26 +1,26 @@
 /** Consul's atomic transactions (https://developer.hashicorp.com/consul/api-docs/txn). */
 
 import * as z from 'zod';
-import { type Need, need } from '../../core/model/grant.js';
+import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { ReadFilter } from '../../core/model/read-filter.js';
 import { type RecordTxn, transact } from '../../server/call/record-txn.js';
+import { consulError } from './errors.js';
 import { filteredHeader } from './filtered.js';
 import { type Item, Items, itemJson } from './items.js';
 import { decodeBody, listOf, struct, text } from './json-body.js';
-import { flagsIn, isAt, toDeleteBelow, toListBelow } from './kv.js';
+import { flagsIn, matchesCas, toDeleteBelow, toListBelow } from './kv.js';
 import { keyNamed } from './names.js';
-import { refusal } from './refusal.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
-import { requireUse } from './session-rights.js';
+import { requireUse } from './session-permissions.js';
 import { checkSessionId, sessionIn } from './sessions.js';
 import { CatalogOperations, checkOperation, nodeOperation, serviceOperation } from './txn-catalog.js';
 import { Failure, indexField, type Result } from './txn-operation.js';
-import { lackedToRead, unlessAllFiltered } from './txn-reads.js';
+import { missingReadPermission, unlessAllFiltered } from './txn-reads.js';
 
 export const txnEndpoints: Endpoints = { txn: { PUT: onTxn } };
 
-const mostOperations = 128;
+const maxOperations = 128;
 
 /** Caps the response size, because 128 reads of one large tree would multiply its data. */
 const maxResultBytes = 64 * 1024 * 1024;
@@ -42,8 +42,8 @@ const operationBody = struct({
   Check: checkOperation,
 });
 const txnBody = listOf(operationBody, (count) => {
-  if (count > mostOperations)
-    throw refusal(413, `Transaction contains too many operations (${count} > ${mostOperations})`);
+  if (count > maxOperations)
+    throw consulError(413, `Transaction contains too many operations (${count} > ${maxOperations})`);
 });
 
 type KvOperation = z.output<typeof kvOperation>;
@@ -99,13 +99,13 @@ class Run {
   }
 
   run({ KV: kv, Node: node, Service: service, Check: check }: Operation): readonly Result[] {
-    const lacked = lackedToRead(this.request, kv);
+    const lacked = missingReadPermission(this.request, kv);
     if (lacked) return [filteredResult(lacked)];
     if (kv) return this.onKey(kv);
     if (node) return this.catalog.onNode(node);
     if (service) return this.catalog.onService(service);
     if (check) return this.catalog.onCheck(check);
-    throw refusal(400, 'Each txn operation must have one of the fields KV, Node, Service or Check');
+    throw consulError(400, 'Each txn operation must have one of the fields KV, Node, Service or Check');
   }
 
   private onKey({
@@ -131,7 +131,7 @@ class Run {
     };
     const checkIndex = (): void => {
       const item = items.get(key);
-      if (isAt(txn.machine, item, index)) return;
+      if (matchesCas(txn.machine, item, index)) return;
       throw fail(
         verb === 'check-index' && !item
           ? `key "${name}" doesn't exist`
@@ -169,7 +169,7 @@ class Run {
         ];
       }
       case 'get-tree':
-        return items.below(name).map((item) => resultIfReadable(this.counted(item)));
+        return items.list(name).map((item) => resultIfReadable(this.counted(item)));
       case 'check-index':
         checkIndex();
         return written();
@@ -189,7 +189,7 @@ class Run {
         items.delete(key);
         return [];
       case 'delete-tree':
-        for (const item of items.below(name)) items.delete(item.key);
+        for (const item of items.list(name)) items.delete(item.key);
         return [];
       default:
         throw fail(`unknown KV verb "${verb}"`);
@@ -199,12 +199,15 @@ class Run {
   private counted(item: Item): Item {
     this.resultBytes += item.key.length + item.value.length + resultOverheadBytes;
     if (this.resultBytes > maxResultBytes)
-      throw refusal(413, `Transaction reads more than ${maxResultBytes} bytes; split it, or use GET /v1/kv/?recurse`);
+      throw consulError(
+        413,
+        `Transaction reads more than ${maxResultBytes} bytes; split it, or use GET /v1/kv/?recurse`,
+      );
     return item;
   }
 }
 
-function needsOf(verb: string, name: string): readonly Need[] {
+function needsOf(verb: string, name: string): readonly RequiredPermission[] {
   const key = keyNamed(name);
   switch (verb) {
     case 'get':
@@ -228,12 +231,12 @@ function needsOf(verb: string, name: string): readonly Need[] {
 function bytesOf(base64: string): Buffer {
   if (/^(?:[A-Za-z\d+/]{4})*(?:[A-Za-z\d+/]{2}==|[A-Za-z\d+/]{3}=)?$/.test(base64))
     return Buffer.from(base64, 'base64');
-  throw refusal(400, 'Failed to parse body: illegal base64 data');
+  throw consulError(400, 'Failed to parse body: illegal base64 data');
 }
 
-function filteredResult(lacked: Need): Result {
+function filteredResult(lacked: RequiredPermission): Result {
   return (_revision, readable) => {
-    readable.lacked ??= lacked;
+    readable.missing ??= lacked;
     return undefined;
   };
 }

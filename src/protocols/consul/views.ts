@@ -1,7 +1,7 @@
 /** Presents registry instances as Consul services, nodes and checks, whichever protocol registered them. */
 import type { Key } from '../../base/ids.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import {
   type AgentRecord,
   agentOfVersion,
@@ -53,12 +53,12 @@ const views = new WeakMap<KeyVersion, ServiceView>();
 export function serviceOf(version: KeyVersion): ServiceView {
   const known = views.get(version);
   if (known) return known;
-  const view = made(version);
+  const view = buildView(version);
   views.set(version, view);
   return view;
 }
 
-function made(version: KeyVersion): ServiceView {
+function buildView(version: KeyVersion): ServiceView {
   const instance = instanceFromVersion(version);
   const { address, port, metadata: meta, createRevision: createIndex, revision: modifyIndex } = instance;
   const registered = agentOfVersion(version);
@@ -70,7 +70,7 @@ function made(version: KeyVersion): ServiceView {
     weights: { passing: Math.max(1, Math.round(instance.weight / 100)), warning: 1 },
   };
   const of = { node: agent.node, service: agent, createIndex, modifyIndex };
-  const checks = registered ? [...problemChecks(registered), ...(registered.checks ?? [])] : [ownCheck(instance)];
+  const checks = registered ? [...problemChecks(registered), ...(registered.checks ?? [])] : [syntheticCheck(instance)];
   const maintenance = maintenanceOf(instance, agent.id);
   return {
     key: version.key,
@@ -88,13 +88,13 @@ function made(version: KeyVersion): ServiceView {
  * Synthesizes a check for an instance registered through another protocol, because some Consul clients ignore services
  * without a check.
  */
-function ownCheck(instance: Instance): CheckRecord {
+function syntheticCheck(instance: Instance): CheckRecord {
   const { id, service, status, health, healthReason, healthChangedAtMs } = instance;
-  const isWell = isUsable({ status: instance.mark ? 1 : status, health });
+  const isHealthy = isUsable({ status: instance.mark ? 1 : status, health });
   return {
     id: `service:${id}`,
     name: `Service '${service}' check`,
-    status: isWell ? 'passing' : 'critical',
+    status: isHealthy ? 'passing' : 'critical',
     output: healthReason || `${statusName(status)}, ${healthName(health)}`,
     changedAtMs: healthChangedAtMs,
   };
@@ -147,7 +147,7 @@ export function nodeOfRecord(record: NodeRecord, createIndex: number, modifyInde
 }
 
 /** Returns a service's node. An unregistered node is synthesized from the service's address. */
-export function nodeOf(machine: Machine, { agent, nodeAddress, createIndex }: ServiceView): NodeView {
+export function nodeOf(machine: StateMachine, { agent, nodeAddress, createIndex }: ServiceView): NodeView {
   const version = current(machine, nodeKey(agent.node));
   if (version) return nodeOfVersion(version);
   return nodeOfRecord({ name: agent.node, address: nodeAddress }, createIndex, createIndex);

@@ -33,7 +33,7 @@ export class Directory {
   /** The remaining services that share a DNS name, in rank order. */
   private readonly others = new Map<string, readonly Endpoints[]>();
   /** The number of services under each proper suffix of a DNS name. */
-  private readonly endings = new Map<string, number>();
+  private readonly suffixes = new Map<string, number>();
   /** `suffixes` counts only the services that these permissions allow reading. */
   private countedFor = Rights.all;
 
@@ -77,10 +77,10 @@ export class Directory {
   hasBelow({ labels }: ServiceName, rights: Rights): boolean {
     if (rights !== this.countedFor) {
       this.countedFor = rights;
-      this.endings.clear();
+      this.suffixes.clear();
       for (const name of this.services.keys()) for (const each of this.all(name)) this.count(name, each, 1);
     }
-    return this.endings.has(labels.join('.'));
+    return this.suffixes.has(labels.join('.'));
   }
 
   private inDefault(service: string, filter: ReadFilter): Endpoints | undefined {
@@ -96,9 +96,9 @@ export class Directory {
   }
 
   private exactly(name: string, namespace: string, service: string): Endpoints | undefined {
-    const isIt = (each: Endpoints): boolean => each.service === service && each.namespace === namespace;
+    const matches = (each: Endpoints): boolean => each.service === service && each.namespace === namespace;
     const first = this.services.get(name);
-    return first && isIt(first) ? first : this.others.get(name)?.find(isIt);
+    return first && matches(first) ? first : this.others.get(name)?.find(matches);
   }
 
   private replace(name: string, all: readonly Endpoints[]): void {
@@ -112,10 +112,10 @@ export class Directory {
   private count(name: string, { need }: Endpoints, by: number): void {
     if (!this.countedFor.allows(need)) return;
     for (let dot = name.indexOf('.'); dot >= 0; dot = name.indexOf('.', dot + 1)) {
-      const ending = name.slice(dot + 1);
-      const count = (this.endings.get(ending) ?? 0) + by;
-      if (count === 0) this.endings.delete(ending);
-      else this.endings.set(ending, count);
+      const suffix = name.slice(dot + 1);
+      const count = (this.suffixes.get(suffix) ?? 0) + by;
+      if (count === 0) this.suffixes.delete(suffix);
+      else this.suffixes.set(suffix, count);
     }
   }
 }

@@ -3,7 +3,7 @@
 import { isIP } from 'node:net';
 import { domainToASCII } from 'node:url';
 import type { Key } from '../../base/ids.js';
-import { type Need, need } from '../../core/model/grant.js';
+import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { isUsable } from '../../core/model/instance.js';
 import type { Instance } from '../../wire/proto/gen/quorate.js';
 import { isHostName } from './host-name.js';
@@ -60,7 +60,7 @@ export interface Hosts {
 
 export class Endpoints {
   /** The permission required to resolve this service. */
-  readonly need: Need;
+  readonly need: RequiredPermission;
   private readonly all = new Map<Key, Endpoint>();
   private found: Hosts | undefined;
 
@@ -104,7 +104,7 @@ export class Endpoints {
    * Selects the service's default port: the main port or, failing that, the only named port. Undefined if there is no
    * port, or if there are several named ports and no main one.
    */
-  get ownPort(): PortOf | undefined {
+  get defaultPort(): PortOf | undefined {
     const names = new Set<string>();
     for (const { port, ports } of this.all.values()) {
       if (port > 0) return mainPort;

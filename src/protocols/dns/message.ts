@@ -5,58 +5,58 @@
  */
 import { type Query, readQuery } from './query.js';
 import { Rcode } from './rcode.js';
-import { failed, type Knowledge, replyTo } from './reply.js';
-import { MessageWriter, mostMessageBytes } from './writer.js';
+import { failed, replyTo, type ZoneContext } from './reply.js';
+import { MessageWriter, maxMessageBytes } from './writer.js';
 import type { Reply } from './zone-reply.js';
 
 /** Maximum UDP message size without EDNS (RFC 1035 §4.2.1). */
 const plainUdpBytes = 512;
 /** The largest UDP payload that avoids IP fragmentation on common networks. */
-const mostUdpBytes = 1_232;
+const maxUdpBytes = 1_232;
 /** Size of the smallest record: an A record with a compressed name. */
-const leastRecordBytes = 16;
+const minRecordBytes = 16;
 
 const responseFlag = 0x8000;
 const authoritativeFlag = 0x0400;
 const truncatedFlag = 0x0200;
 
-export type Way = 'udp' | 'tcp';
+export type Transport = 'udp' | 'tcp';
 
 /** Builds the response to a DNS message. Returns undefined if the message must be ignored. */
-export function answerTo(message: Buffer, way: Way, knowledge: Knowledge): Buffer | undefined {
+export function respondTo(message: Buffer, transport: Transport, context: ZoneContext): Buffer | undefined {
   const query = readQuery(message);
   if (!query) return undefined;
-  const udpBytes = Math.min(mostUdpBytes, Math.max(plainUdpBytes, query.edns?.udpBytes ?? 0));
-  const most = way === 'tcp' ? mostMessageBytes : udpBytes;
-  return written(query, replyOf(query, knowledge, most), most);
+  const udpBytes = Math.min(maxUdpBytes, Math.max(plainUdpBytes, query.edns?.udpBytes ?? 0));
+  const maxBytes = transport === 'tcp' ? maxMessageBytes : udpBytes;
+  return encodeResponse(query, replyOf(query, context, maxBytes), maxBytes);
 }
 
 /** Builds a SERVFAIL response to a query that could not be handled. Resolvers then try another member. */
-export function failureAnswer(message: Buffer): Buffer | undefined {
+export function failureResponse(message: Buffer): Buffer | undefined {
   const query = readQuery(message);
-  return query && written(query, failed(Rcode.SERVFAIL), plainUdpBytes);
+  return query && encodeResponse(query, failed(Rcode.SERVFAIL), plainUdpBytes);
 }
 
 /** Whether a response is NXDOMAIN. */
-export function isNameError(answer: Buffer): boolean {
-  return (answer.readUInt16BE(2) & 0xf) === Rcode.NXDOMAIN;
+export function isNameError(response: Buffer): boolean {
+  return (response.readUInt16BE(2) & 0xf) === Rcode.NXDOMAIN;
 }
 
-function replyOf({ opcode, isFormed, question, edns }: Query, knowledge: Knowledge, most: number): Reply {
+function replyOf({ opcode, isWellFormed, question, edns }: Query, context: ZoneContext, maxBytes: number): Reply {
   if (opcode !== 0) return failed(Rcode.NOTIMP);
-  if (!isFormed || !question) return failed(Rcode.FORMERR);
+  if (!isWellFormed || !question) return failed(Rcode.FORMERR);
   if (edns && edns.version !== 0) return failed(Rcode.BADVERS);
-  return replyTo(question, knowledge, Math.ceil(most / leastRecordBytes));
+  return replyTo(question, context, Math.ceil(maxBytes / minRecordBytes));
 }
 
-function written(query: Query, reply: Reply, most: number): Buffer {
+function encodeResponse(query: Query, reply: Reply, maxBytes: number): Buffer {
   const { id, flags, question } = query;
-  const { rcode, authoritative, answers, authorities, additionals, isPart = false } = reply;
-  const edns = query.edns && { ...query.edns, version: 0, udpBytes: mostUdpBytes, rcode: rcode >> 4 };
-  const writer = new MessageWriter({ id, question, edns }, most);
+  const { rcode, authoritative, answers, authorities, additionals, isPartial = false } = reply;
+  const edns = query.edns && { ...query.edns, version: 0, udpBytes: maxUdpBytes, rcode: rcode >> 4 };
+  const writer = new MessageWriter({ id, question, edns }, maxBytes);
   const counts = [writer.write(answers), writer.write(authorities), writer.write(additionals)] as const;
   // Dropping additional records does not set the TC flag (RFC 2181 §9).
-  const isCut = isPart || counts[0] < answers.length || counts[1] < authorities.length;
-  const about = (authoritative ? authoritativeFlag : 0) | (isCut ? truncatedFlag : 0);
-  return writer.finish(responseFlag | flags | about | (rcode & 0xf), counts);
+  const isTruncated = isPartial || counts[0] < answers.length || counts[1] < authorities.length;
+  const statusFlags = (authoritative ? authoritativeFlag : 0) | (isTruncated ? truncatedFlag : 0);
+  return writer.finish(responseFlag | flags | statusFlags | (rcode & 0xf), counts);
 }

@@ -5,7 +5,7 @@ import type { Host } from './endpoints.js';
 
 export const zone = 'quorate';
 
-export type Meaning =
+export type ParsedName =
   /** A name outside the zone. */
   | { readonly kind: 'foreign' }
   | { readonly kind: 'zone' }
@@ -18,8 +18,8 @@ export type Meaning =
   | { readonly kind: 'protocol'; readonly name: ServiceName }
   | { readonly kind: 'port'; readonly port: string; readonly name: ServiceName };
 
-const nothing: Meaning = { kind: 'nothing' };
-const between: Meaning = { kind: 'between' };
+const nothing: ParsedName = { kind: 'nothing' };
+const emptyNonTerminal: ParsedName = { kind: 'between' };
 const protocols = new Set(['_tcp', '_udp']);
 /**
  * Matches the label that disambiguates a service name: the number of labels in the namespace, then the positions of
@@ -28,21 +28,21 @@ const protocols = new Set(['_tcp', '_udp']);
 const splitBranch = /^([1-9]\d{0,2})(?:-(\d+(?:-\d+)*))?$/;
 
 /** @param name the queried name, in any case and without the trailing dot */
-export function meaningOf(name: string): Meaning {
+export function parseName(name: string): ParsedName {
   const labels = name.toLowerCase().split('.');
   if (labels.pop() !== zone) return { kind: 'foreign' };
   const branch = labels.pop();
   if (branch === undefined) return { kind: 'zone' };
-  if (branch === 'addr') return ofAddress(labels);
-  if (branch === 'service') return ofService(labels);
+  if (branch === 'addr') return parseAddressName(labels);
+  if (branch === 'service') return parseServiceName(labels);
   const [, namespaceLabels, capitals] = splitBranch.exec(branch) ?? [];
   return namespaceLabels === undefined
     ? nothing
-    : ofService(labels, { namespaceLabels: Number(namespaceLabels), capitals });
+    : parseServiceName(labels, { namespaceLabels: Number(namespaceLabels), capitals });
 }
 
-function ofService(all: readonly string[], split?: Split): Meaning {
-  if (all.length === 0) return between;
+function parseServiceName(all: readonly string[], split?: Split): ParsedName {
+  if (all.length === 0) return emptyNonTerminal;
   const [first = '', second = ''] = all;
   // Service names start with a letter or digit, so a leading underscore marks a port or protocol label.
   const before = !first.startsWith('_') ? 0 : protocols.has(second) ? 2 : 1;
@@ -62,8 +62,8 @@ export function nameOfAddress({ kind, text }: Host): string | undefined {
   return kind === 'name' ? undefined : `${hexOf({ kind, text })}.addr.${zone}`;
 }
 
-function ofAddress(labels: readonly string[]): Meaning {
-  if (labels.length === 0) return between;
+function parseAddressName(labels: readonly string[]): ParsedName {
+  if (labels.length === 0) return emptyNonTerminal;
   const [hex = '', ...more] = labels;
   if (more.length > 0 || !/^(?:[0-9a-f]{8}|[0-9a-f]{32})$/.test(hex)) return nothing;
   return { kind: 'address', family: hex.length === 8 ? 4 : 6, text: addressOf(hex) };

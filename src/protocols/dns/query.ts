@@ -20,11 +20,11 @@ export const Class = { IN: 1, ANY: 255 } as const;
 export const headerBytes = 12;
 const responseFlag = 0x8000;
 /** The query flags that a response echoes: the opcode and RD (recursion desired). */
-const givenBack = 0x7900;
+const echoedFlags = 0x7900;
 /** Maximum records accepted in a query. A normal query has only EDNS and perhaps a signature. */
-const mostRecords = 4;
-const mostNameBytes = 255;
-const mostLabelBytes = 63;
+const maxRecords = 4;
+const maxNameBytes = 255;
+const maxLabelBytes = 63;
 const dnssecOk = 0x8000;
 
 export interface Question {
@@ -56,14 +56,14 @@ export interface Query {
   readonly question: Question | undefined;
   readonly edns: Edns | undefined;
   /** Whether the query is well formed. */
-  readonly isFormed: boolean;
+  readonly isWellFormed: boolean;
 }
 
 /** Decodes a query. Returns undefined if the message is too short or is itself a response. */
 export function readQuery(message: Buffer): Query | undefined {
   // Never reply to a response, or two servers could loop forever.
   if (message.length < headerBytes || (message.readUInt16BE(2) & responseFlag) !== 0) return undefined;
-  const flags = message.readUInt16BE(2) & givenBack;
+  const flags = message.readUInt16BE(2) & echoedFlags;
   const questions = message.readUInt16BE(4);
   const before = message.readUInt16BE(6) + message.readUInt16BE(8);
   const additionals = message.readUInt16BE(10);
@@ -71,11 +71,11 @@ export function readQuery(message: Buffer): Query | undefined {
   const reader = new Reader(message);
   const question = questions === 1 ? reader.question() : undefined;
   // Reject queries with many records, because parsing thousands of them would block the event loop.
-  const isShort = before + additionals <= mostRecords;
+  const isShort = before + additionals <= maxRecords;
   const edns = question && isShort ? reader.edns(before, additionals) : 'malformed';
   return edns === 'malformed'
-    ? { ...header, question, edns: undefined, isFormed: false }
-    : { ...header, question, edns, isFormed: true };
+    ? { ...header, question, edns: undefined, isWellFormed: false }
+    : { ...header, question, edns, isWellFormed: true };
 }
 
 class Reader {
@@ -88,16 +88,16 @@ class Reader {
     const labels: string[] = [];
     let at = headerBytes;
     for (;;) {
-      const length = message[at] ?? mostLabelBytes + 1;
+      const length = message[at] ?? maxLabelBytes + 1;
       // This also rejects compression pointers, which have nothing to point to in the first name.
-      if (length > mostLabelBytes) return undefined;
+      if (length > maxLabelBytes) return undefined;
       at++;
       if (length === 0) break;
       labels.push(textOf(message.toString('latin1', at, at + length)));
       at += length;
     }
     const end = at + 4;
-    if (end > message.length || at - headerBytes > mostNameBytes) return undefined;
+    if (end > message.length || at - headerBytes > maxNameBytes) return undefined;
     this.at = end;
     return {
       name: labels.join('.'),
@@ -140,7 +140,7 @@ class Reader {
         this.at += 2;
         return true;
       }
-      if (length > mostLabelBytes) return false;
+      if (length > maxLabelBytes) return false;
       this.at += 1 + length;
       if (length === 0) return true;
     }

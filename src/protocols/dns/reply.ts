@@ -1,37 +1,37 @@
-import { consulMeaning } from './consul/names.js';
-import { type ConsulKnowledge, replyOfConsul } from './consul/reply.js';
+import { parseConsulName } from './consul/names.js';
+import { type ConsulContext, consulReply } from './consul/reply.js';
 import type { Directory } from './directory.js';
-import { draw } from './draw.js';
 import { type Endpoints, type Host, type PortOf, portNamed } from './endpoints.js';
-import { type Meaning, meaningOf, nameOfAddress, zone } from './names.js';
+import { nameOfAddress, type ParsedName, parseName, zone } from './names.js';
 import { Class, type Question, Type } from './query.js';
 import { Rcode } from './rcode.js';
+import { sample } from './sample.js';
 import { isSrvPort } from './srv.js';
 import type { AddressRecord, Resource, SoaRecord, SrvRecord } from './writer.js';
 import { type Reply, type ReplyContext, ZoneReply } from './zone-reply.js';
 
 /** The data that DNS responses are built from. */
-export interface Knowledge extends ReplyContext {
+export interface ZoneContext extends ReplyContext {
   /** Undefined until this member has loaded the services. */
   readonly directory: Directory | undefined;
   /** The data for the `consul` zone, or undefined if that zone is disabled. */
-  readonly consul?: ConsulKnowledge | undefined;
+  readonly consul?: ConsulContext | undefined;
   readonly ttlSeconds: number;
   /** Returns the hosts of the members that serve DNS, starting with this one. */
   readonly nameServers: () => readonly Host[];
 }
 
 /** @param maxRecords the most records that could fit in the response */
-export function replyTo({ name, type, class: kind }: Question, knowledge: Knowledge, most: number): Reply {
-  const ofConsul = knowledge.consul && consulMeaning(name, knowledge.consul.datacenter);
-  const meaning = meaningOf(name);
+export function replyTo({ name, type, class: kind }: Question, context: ZoneContext, maxRecords: number): Reply {
+  const consulName = context.consul && parseConsulName(name, context.consul.datacenter);
+  const parsed = parseName(name);
   const inClass = kind === Class.IN || kind === Class.ANY;
   const isTransfer = type === Type.AXFR || type === Type.IXFR;
-  if (!inClass || isTransfer || (meaning.kind === 'foreign' && !ofConsul)) return failed(Rcode.REFUSED);
-  if (!knowledge.directory) return failed(Rcode.SERVFAIL);
-  if (knowledge.consul && ofConsul) return replyOfConsul(name, type, ofConsul, knowledge.consul, knowledge, most);
-  if (meaning.kind === 'foreign') return failed(Rcode.REFUSED);
-  const reply = new Answering(name, type, knowledge, knowledge.directory, most).to(meaning);
+  if (!inClass || isTransfer || (parsed.kind === 'foreign' && !consulName)) return failed(Rcode.REFUSED);
+  if (!context.directory) return failed(Rcode.SERVFAIL);
+  if (context.consul && consulName) return consulReply(name, type, consulName, context.consul, context, maxRecords);
+  if (parsed.kind === 'foreign') return failed(Rcode.REFUSED);
+  const reply = new ReplyBuilder(name, type, context, context.directory, maxRecords).build(parsed);
   // A response to class ANY is never authoritative (RFC 1035 §6.2).
   return kind === Class.ANY ? { ...reply, authoritative: false } : reply;
 }
@@ -40,42 +40,42 @@ export function failed(rcode: Rcode): Reply {
   return { rcode, authoritative: false, answers: [], authorities: [], additionals: [] };
 }
 
-class Answering {
+class ReplyBuilder {
   private readonly ttl: number;
-  private isPart = false;
+  private isPartial = false;
   private readonly reply = new ZoneReply(() => this.soa());
 
   constructor(
     /** The queried name with its original case, which the response must preserve because some resolvers verify it. */
     private readonly name: string,
     private readonly type: number,
-    private readonly knowledge: Knowledge,
+    private readonly context: ZoneContext,
     private readonly directory: Directory,
-    private readonly most: number,
+    private readonly maxRecords: number,
   ) {
-    this.ttl = knowledge.ttlSeconds;
+    this.ttl = context.ttlSeconds;
   }
 
-  to(meaning: Exclude<Meaning, { kind: 'foreign' }>): Reply {
-    switch (meaning.kind) {
+  build(parsed: Exclude<ParsedName, { kind: 'foreign' }>): Reply {
+    switch (parsed.kind) {
       case 'zone':
         return this.apex();
       case 'between':
         return this.empty();
       case 'nothing':
-        return this.nothing();
+        return this.nxdomain();
       case 'address':
-        return this.ofAddress(meaning.family, meaning.text);
+        return this.forAddress(parsed.family, parsed.text);
       case 'service':
       case 'protocol':
       case 'port':
-        return this.ofService(meaning);
+        return this.forService(parsed);
     }
   }
 
   private apex(): Reply {
-    const targets = this.isAsked(Type.NS) ? this.knowledge.nameServers().map((host) => this.target(host)) : [];
-    const answers: Resource[] = this.isAsked(Type.SOA) ? [this.soa()] : [];
+    const targets = this.isRequested(Type.NS) ? this.context.nameServers().map((host) => this.target(host)) : [];
+    const answers: Resource[] = this.isRequested(Type.SOA) ? [this.soa()] : [];
     for (const { name } of targets) answers.push({ type: 'NS', name: this.name, ttl: this.ttl, data: name });
     return this.answer(
       answers,
@@ -83,23 +83,23 @@ class Answering {
     );
   }
 
-  private ofAddress(family: 4 | 6, text: string): Reply {
+  private forAddress(family: 4 | 6, text: string): Reply {
     const type = family === 4 ? 'A' : 'AAAA';
-    return this.isAsked(Type[type]) ? this.answer([this.record(type, text)]) : this.empty();
+    return this.isRequested(Type[type]) ? this.answer([this.record(type, text)]) : this.empty();
   }
 
-  private ofService(meaning: Extract<Meaning, { kind: 'service' | 'protocol' | 'port' }>): Reply {
-    const { name } = meaning;
-    const { filter } = this.knowledge;
+  private forService(parsed: Extract<ParsedName, { kind: 'service' | 'protocol' | 'port' }>): Reply {
+    const { name } = parsed;
+    const { filter } = this.context;
     const endpoints = this.directory.find(name, filter);
     if (!endpoints)
-      return meaning.kind === 'service' && this.directory.hasBelow(name, filter.rights) ? this.empty() : this.nothing();
-    if (meaning.kind === 'protocol') return this.empty();
-    if (meaning.kind === 'service')
-      return this.type === Type.SRV ? this.srv(endpoints, endpoints.ownPort) : this.hosts(endpoints);
-    const portOf = portAsked(endpoints, meaning.port, name.labels[0]);
-    if (!portOf) return this.nothing();
-    return this.isAsked(Type.SRV) ? this.srv(endpoints, portOf) : this.empty();
+      return parsed.kind === 'service' && this.directory.hasBelow(name, filter.rights) ? this.empty() : this.nxdomain();
+    if (parsed.kind === 'protocol') return this.empty();
+    if (parsed.kind === 'service')
+      return this.type === Type.SRV ? this.srv(endpoints, endpoints.defaultPort) : this.hosts(endpoints);
+    const portOf = requestedPort(endpoints, parsed.port, name.labels[0]);
+    if (!portOf) return this.nxdomain();
+    return this.isRequested(Type.SRV) ? this.srv(endpoints, portOf) : this.empty();
   }
 
   /** Answers with addresses of one family, even for an ANY query (RFC 8482). */
@@ -108,10 +108,10 @@ class Answering {
     if (!isAny && this.type !== Type.A && this.type !== Type.AAAA) return this.empty();
     const type = this.type === Type.A || (isAny && ipv4.length > 0) ? 'A' : 'AAAA';
     if (ipv4.length > 0 || ipv6.length > 0)
-      return this.answer(this.draw(type === 'A' ? ipv4 : ipv6).map((address) => this.record(type, address)));
+      return this.answer(this.sample(type === 'A' ? ipv4 : ipv6).map((address) => this.record(type, address)));
     // A name can have only one CNAME and no other records. The TTL is 0, so that a cached CNAME cannot hide the SRV
     // records.
-    const [host] = draw(names, 1, this.knowledge.random);
+    const [host] = sample(names, 1, this.context.random);
     if (host === undefined) return this.empty();
     return this.answer([{ type: 'CNAME', name: this.name, ttl: 0, data: host }]);
   }
@@ -124,7 +124,7 @@ class Answering {
     // Deduplicate, because instances may share an address and port, and records must be distinct (RFC 2181 §5).
     const answers = new Map<string, SrvRecord>();
     const additionals = new Map<string, AddressRecord>();
-    for (const endpoint of this.draw(reachable)) {
+    for (const endpoint of this.sample(reachable)) {
       const { host, weight } = endpoint;
       if (!host) continue;
       const { name: target, address } = this.target(host);
@@ -142,13 +142,13 @@ class Answering {
     return { name, address: this.record(host.kind === 'ipv4' ? 'A' : 'AAAA', host.text, name) };
   }
 
-  private isAsked(type: number): boolean {
+  private isRequested(type: number): boolean {
     return this.type === type || this.type === Type.ANY;
   }
 
-  private draw<T>(items: readonly T[]): T[] {
-    this.isPart = items.length > this.most;
-    return draw(items, this.most, this.knowledge.random);
+  private sample<T>(items: readonly T[]): T[] {
+    this.isPartial = items.length > this.maxRecords;
+    return sample(items, this.maxRecords, this.context.random);
   }
 
   private record(type: 'A' | 'AAAA', data: string, name = this.name): AddressRecord {
@@ -156,19 +156,19 @@ class Answering {
   }
 
   private answer(answers: Reply['answers'], additionals: Reply['additionals'] = []): Reply {
-    return this.reply.answer(answers, additionals, this.isPart);
+    return this.reply.answer(answers, additionals, this.isPartial);
   }
 
   private empty(): Reply {
     return this.reply.empty();
   }
 
-  private nothing(): Reply {
-    return this.reply.nothing();
+  private nxdomain(): Reply {
+    return this.reply.nxdomain();
   }
 
   private soa(): SoaRecord {
-    const { serial, nameServers } = this.knowledge;
+    const { serial, nameServers } = this.context;
     const [self] = nameServers();
     const data = {
       mname: self ? (nameOfAddress(self) ?? self.text) : zone,
@@ -181,8 +181,8 @@ class Answering {
 }
 
 /** Returns the selector for the port in an SRV query, or undefined if there is no such port. */
-function portAsked(endpoints: Endpoints, port: string, service: string | undefined): PortOf | undefined {
+function requestedPort(endpoints: Endpoints, port: string, service: string | undefined): PortOf | undefined {
   if (endpoints.hasPort(port)) return portNamed(port);
   // Clients that are unaware of named ports use the service's name as the port label (RFC 2782).
-  return port === service ? endpoints.ownPort : undefined;
+  return port === service ? endpoints.defaultPort : undefined;
 }

@@ -30,10 +30,10 @@ import { InstanceMirror } from '../../server/registry/mirror.js';
 import { memberEndpoints } from './consul/members.js';
 import type { Host } from './endpoints.js';
 import { RegistryFollower } from './follower.js';
-import { answerTo, failureAnswer, isNameError, type Way } from './message.js';
+import { failureResponse, isNameError, respondTo, type Transport } from './message.js';
 import { hostOfMember, type NameServer, nameServerHosts } from './name-servers.js';
-import { TcpConversation } from './tcp.js';
-import { answerDatagrams } from './udp.js';
+import { DnsTcpConnection } from './tcp.js';
+import { serveDatagrams } from './udp.js';
 
 export interface DnsServerOptions {
   readonly address: Address;
@@ -65,7 +65,7 @@ export class DnsServer {
   private udp: Socket | undefined;
   /** Cached name server list, valid for one membership. */
   private hosts: { readonly membersHash: number; readonly list: readonly Host[] } | undefined;
-  private readonly conversations = new Set<TcpConversation>();
+  private readonly tcpConnections = new Set<DnsTcpConnection>();
 
   constructor(private readonly options: DnsServerOptions) {
     const { replica, instances = new InstanceMirror(replica), connections = Connections.unbounded() } = options;
@@ -78,13 +78,13 @@ export class DnsServer {
         return;
       }
       const connection = new SerialConnection(connections.enter(socket), () => void socket.destroy());
-      const conversation = new TcpConversation(socket, (query) => {
-        const answer = connection.begin() ? this.answer(query, 'tcp', socket.remoteAddress) : undefined;
+      const conversation = new DnsTcpConnection(socket, (query) => {
+        const handleQuery = connection.begin() ? this.handleQuery(query, 'tcp', socket.remoteAddress) : undefined;
         connection.end();
-        return answer;
+        return handleQuery;
       });
-      this.conversations.add(conversation);
-      socket.on('close', () => this.conversations.delete(conversation));
+      this.tcpConnections.add(conversation);
+      socket.on('close', () => this.tcpConnections.delete(conversation));
     });
     this.tcp.maxConnections = limits.dnsConnections;
   }
@@ -106,7 +106,7 @@ export class DnsServer {
       const udp = createSocket(family === 6 ? 'udp6' : 'udp4');
       this.udp = udp;
       await bind(udp, host, this.port);
-      answerDatagrams(udp, (query, from) => this.answer(query, 'udp', from));
+      serveDatagrams(udp, (query, from) => this.handleQuery(query, 'udp', from));
       for (const server of [this.tcp, udp]) server.on('error', (error) => this.onError(error));
     } catch (error) {
       this.close();
@@ -123,25 +123,25 @@ export class DnsServer {
 
   private close(): void {
     if (this.tcp.listening) this.tcp.close();
-    for (const conversation of this.conversations) conversation.close();
+    for (const conversation of this.tcpConnections) conversation.close();
     this.udp?.close();
     this.udp = undefined;
   }
 
-  private answer(query: Buffer, way: Way, from: string | undefined): Buffer | undefined {
-    let answer: Buffer | undefined;
+  private handleQuery(query: Buffer, transport: Transport, from: string | undefined): Buffer | undefined {
+    let handleQuery: Buffer | undefined;
     const attempt = (respond: () => Buffer | undefined): boolean =>
-      this.boundary.guard('a query', () => {
-        answer = respond();
+      this.boundary.attempt('a query', () => {
+        handleQuery = respond();
       });
-    if (!attempt(() => this.resolve(query, way, from))) attempt(() => failureAnswer(query));
-    return answer;
+    if (!attempt(() => this.resolve(query, transport, from))) attempt(() => failureResponse(query));
+    return handleQuery;
   }
 
-  private resolve(query: Buffer, way: Way, from: string | undefined): Buffer | undefined {
+  private resolve(query: Buffer, transport: Transport, from: string | undefined): Buffer | undefined {
     const { ttlSeconds, random, replica, anonymous, audit } = this.options;
     const filter = new ReadFilter(replica.machine.auth.dnsRights);
-    const answer = answerTo(query, way, {
+    const handleQuery = respondTo(query, transport, {
       filter,
       directory: replica.differsFromMajority ? undefined : this.follower.directory,
       consul:
@@ -158,14 +158,14 @@ export class DnsServer {
       serial: replica.machine.revision % 2 ** 32,
       nameServers: () => this.nameServers(),
     });
-    if (!answer) return undefined;
+    if (!handleQuery) return undefined;
     const address = plainAddress(from);
     anonymous?.count(address, 'dns');
-    if (filter.lacked && isNameError(answer)) {
+    if (filter.missing && isNameError(handleQuery)) {
       const who = { via: 'anonymous', from: address, protocol: 'dns', call: 'dns' } as const;
-      audit?.note(who, actionOfNeed(filter.lacked), 'PERMISSION_DENIED');
+      audit?.note(who, actionOfNeed(filter.missing), 'PERMISSION_DENIED');
     }
-    return answer;
+    return handleQuery;
   }
 
   private nodeOf(name: string, filter: ReadFilter): Pick<NodeRecord, 'name' | 'address' | 'meta'> | undefined {

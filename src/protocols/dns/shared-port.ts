@@ -3,7 +3,7 @@ import type { Log } from '../../base/log.js';
 import { DnsServer, type DnsServerOptions } from './server.js';
 
 /** Interval between attempts to bind the port. */
-const lookMs = 250;
+const bindRetryMs = 250;
 
 /**
  * A DNS port shared by the members on one host. One member serves it, and another takes over when that member exits.
@@ -12,7 +12,7 @@ export class SharedDnsPort {
   private server: DnsServer | undefined;
   private timer: NodeJS.Timeout | undefined;
   private stopped = false;
-  private complained = false;
+  private hasWarned = false;
 
   constructor(
     private readonly options: DnsServerOptions,
@@ -29,10 +29,10 @@ export class SharedDnsPort {
       },
       (error: unknown) => {
         if (this.stopped) return;
-        this.timer = setTimeout(() => this.start(), lookMs);
+        this.timer = setTimeout(() => this.start(), bindRetryMs);
         const { code } = (error instanceof FatalError ? error.cause : error) as NodeJS.ErrnoException;
-        if (code === 'EADDRINUSE' || this.complained) return;
-        this.complained = true;
+        if (code === 'EADDRINUSE' || this.hasWarned) return;
+        this.hasWarned = true;
         this.log.warn({ err: error }, 'failed to open the Consul DNS port; retrying');
       },
     );

@@ -8,7 +8,7 @@ const lengthBytes = 2;
 const sliceMs = 5;
 
 /** One DNS-over-TCP connection, which carries any number of length-prefixed messages (RFC 7766). */
-export class TcpConversation {
+export class DnsTcpConnection {
   private unread: Buffer = Buffer.alloc(0);
   /** Set while processing is deferred to a later event loop turn. */
   private yielding = false;
@@ -19,7 +19,7 @@ export class TcpConversation {
    */
   constructor(
     private readonly socket: Socket,
-    private readonly answer: (query: Buffer) => Buffer | undefined,
+    private readonly respond: (query: Buffer) => Buffer | undefined,
     private readonly now = () => performance.now(),
   ) {
     socket.setTimeout(limits.dnsIdleMs, () => this.close());
@@ -29,7 +29,7 @@ export class TcpConversation {
       this.unread = this.unread.length === 0 ? bytes : Buffer.concat([this.unread, bytes]);
       this.work();
     });
-    socket.on('drain', () => this.goOn());
+    socket.on('drain', () => this.resume());
   }
 
   close(): void {
@@ -46,9 +46,9 @@ export class TcpConversation {
         this.yield();
         return;
       }
-      const answer = this.answer(this.unread.subarray(lengthBytes, end));
+      const respond = this.respond(this.unread.subarray(lengthBytes, end));
       this.unread = this.unread.subarray(end);
-      if (answer) this.write(answer);
+      if (respond) this.write(respond);
       else this.close();
     }
   }
@@ -59,19 +59,19 @@ export class TcpConversation {
     this.yielding = true;
     setImmediate(() => {
       this.yielding = false;
-      if (!this.socket.writableNeedDrain) this.goOn();
+      if (!this.socket.writableNeedDrain) this.resume();
     });
   }
 
-  private goOn(): void {
+  private resume(): void {
     this.socket.resume();
     this.work();
   }
 
-  private write(answer: Buffer): void {
+  private write(respond: Buffer): void {
     const length = Buffer.alloc(lengthBytes);
-    length.writeUInt16BE(answer.length);
+    length.writeUInt16BE(respond.length);
     // Use a single write, because some resolvers expect the length and the message together (RFC 7766 §8).
-    if (!this.socket.write(Buffer.concat([length, answer]))) this.socket.pause();
+    if (!this.socket.write(Buffer.concat([length, respond]))) this.socket.pause();
   }
 }

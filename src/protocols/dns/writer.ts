@@ -37,16 +37,16 @@ export type Resource = AddressRecord | HostRecord | TextRecord | SrvRecord | Soa
  * The maximum DNS message size (RFC 1035 §4.2.2). The buffer has room for one more record, which is discarded if it
  * overflows.
  */
-export const mostMessageBytes = 65_535;
-const mostRecordBytes = 1_024;
-const mostTextBytes = 765;
+export const maxMessageBytes = 65_535;
+const maxRecordBytes = 1_024;
+const maxTextBytes = 765;
 /** Size of the OPT record in a response, which carries no options. */
 const ednsBytes = 11;
 /** The highest offset that a compression pointer can address. */
-const mostPointer = 0x3fff;
+const maxPointer = 0x3fff;
 
 /** A scratch buffer shared by all responses. Each is encoded here and copied out once its length is known. */
-const bytes = Buffer.allocUnsafe(mostMessageBytes + mostRecordBytes);
+const bytes = Buffer.allocUnsafe(maxMessageBytes + maxRecordBytes);
 
 export interface Head {
   readonly id: number;
@@ -65,10 +65,10 @@ export class MessageWriter {
   /** @param maxBytes the maximum size of the message */
   constructor(
     private readonly head: Head,
-    most: number,
+    maxBytes: number,
   ) {
     const { question, edns } = head;
-    this.end = most - (edns ? ednsBytes : 0);
+    this.end = maxBytes - (edns ? ednsBytes : 0);
     if (!question) return;
     this.names.set(question.name, this.at);
     this.at += question.bytes.copy(bytes, this.at);
@@ -165,7 +165,7 @@ export class MessageWriter {
         this.uint16(0xc000 | known);
         return;
       }
-      if (this.at <= mostPointer) this.names.set(rest, this.at);
+      if (this.at <= maxPointer) this.names.set(rest, this.at);
       rest = this.label(rest);
     }
     bytes[this.at++] = 0;
@@ -173,7 +173,7 @@ export class MessageWriter {
 
   /** Writes TXT data in strings of up to 255 bytes (RFC 1035 §3.3.14), truncated to `maxTextBytes`. */
   private text(text: string): void {
-    const all = Buffer.from(text).subarray(0, mostTextBytes);
+    const all = Buffer.from(text).subarray(0, maxTextBytes);
     for (let from = 0; from === 0 || from < all.length; from += 255) {
       const piece = all.subarray(from, from + 255);
       bytes[this.at++] = piece.length;

@@ -13,7 +13,7 @@ export interface Reply {
   /** Address records for the names in the answer section. */
   readonly additionals: readonly Resource[];
   /** Set if there are more answer records than could fit in any response. */
-  readonly isPart?: boolean;
+  readonly isPartial?: boolean;
 }
 
 /** The inputs that every zone needs to build a reply. */
@@ -31,9 +31,9 @@ export class ZoneReply {
   constructor(private readonly soa: () => SoaRecord) {}
 
   /** Builds a reply with these records, or a NODATA reply if there are none. */
-  answer(answers: Reply['answers'], additionals: Reply['additionals'] = [], isPart = false): Reply {
+  answer(answers: Reply['answers'], additionals: Reply['additionals'] = [], isPartial = false): Reply {
     if (answers.length === 0) return this.empty();
-    return { rcode: Rcode.NOERROR, authoritative: true, answers, authorities: [], additionals, isPart };
+    return { rcode: Rcode.NOERROR, authoritative: true, answers, authorities: [], additionals, isPartial };
   }
 
   /** Builds a NODATA reply: the name exists but has no records of this type. */
@@ -41,7 +41,7 @@ export class ZoneReply {
     return { rcode: Rcode.NOERROR, authoritative: true, answers: [], authorities: [this.soa()], additionals: [] };
   }
 
-  nothing(): Reply {
+  nxdomain(): Reply {
     return { ...this.empty(), rcode: Rcode.NXDOMAIN };
   }
 }

@@ -4,14 +4,14 @@ import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import type { AuthTable } from '../../core/machine/auth/table.js';
 import type { AuthChange } from '../../core/machine/commands/change-auth.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import { grantOf } from '../../core/model/etcd-permission.js';
 import { type NamedGrant, need } from '../../core/model/grant.js';
 import { grantText } from '../../core/model/grant-text.js';
 import { ANONYMOUS_ROLE, ROOT_ROLE, ROOT_USER, type Role, type User } from '../../core/model/users.js';
 import { checkAuthName } from '../../core/model/validate.js';
 import { newSigningKey } from '../../server/auth/sessions.js';
-import { asItIs } from '../../server/call/call.js';
+import { staleRead } from '../../server/call/call.js';
 import { changeAuth, withPasswordHash } from '../../server/call/change-auth.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import type { Handlers } from '../../server/grpc/handlers.js';
@@ -58,15 +58,15 @@ function changing<Req>(
   return (request, call) => {
     call.require(need.admin);
     readUsers(call, ({ auth }) => {
-      const answer = (revision = call.revision) => ({ header: etcdHeader(call.replica, revision) });
+      const response = (revision = call.revision) => ({ header: etcdHeader(call.replica, revision) });
       const planned = plan(auth, request);
       if (!planned) {
-        call.reply(answer());
+        call.reply(response());
         return;
       }
       const { password, ...change } = planned;
       withPasswordHash(call, password, (passwordHash) =>
-        changeAuth(call, { ...change, ...(passwordHash !== undefined && { passwordHash }) }, '', answer),
+        changeAuth(call, { ...change, ...(passwordHash !== undefined && { passwordHash }) }, '', response),
       );
     });
   };
@@ -76,10 +76,10 @@ function changing<Req>(
  * Reads auth state after a read barrier. If this member knows of no user or role even after trying to catch up, it
  * responds without a quorum.
  */
-export function readUsers<Res extends object>(call: UnaryCall<Res>, read: (machine: Machine) => void): void {
-  const goOn = (): void => call.readAt(call.machine.auth.isUnused ? asItIs : undefined, read);
-  if (call.machine.auth.isUnused) call.after(call.authenticator.catchUp(), goOn);
-  else goOn();
+export function readUsers<Res extends object>(call: UnaryCall<Res>, read: (machine: StateMachine) => void): void {
+  const proceed = (): void => call.readAt(call.machine.auth.isUnused ? staleRead : undefined, read);
+  if (call.machine.auth.isUnused) call.after(call.authenticator.catchUp(), proceed);
+  else proceed();
 }
 
 function enable(auth: AuthTable): Plan {
@@ -166,8 +166,8 @@ function revokePermission(auth: AuthTable, { role, key, range_end }: AuthRoleRev
 }
 
 /** Whether a grant's text form exceeds a length. A huge grant is rejected without being formatted. */
-function isLonger(grant: NamedGrant, most: number): boolean {
-  return Math.max(grant.key.length, grant.end?.length ?? 0) > most || grantText(grant).length > most;
+function isLonger(grant: NamedGrant, maxLength: number): boolean {
+  return Math.max(grant.key.length, grant.end?.length ?? 0) > maxLength || grantText(grant).length > maxLength;
 }
 
 /** @throws QuorateError UserNotFound */

@@ -61,20 +61,22 @@ function onAuthenticate({ name, password }: AuthenticateRequest, call: UnaryCall
   });
 }
 
-function read<Res extends object>(call: UnaryCall<Res>, answer: (auth: AuthTable) => NoInfer<Res>): void {
-  readUsers(call, ({ auth, revision }) => call.reply({ header: etcdHeader(call.replica, revision), ...answer(auth) }));
+function read<Res extends object>(call: UnaryCall<Res>, response: (auth: AuthTable) => NoInfer<Res>): void {
+  readUsers(call, ({ auth, revision }) =>
+    call.reply({ header: etcdHeader(call.replica, revision), ...response(auth) }),
+  );
 }
 
 /** Serves a read that users may make about themselves and their own roles, and administrators about anyone. */
 function readOwn<Res extends object>(
   call: UnaryCall<Res>,
   isOwn: (user: User) => boolean,
-  answer: (auth: AuthTable) => NoInfer<Res>,
+  response: (auth: AuthTable) => NoInfer<Res>,
 ): void {
   call.require(need.status);
   read(call, (auth) => {
     const holder = auth.holderOf(call.caller.principal);
     if (!holder || !isOwn(holder.user)) call.require(need.admin);
-    return answer(auth);
+    return response(auth);
   });
 }

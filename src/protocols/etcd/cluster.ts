@@ -6,7 +6,7 @@ import { need } from '../../core/model/grant.js';
 import type { MemberChange, MemberInfo } from '../../replica/types.js';
 import type { Member } from '../../server/call/access.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
-import { type Handlers, needing } from '../../server/grpc/handlers.js';
+import { type Handlers, withPermission } from '../../server/grpc/handlers.js';
 import {
   clusterService,
   type MemberAddRequest,
@@ -26,19 +26,19 @@ import { etcdError, otherEtcdError } from './errors.js';
 import { etcdHeader } from './header.js';
 
 export function serveEtcdCluster(table: Handlers): void {
-  table.unary(clusterService.memberAdd, needing(need.members, onMemberAdd));
-  table.unary(clusterService.memberRemove, needing(need.members, onMemberRemove));
-  table.unary(clusterService.memberUpdate, needing(need.members, onMemberUpdate));
+  table.unary(clusterService.memberAdd, withPermission(need.members, onMemberAdd));
+  table.unary(clusterService.memberRemove, withPermission(need.members, onMemberRemove));
+  table.unary(clusterService.memberUpdate, withPermission(need.members, onMemberUpdate));
   table.unary(clusterService.memberList, onMemberList);
-  table.unary(clusterService.memberPromote, needing(need.members, onMemberPromote));
+  table.unary(clusterService.memberPromote, withPermission(need.members, onMemberPromote));
 }
 
-interface MembersAnswer {
+interface MembersResponse {
   header: ResponseHeaderIn;
   members: MemberIn[];
 }
 
-interface Asked {
+interface RequestContext {
   readonly replica: Member;
   readonly isEncrypted: boolean;
 }
@@ -47,8 +47,8 @@ const NO_REVISION: Revision = revision(0);
 
 function onMemberList({ linearizable }: MemberListRequest, call: UnaryCall<MemberListResponseIn>): void {
   call.require(need.status);
-  if (linearizable) call.readAt(undefined, () => call.reply(membersAnswer(call)));
-  else call.reply(membersAnswer(call));
+  if (linearizable) call.readAt(undefined, () => call.reply(membersResponse(call)));
+  else call.reply(membersResponse(call));
 }
 
 /**
@@ -68,13 +68,13 @@ function onMemberAdd({ peerURLs, isLearner }: MemberAddRequest, call: UnaryCall<
   } as const;
   // The replica treats adding an existing member as a no-op, but etcd rejects it. So check here, after a read barrier.
   call.readAt(undefined, () => {
-    refuseTaken(replica, peerAddress, undefined);
+    requireUnusedAddress(replica, peerAddress, undefined);
     call.settle(
-      made(call.changeMembership(added)).then((id) => {
-        const answer = membersAnswer(call);
+      withEtcdErrors(call.changeMembership(added)).then((id) => {
+        const response = membersResponse(call);
         const unlisted = { ...added, id, learner: true };
-        const member = answer.members.find(({ ID }) => ID === id) ?? memberView(unlisted, call.isEncrypted);
-        return { ...answer, member };
+        const member = response.members.find(({ ID }) => ID === id) ?? memberView(unlisted, call.isEncrypted);
+        return { ...response, member };
       }),
     );
   });
@@ -95,16 +95,16 @@ function onMemberUpdate({ ID, peerURLs }: MemberUpdateRequest, call: UnaryCall<M
   call.readAt(undefined, () => {
     const { id } = memberOf(replica, ID);
     const peerAddress = addressOf(peerURLs);
-    refuseTaken(replica, peerAddress, id);
+    requireUnusedAddress(replica, peerAddress, id);
     change(call, { kind: 'describe', id, peerAddress });
   });
 }
 
-function change(call: UnaryCall<MembersAnswer>, wanted: MemberChange): void {
-  call.settle(made(call.changeMembership(wanted)).then(() => membersAnswer(call)));
+function change(call: UnaryCall<MembersResponse>, wanted: MemberChange): void {
+  call.settle(withEtcdErrors(call.changeMembership(wanted)).then(() => membersResponse(call)));
 }
 
-function made(changed: Promise<MemberId>): Promise<MemberId> {
+function withEtcdErrors(changed: Promise<MemberId>): Promise<MemberId> {
   return changed.catch((thrown: unknown) => {
     throw thrown instanceof QuorateError && thrown.reason === 'MEMBER_NOT_READY'
       ? etcdError('LearnerNotReady')
@@ -112,7 +112,7 @@ function made(changed: Promise<MemberId>): Promise<MemberId> {
   });
 }
 
-function refuseTaken({ members }: Member, address: string, except: MemberId | undefined): void {
+function requireUnusedAddress({ members }: Member, address: string, except: MemberId | undefined): void {
   if (members.some(({ id, peerAddress }) => id !== except && peerAddress === address)) throw etcdError('PeerUrlExist');
 }
 
@@ -123,7 +123,7 @@ function memberOf(replica: Member, id: string): MemberInfo {
 }
 
 /** Builds a member list response, sorted by ID. As in etcd, its header has no revision. */
-function membersAnswer({ replica, isEncrypted }: Asked): MembersAnswer {
+function membersResponse({ replica, isEncrypted }: RequestContext): MembersResponse {
   const { revision: _none, ...header } = etcdHeader(replica, NO_REVISION);
   return { header, members: [...replica.members].sort(byId).map((member) => memberView(member, isEncrypted)) };
 }

@@ -1,7 +1,7 @@
 /** Implements etcd's Compact RPC. */
 import { QuorateError } from '../../base/errors.js';
 import { need } from '../../core/model/grant.js';
-import { asItIs } from '../../server/call/call.js';
+import { staleRead } from '../../server/call/call.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import type { CompactionRequest, CompactionResponseIn } from '../../wire/proto/gen/etcd.js';
 import { etcdError } from './errors.js';
@@ -23,9 +23,9 @@ export function onCompact(request: CompactionRequest, call: UnaryCall<Compaction
   }
   const revision = revisionOfInt64(request.revision);
   call.apply({ kind: 'compact', revision }, '', 'compact', (_result, after) => {
-    const answer = () => call.reply({ header: etcdHeader(call.replica, after) });
-    if (request.physical) whenForgotten(call, answer);
-    else answer();
+    const respond = () => call.reply({ header: etcdHeader(call.replica, after) });
+    if (request.physical) whenScrubbed(call, respond);
+    else respond();
   });
 }
 
@@ -40,12 +40,12 @@ function compactNothing(request: CompactionRequest, call: UnaryCall<CompactionRe
   });
 }
 
-function whenForgotten(call: UnaryCall<CompactionResponseIn>, answer: () => void, end = call.waitUntil): void {
+function whenScrubbed(call: UnaryCall<CompactionResponseIn>, respond: () => void, end = call.waitUntil): void {
   if (call.over) return;
-  call.readAt(asItIs, ({ compacting }) => {
-    if (!compacting) answer();
+  call.readAt(staleRead, ({ compacting }) => {
+    if (!compacting) respond();
     else if (performance.now() > end) throw unfinished();
-    else setTimeout(() => whenForgotten(call, answer, end), pollMs);
+    else setTimeout(() => whenScrubbed(call, respond, end), pollMs);
   });
 }
 

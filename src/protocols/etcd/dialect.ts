@@ -7,7 +7,7 @@ import { etcdError, etcdStatusOf } from './errors.js';
  * etcd forwards these RPCs to its leader instead of through the log, and reports "no leader" if it times out waiting
  * for one.
  */
-const askedOfTheLeader = [leaseService.leaseTimeToLive.path, leaseService.leaseKeepAlive.path];
+const leaderForwardedPaths = [leaseService.leaseTimeToLive.path, leaseService.leaseKeepAlive.path];
 
 /**
  * etcd-specific request handling. etcd does not limit response size, and its default request timeout is five seconds
@@ -15,10 +15,10 @@ const askedOfTheLeader = [leaseService.leaseTimeToLive.path, leaseService.leaseK
  */
 export const etcdDialect: Dialect = {
   statusOf: etcdStatusOf,
-  refusalFor({ reason }, { path, replica }) {
-    if (reason !== 'NO_QUORUM' || !askedOfTheLeader.includes(path)) return undefined;
+  mapError({ reason }, { path, replica }) {
+    if (reason !== 'NO_QUORUM' || !leaderForwardedPaths.includes(path)) return undefined;
     return replica.status().leader === undefined ? etcdError('NoLeader') : undefined;
   },
-  answerBytes: limits.etcdAnswerBytes,
+  maxResponseBytes: limits.etcdResponseBytes,
   waitMs: limits.etcdWaitMs,
 };

@@ -1,7 +1,7 @@
 import type { Key, Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
-import { keepable } from '../../core/machine/kv/values.js';
+import { retainable } from '../../core/machine/kv/values.js';
 import type { Change } from '../../core/machine/types.js';
 import { need } from '../../core/model/grant.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
@@ -19,19 +19,19 @@ export class Observer implements Running {
   private ended = false;
   private watcher: Watcher | undefined;
   /** Resolves the current wait, either for the stream to drain or for the leader's key to be deleted. */
-  private goOn: () => void = () => {};
+  private wake: () => void = () => {};
 
   /** @param leaderWatch the require-leader monitor, which is canceled with the stream */
   constructor(
     private readonly call: StreamingCall,
     private readonly prefix: Key,
-    private readonly needed: Running,
+    private readonly leaderWatch: Running,
   ) {
     this.steps = new Steps(call);
     call.onDrain(() => {
       this.full = false;
       if (this.watcher) this.watcher.resume();
-      else this.goOn();
+      else this.wake();
     });
   }
 
@@ -43,10 +43,10 @@ export class Observer implements Running {
 
   cancel(): void {
     this.ended = true;
-    this.needed.cancel();
+    this.leaderWatch.cancel();
     this.steps.cancel();
     this.watcher?.cancel();
-    this.goOn();
+    this.wake();
   }
 
   private async observe(): Promise<void> {
@@ -64,7 +64,7 @@ export class Observer implements Running {
   private async firstPut(after: Revision): Promise<void> {
     let put: KeyVersion | undefined;
     await this.steps.until(prefixRange(this.prefix), after, (version) => {
-      if (!version.deleted) put ??= keepable(version);
+      if (!version.deleted) put ??= retainable(version);
       return put !== undefined;
     });
     if (put) await this.follow(put, put.modRevision);
@@ -72,11 +72,11 @@ export class Observer implements Running {
 
   /** Streams a leader's proclaimed values until its key is deleted. */
   private async follow(leader: KeyVersion, revision: Revision): Promise<void> {
-    this.tell(leader, revision);
+    this.send(leader, revision);
     if (this.full) await this.wait();
     if (this.ended) return;
     await new Promise<void>((resolve) => {
-      this.goOn = resolve;
+      this.wake = resolve;
       const sink: WatchSink = {
         onChanges: (at, changes) => this.onChanges(at, changes),
         onCompacted: () => resolve(),
@@ -90,18 +90,18 @@ export class Observer implements Running {
 
   private onChanges(revision: Revision, changes: readonly Change[]): boolean {
     for (const { current } of changes) {
-      if (!current.deleted) this.tell(current, revision);
+      if (!current.deleted) this.send(current, revision);
       else {
         // The oldest remaining key is reported next, even if this key is recreated.
         this.watcher?.cancel();
-        this.goOn();
+        this.wake();
         return true;
       }
     }
     return !this.full;
   }
 
-  private tell(leader: KeyVersion, revision: Revision): void {
+  private send(leader: KeyVersion, revision: Revision): void {
     // Recheck permission: the election name "" covers reserved keys too, and a former administrator may be observing
     // one.
     const denial = this.call.caller.denialOf([need.keys('read', leader.key)]);
@@ -112,7 +112,7 @@ export class Observer implements Running {
 
   private wait(): Promise<void> {
     return new Promise((resolve) => {
-      this.goOn = resolve;
+      this.wake = resolve;
     });
   }
 }

@@ -1,7 +1,7 @@
 import { Code } from '../../base/errors.js';
 import { keyBytes, keyOf, revision as revisionOf } from '../../base/ids.js';
-import { type Need, need } from '../../core/model/grant.js';
-import { behind } from '../../replica/membership/recovery-watch.js';
+import { need, type RequiredPermission } from '../../core/model/grant.js';
+import { catchingUpError } from '../../replica/membership/recovery-watch.js';
 import type { Member } from '../../server/call/access.js';
 import type { Handlers } from '../../server/grpc/handlers.js';
 import {
@@ -49,7 +49,7 @@ export function serveElection(table: Handlers, replica: Member): void {
   table.unary(electionService.resign, inSteps(needsToLead, resign));
   table.serverStream(electionService.observe, ({ name }, call) => {
     requireAsClient(call, needsToSee({ name }));
-    if (call.replica.isBehind) throw behind();
+    if (call.replica.isBehind) throw catchingUpError();
     const observer = new Observer(call, claimPrefix(name), leaders.watch(call));
     observer.start();
     return observer;
@@ -72,7 +72,7 @@ async function campaign(steps: Steps, request: CampaignRequest): Promise<Campaig
       const { result: proclaimed } = await steps.txn(claim, [putOf(key, value, lease)]);
       if (!proclaimed.succeeded) throw notLeader();
     }
-    await steps.turnOf(prefix, claim);
+    await steps.waitForTurn(prefix, claim);
   } catch (thrown) {
     await steps.release(claim);
     throw thrown;
@@ -110,7 +110,7 @@ async function leader(steps: Steps, { name }: LeaderRequest): Promise<LeaderResp
   return { header: steps.header, kv: keyValueOf(first) };
 }
 
-function needsToLead({ leader: leaderKey }: ResignRequest): Need[] {
+function needsToLead({ leader: leaderKey }: ResignRequest): RequiredPermission[] {
   return [leaderKey ? need.keys('readwrite', keyOf(leaderKey.key)) : need.status];
 }
 

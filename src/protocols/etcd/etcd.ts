@@ -2,7 +2,7 @@
 import type { GrpcServer } from '../../net/grpc/server.js';
 import type { Calls } from '../../server/call/calls.js';
 import { type Handlers, HandlerTable } from '../../server/grpc/handlers.js';
-import type { HttpSide } from '../../server/http/http-side.js';
+import type { HttpServer } from '../../server/http/http-server.js';
 import { serveAuth } from './auth.js';
 import { serveEtcdCluster } from './cluster.js';
 import { etcdDialect } from './dialect.js';
@@ -25,8 +25,8 @@ export function serveEtcd(server: Pick<GrpcServer, 'register'>, calls: Calls, se
   addServices(new HandlerTable(server, calls, etcdDialect), calls, settings);
 }
 
-export function serveEtcdGateway(http: HttpSide, calls: Calls, settings?: EtcdSettings): void {
-  const dialect = { ...etcdDialect, answerBytes: calls.limits.gatewayResponseBytes };
+export function serveEtcdGateway(http: HttpServer, calls: Calls, settings?: EtcdSettings): void {
+  const dialect = { ...etcdDialect, maxResponseBytes: calls.limits.gatewayResponseBytes };
   addServices(new JsonGateway(http, calls, dialect, settings?.origins), calls, settings);
 }
 

@@ -1,6 +1,6 @@
 /** Computes the checksum for `HashKV` over the key space at a revision. */
 import { type Key, keyBytes, type Revision, revision as revisionOf } from '../../base/ids.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { RangeQuery } from '../../core/machine/types.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { crc32c } from '../../storage/leveldb-files/crc32c.js';
@@ -24,7 +24,7 @@ export class KeySpaceHash {
    * Hashes the next page of keys. Returns true when done.
    * @throws QuorateError REVISION_COMPACTED if the revision has been compacted in the meantime
    */
-  step(machine: Machine): boolean {
+  step(machine: StateMachine): boolean {
     const page = machine.range(allFrom(this.next, this.at), pageBytes, false);
     for (const version of page.items) this.add(version);
     const last = page.items.at(-1);

@@ -1,13 +1,13 @@
 /** Implements the `etcdserverpb.KV` service. */
 
 import { revision as revisionOf } from '../../base/ids.js';
-import { confined, confinedTxn } from '../../core/machine/auth/key-rights.js';
+import { restrictRange, restrictTxn } from '../../core/machine/auth/key-rights.js';
 import { isReadOnly } from '../../core/machine/commands/txn.js';
 import type { TxnCommand } from '../../core/machine/types.js';
-import { type Need, need } from '../../core/model/grant.js';
-import { instanceNeed } from '../../core/model/instance-need.js';
+import { need, type RequiredPermission } from '../../core/model/grant.js';
+import { instancePermission } from '../../core/model/instance-permission.js';
 import { REGISTRY_ROOT } from '../../core/model/registry-keys.js';
-import { asItIs } from '../../server/call/call.js';
+import { staleRead } from '../../server/call/call.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import type { Handlers } from '../../server/grpc/handlers.js';
 import {
@@ -22,21 +22,21 @@ import {
   type TxnResponseIn,
 } from '../../wire/proto/gen/etcd.js';
 import { onCompact } from './compact.js';
+import { encodeGetResponse, encodePutResponse, RangeResponseEncoder } from './fast-responses.js';
 import { etcdHeader } from './header.js';
-import { getAnswer, putAnswer, RangeAnswer } from './hot-answers.js';
 import { checkDeleteSize, checkPutSize, checkTxnSize } from './kv-size.js';
 import { deleteCommandOf, deleteResponseOf, putCommandOf, putResponseOf } from './put.js';
 import { rangeQueryOf } from './range.js';
 import { readRange } from './range-pages.js';
 import { streamRange } from './range-stream.js';
 import { isSerializable, txnCommandOf } from './txn.js';
-import { txnAnswer } from './txn-answer.js';
+import { encodeTxnResponse } from './txn-response.js';
 
 const newest = revisionOf(0);
 /**
  * Permissions are checked in batches, because nested txns can have more ranges than a function call can have arguments.
  */
-const needsAtOnce = 10_000;
+const permissionBatchSize = 10_000;
 
 export function serveKv(table: Handlers): void {
   table.unary(kvService.range, onRange);
@@ -48,22 +48,22 @@ export function serveKv(table: Handlers): void {
 }
 
 function onRange(request: RangeRequest, call: UnaryCall<RangeResponseIn>): void {
-  const asked = rangeQueryOf(request);
-  const query = asked.revision < 0 ? { ...asked, revision: newest } : asked;
+  const requested = rangeQueryOf(request);
+  const query = requested.revision < 0 ? { ...requested, revision: newest } : requested;
   call.require(need.keys('read', query.key, query.end));
   // Even a serializable read waits if it asks for a revision that this member has not applied yet. etcd clients read
   // several keys at one revision, from any member.
-  const isHere = query.revision <= call.revision;
-  call.readAt(request.serializable && isHere ? asItIs : undefined, (machine) => {
-    const allowed = confined(call.rights, query);
+  const isApplied = query.revision <= call.revision;
+  call.readAt(request.serializable && isApplied ? staleRead : undefined, (machine) => {
+    const allowed = restrictRange(call.rights, query);
     if (allowed.end === undefined) {
-      call.replyEncoded(getAnswer(machine.range(allowed), call.replica, machine.revision));
+      call.replyEncoded(encodeGetResponse(machine.range(allowed), call.replica, machine.revision));
       return;
     }
     readRange(call, machine, allowed, (result, revision) => {
-      const answer = new RangeAnswer(result, call.replica, revision);
+      const encoder = new RangeResponseEncoder(result, call.replica, revision);
       return () => {
-        const bytes = answer.next();
+        const bytes = encoder.next();
         if (bytes) call.replyEncoded(bytes);
         return bytes !== undefined;
       };
@@ -76,7 +76,7 @@ function onPut(request: PutRequest, call: UnaryCall<PutResponseIn>): void {
   checkPutSize(request);
   call.apply(command, '', 'put', (result, revision) => {
     if (result.previous) call.reply(putResponseOf(result, etcdHeader(call.replica, revision)));
-    else call.replyEncoded(putAnswer(call.replica, revision));
+    else call.replyEncoded(encodePutResponse(call.replica, revision));
   });
 }
 
@@ -93,16 +93,16 @@ function onTxn(request: TxnRequest, call: UnaryCall<TxnResponseIn>): void {
   requireValueCompares(call, command);
   if (isReadOnly(command)) {
     requireReads(call, command);
-    call.readAt(isSerializable(request) ? asItIs : undefined, (machine) => {
+    call.readAt(isSerializable(request) ? staleRead : undefined, (machine) => {
       const { revision } = machine;
-      const result = machine.readTxn(confinedTxn(call.rights, command));
-      call.replyEncoded(txnAnswer(result, call.replica, revision));
+      const result = machine.readTxn(restrictTxn(call.rights, command));
+      call.replyEncoded(encodeTxnResponse(result, call.replica, revision));
     });
     return;
   }
   checkTxnSize(request);
   call.apply(command, '', 'txn', (result, revision) => {
-    call.replyEncoded(txnAnswer(result, call.replica, revision));
+    call.replyEncoded(encodeTxnResponse(result, call.replica, revision));
   });
 }
 
@@ -113,7 +113,7 @@ function onTxn(request: TxnRequest, call: UnaryCall<TxnResponseIn>): void {
 function requireValueCompares(call: UnaryCall<TxnResponseIn>, { compares, success, failure }: TxnCommand): void {
   for (const { key, end, target } of compares)
     if (target.kind === 'value' && key.startsWith(REGISTRY_ROOT))
-      call.require(end === undefined ? instanceNeed('register', key) : need.admin);
+      call.require(end === undefined ? instancePermission('register', key) : need.admin);
   for (const branch of [success, failure])
     for (const operation of branch) if (operation.kind === 'txn') requireValueCompares(call, operation);
 }
@@ -121,11 +121,12 @@ function requireValueCompares(call: UnaryCall<TxnResponseIn>, { compares, succes
 function requireReads(call: UnaryCall<TxnResponseIn>, txn: TxnCommand): void {
   const needs = readsOf(txn);
   if (needs.length === 0) call.require(need.status);
-  for (let at = 0; at < needs.length; at += needsAtOnce) call.require(...needs.slice(at, at + needsAtOnce));
+  for (let at = 0; at < needs.length; at += permissionBatchSize)
+    call.require(...needs.slice(at, at + permissionBatchSize));
 }
 
 /** Collects the read permissions that a txn needs. As in etcd, both branches count. */
-function readsOf({ compares, success, failure }: TxnCommand, needs: Need[] = []): Need[] {
+function readsOf({ compares, success, failure }: TxnCommand, needs: RequiredPermission[] = []): RequiredPermission[] {
   for (const { key, end } of compares) needs.push(need.keys('read', key, end));
   for (const operation of [...success, ...failure]) {
     if (operation.kind === 'txn') readsOf(operation, needs);

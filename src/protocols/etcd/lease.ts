@@ -9,7 +9,7 @@ import type { Access } from '../../server/call/access.js';
 import { memberChecksLeaseOwners } from '../../server/call/foreign-leases.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import type { Handlers } from '../../server/grpc/handlers.js';
-import { KeepAliveBatcher, KeepAliveConversation, type KeepAliveMessages } from '../../server/grpc/keep-alive.js';
+import { KeepAliveBatcher, type KeepAliveMessages, KeepAliveStream } from '../../server/grpc/keep-alive.js';
 import {
   type LeaseGrantRequest,
   type LeaseGrantResponseIn,
@@ -32,9 +32,9 @@ import { LeaderMonitor } from './watch-leader.js';
  * Minimum lease TTL in seconds: 1.5 times etcd's election timeout, rounded up. A shorter TTL is silently raised to
  * this.
  */
-const leastTtl = 2;
+const minTtl = 2;
 /** Maximum lease TTL in seconds. */
-const mostTtl = 9_000_000_000;
+const maxTtl = 9_000_000_000;
 
 export function serveLease(table: Handlers, replica: Replica): void {
   const batcher = new KeepAliveBatcher(replica);
@@ -42,7 +42,7 @@ export function serveLease(table: Handlers, replica: Replica): void {
   const messages: KeepAliveMessages<LeaseKeepAliveRequest> = {
     denial: etcdError('PermissionDenied'),
     leaseOf: ({ ID }) => leaseIdOf(ID),
-    answer: (lease, ttlMs, revision) =>
+    encodeResponse: (lease, ttlMs, revision) =>
       LeaseKeepAliveResponse.encode({
         header: etcdHeader(replica, revision),
         ID: int64OfLease(lease),
@@ -53,7 +53,7 @@ export function serveLease(table: Handlers, replica: Replica): void {
   table.unary(leaseService.leaseRevoke, onRevoke);
   table.bidi(leaseService.leaseKeepAlive, (call) => {
     call.require(need.lease);
-    return new KeepAliveConversation(messages, batcher, call, leaders.watch(call));
+    return new KeepAliveStream(messages, batcher, call, leaders.watch(call));
   });
   table.unary(leaseService.leaseTimeToLive, onTimeToLive);
   table.unary(leaseService.leaseLeases, onLeases);
@@ -75,8 +75,8 @@ function remainingTtl(remainingMs: number): number {
 function onGrant(request: LeaseGrantRequest, call: UnaryCall<LeaseGrantResponseIn>): void {
   call.require(need.lease);
   const ttl = numberOf(request.TTL);
-  if (ttl > mostTtl) throw etcdError('LeaseTtlTooLarge');
-  const ttlMs = Math.max(leastTtl, ttl) * 1_000;
+  if (ttl > maxTtl) throw etcdError('LeaseTtlTooLarge');
+  const ttlMs = Math.max(minTtl, ttl) * 1_000;
   call.apply({ kind: 'leaseGrant', id: leaseIdOf(request.ID), ttlMs }, '', 'leaseGrant', (granted, revision) => {
     call.reply({
       header: etcdHeader(call.replica, revision),

@@ -3,11 +3,11 @@ import { Code, QuorateError } from '../../base/errors.js';
 import { type Key, keyOf, type LeaseId, NO_LEASE, type Revision, revision as revisionOf } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { prefixEnd } from '../../base/ranges.js';
-import { confined } from '../../core/machine/auth/key-rights.js';
+import { restrictRange } from '../../core/machine/auth/key-rights.js';
 import type { Command } from '../../core/machine/commands/all.js';
 import { isReserved } from '../../core/machine/kv/reserved.js';
 import type { Compare, Operation, PutCommand, RangeQuery, Result, TxnResult } from '../../core/machine/types.js';
-import { type Need, need } from '../../core/model/grant.js';
+import { need, type RequiredPermission } from '../../core/model/grant.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import type { OutcomeCallback, Waiting } from '../../replica/types.js';
 import type { KeyRange, Watcher } from '../../replica/watch/types.js';
@@ -37,7 +37,7 @@ export interface Claim {
 
 /** Builds a unary handler from a multi-step async function. The steps are canceled when the caller disconnects. */
 export function inSteps<Req, Res extends object>(
-  needsOf: (request: Req) => readonly Need[],
+  needsOf: (request: Req) => readonly RequiredPermission[],
   act: (steps: Steps, request: Req) => Promise<Res>,
 ): (request: Req, call: UnaryCall<Res>) => void {
   return (request, call) => {
@@ -48,12 +48,12 @@ export function inSteps<Req, Res extends object>(
     });
     // Start after the handler returns. Inside it, this member would reject commands based on possibly stale
     // permissions, but the state machine should decide.
-    const answer = Promise.resolve()
+    const response = Promise.resolve()
       .then(() => act(steps, request))
       .catch((thrown: unknown) => {
         throw clientError(thrown);
       });
-    call.settle(answer);
+    call.settle(response);
     call.wait(steps);
   };
 }
@@ -67,7 +67,7 @@ export function clientError(thrown: unknown): unknown {
 }
 
 /** See Caller.require and clientError. */
-export function requireAsClient(call: Access, needs: readonly Need[]): void {
+export function requireAsClient(call: Access, needs: readonly RequiredPermission[]): void {
   try {
     call.require(...needs);
   } catch (thrown) {
@@ -75,7 +75,7 @@ export function requireAsClient(call: Access, needs: readonly Need[]): void {
   }
 }
 
-export function needsToSee({ name }: { readonly name: Uint8Array }): Need[] {
+export function needsToSee({ name }: { readonly name: Uint8Array }): RequiredPermission[] {
   const prefix = claimPrefix(name);
   return [need.keys('read', prefix, prefixEnd(prefix))];
 }
@@ -84,7 +84,7 @@ export function needsToSee({ name }: { readonly name: Uint8Array }): Need[] {
  * Returns the permissions needed to lock or campaign. Without a lease, the caller's key could be any key under the
  * name.
  */
-export function needsToClaim(request: { readonly name: Uint8Array; readonly lease: string }): Need[] {
+export function needsToClaim(request: { readonly name: Uint8Array; readonly lease: string }): RequiredPermission[] {
   const prefix = claimPrefix(request.name);
   const write =
     request.lease === '0'
@@ -174,7 +174,7 @@ export class Steps implements Waiting {
     const { call } = this;
     const denial = call.caller.denialOf(call.caller.needs);
     if (denial) throw denial;
-    return call.machine.range(confined(call.rights, query)).items;
+    return call.machine.range(restrictRange(call.rights, query)).items;
   }
 
   cancel(): void {
@@ -267,7 +267,7 @@ export class Steps implements Waiting {
   }
 
   /** Waits until there is no older claim under the prefix. */
-  async turnOf(prefix: Key, claim: Claim): Promise<void> {
+  async waitForTurn(prefix: Key, claim: Claim): Promise<void> {
     const older = firstOf(prefix, 'descend', revisionOf(claim.createRevision - 1));
     for (;;) {
       await this.upToDate();

@@ -55,7 +55,7 @@ async function lock(steps: Steps, { name, lease: int64 }: LockRequest): Promise<
     return { header: steps.headerAt(revision), key: keyBytes(key) };
   }
   try {
-    await steps.turnOf(prefix, claim);
+    await steps.waitForTurn(prefix, claim);
   } catch (thrown) {
     await steps.release(claim);
     throw thrown;

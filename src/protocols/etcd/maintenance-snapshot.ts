@@ -1,13 +1,13 @@
 /**
- * Backups through etcd's Snapshot RPC. storage/snapshot-layout.ts defines the file layout, which passes the integrity
+ * Backups through etcd's Snapshot RPC. storage/snapshot-file-layout.ts defines the file layout, which passes the integrity
  * check of etcd's clients.
  */
 
 import type { Running } from '../../server/call/message-stream.js';
 import type { StreamingCall } from '../../server/call/streaming-call.js';
-import { ImageSender } from '../../server/grpc/image-sender.js';
-import { footerOf, HASH_BYTES } from '../../storage/snapshot-layout.js';
-import type { Image } from '../../storage/store.js';
+import { SnapshotStreamer } from '../../server/grpc/snapshot-streamer.js';
+import { footerOf, HASH_BYTES } from '../../storage/snapshot-file-layout.js';
+import type { Snapshot } from '../../storage/store.js';
 import { SnapshotResponse } from '../../wire/proto/gen/etcd.js';
 import { etcdClusterVersion as version } from './version.js';
 
@@ -16,7 +16,7 @@ export function streamEtcdSnapshot(call: StreamingCall): Running {
   return new EtcdSnapshotSender(call).start();
 }
 
-class EtcdSnapshotSender extends ImageSender {
+class EtcdSnapshotSender extends SnapshotStreamer {
   private diskBytes = 0;
   private sent = 0;
 
@@ -32,9 +32,9 @@ class EtcdSnapshotSender extends ImageSender {
     return SnapshotResponse.encode({ remaining_bytes: remaining, blob: chunk, version });
   }
 
-  protected async lastMessages(image: Image): Promise<readonly Buffer[]> {
+  protected async lastMessages(snapshot: Snapshot): Promise<readonly Buffer[]> {
     const footer = footerOf(this.sent);
-    const sha256 = Buffer.from(await image.hash(footer), 'hex');
+    const sha256 = Buffer.from(await snapshot.hash(footer), 'hex');
     return [
       SnapshotResponse.encode({ remaining_bytes: HASH_BYTES, blob: footer, version }),
       SnapshotResponse.encode({ blob: sha256, version }),

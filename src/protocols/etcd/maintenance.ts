@@ -4,7 +4,7 @@ import type { Revision } from '../../base/ids.js';
 import { need } from '../../core/model/grant.js';
 import type { AlarmKind } from '../../replica/monitor/alarms.js';
 import type { Member } from '../../server/call/access.js';
-import { asItIs } from '../../server/call/call.js';
+import { staleRead } from '../../server/call/call.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import type { Handlers } from '../../server/grpc/handlers.js';
 import {
@@ -117,7 +117,7 @@ function onHash(_request: HashRequest, call: UnaryCall<HashResponseIn>): void {
 
 function onHashKv({ revision }: HashKVRequest, call: UnaryCall<HashKVResponseIn>): void {
   call.require(hashNeed);
-  call.readAt(asItIs, ({ revision: current, compactedRevision }) => {
+  call.readAt(staleRead, ({ revision: current, compactedRevision }) => {
     const wanted = numberOf(revision);
     if (wanted > 0 && wanted < compactedRevision) throw etcdError('Compacted');
     if (wanted > current) throw etcdError('FutureRev');
@@ -132,11 +132,11 @@ function onHashKv({ revision }: HashKVRequest, call: UnaryCall<HashKVResponseIn>
   });
 }
 
-function hashed<Res extends object>(call: UnaryCall<Res>, at: Revision, answer: (hash: number) => Res): void {
+function hashed<Res extends object>(call: UnaryCall<Res>, at: Revision, response: (hash: number) => Res): void {
   const hash = new KeySpaceHash(at);
   call.inTurns((machine) => {
     if (!hash.step(machine)) return false;
-    call.reply(answer(hash.value));
+    call.reply(response(hash.value));
     return true;
   });
 }

@@ -34,11 +34,11 @@ function addMember(page: MetricsPage, replica: Replica): void {
 
 function addProposals(page: MetricsPage, replica: Replica): void {
   const { commitIndex, appliedIndex } = replica.status();
-  const { writesWaiting, writesUnderWay, writesExpired } = replica.load();
+  const { writesWaiting, writesInFlight, writesExpired } = replica.load();
   page.counter('etcd_server_proposals_committed_total', 'Log entries committed.', [[{}, commitIndex]]);
   page.counter('etcd_server_proposals_applied_total', 'Log entries applied.', [[{}, appliedIndex]]);
   page.counter('etcd_server_proposals_failed_total', 'Writes that timed out.', [[{}, writesExpired]]);
-  page.gauge('etcd_server_proposals_pending', 'Writes that have not been applied yet.', writesWaiting + writesUnderWay);
+  page.gauge('etcd_server_proposals_pending', 'Writes that have not been applied yet.', writesWaiting + writesInFlight);
 }
 
 function addStore(page: MetricsPage, replica: Replica): void {

@@ -4,11 +4,11 @@ import { QuorateError } from '../../base/errors.js';
 import type { Key, Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { arrange, beforeArranging, isPlain, sizeOf } from '../../core/machine/kv/range.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { RangeQuery, RangeResult } from '../../core/machine/types.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
-import { checkAnswerSize } from '../../server/call/answer-size.js';
 import type { Step } from '../../server/call/long-work.js';
+import { checkResponseSize } from '../../server/call/response-size.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 
 /**
@@ -22,33 +22,33 @@ const attempts = 3;
  * That callback returns a step function, which is called until it returns true.
  */
 export function readRange(
-  call: Pick<UnaryCall<object>, 'inTurns' | 'reserveAnswer'>,
-  machine: Machine,
+  call: Pick<UnaryCall<object>, 'inTurns' | 'reserveResponse'>,
+  machine: StateMachine,
   query: RangeQuery,
-  answer: (result: RangeResult, revision: Revision) => Step,
+  respond: (result: RangeResult, revision: Revision) => Step,
 ): void {
-  const begin = ({ revision }: Machine): Pages => {
-    return isPlain(query) ? new PlainPages(query, revision) : new ArrangedPages(query, revision);
+  const start = ({ revision }: StateMachine): Pages => {
+    return isPlain(query) ? new PlainPages(query, revision) : new SortedPages(query, revision);
   };
-  let pages = begin(machine);
+  let pages = start(machine);
   let left = attempts;
   let step: Step | undefined;
   call.inTurns((current) => {
     if (step) return step();
     try {
       const last = pages.next(current);
-      checkAnswerSize(pages.bytes, limits.etcdAnswerBytes);
-      call.reserveAnswer(pages.bytes);
+      checkResponseSize(pages.bytes, limits.etcdResponseBytes);
+      call.reserveResponse(pages.bytes);
       if (!last) return false;
-      step = answer(pages.result, pages.current);
+      step = respond(pages.result, pages.current);
     } catch (thrown) {
       if (!(thrown instanceof QuorateError) || thrown.reason !== 'REVISION_COMPACTED' || query.revision !== 0)
         throw thrown;
       if (left-- > 0) {
-        pages = begin(current);
+        pages = start(current);
         return false;
       }
-      step = answer(current.range(query), current.revision);
+      step = respond(current.range(query), current.revision);
     }
     return step();
   });
@@ -66,7 +66,7 @@ interface Pages {
    * Reads the next page. Returns true if it was the last one.
    * @throws QuorateError REVISION_COMPACTED, REVISION_IN_FUTURE
    */
-  next(machine: Machine): boolean;
+  next(machine: StateMachine): boolean;
 }
 
 /** Reads a range in key order, without filters. */
@@ -96,7 +96,7 @@ export class PlainPages implements Pages {
     return this.items.splice(0);
   }
 
-  next(machine: Machine): boolean {
+  next(machine: StateMachine): boolean {
     const { query, wanted } = this;
     const revision = query.revision === 0 ? this.current : query.revision;
     const page = { ...query, key: this.from, revision, limit: Math.min(limits.pageItems, wanted || limits.pageItems) };
@@ -131,9 +131,9 @@ export class PlainPages implements Pages {
  * Reads a filtered or sorted range in two passes. The first scans all keys, usually without values, and the second
  * reads the values of the remaining items.
  */
-class ArrangedPages implements Pages {
+class SortedPages implements Pages {
   bytes = 0;
-  private readonly looking: PlainPages;
+  private readonly scan: PlainPages;
   private items: KeyVersion[] = [];
   private more = false;
   private arranged: KeyVersion[] | undefined;
@@ -142,22 +142,22 @@ class ArrangedPages implements Pages {
     private readonly query: RangeQuery,
     readonly current: Revision,
   ) {
-    this.looking = new PlainPages(beforeArranging(query), current);
+    this.scan = new PlainPages(beforeArranging(query), current);
   }
 
   get result(): RangeResult {
-    const { items, more, looking } = this;
-    return { kind: 'range', items, count: looking.result.count, more };
+    const { items, more, scan } = this;
+    return { kind: 'range', items, count: scan.result.count, more };
   }
 
-  next(machine: Machine): boolean {
-    const { query, looking } = this;
+  next(machine: StateMachine): boolean {
+    const { query, scan } = this;
     if (!this.arranged) {
-      if (!looking.next(machine)) {
+      if (!scan.next(machine)) {
         // Discard the items beyond the limit. Waiting until at least half can go keeps the cost of sorting low for any
         // limit.
-        if (query.limit > 0 && looking.items.length > 2 * query.limit)
-          looking.items = this.arrange({ ...query, keysOnly: false });
+        if (query.limit > 0 && scan.items.length > 2 * query.limit)
+          scan.items = this.arrange({ ...query, keysOnly: false });
         return false;
       }
       this.arranged = this.arrange(query);
@@ -167,7 +167,7 @@ class ArrangedPages implements Pages {
     const next = arranged[items.length];
     // Read one value per step, because each may be a megabyte.
     if (next) {
-      const item = this.whole(machine, next);
+      const item = this.withValue(machine, next);
       items.push(item);
       this.bytes += sizeOf(item);
     }
@@ -176,12 +176,12 @@ class ArrangedPages implements Pages {
 
   /** Applies a query's filters, sort order and limit to the items found so far. */
   private arrange(query: RangeQuery): KeyVersion[] {
-    const { items, more } = arrange(this.looking.items, query);
+    const { items, more } = arrange(this.scan.items, query);
     this.more ||= more;
     return items;
   }
 
-  private whole(machine: Machine, { key }: KeyVersion): KeyVersion {
+  private withValue(machine: StateMachine, { key }: KeyVersion): KeyVersion {
     const revision = this.query.revision === 0 ? this.current : this.query.revision;
     const one = { ...beforeArranging(this.query), key, end: undefined, revision, limit: 0, keysOnly: false };
     return present(machine.range(one).items[0], 'a key found at a revision exists until that revision is compacted');

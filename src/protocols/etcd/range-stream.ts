@@ -1,7 +1,7 @@
 /** Implements `KV.RangeStream`, which streams a range at one revision, page by page, as fast as the client reads. */
 import { Code } from '../../base/errors.js';
 import { revision as revisionOf } from '../../base/ids.js';
-import { confined } from '../../core/machine/auth/key-rights.js';
+import { restrictRange } from '../../core/machine/auth/key-rights.js';
 import { isPlain } from '../../core/machine/kv/range.js';
 import type { RangeQuery } from '../../core/machine/types.js';
 import { need } from '../../core/model/grant.js';
@@ -12,8 +12,8 @@ import { type RangeRequest, RangeResponse } from '../../wire/proto/gen/etcd.js';
 import { sectionSize } from '../../wire/proto/varint.js';
 import { WireWriter } from '../../wire/proto/wire-writer.js';
 import { etcdError, otherEtcdError } from './errors.js';
+import { encodeItems } from './fast-responses.js';
 import { etcdHeader } from './header.js';
-import { itemsAnswer } from './hot-answers.js';
 import { rangeQueryOf } from './range.js';
 import { PlainPages } from './range-pages.js';
 import { checkLeader } from './watch-leader.js';
@@ -66,18 +66,18 @@ class RangeStream implements Running {
    * Fails the stream if the caller loses access to /quorate/. Continuing without those keys would present a partial
    * range as complete.
    */
-  checkRights(): void {
+  checkPermissions(): void {
     if (this.showsReserved && this.call.rights.hidesReserved(this.query)) throw etcdError('PermissionDenied');
   }
 
   private read(): void {
     const { call } = this;
-    const query = confined(call.rights, this.query);
+    const query = restrictRange(call.rights, this.query);
     this.showsReserved = !query.hidesReserved;
     const pages = new PlainPages(query, call.revision);
-    const goOn = () => call.inTurns(() => this.over || !this.sendPage(pages));
-    call.onDrain(goOn);
-    goOn();
+    const sendPages = () => call.inTurns(() => this.over || !this.sendPage(pages));
+    call.onDrain(sendPages);
+    sendPages();
   }
 
   /** Sends one page. Returns true if there is another page and the stream has room for it. */
@@ -87,7 +87,7 @@ class RangeStream implements Running {
     // Hold back the keys that reach the limit until the rest has been counted. Kubernetes stops reading at that message
     // and takes the revision and count from it.
     if (!isLast && pages.wanted === 0) return true;
-    const items = itemsAnswer(pages.take());
+    const items = encodeItems(pages.take());
     if (!isLast) return call.write(messageOf(items));
     const { more, count } = pages.result;
     const summary = RangeResponse.encode({ header: etcdHeader(call.replica, pages.current), more, count });

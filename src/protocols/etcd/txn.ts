@@ -22,22 +22,22 @@ export function txnCommandOf(request: TxnRequest): TxnCommand {
  * @param maxOps the maximum length of each list. A nested txn's limit is reduced by the longest list of the enclosing
  * txn.
  */
-function checkedTxn({ compare, success, failure }: TxnRequest, most: number): TxnCommand {
+function checkedTxn({ compare, success, failure }: TxnRequest, maxOps: number): TxnCommand {
   const longest = Math.max(compare.length, success.length, failure.length);
-  if (longest > most) throw etcdError('TooManyOps');
+  if (longest > maxOps) throw etcdError('TooManyOps');
   return {
     kind: 'txn',
     compares: compare.map(compareOf),
-    success: success.map((operation) => operationOf(operation, most - longest)),
-    failure: failure.map((operation) => operationOf(operation, most - longest)),
+    success: success.map((operation) => operationOf(operation, maxOps - longest)),
+    failure: failure.map((operation) => operationOf(operation, maxOps - longest)),
   };
 }
 
-function operationOf(operation: RequestOp, most: number): Operation {
+function operationOf(operation: RequestOp, maxOps: number): Operation {
   if (operation.request_range) return rangeQueryOf(operation.request_range);
   if (operation.request_put) return putCommandOf(operation.request_put);
   if (operation.request_delete_range) return deleteCommandOf(operation.request_delete_range);
-  if (operation.request_txn) return checkedTxn(operation.request_txn, most);
+  if (operation.request_txn) return checkedTxn(operation.request_txn, maxOps);
   // etcd returns this error for an empty operation.
   throw etcdError('KeyNotFound');
 }

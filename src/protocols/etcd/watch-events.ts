@@ -1,14 +1,14 @@
 /** Encodes a revision's events as WatchResponse bytes, once for all watches that receive the same events. */
 import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Change } from '../../core/machine/types.js';
 import { type EventIn, WatchResponse, type WatchResponseIn } from '../../wire/proto/gen/etcd.js';
 import { _mvccpb_Event_EventType as EventType } from '../../wire/proto/gen/mvccpb/Event.js';
 import { keyValueOf } from './key-value.js';
 
 /** The event types that a watch receives, and whether they include the previous key-value. */
-export interface EventForm {
+export interface EventOptions {
   readonly puts: boolean;
   readonly deletes: boolean;
   readonly previous: boolean;
@@ -38,11 +38,11 @@ export class EventEncoder {
   constructor(
     private readonly revision: Revision,
     private readonly changes: readonly Change[],
-    private readonly form: EventForm,
+    private readonly form: EventOptions,
   ) {}
 
   /** Returns undefined if the deadline passed before encoding finished. Call it again to continue. */
-  encode(machine: Machine, until: number): EncodedEvents | undefined {
+  encode(machine: StateMachine, until: number): EncodedEvents | undefined {
     const { changes, parts } = this;
     while (this.position < changes.length) {
       if (this.position > 0 && performance.now() >= until) return undefined;
@@ -64,7 +64,7 @@ export class EventEncoder {
     return current.deleted ? this.form.deletes : this.form.puts;
   }
 
-  private eventOf(machine: Machine, { current, previous }: Change): EventIn {
+  private eventOf(machine: StateMachine, { current, previous }: Change): EventIn {
     const event: EventIn = { kv: keyValueOf(current) };
     if (current.deleted) event.type = EventType.DELETE;
     // As in etcd, omit `prev_kv` if the previous version may have been compacted.
@@ -82,10 +82,10 @@ const encoded = new WeakMap<readonly Change[], (EncodedEvents | undefined)[]>();
 
 /** Encodes a small revision synchronously and caches the result. */
 export function encodeEvents(
-  machine: Machine,
+  machine: StateMachine,
   revision: Revision,
   changes: readonly Change[],
-  form: EventForm,
+  form: EventOptions,
 ): EncodedEvents {
   let forms = encoded.get(changes);
   if (!forms) {
@@ -117,8 +117,8 @@ export function sharedMessage(
   head: () => WatchResponseIn,
 ): Buffer {
   const only = events.length === 1 ? events[0] : undefined;
-  const told = only?.told;
-  if (told?.watch === watch && told.revision === revision && told.term === term) return told.message;
+  const cached = only?.told;
+  if (cached?.watch === watch && cached.revision === revision && cached.term === term) return cached.message;
   const message = messageOf(head(), events);
   if (only) only.told = { watch, revision, term, message };
   return message;
@@ -129,8 +129,8 @@ export function sharedMessage(
  * but the last are flagged as fragments.
  */
 export function fragmentsOf(head: WatchResponseIn, events: readonly EncodedEvents[]): Buffer[] {
-  const whole = messageOf(head, events);
-  if (whole.length < limits.watchFragmentBytes) return [whole];
+  const message = messageOf(head, events);
+  if (message.length < limits.watchFragmentBytes) return [message];
   const first = WatchResponse.encode({ ...head, fragment: true });
   const room = limits.watchFragmentBytes - first.length;
   const parts: Buffer[][] = [];

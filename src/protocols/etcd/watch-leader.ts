@@ -9,8 +9,8 @@ import { etcdError } from './errors.js';
  * etcd checks for a leader once per election timeout (one second by default), and ends streams after three failed
  * checks in a row.
  */
-const lookMs = 1_000;
-export const leaderGraceMs = 3 * lookMs;
+const checkIntervalMs = 1_000;
+export const leaderGraceMs = 3 * checkIntervalMs;
 
 /**
  * Returns whether the caller requires a leader. Unlike in etcd, a brief election is not an error, because a client that
@@ -46,10 +46,10 @@ export class LeaderMonitor {
    * @throws QuorateError etcd's "no leader"
    */
   watch(call: Pick<StreamingCall, 'replica' | 'metadata' | 'fail'>): Running {
-    if (!checkLeader(call, this.graceMs)) return nothing;
+    if (!checkLeader(call, this.graceMs)) return noop;
     const onLost = call.fail;
     this.streams.add(onLost);
-    this.timer ??= setInterval(() => this.look(), Math.min(this.graceMs, lookMs)).unref();
+    this.timer ??= setInterval(() => this.check(), Math.min(this.graceMs, checkIntervalMs)).unref();
     return { cancel: () => this.remove(onLost) };
   }
 
@@ -60,7 +60,7 @@ export class LeaderMonitor {
     this.timer = undefined;
   }
 
-  private look(): void {
+  private check(): void {
     if (!isWithoutLeader(this.replica, this.graceMs)) return;
     for (const onLost of [...this.streams]) {
       this.remove(onLost);
@@ -74,4 +74,4 @@ function isWithoutLeader(replica: Member, graceMs: number): boolean {
   return leader === undefined && leaderContactAgeMs >= graceMs;
 }
 
-const nothing: Running = { cancel() {} };
+const noop: Running = { cancel() {} };

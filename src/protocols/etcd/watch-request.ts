@@ -4,14 +4,14 @@ import type { KeyRange } from '../../replica/watch/types.js';
 import type { WatchCreateRequest } from '../../wire/proto/gen/etcd.js';
 import { _etcdserverpb_WatchCreateRequest_FilterType as FilterType } from '../../wire/proto/gen/etcdserverpb/WatchCreateRequest.js';
 import { numberOf } from './int64.js';
-import type { EventForm } from './watch-events.js';
+import type { EventOptions } from './watch-events.js';
 
 /** The parameters of a watch. */
-export interface WatchOrder {
+export interface WatchSpec {
   readonly range: KeyRange;
   /** 0 starts from the current revision. A future revision is allowed. */
   readonly startRevision: number;
-  readonly form: EventForm;
+  readonly form: EventOptions;
   readonly fragment: boolean;
   readonly progressNotify: boolean;
 }
@@ -24,7 +24,7 @@ export function watchedKeysOf(request: WatchCreateRequest): KeyRange {
 }
 
 /** Parses a create request. Returns undefined if the range is empty, which etcd rejects for a watch. */
-export function orderOf(request: WatchCreateRequest): WatchOrder | undefined {
+export function watchSpecOf(request: WatchCreateRequest): WatchSpec | undefined {
   const { key, end } = watchedKeysOf(request);
   if (end !== undefined && end !== TO_THE_END && end <= key) return undefined;
   return {
@@ -41,6 +41,6 @@ export function orderOf(request: WatchCreateRequest): WatchOrder | undefined {
 }
 
 /** Estimates a watch's heap usage. The hub's index keeps a second copy of its keys. */
-export function memoryOf({ range: { key, end } }: WatchOrder): number {
+export function memoryOf({ range: { key, end } }: WatchSpec): number {
   return 1_024 + 2 * (key.length + (end?.length ?? 0));
 }

@@ -4,7 +4,7 @@ import { type Revision, revision as revisionOf } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { need } from '../../core/model/grant.js';
 import type { KeyRange } from '../../replica/watch/types.js';
-import type { Conversation, Running } from '../../server/call/message-stream.js';
+import type { BidiHandler, Running } from '../../server/call/message-stream.js';
 import type { StreamingCall } from '../../server/call/streaming-call.js';
 import {
   type WatchCreateRequest,
@@ -15,8 +15,8 @@ import {
 import { etcdError, etcdTextOf, withCode } from './errors.js';
 import { etcdHeader } from './header.js';
 import { type EncodedEvents, fragmentsOf, sharedMessage } from './watch-events.js';
-import { memoryOf, orderOf, watchedKeysOf } from './watch-request.js';
-import { WatchedRange, type WatchHost } from './watched-range.js';
+import { memoryOf, watchedKeysOf, watchSpecOf } from './watch-request.js';
+import { WatchedRange, type WatchStream } from './watched-range.js';
 
 /** The watch ID that means no watch, or all watches on the stream. */
 const NO_WATCH = '-1';
@@ -35,7 +35,7 @@ function cancelReasonOf(denial: QuorateError): string {
   return `rpc error: code = ${goCodeNames[code] ?? 'Unknown'} desc = ${text}`;
 }
 
-export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
+export class EtcdWatchStream implements BidiHandler<WatchRequest>, WatchStream {
   /** Watches by ID. As in etcd, a watch that was ended by a compaction keeps its ID until it is canceled. */
   private readonly watches = new Map<string, WatchedRange>();
   private nextId = 0;
@@ -48,13 +48,13 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
   private holdTimer: NodeJS.Timeout | undefined;
   /** Set while a progress request waits for watches that are catching up. */
   private progressWanted = false;
-  private looking = false;
+  private isCheckScheduled = false;
   /**
    * Requests queued while this member catches up. Responses must stay in request order, because clients match them by
    * position.
    */
   private postponed: WatchRequest[] | undefined;
-  private readonly openedWithUsers: boolean;
+  private readonly openedWithAuth: boolean;
 
   /**
    * @param progressMs how long a watch with progress_notify is idle before it gets a progress notification
@@ -65,8 +65,8 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     private readonly progressMs: number,
     private readonly leader: Running,
   ) {
-    this.openedWithUsers = call.machine.auth.enabled;
-    call.onDrain(() => this.guarded(() => this.onDrain()));
+    this.openedWithAuth = call.machine.auth.enabled;
+    call.onDrain(() => this.runOrFail(() => this.onDrain()));
   }
 
   // Requests from the client.
@@ -112,36 +112,36 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
 
   private onCreateRequest(request: WatchCreateRequest): void {
     if (Number(request.start_revision) < 0) {
-      this.refuse(etcdError('Compacted').message);
+      this.rejectCreate(etcdError('Compacted').message);
       return;
     }
     const denial = this.denialOf(watchedKeysOf(request));
     if (denial) {
       this.call.caller.noteDenial(denial);
-      this.refuse(cancelReasonOf(denial));
+      this.rejectCreate(cancelReasonOf(denial));
       return;
     }
-    const order = orderOf(request);
+    const spec = watchSpecOf(request);
     const chosen = request.watch_id !== '0';
     const taken = chosen && this.watches.has(request.watch_id);
-    if (!order || taken) {
-      this.refuse(order ? duplicateId : emptyRange);
+    if (!spec || taken) {
+      this.rejectCreate(spec ? duplicateId : emptyRange);
       return;
     }
     try {
-      this.call.retain(memoryOf(order));
+      this.call.retain(memoryOf(spec));
     } catch (thrown) {
       if (!(thrown instanceof QuorateError)) throw thrown;
-      this.refuse(etcdTextOf(thrown).text);
+      this.rejectCreate(etcdTextOf(thrown).text);
       return;
     }
-    const watch = new WatchedRange(this, chosen ? request.watch_id : this.freeId(), order);
+    const watch = new WatchedRange(this, chosen ? request.watch_id : this.freeId(), spec);
     this.watches.set(watch.id, watch);
-    this.call.caller.audit?.onRead([need.keys('read', order.range.key, order.range.end)]);
+    this.call.caller.audit?.onRead([need.keys('read', spec.range.key, spec.range.end)]);
     const { machine } = this.call;
     this.send({ watch_id: watch.id, created: true }, machine.revision);
-    watch.start(order.startRevision === 0 ? machine.revision : revisionOf(order.startRevision - 1));
-    if (order.progressNotify) this.progressTimer ??= setInterval(() => this.onInterval(), this.progressMs).unref();
+    watch.start(spec.startRevision === 0 ? machine.revision : revisionOf(spec.startRevision - 1));
+    if (spec.progressNotify) this.progressTimer ??= setInterval(() => this.onInterval(), this.progressMs).unref();
   }
 
   /**
@@ -152,7 +152,7 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     return String(this.nextId++);
   }
 
-  private refuse(reason: string): void {
+  private rejectCreate(reason: string): void {
     const { revision } = this.call;
     this.send({ watch_id: NO_WATCH, created: true, canceled: true, cancel_reason: reason }, revision);
   }
@@ -163,25 +163,25 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     if (!watch) return;
     this.remove(watch);
     this.send({ watch_id: id, canceled: true }, this.call.revision);
-    this.arrived();
+    this.onCaughtUp();
   }
 
   private remove(watch: WatchedRange): void {
     watch.end();
     this.watches.delete(watch.id);
-    this.call.release(memoryOf(watch.order));
+    this.call.release(memoryOf(watch.spec));
   }
 
   // Permissions.
 
-  checkRights(): void {
+  checkPermissions(): void {
     for (const watch of this.watches.values()) {
       if (watch.over) continue;
-      const denial = this.denialOf(watch.order.range);
-      if (denial) this.takeAway(watch, denial);
-      else watch.followRights();
+      const denial = this.denialOf(watch.spec.range);
+      if (denial) this.revoke(watch, denial);
+      else watch.onPermissionsChanged();
     }
-    this.arrived();
+    this.onCaughtUp();
   }
 
   private denialOf({ key, end }: KeyRange): QuorateError | undefined {
@@ -192,8 +192,8 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
    * Cancels a watch that lost its permission. A stream authenticates only once, so if a new token could help, the
    * stream fails with UNAVAILABLE. etcd's Go client then reauthenticates and resumes its watches.
    */
-  private takeAway(watch: WatchedRange, denial: QuorateError): void {
-    const mayLogIn = denial.reason === 'LOGIN_REQUIRED' ? !this.openedWithUsers : denial.reason !== 'PERMISSION_DENIED';
+  private revoke(watch: WatchedRange, denial: QuorateError): void {
+    const mayLogIn = denial.reason === 'LOGIN_REQUIRED' ? !this.openedWithAuth : denial.reason !== 'PERMISSION_DENIED';
     if (mayLogIn) throw withCode(Code.UNAVAILABLE, denial);
     this.call.caller.noteDenial(denial);
     this.remove(watch);
@@ -204,14 +204,14 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
 
   private onProgressRequest(): void {
     this.progressWanted = true;
-    this.tellProgress();
+    this.sendProgress();
   }
 
   /**
    * Responds to a progress request once every watch on the stream has been sent everything up to the reported revision
    * (etcd #15220). If a watch starts at a future revision, the request gets no response (as in etcd since #20221).
    */
-  private tellProgress(): void {
+  private sendProgress(): void {
     if (!this.progressWanted || this.full || this.ended) return;
     let { revision } = this.call;
     for (const watch of this.watches.values()) {
@@ -230,11 +230,11 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
 
   /** Sends a progress notification to each watch with progress_notify that has been idle since the last interval. */
   private onInterval(): void {
-    this.guarded(() => {
+    this.runOrFail(() => {
       for (const watch of this.watches.values()) {
-        if (!watch.order.progressNotify || watch.over) continue;
-        const sent = watch.spoke || this.full || watch.inFuture ? undefined : watch.sentRevision;
-        watch.spoke = false;
+        if (!watch.spec.progressNotify || watch.over) continue;
+        const sent = watch.hasSent || this.full || watch.inFuture ? undefined : watch.sentRevision;
+        watch.hasSent = false;
         if (sent !== undefined) this.send({ watch_id: watch.id }, sent);
       }
     });
@@ -243,37 +243,37 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
   // Callbacks from the watches.
 
   sendEvents(watch: WatchedRange, revision: Revision, events: readonly EncodedEvents[]): void {
-    const head = (): WatchResponseIn => this.answer({ watch_id: watch.id }, revision);
-    if (watch.order.fragment) for (const message of fragmentsOf(head(), events)) this.write(message);
+    const head = (): WatchResponseIn => this.responseOf({ watch_id: watch.id }, revision);
+    if (watch.spec.fragment) for (const message of fragmentsOf(head(), events)) this.write(message);
     else this.write(sharedMessage(watch.id, revision, this.call.replica.term, events, head));
   }
 
   sendCompacted(watch: WatchedRange, compactedRevision: Revision): void {
     // As in etcd, this response's header has no revision.
     this.send({ watch_id: watch.id, canceled: true, compact_revision: compactedRevision }, revisionOf(0));
-    this.arrived();
+    this.onCaughtUp();
   }
 
-  holds(): void {
+  onBuffered(): void {
     this.holdTimer ??= setTimeout(() => {
       this.holdTimer = undefined;
-      this.guarded(() => {
+      this.runOrFail(() => {
         for (const watch of this.watches.values()) watch.flush();
       });
     }, limits.watchHoldMs);
   }
 
   /** Called when a watch has caught up. Many watches can do so at once, so the progress check is coalesced. */
-  arrived(): void {
-    if (!this.progressWanted || this.looking) return;
-    this.looking = true;
+  onCaughtUp(): void {
+    if (!this.progressWanted || this.isCheckScheduled) return;
+    this.isCheckScheduled = true;
     setImmediate(() => {
-      this.looking = false;
-      this.guarded(() => this.tellProgress());
+      this.isCheckScheduled = false;
+      this.runOrFail(() => this.sendProgress());
     });
   }
 
-  guarded(step: () => void): void {
+  runOrFail(step: () => void): void {
     if (this.ended) return;
     try {
       step();
@@ -298,18 +298,18 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     }
     if (this.full) return;
     this.call.resume();
-    this.tellProgress();
+    this.sendProgress();
   }
 
   private send(response: WatchResponseIn, revision: Revision): void {
-    this.write(WatchResponse.encode(this.answer(response, revision)));
+    this.write(WatchResponse.encode(this.responseOf(response, revision)));
   }
 
   /** Builds a response. Zero fields are omitted, as in all etcd messages. */
-  private answer({ watch_id, ...rest }: WatchResponseIn, revision: Revision): WatchResponseIn {
-    const answer: WatchResponseIn = { header: etcdHeader(this.call.replica, revision), ...rest };
-    if (watch_id !== undefined && watch_id !== '0') answer.watch_id = watch_id;
-    return answer;
+  private responseOf({ watch_id, ...rest }: WatchResponseIn, revision: Revision): WatchResponseIn {
+    const responseOf: WatchResponseIn = { header: etcdHeader(this.call.replica, revision), ...rest };
+    if (watch_id !== undefined && watch_id !== '0') responseOf.watch_id = watch_id;
+    return responseOf;
   }
 
   private write(message: Buffer): void {

@@ -1,5 +1,5 @@
 import { limits } from '../../base/limits.js';
-import { behind } from '../../replica/membership/recovery-watch.js';
+import { catchingUpError } from '../../replica/membership/recovery-watch.js';
 import type { Member } from '../../server/call/access.js';
 import type { Handlers } from '../../server/grpc/handlers.js';
 import { watchService } from '../../wire/proto/gen/etcd.js';
@@ -23,7 +23,7 @@ export function serveWatch(table: Handlers, replica: Member, chosen: Partial<Wat
   table.bidi(watchService.watch, (call) => {
     call.caller.requireByParts();
     // A lagging member would report old changes as new. etcd clients retry on another member.
-    if (call.replica.isBehind) throw behind();
+    if (call.replica.isBehind) throw catchingUpError();
     return new EtcdWatchStream(call, timing.progressMs, leaders.watch(call));
   });
 }

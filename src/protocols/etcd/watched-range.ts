@@ -6,25 +6,25 @@ import type { Change } from '../../core/machine/types.js';
 import type { Watcher, WatchSink } from '../../replica/watch/types.js';
 import type { Access } from '../../server/call/access.js';
 import { type EncodedEvents, EventEncoder, encodeEvents } from './watch-events.js';
-import type { WatchOrder } from './watch-request.js';
+import type { WatchSpec } from './watch-request.js';
 
 /** The interface that a watch uses to talk to its stream. */
-export interface WatchHost {
+export interface WatchStream {
   readonly call: Access;
   /** True while backpressure prevents sending. */
   readonly full: boolean;
   sendEvents(watch: WatchedRange, revision: Revision, events: readonly EncodedEvents[]): void;
   sendCompacted(watch: WatchedRange, compactedRevision: Revision): void;
   /** Called when the watch has buffered events. The stream must call flush() soon. */
-  holds(): void;
+  onBuffered(): void;
   /** Called when the watch has caught up to the current revision. */
-  arrived(): void;
+  onCaughtUp(): void;
   /** Runs a step and fails the stream if it throws. */
-  guarded(step: () => void): void;
+  runOrFail(step: () => void): void;
 }
 
 /** A revision with more changes than this is encoded over several event loop turns. */
-const changesAtOnce = 500;
+const maxSyncChanges = 500;
 /** Maximum time spent encoding per event loop turn. */
 const turnMs = 4;
 
@@ -34,50 +34,50 @@ const turnMs = 4;
  */
 export class WatchedRange implements WatchSink {
   /** Whether events were sent since this flag was last cleared. */
-  spoke = false;
+  hasSent = false;
   private watcher: Watcher | undefined;
   private ended = false;
-  private held: EncodedEvents[] = [];
-  private heldBytes = 0;
-  private heldUpTo = revisionOf(0);
+  private buffered: EncodedEvents[] = [];
+  private bufferedBytes = 0;
+  private bufferedUpTo = revisionOf(0);
   /** True while a large revision is being encoded. */
   private encoding = false;
   /** The first buffered revision, and the revision that is being encoded. */
-  private heldFrom = revisionOf(0);
+  private bufferedFrom = revisionOf(0);
   private encodingAt = revisionOf(0);
   private startedAfter = revisionOf(0);
   private hidesReserved = false;
 
   constructor(
-    private readonly host: WatchHost,
+    private readonly stream: WatchStream,
     /** The watch ID, an int64 in decimal. */
     readonly id: string,
-    readonly order: WatchOrder,
+    readonly spec: WatchSpec,
   ) {}
 
   /** @param after only changes after this revision are delivered */
   start(after: Revision): void {
-    const { call } = this.host;
-    const { range } = this.order;
+    const { call } = this.stream;
+    const { range } = this.spec;
     this.startedAfter = after;
     this.hidesReserved = call.rights.hidesReserved(range);
     this.watcher = call.watch(this.hidesReserved ? outsideReserved(range.key, range.end) : [range], after, this);
-    if (this.host.full) this.watcher.pause();
+    if (this.stream.full) this.watcher.pause();
   }
 
   /**
    * Restarts the watch after its last sent revision if a permission change has altered which part of the range is
    * visible.
    */
-  followRights(): void {
+  onPermissionsChanged(): void {
     const { watcher } = this;
-    if (!watcher || this.hidesReserved === this.host.call.rights.hidesReserved(this.order.range)) return;
+    if (!watcher || this.hidesReserved === this.stream.call.rights.hidesReserved(this.spec.range)) return;
     let sent = Math.max(this.startedAfter, watcher.deliveredRevision);
     if (this.encoding) sent = this.encodingAt - 1;
-    if (this.held.length > 0) sent = this.heldFrom - 1;
+    if (this.buffered.length > 0) sent = this.bufferedFrom - 1;
     watcher.cancel();
-    this.held = [];
-    this.heldBytes = 0;
+    this.buffered = [];
+    this.bufferedBytes = 0;
     this.encoding = false;
     this.start(revisionOf(sent));
   }
@@ -89,13 +89,13 @@ export class WatchedRange implements WatchSink {
 
   /** Whether the watch starts at a future revision, in which case it has no progress to report. */
   get inFuture(): boolean {
-    return this.order.startRevision > this.host.call.revision;
+    return this.spec.startRevision > this.stream.call.revision;
   }
 
   /** The revision up to which all events have been sent, or undefined while the watch is catching up. */
   get sentRevision(): Revision | undefined {
     const { watcher } = this;
-    if (!watcher?.live || this.encoding || this.held.length > 0) return undefined;
+    if (!watcher?.live || this.encoding || this.buffered.length > 0) return undefined;
     return watcher.deliveredRevision;
   }
 
@@ -103,26 +103,26 @@ export class WatchedRange implements WatchSink {
 
   onChanges(revision: Revision, changes: readonly Change[]): boolean {
     if (this.ended) return true;
-    this.host.guarded(() => {
-      const { form } = this.order;
-      if (changes.length > changesAtOnce) this.encodeInTurns(revision, new EventEncoder(revision, changes, form));
-      else this.take(revision, encodeEvents(this.host.call.machine, revision, changes, form));
+    this.stream.runOrFail(() => {
+      const { form } = this.spec;
+      if (changes.length > maxSyncChanges) this.encodeInTurns(revision, new EventEncoder(revision, changes, form));
+      else this.take(revision, encodeEvents(this.stream.call.machine, revision, changes, form));
     });
-    return !this.host.full && !this.encoding;
+    return !this.stream.full && !this.encoding;
   }
 
   onLive(): void {
-    this.host.guarded(() => {
+    this.stream.runOrFail(() => {
       this.flush();
-      this.host.arrived();
+      this.stream.onCaughtUp();
     });
   }
 
   onCompacted(compactedRevision: Revision): void {
-    this.host.guarded(() => {
+    this.stream.runOrFail(() => {
       this.flush();
       this.end();
-      this.host.sendCompacted(this, compactedRevision);
+      this.stream.sendCompacted(this, compactedRevision);
     });
   }
 
@@ -141,21 +141,21 @@ export class WatchedRange implements WatchSink {
 
   /** Sends the buffered events unless the stream is full. */
   flush(): void {
-    if (this.held.length === 0 || this.host.full) return;
-    const { held } = this;
-    this.held = [];
-    this.heldBytes = 0;
-    this.spoke = true;
+    if (this.buffered.length === 0 || this.stream.full) return;
+    const { buffered } = this;
+    this.buffered = [];
+    this.bufferedBytes = 0;
+    this.hasSent = true;
     const watcher = present(this.watcher, 'a watch with buffered events has been started');
     // As in etcd, a synced watch reports the revision that it has reached. A watch that is catching up reports the last
     // revision in the message.
     const live = watcher.live && !this.encoding;
-    this.host.sendEvents(this, live ? watcher.deliveredRevision : this.heldUpTo, held);
+    this.stream.sendEvents(this, live ? watcher.deliveredRevision : this.bufferedUpTo, buffered);
   }
 
   end(): void {
     this.ended = true;
-    this.held = [];
+    this.buffered = [];
     this.watcher?.cancel();
   }
 
@@ -163,14 +163,15 @@ export class WatchedRange implements WatchSink {
 
   private take(revision: Revision, events: EncodedEvents): void {
     if (events.count === 0) return;
-    if (this.heldBytes + events.bytes.length > limits.watchHeldBytes) this.flush();
-    if (this.held.length === 0) this.heldFrom = revision;
-    this.held.push(events);
-    this.heldBytes += events.bytes.length;
-    this.heldUpTo = revision;
+    if (this.bufferedBytes + events.bytes.length > limits.watchHeldBytes) this.flush();
+    if (this.buffered.length === 0) this.bufferedFrom = revision;
+    this.buffered.push(events);
+    this.bufferedBytes += events.bytes.length;
+    this.bufferedUpTo = revision;
     if (this.watcher?.live) this.sendNow(revision);
-    else if (this.held.length >= limits.watchHeldRevisions || this.heldBytes >= limits.watchHeldBytes) this.flush();
-    else this.host.holds();
+    else if (this.buffered.length >= limits.watchHeldRevisions || this.bufferedBytes >= limits.watchHeldBytes)
+      this.flush();
+    else this.stream.onBuffered();
   }
 
   /**
@@ -178,12 +179,12 @@ export class WatchedRange implements WatchSink {
    * has everything up to that revision.
    */
   private sendNow(revision: Revision): void {
-    assert(!this.host.full, 'a full stream has no live watches');
-    const { held } = this;
-    this.held = [];
-    this.heldBytes = 0;
-    this.spoke = true;
-    this.host.sendEvents(this, revision, held);
+    assert(!this.stream.full, 'a full stream has no live watches');
+    const { buffered } = this;
+    this.buffered = [];
+    this.bufferedBytes = 0;
+    this.hasSent = true;
+    this.stream.sendEvents(this, revision, buffered);
   }
 
   private encodeInTurns(revision: Revision, encoder: EventEncoder): void {
@@ -192,17 +193,17 @@ export class WatchedRange implements WatchSink {
     const { watcher } = this;
     const turn = (): void => {
       if (this.ended || this.watcher !== watcher) return;
-      this.host.guarded(() => {
-        const events = encoder.encode(this.host.call.machine, performance.now() + turnMs);
+      this.stream.runOrFail(() => {
+        const events = encoder.encode(this.stream.call.machine, performance.now() + turnMs);
         if (!events) {
           setImmediate(turn);
           return;
         }
         this.encoding = false;
         this.take(revision, events);
-        if (this.host.full) return;
+        if (this.stream.full) return;
         this.resume();
-        if (this.watcher?.live) this.host.arrived();
+        if (this.watcher?.live) this.stream.onCaughtUp();
       });
     };
     turn();

@@ -1,10 +1,10 @@
-import type { Complaints } from '../../base/complaints.js';
 import type { Log } from '../../base/log.js';
+import type { ThrottledLog } from '../../base/throttled-log.js';
 import type { Calls } from '../../server/call/calls.js';
 import type { KeepAliveBatcher } from '../../server/grpc/keep-alive.js';
+import type { BatchWindow } from './batch-window.js';
 import type { Directory } from './directory.js';
 import type { Lists } from './lists.js';
-import type { Pace } from './pace.js';
 import type { VipPolicy } from './vip-policy.js';
 
 /** State shared by a member's Eureka handlers and its peer replication links. */
@@ -16,8 +16,8 @@ export interface Context {
   readonly directory: Directory;
   readonly vips: VipPolicy;
   readonly lists: Lists;
-  readonly pace: Pace;
+  readonly pace: BatchWindow;
   readonly batcher: KeepAliveBatcher;
   readonly log: Log;
-  readonly complaints: Complaints;
+  readonly throttledLog: ThrottledLog;
 }

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { RecentMap } from '../../base/recent-map.js';
-import { keepable } from '../../core/machine/kv/values.js';
+import { retainable } from '../../core/machine/kv/values.js';
 import { instanceFromVersion } from '../../core/model/instance.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { namespacePrefix } from '../../core/model/registry-keys.js';
@@ -90,8 +90,8 @@ export class Directory implements InstanceSubscriber {
 
   /** Expires old changes and reapplies the VIP policy. Call this before reading the listings. */
   refresh(): void {
-    this.forgetOldChanges();
-    if (this.unfiltered.size > 0 && this.filteredAt !== this.filterVersion) this.filterAgain();
+    this.expireOldChanges();
+    if (this.unfiltered.size > 0 && this.filteredAt !== this.filterVersion) this.refilter();
   }
 
   private get filterVersion(): string {
@@ -102,7 +102,7 @@ export class Directory implements InstanceSubscriber {
    * Reapplies the VIP policy. A VIP address that appears or disappears counts as a change, so that clients polling for
    * deltas see it.
    */
-  private filterAgain(): void {
+  private refilter(): void {
     for (const [key, entry] of this.unfiltered) {
       const before = this.listings.get(key);
       const { details } = this.vips.filter(entry);
@@ -115,7 +115,7 @@ export class Directory implements InstanceSubscriber {
     this.filteredAt = this.filterVersion;
   }
 
-  private forgetOldChanges(): void {
+  private expireOldChanges(): void {
     const oldestMs = performance.now() - limits.eurekaDeltaMs;
     for (const changes of [this.changed, this.removed])
       for (const { key, atMs } of changes.values()) {
@@ -167,7 +167,7 @@ export class Directory implements InstanceSubscriber {
 function compactEntryOf(version: KeyVersion): Entry {
   const entry = entryOf(version);
   if (version.value.length <= maxParsedBytes) return entry;
-  const stored = keepable(version);
+  const stored = retainable(version);
   return {
     ...entry,
     instance: {

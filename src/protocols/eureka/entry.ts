@@ -2,12 +2,12 @@
 import * as z from 'zod';
 import type { Key, LeaseId } from '../../base/ids.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import type { Machine } from '../../core/machine/machine.js';
 import { parseObject } from '../../core/machine/registry/json-object.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import { instanceFromVersion } from '../../core/model/instance.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { instanceKey } from '../../core/model/registry-keys.js';
-import { takenName } from '../../server/registry/taken-name.js';
+import { sanitizeName } from '../../server/registry/sanitize-name.js';
 import { Health } from '../../wire/proto/gen/quorate/v1/Health.js';
 import type { Instance } from '../../wire/proto/gen/quorate.js';
 import { defaultCountry, defaultLease, defaultSecurePort, type Registration, storedDetails } from './registration.js';
@@ -44,12 +44,12 @@ export interface Entry {
 }
 
 export function serviceOfApp(app: string): string {
-  return takenName(app.toLowerCase());
+  return sanitizeName(app.toLowerCase());
 }
 
 /** Returns the key under which a Eureka registration is stored. */
 export function keyOfName(namespace: string, { app, id }: Name): Key {
-  return instanceKey(namespace, serviceOfApp(app), takenName(id));
+  return instanceKey(namespace, serviceOfApp(app), sanitizeName(id));
 }
 
 const storedRecord: z.ZodType<EurekaRecord> = z.object({ details: storedDetails, source: z.enum(['client', 'peer']) });
@@ -72,7 +72,7 @@ export function entryOf(version: KeyVersion): Entry {
   return { key, lease, instance, details, source: record?.source, status: statusOf(instance, details), override };
 }
 
-export function findEntry(machine: Machine, namespace: string, name: Name): Entry | undefined {
+export function findEntry(machine: StateMachine, namespace: string, name: Name): Entry | undefined {
   for (const key of possibleKeys(namespace, name)) {
     const version = current(machine, key);
     const entry = version && entryOf(version);

@@ -1,23 +1,23 @@
 /** Serves Eureka's REST API under /eureka (docs/compatibility/eureka.md), backed by one namespace of the registry. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { Complaints } from '../../base/complaints.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import { prefixRange } from '../../base/ranges.js';
+import { ThrottledLog } from '../../base/throttled-log.js';
 import type { Calls } from '../../server/call/calls.js';
 import { KeepAliveBatcher } from '../../server/grpc/keep-alive.js';
 import { HttpCall } from '../../server/http/http-call.js';
-import type { HttpMethod, HttpSide } from '../../server/http/http-side.js';
+import type { HttpMethod, HttpServer } from '../../server/http/http-server.js';
 import { sendText } from '../../server/http/responses.js';
 import { Routes } from '../../server/http/routes.js';
 import { targetOf } from '../../server/http/target.js';
 import type { InstanceMirror } from '../../server/registry/mirror.js';
+import { BatchWindow } from './batch-window.js';
 import type { Context } from './context.js';
 import { Directory } from './directory.js';
 import { ownSid } from './instance-info.js';
 import { Lists } from './lists.js';
-import { Pace } from './pace.js';
 import { onBatch } from './peers/batch.js';
 import { PeerLink } from './peers/peer-link.js';
 import { onInstance, onInstanceById, onList } from './reads.js';
@@ -79,15 +79,15 @@ export class Eureka {
       vips,
       lists,
       batcher,
-      pace: new Pace(),
+      pace: new BatchWindow(),
       log,
-      complaints: new Complaints(log),
+      throttledLog: new ThrottledLog(log),
     };
     this.links = peers.map((url) => new PeerLink(url, this.context));
     for (const endpoint of eurekaEndpoints) this.routes.add(endpoint[0], endpoint[1], endpoint);
   }
 
-  start(side: HttpSide): void {
+  start(side: HttpServer): void {
     for (const method of new Set(eurekaEndpoints.map(([method]) => method)))
       side.route(method, '/eureka/{path...}', (request, response) => this.onRequest(method, request, response));
     for (const link of this.links) link.start();
@@ -99,7 +99,7 @@ export class Eureka {
   }
 
   private onRequest(method: HttpMethod, request: IncomingMessage, response: ServerResponse): void {
-    const found = this.routes.find(method, plainPath(targetOf(request).path));
+    const found = this.routes.find(method, normalizePath(targetOf(request).path));
     if (found.kind === 'handler') {
       const [, path, handler, bodyBytes] = found.handler;
       const { context } = this;
@@ -119,7 +119,7 @@ export class Eureka {
  * Normalizes a request path. Netflix uses the base /eureka/v2/ and Spring uses /eureka/, and clients add extra or
  * trailing slashes.
  */
-function plainPath(path: string): string {
+function normalizePath(path: string): string {
   return path
     .replace(/\/{2,}/g, '/')
     .replace(/^\/eureka\/v2\//, '/eureka/')

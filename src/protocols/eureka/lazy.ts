@@ -1,13 +1,13 @@
 import type { Component } from '../../base/components.js';
 import type { Log } from '../../base/log.js';
 import type { Calls } from '../../server/call/calls.js';
-import type { HttpSide } from '../../server/http/http-side.js';
+import type { HttpServer } from '../../server/http/http-server.js';
 import type { InstanceMirror } from '../../server/registry/mirror.js';
 import type { Eureka, EurekaSettings } from './eureka.js';
 
 /** Loads the Eureka API on its first request, or at startup if there are peers to replicate with. */
 export function lazyEureka(
-  http: HttpSide,
+  http: HttpServer,
   calls: Calls,
   instances: InstanceMirror,
   log: Log,
@@ -20,7 +20,7 @@ export function lazyEureka(
     eureka.start(http);
   };
   return {
-    start: settings.peers.length > 0 ? load : () => http.routeLater('/eureka/', load),
+    start: settings.peers.length > 0 ? load : () => http.routeLazily('/eureka/', load),
     stop: () => eureka?.stop(),
   };
 }

@@ -12,14 +12,14 @@ import { SharedWork } from '../../base/shared-work.js';
 import { owned } from '../../core/machine/kv/values.js';
 import { need } from '../../core/model/grant.js';
 import type { Rights } from '../../core/model/rights.js';
-import type { HttpAnswer } from '../../server/http/http-call.js';
+import type { HttpResponse } from '../../server/http/http-call.js';
 import type { Directory, Listing } from './directory.js';
 import { type Format, json } from './formats.js';
 import { instanceInfo } from './instance-info.js';
 import { empty } from './request.js';
 import { hashOf } from './status.js';
 
-export interface Question {
+export interface ListQuery {
   readonly kind: 'all' | 'delta' | 'app' | 'vipAddress' | 'secureVipAddress';
   /** The application name or VIP address. */
   readonly name: string;
@@ -28,17 +28,17 @@ export interface Question {
   readonly rights: Rights;
 }
 
-interface Kept {
-  readonly work: SharedWork<HttpAnswer>;
-  made?: { readonly generation: number; readonly answer: HttpAnswer };
+interface CacheEntry {
+  readonly work: SharedWork<HttpResponse>;
+  cached?: { readonly generation: number; readonly answer: HttpResponse };
 }
 
-const keptLists = 64;
+const maxCachedLists = 64;
 const instancesPerTurn = 250;
 const compress = promisify(gzip);
 
 export class Lists {
-  private readonly kept = new RecentMap<string, Kept>(keptLists);
+  private readonly cache = new RecentMap<string, CacheEntry>(maxCachedLists);
   private readonly texts = { json: new WeakMap<Listing, Buffer>(), xml: new WeakMap<Listing, Buffer>() };
   private readonly rightsIds = new WeakMap<Rights, number>();
   private lastRightsId = 0;
@@ -52,15 +52,15 @@ export class Lists {
     private readonly version: () => number,
   ) {}
 
-  async answer(question: Question): Promise<HttpAnswer> {
+  async response(query: ListQuery): Promise<HttpResponse> {
     this.directory.refresh();
-    const { kind, name, format, acceptsGzip, rights } = question;
+    const { kind, name, format, acceptsGzip, rights } = query;
     const key = `${kind} ${format.contentType} ${acceptsGzip} ${this.idOf(rights)} ${name}`;
-    const kept: Kept = this.kept.get(key) ?? {
-      work: new SharedWork(() => this.oneAtATime.run(() => this.refresh(kept, question))),
+    const cache: CacheEntry = this.cache.get(key) ?? {
+      work: new SharedWork(() => this.oneAtATime.run(() => this.refresh(cache, query))),
     };
-    this.kept.set(key, kept);
-    return kept.made?.generation === this.directory.generation ? kept.made.answer : kept.work.result();
+    this.cache.set(key, cache);
+    return cache.cached?.generation === this.directory.generation ? cache.cached.answer : cache.work.result();
   }
 
   private idOf(rights: Rights): number {
@@ -69,25 +69,25 @@ export class Lists {
     return id;
   }
 
-  private async refresh(kept: Kept, question: Question): Promise<HttpAnswer> {
+  private async refresh(cache: CacheEntry, query: ListQuery): Promise<HttpResponse> {
     const { generation } = this.directory;
-    if (kept.made?.generation !== generation) kept.made = { generation, answer: await this.make(question) };
-    return kept.made.answer;
+    if (cache.cached?.generation !== generation) cache.cached = { generation, answer: await this.make(query) };
+    return cache.cached.answer;
   }
 
-  private async make(question: Question): Promise<HttpAnswer> {
-    const { kind, format } = question;
-    const isWanted = (listing: Listing) => matches(listing, question) && mayRead(question.rights, listing);
+  private async make(query: ListQuery): Promise<HttpResponse> {
+    const { kind, format } = query;
+    const isWanted = (listing: Listing) => matches(listing, query) && mayRead(query.rights, listing);
     const listed = this.directory.all.filter(isWanted);
     const version = kind === 'delta' ? this.version() : 1;
     const applications = await this.write(kind === 'delta' ? this.directory.delta.filter(isWanted) : listed, format);
     if (kind !== 'app')
       return encoded(
         format.document('applications', format.applications(version, hashOf(listed), applications)),
-        question,
+        query,
       );
     const [application] = applications;
-    return application === undefined ? empty(404) : encoded(format.document('application', application), question);
+    return application === undefined ? empty(404) : encoded(format.document('application', application), query);
   }
 
   /** Encodes instances grouped by application, in the same order on every member. */
@@ -116,12 +116,12 @@ export function mayRead(rights: Rights, { instance }: Pick<Listing, 'instance'>)
   return rights.isAdmin || rights.allows(need.service('read', instance.namespace, instance.service));
 }
 
-function matches({ details }: Listing, { kind, name }: Question): boolean {
+function matches({ details }: Listing, { kind, name }: ListQuery): boolean {
   if (kind === 'all' || kind === 'delta') return true;
   return kind === 'app' ? details.app === name : (details.verbatim[kind]?.split(',').includes(name) ?? false);
 }
 
-async function encoded(text: Buffer, { format, acceptsGzip }: Question): Promise<HttpAnswer> {
+async function encoded(text: Buffer, { format, acceptsGzip }: ListQuery): Promise<HttpResponse> {
   const headers = { 'content-type': format.contentType, vary: 'accept, accept-encoding' };
   if (!acceptsGzip) return { status: 200, headers, body: text };
   const body = await compress(text, { level: constants.Z_BEST_SPEED });

@@ -1,32 +1,32 @@
 /** Eureka read handlers. All reads are linearizable, so a client that switches members never sees older data. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { QuorateError } from '../../base/errors.js';
-import { type Need, need, type VerbOf } from '../../core/model/grant.js';
+import { need, type RequiredPermission, type VerbOf } from '../../core/model/grant.js';
 import { Rights } from '../../core/model/rights.js';
-import { asItIs } from '../../server/call/call.js';
-import type { HttpAnswer } from '../../server/http/http-call.js';
+import { staleRead } from '../../server/call/call.js';
+import type { HttpResponse } from '../../server/http/http-call.js';
 import type { Context } from './context.js';
 import { type Details, type Entry, findEntry, serviceOfApp } from './entry.js';
 import { instanceInfo } from './instance-info.js';
-import { mayRead, type Question } from './lists.js';
+import { type ListQuery, mayRead } from './lists.js';
 import { type EurekaRequest, empty } from './request.js';
 
 const directoryPollMs = 5;
 
-export function onList(kind: Question['kind'], request: EurekaRequest, context: Context): void {
+export function onList(kind: ListQuery['kind'], request: EurekaRequest, context: Context): void {
   const { call } = request;
   const { namespace, lists, pace } = context;
   const all = need.services('read', namespace);
   const name = call.values.address ?? request.name.app;
   call.require(kind === 'app' ? need.service('read', namespace, serviceOfApp(name)) : need.some(all));
-  const answer = (): void =>
+  const respond = (): void =>
     withDirectory(request, context, () => {
       // Callers who may read every service share the same cached lists.
       const rights = call.rights.allows(all) ? Rights.all : call.rights;
-      call.settle(lists.answer({ kind, name, rights, format: request.format, acceptsGzip: request.acceptsGzip }));
+      call.settle(lists.response({ kind, name, rights, format: request.format, acceptsGzip: request.acceptsGzip }));
     });
-  if (kind === 'delta') call.after(pace.next(), answer);
-  else answer();
+  if (kind === 'delta') call.after(pace.next(), respond);
+  else respond();
 }
 
 export function onInstance(request: EurekaRequest, context: Context): void {
@@ -36,7 +36,8 @@ export function onInstance(request: EurekaRequest, context: Context): void {
   call.readAt(undefined, (machine) => {
     const entry = findEntry(machine, namespace, request.name);
     if (!entry || !mayRead(call.rights, entry)) call.reply(empty(404));
-    else withVipPolicy(request, context, entry.details, () => call.reply(instanceAnswer(200, entry, request, context)));
+    else
+      withVipPolicy(request, context, entry.details, () => call.reply(instanceResponse(200, entry, request, context)));
   });
 }
 
@@ -48,7 +49,7 @@ export function onInstanceById(request: EurekaRequest, context: Context): void {
     const { rights } = request.call;
     context.directory.refresh();
     const entry = context.directory.all.find((each) => each.details.id === name.id && mayRead(rights, each));
-    call.reply(entry ? instanceAnswer(200, entry, request, context) : empty(404));
+    call.reply(entry ? instanceResponse(200, entry, request, context) : empty(404));
   });
 }
 
@@ -58,17 +59,17 @@ export function needFor(
   request: EurekaRequest,
   namespace: string,
   entry = findEntry(request.call.machine, namespace, request.name),
-): Need {
+): RequiredPermission {
   return need.service(verb, namespace, entry?.instance.service ?? serviceOfApp(request.name.app));
 }
 
-export function instanceAnswer(
+export function instanceResponse(
   status: number,
   entry: Entry,
   { format, call: { machine } }: EurekaRequest,
   { sid, vips }: Context,
-): HttpAnswer {
-  const lease = entry.source && machine.isOfClient(entry.lease) ? machine.lease(entry.lease) : undefined;
+): HttpResponse {
+  const lease = entry.source && machine.isClientLease(entry.lease) ? machine.lease(entry.lease) : undefined;
   const renewedAtMs = lease && Math.round(Date.now() - (lease.ttlMs - lease.remainingMs));
   const body = format.document('instance', format.instance(instanceInfo(vips.filter(entry), { sid, renewedAtMs })));
   return { status, headers: { 'content-type': format.contentType, vary: 'accept' }, body };
@@ -91,7 +92,7 @@ function withDirectory(request: EurekaRequest, { directory }: Context, step: () 
   const end = call.waitUntil;
   const attempt = (): void => {
     if (directory.isCurrent) step();
-    else if (performance.now() < end) call.after(pause(directoryPollMs), () => call.readAt(asItIs, attempt));
+    else if (performance.now() < end) call.after(pause(directoryPollMs), () => call.readAt(staleRead, attempt));
     else throw new QuorateError('MEMBER_STARTING', 'this member is still loading the registry; try another member');
   };
   directory.start();

@@ -12,17 +12,17 @@ import { limits } from '../../base/limits.js';
 import type { SingleCommand } from '../../core/machine/commands/all.js';
 import { asError } from '../../core/machine/failure.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import { parseMark } from '../../core/machine/registry/instance-status-json.js';
+import { parseOverride } from '../../core/machine/registry/instance-status-json.js';
 import type { Result } from '../../core/machine/types.js';
-import { instanceKey, markKey } from '../../core/model/registry-keys.js';
+import { instanceKey, overrideKey } from '../../core/model/registry-keys.js';
 import type { OutcomeCallback, Replica } from '../../replica/types.js';
-import { levelNotKnown } from '../../server/call/level.js';
-import { takenName } from '../../server/registry/taken-name.js';
+import { featureLevelError } from '../../server/call/level.js';
+import { sanitizeName } from '../../server/registry/sanitize-name.js';
 import type { Context } from './context.js';
 import { type Details, type Entry, findEntry, type Name, type Source, serviceOfApp } from './entry.js';
 import type { Registration } from './registration.js';
 import { overrideOf, type Status, toNative } from './status.js';
-import { type Place, type Stored, storedJson } from './stored.js';
+import { type InstanceRef, type Stored, storedJson } from './stored.js';
 
 export type Submit = (command: SingleCommand, done: OutcomeCallback) => void;
 type Update = (details: Details) => Details;
@@ -36,7 +36,7 @@ export const operators: Readonly<Record<Source, string>> = { client: 'eureka', p
 export const endedByPeer = 'a peer ends the override';
 
 /** Errors that mean the instance was concurrently removed or replaced. */
-const overtaken: readonly Reason[] = ['INSTANCE_NOT_FOUND', 'LEASE_NOT_FOUND', 'LEASE_MISMATCH'];
+const raceReasons: readonly Reason[] = ['INSTANCE_NOT_FOUND', 'LEASE_NOT_FOUND', 'LEASE_MISMATCH'];
 
 export function asMember(replica: Replica): Submit {
   return (command, done) =>
@@ -82,8 +82,8 @@ export class Registrar {
     const override = source === 'peer' ? overrideOf(overriddenStatus) : undefined;
     const place = known
       ? placeOf(known)
-      : { namespace: this.namespace, service: serviceOfApp(details.app), instance: takenName(details.id) };
-    if (!known) await this.dropLeftOverride(place);
+      : { namespace: this.namespace, service: serviceOfApp(details.app), instance: sanitizeName(details.id) };
+    if (!known) await this.dropLeftoverOverride(place);
     // A peer sends only the effective status. Assume UP underneath an override, but only once that override is in
     // effect here.
     const isCovered = override === details.status;
@@ -117,7 +117,7 @@ export class Registrar {
   async override(name: Name, status: Status): Promise<boolean> {
     const entry = this.find(name);
     if (!entry) return false;
-    return status === 'UP' ? this.release(entry, status) : this.mark(placeOf(entry), status);
+    return status === 'UP' ? this.release(entry, status) : this.setOverride(placeOf(entry), status);
   }
 
   /** @param status the instance's new status, if it was registered through the Eureka API */
@@ -131,7 +131,7 @@ export class Registrar {
     return this.source === 'peer' && entry.source === undefined;
   }
 
-  private async store(place: Place, stored: Stored, alive: Entry | undefined): Promise<void> {
+  private async store(place: InstanceRef, stored: Stored, alive: Entry | undefined): Promise<void> {
     if (alive?.details.durationInSecs === stored.details.durationInSecs) {
       // Round-trip through JSON, because the stored form has no undefined fields.
       if (isDeepStrictEqual(storedOf(alive), JSON.parse(JSON.stringify(stored)))) return;
@@ -156,8 +156,8 @@ export class Registrar {
   private async release(entry: Entry, status: Status): Promise<boolean> {
     if (status !== entry.details.status) await this.amend(entry.details, (details) => ({ ...details, status }));
     if (!entry.override) return true;
-    if (this.source === 'peer') await this.mark(placeOf(entry), entry.override, endedByPeer);
-    return this.mark(placeOf(entry), 'UP');
+    if (this.source === 'peer') await this.setOverride(placeOf(entry), entry.override, endedByPeer);
+    return this.setOverride(placeOf(entry), 'UP');
   }
 
   /** Applies the override from a peer's registration, unless an override was set on this cluster. */
@@ -165,7 +165,7 @@ export class Registrar {
     const entry = this.find(name);
     if (!entry) return;
     if (lacksOverride(entry, override))
-      await (override ? this.mark(placeOf(entry), override) : this.release(entry, entry.details.status));
+      await (override ? this.setOverride(placeOf(entry), override) : this.release(entry, entry.details.status));
     if (isCovered) await this.amend(name, (details) => ({ ...details, status: 'UP' }));
   }
 
@@ -173,19 +173,22 @@ export class Registrar {
    * Removes a leftover Eureka override, which needs no permission. Status overrides outlive their instance in Quorate
    * but not in Eureka, and deployments set one, stop the application, and expect it to come back UP.
    */
-  private async dropLeftOverride(place: Place): Promise<void> {
-    const left = current(this.replica.machine, markKey(instanceKey(place.namespace, place.service, place.instance)));
-    if (left && Object.values(operators).includes(parseMark(left.value)?.operatorName ?? ''))
-      await this.mark(place, 'UP', '', asMember(this.replica));
+  private async dropLeftoverOverride(place: InstanceRef): Promise<void> {
+    const left = current(
+      this.replica.machine,
+      overrideKey(instanceKey(place.namespace, place.service, place.instance)),
+    );
+    if (left && Object.values(operators).includes(parseOverride(left.value)?.operatorName ?? ''))
+      await this.setOverride(place, 'UP', '', asMember(this.replica));
   }
 
-  private async mark(place: Place, status: Status, reason = '', submit = this.submit): Promise<boolean> {
-    if (this.replica.machine.level < since.marks) throw levelNotKnown();
-    const word = { status: toNative(status), reason, operatorName: operators[this.source], atMs: Date.now() };
-    return (await this.apply({ kind: 'setStatus', ...place, ...word }, submit)) !== undefined;
+  private async setOverride(place: InstanceRef, status: Status, reason = '', submit = this.submit): Promise<boolean> {
+    if (this.replica.machine.level < since.statusOverrides) throw featureLevelError();
+    const override = { status: toNative(status), reason, operatorName: operators[this.source], atMs: Date.now() };
+    return (await this.apply({ kind: 'setStatus', ...place, ...override }, submit)) !== undefined;
   }
 
-  private write(place: Place, stored: Stored, lease: LeaseId, atMs: number): Promise<Result | undefined> {
+  private write(place: InstanceRef, stored: Stored, lease: LeaseId, atMs: number): Promise<Result | undefined> {
     const ttlMs = stored.details.durationInSecs * 1_000;
     return this.apply({ kind: 'register', ...place, json: storedJson(place, stored, atMs), lease, ttlMs });
   }
@@ -201,7 +204,7 @@ export class Registrar {
       submit(command, (error, outcome) => {
         if (!outcome) reject(error);
         else if (outcome.result.kind !== 'error') resolve(outcome.result);
-        else if (overtaken.includes(outcome.result.reason)) resolve(undefined);
+        else if (raceReasons.includes(outcome.result.reason)) resolve(undefined);
         else reject(asError(outcome.result));
       });
     });
@@ -225,7 +228,7 @@ function isRepeat({ details, metadata }: Registration, known: Entry): boolean {
   return Object.entries(metadata).every(([key, value]) => known.instance.metadata[key] === value);
 }
 
-function placeOf({ instance: { namespace, service, id } }: Entry): Place {
+function placeOf({ instance: { namespace, service, id } }: Entry): InstanceRef {
   return { namespace, service, instance: id };
 }
 

@@ -14,7 +14,7 @@ export const defaultPort = { number: 7001, enabled: true };
 export const defaultSecurePort = { number: 7002, enabled: false };
 export const defaultCountry = 1;
 export const amazonClass = 'com.netflix.appinfo.AmazonInfo';
-const mostJavaInt = 2 ** 31 - 1;
+const maxJavaInt = 2 ** 31 - 1;
 const maxMapEntries = 10_000;
 
 /**
@@ -36,7 +36,7 @@ function integer(max: number, convert: (value: unknown) => number) {
 /**
  * Reads non-numeric text as 0, as Eureka does. Negative numbers have no special meaning in Eureka, and also become 0.
  */
-const lenientInt = optional(integer(mostJavaInt, (value) => Math.max(0, toInteger(value) || 0)));
+const lenientInt = optional(integer(maxJavaInt, (value) => Math.max(0, toInteger(value) || 0)));
 
 /** Timestamps are clamped, because some clients send nanoseconds, which exceed the safe integer range. */
 export const timestamp = optional(
@@ -53,7 +53,7 @@ function optionalObject<Schema extends z.ZodType>(schema: Schema) {
     .optional();
 }
 
-const text = (most: number) => scalar.pipe(z.string().max(most, `must have at most ${most} characters`));
+const text = (maxLength: number) => scalar.pipe(z.string().max(maxLength, `must have at most ${maxLength} characters`));
 const label = text(limits.labelLength).refine((value) => value.trim() !== '', 'is missing');
 const longText = optional(text(limits.eurekaTextLength));
 const flag = optional(scalar.transform((value) => /^(true|1)$/i.test(value.trim())));
@@ -121,7 +121,7 @@ const verbatim = z.object({
 });
 
 const storedPort = z.object({ number: z.int().min(0).max(65_535), enabled: z.boolean() });
-const storedInt = z.int().min(0).max(mostJavaInt);
+const storedInt = z.int().min(0).max(maxJavaInt);
 
 /** The stored form of a registration's `details`. */
 export const storedDetails = z.object({

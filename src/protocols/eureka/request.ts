@@ -3,11 +3,11 @@ import { QuorateError } from '../../base/errors.js';
 import { exceedsJsonElements } from '../../base/json-elements.js';
 import { tooManyElements } from '../../base/limit-errors.js';
 import { limits } from '../../base/limits.js';
-import { readPeopleText } from '../../base/people-text.js';
+import { decodeTextFile } from '../../base/text-file.js';
 import { isObject } from '../../core/machine/registry/json-object.js';
 import type { Failure } from '../../server/call/status.js';
-import { takesGzip } from '../../server/http/encoding.js';
-import type { HttpAnswer, HttpCall, HttpDialect } from '../../server/http/http-call.js';
+import { acceptsGzip } from '../../server/http/encoding.js';
+import type { HttpCall, HttpDialect, HttpResponse } from '../../server/http/http-call.js';
 import { textFailure } from '../../server/http/text-failure.js';
 import type { Name, Source } from './entry.js';
 import { type Format, json, xml } from './formats.js';
@@ -19,12 +19,12 @@ export const replicationHeader = 'x-netflix-discovery-replication';
  * Builds a response without a body. A 404 must be empty too: Netflix's client parses any heartbeat response body as an
  * instance, fails, and never re-registers.
  */
-export function empty(status: number): HttpAnswer {
+export function empty(status: number): HttpResponse {
   return { status, headers: {} };
 }
 
-export const dialect: HttpDialect = { failureAnswer, waitMs: limits.eurekaWaitMs };
-export const heartbeatDialect: HttpDialect = { ...dialect, failureAnswer: heartbeatFailure };
+export const dialect: HttpDialect = { errorResponse, waitMs: limits.eurekaWaitMs };
+export const heartbeatDialect: HttpDialect = { ...dialect, errorResponse: heartbeatFailure };
 
 export function tooLarge(maxBytes: number): QuorateError {
   return new QuorateError('VALUE_TOO_LARGE', `the body must have at most ${maxBytes} bytes`);
@@ -53,7 +53,7 @@ export class EurekaRequest {
   }
 
   get acceptsGzip(): boolean {
-    return takesGzip(this.call.request.headers['accept-encoding'] ?? '');
+    return acceptsGzip(this.call.request.headers['accept-encoding'] ?? '');
   }
 
   /**
@@ -61,7 +61,7 @@ export class EurekaRequest {
    * @throws QuorateError INVALID_FIELD, VALUE_TOO_LARGE
    */
   content(root: string): unknown {
-    const { text, problem } = readPeopleText(this.inflated());
+    const { text, problem } = decodeTextFile(this.inflated());
     if (problem !== undefined) throw new QuorateError('INVALID_FIELD', `the body ${problem}`);
     const isXml = root === 'instance' && /^\s*</.test(text);
     const maxElements = Math.max(this.call.limits.requestElements, limits.eurekaBatchElements);
@@ -110,18 +110,18 @@ function parseJson(text: string): unknown {
  * Converts a failure to a response, which is never a 404. Server-side failures are 503, which makes clients try the
  * next member and peers retry the batch.
  */
-function failureAnswer(failure: Failure): HttpAnswer {
-  const answer = textFailure(failure);
+function errorResponse(failure: Failure): HttpResponse {
+  const response = textFailure(failure);
   return failure.reason === 'VALUE_TOO_LARGE' || failure.reason === 'REQUEST_TOO_LARGE'
-    ? { ...answer, status: 413 }
-    : answer;
+    ? { ...response, status: 413 }
+    : response;
 }
 
 /**
  * Omits the body of heartbeat errors, because Java clients would log a parse error instead of the status. A 400 keeps
  * its body, because those clients never cause one.
  */
-function heartbeatFailure(failure: Failure): HttpAnswer {
-  const answer = failureAnswer(failure);
-  return answer.status === 400 ? answer : empty(answer.status);
+function heartbeatFailure(failure: Failure): HttpResponse {
+  const response = errorResponse(failure);
+  return response.status === 400 ? response : empty(response.status);
 }

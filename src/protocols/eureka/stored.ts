@@ -13,14 +13,14 @@ type Metadata = Registration['metadata'];
 export type Stored = EurekaRecord & Pick<Registration, 'ipAddr' | 'metadata'>;
 
 /** Identifies an instance in registry commands. */
-export interface Place {
+export interface InstanceRef {
   readonly namespace: string;
   readonly service: string;
   readonly instance: string;
 }
 
 export function storedJson(
-  { namespace, service, instance: id }: Place,
+  { namespace, service, instance: id }: InstanceRef,
   stored: Stored,
   registeredAtMs: number,
 ): Buffer {

@@ -1,12 +1,12 @@
 /** Decides which VIP addresses refer to a service, and which instances may be listed under them. */
 import type { Key } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
-import type { Machine } from '../../core/machine/machine.js';
-import { allowedBy, type Need, need } from '../../core/model/grant.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
+import { allowedBy, need, type RequiredPermission } from '../../core/model/grant.js';
 import { SERVICE_ROOT, settingsKey } from '../../core/model/registry-keys.js';
 import type { Rights } from '../../core/model/rights.js';
 import type { Replica } from '../../replica/types.js';
-import { takenName } from '../../server/registry/taken-name.js';
+import { sanitizeName } from '../../server/registry/sanitize-name.js';
 import type { Details, Entry } from './entry.js';
 import { foldCase, foreignVips, withoutVips } from './vip-addresses.js';
 
@@ -57,10 +57,10 @@ export class VipPolicy {
   }
 
   /** Returns the permissions that the caller is missing to register with these VIP addresses. */
-  missingPermissions(rights: Rights, details: Details): readonly Need[] {
+  missingPermissions(rights: Rights, details: Details): readonly RequiredPermission[] {
     return foreignVips(details)
       .filter((name) => this.isService(name) && !this.mayRegister(rights, name))
-      .map((name) => need.service('register', this.namespace, this.spellingsOf(name)[0] ?? takenName(name)));
+      .map((name) => need.service('register', this.namespace, this.spellingsOf(name)[0] ?? sanitizeName(name)));
   }
 
   /** Removes unauthorized VIP addresses from an instance. Returns the same object if there are none. */
@@ -72,20 +72,20 @@ export class VipPolicy {
 
   /** Services `Web` and `web` map to one application, so the permission for either is enough. */
   private mayRegister(rights: Rights, name: string): boolean {
-    const services = [takenName(name), ...this.spellingsOf(name)];
+    const services = [sanitizeName(name), ...this.spellingsOf(name)];
     return services.some((service) => rights.allows(need.service('register', this.namespace, service)));
   }
 
   private isService(name: string): boolean {
     if (this.spellingsOf(name).length > 0) return true;
-    if (this.replica.machine.leaseOf(settingsKey(this.namespace, takenName(name))) !== undefined) return true;
+    if (this.replica.machine.leaseOf(settingsKey(this.namespace, sanitizeName(name))) !== undefined) return true;
     // A grant on `shop*` does not reserve the host name shop.example.com.
     return !name.includes('.') && this.grantedNames.prefixes.some((prefix) => name.startsWith(prefix));
   }
 
   /** Returns all case variants of a service name that have instances or appear in a grant. */
   private spellingsOf(name: string): readonly string[] {
-    return [...new Set([name, foldCase(takenName(name))])].flatMap((each) => [
+    return [...new Set([name, foldCase(sanitizeName(name))])].flatMap((each) => [
       ...(this.instanceCounts.get(each)?.keys() ?? []),
       ...(this.grantedNames.services.get(each) ?? []),
     ]);
@@ -107,7 +107,7 @@ export function unauthorizedVips({ details, source }: Entry): readonly string[] 
   return foreignVips(details).filter((name) => !details.authorizedVips?.includes(name));
 }
 
-function readGrantedNames({ auth }: Machine, namespace: string): GrantedNames {
+function readGrantedNames({ auth }: StateMachine, namespace: string): GrantedNames {
   const services = new Map<string, string[]>();
   const prefixes = new Set<string>();
   for (const grant of auth.roles.all().flatMap((role) => role.grants)) {

@@ -4,14 +4,14 @@ import { QuorateError } from '../../base/errors.js';
 import { NO_LEASE } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import { type Need, need } from '../../core/model/grant.js';
+import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { shown } from '../../core/model/validate.js';
 import { atLevel } from '../../server/call/level.js';
 import { type RecordTxn, transact } from '../../server/call/record-txn.js';
-import type { HttpAnswer } from '../../server/http/http-call.js';
+import type { HttpResponse } from '../../server/http/http-call.js';
 import type { Context } from './context.js';
 import { type Details, findEntry, keyOfName, recordOf, type Source, serviceOfApp } from './entry.js';
-import { instanceAnswer, needFor, withVipPolicy } from './reads.js';
+import { instanceResponse, needFor, withVipPolicy } from './reads.js';
 import { isRenewable, Registrar } from './registrar.js';
 import { read, readRegistration, timestamp } from './registration.js';
 import { type EurekaRequest, empty } from './request.js';
@@ -49,15 +49,15 @@ export function onHeartbeat(request: EurekaRequest, context: Context): void {
   call.require(need.service('register', context.namespace, serviceOfApp(name.app)));
   const dirtyAtMs = dirtyTimeOf(request);
   // A 404 makes the client re-register, so it may only be sent after a read barrier.
-  const makeSure = (): void =>
+  const slowPath = (): void =>
     withVipPolicy(request, context, findEntry(call.machine, context.namespace, name)?.details, () =>
       write(request, context, async (registrar) => {
         const outcome = await registrar.heartbeat(name, dirtyAtMs, (details) => authorized(request, context, details));
-        return typeof outcome === 'boolean' ? doneIf(outcome) : instanceAnswer(409, outcome, request, context);
+        return typeof outcome === 'boolean' ? doneIf(outcome) : instanceResponse(409, outcome, request, context);
       }),
     );
-  if (request.source === 'peer') makeSure();
-  else call.after(renew(request, context, dirtyAtMs), (isRenewed) => (isRenewed ? call.reply(empty(200)) : makeSure()));
+  if (request.source === 'peer') slowPath();
+  else call.after(renew(request, context, dirtyAtMs), (isRenewed) => (isRenewed ? call.reply(empty(200)) : slowPath()));
 }
 
 function dirtyTimeOf({ call: { query } }: EurekaRequest): number | undefined {
@@ -97,7 +97,7 @@ export function onOverride(request: EurekaRequest, context: Context): void {
   const { call } = request;
   call.require(needFor('manage', request, context.namespace));
   const status = readStatus(call.query.get('value') ?? '');
-  atLevel(call, since.marks, () =>
+  atLevel(call, since.statusOverrides, () =>
     write(request, context, (registrar) => registrar.override(request.name, status).then(doneIf)),
   );
 }
@@ -117,7 +117,7 @@ export function onMetadata(request: EurekaRequest, { namespace }: Context): void
     const entry = findEntry(txn.machine, namespace, request.name);
     const version = entry && txn.get(entry.key);
     // An instance that is listed only because of self-preservation must re-register first.
-    if (!version || (version.lease !== NO_LEASE && !txn.machine.isOfClient(version.lease))) return false;
+    if (!version || (version.lease !== NO_LEASE && !txn.machine.isClientLease(version.lease))) return false;
     call.require(needFor('register', request, namespace, entry));
     txn.put(version.key, withMetadata(version, metadataIn(call.query)), version.lease);
     return true;
@@ -136,7 +136,7 @@ function metadataIn(query: URLSearchParams): Record<string, string> {
 export function write(
   request: EurekaRequest,
   context: Context,
-  step: (registrar: Registrar) => Promise<HttpAnswer>,
+  step: (registrar: Registrar) => Promise<HttpResponse>,
   source: Source = request.source,
 ): void {
   const { call } = request;
@@ -147,10 +147,10 @@ export function write(
   call.readAt(undefined, () => call.settle(step(registrar)));
 }
 
-export function peerNeed({ namespace }: Context): Need {
+export function peerNeed({ namespace }: Context): RequiredPermission {
   return need.services('manage', namespace);
 }
 
-function doneIf(isFound: boolean): HttpAnswer {
+function doneIf(isFound: boolean): HttpResponse {
   return empty(isFound ? 200 : 404);
 }

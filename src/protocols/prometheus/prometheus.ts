@@ -13,7 +13,7 @@ import { namespacePrefix, registrySpan, servicePrefix } from '../../core/model/r
 import { checkNamespace, checkServiceName } from '../../core/model/validate.js';
 import type { Calls } from '../../server/call/calls.js';
 import { type HttpCall, HttpHandlers } from '../../server/http/http-call.js';
-import type { HttpSide } from '../../server/http/http-side.js';
+import type { HttpServer } from '../../server/http/http-server.js';
 import { textFailure } from '../../server/http/text-failure.js';
 import { KeyPages, type Span } from '../../server/paging/key-pages.js';
 import type { Instance } from '../../wire/proto/gen/quorate.js';
@@ -26,13 +26,13 @@ const pageKeys = 100;
  * The query parameters. `?namespace=` and `?service=` can be repeated and default to all. `?port=` names the port to
  * scrape and defaults to the main port.
  */
-interface Wanted {
+interface TargetQuery {
   readonly namespaces: readonly string[];
   readonly services: ReadonlySet<string>;
   readonly port: string | undefined;
 }
 
-export function servePrometheus(side: HttpSide, calls: Calls): void {
+export function servePrometheus(side: HttpServer, calls: Calls): void {
   new HttpHandlers(side, calls, textFailure).get(prometheusPath, onTargets);
 }
 
@@ -41,7 +41,7 @@ export function servePrometheus(side: HttpSide, calls: Calls): void {
  * current targets.
  */
 function onTargets(call: HttpCall): void {
-  const wanted = checked(call.query);
+  const wanted = parseQuery(call.query);
   const namespaces = wanted.namespaces.length > 0 ? wanted.namespaces : [undefined];
   call.require(...namespaces.map((namespace) => need.some(need.services('read', namespace))));
   call.readAt(undefined, ({ revision }) => {
@@ -63,7 +63,7 @@ function onTargets(call: HttpCall): void {
   });
 }
 
-function checked(query: URLSearchParams): Wanted {
+function parseQuery(query: URLSearchParams): TargetQuery {
   const known = new Set(['namespace', 'service', 'port']);
   for (const name of query.keys())
     if (!known.has(name))
@@ -85,7 +85,7 @@ function checked(query: URLSearchParams): Wanted {
 /**
  * Returns the key ranges of the requested instances. The entire registry is scanned only if no namespace is specified.
  */
-function spansOf({ namespaces, services }: Wanted): readonly Span[] {
+function spansOf({ namespaces, services }: TargetQuery): readonly Span[] {
   if (namespaces.length === 0) return [registrySpan];
   const prefixes = namespaces.flatMap((namespace) =>
     services.size === 0
@@ -104,7 +104,7 @@ interface TargetGroup {
  * Builds one target group per instance, because labels apply to a whole group. Returns undefined if the instance is
  * filtered out or lacks the requested port.
  */
-function groupOf(instance: Instance, { services, port: portName }: Wanted): TargetGroup | undefined {
+function groupOf(instance: Instance, { services, port: portName }: TargetQuery): TargetGroup | undefined {
   const { address, ports } = instance;
   if (services.size > 0 && !services.has(instance.service)) return undefined;
   const named = portName !== undefined && Object.hasOwn(ports, portName) ? ports[portName] : undefined;

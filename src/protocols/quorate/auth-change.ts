@@ -6,7 +6,7 @@ import type { RoleGrants } from '../../core/machine/auth/role-changes.js';
 import type { AuthChange } from '../../core/machine/commands/change-auth.js';
 import { type Grant, need } from '../../core/model/grant.js';
 import { parseGrant } from '../../core/model/grant-text.js';
-import { checkAuthName, checkRequestId, checkSpan } from '../../core/model/validate.js';
+import { checkAuthName, checkRange, checkRequestId } from '../../core/model/validate.js';
 import { newSigningKey } from '../../server/auth/sessions.js';
 import { changeAuth, withPasswordHash } from '../../server/call/change-auth.js';
 import { headerOf } from '../../server/call/header.js';
@@ -26,7 +26,7 @@ export function onChange(request: ChangeAuthRequest, call: ChangeCall): void {
   // A request can remove its own caller's permission, for example by enabling authentication. A retry of such a request
   // gets the original response, without hashing the password again.
   const isRepeat =
-    call.machine.remembers(requestId, call.caller.principal) && call.caller.denialOf(needs) !== undefined;
+    call.machine.hasCachedOutcome(requestId, call.caller.principal) && call.caller.denialOf(needs) !== undefined;
   if (!isRepeat) call.require(...needs);
   const change = changeOf(request, user);
   const password = (enable ?? addUser ?? setPassword)?.password || undefined;
@@ -100,7 +100,7 @@ function tokenOf({ name, sha256, grants, ttlMs }: NewToken, user: string): AuthC
   // Do not echo the value: the caller may have sent the token secret by mistake.
   if (!/^[0-9a-f]{64}$/.test(sha256))
     throw new QuorateError('INVALID_FIELD', 'sha256 must be 64 lowercase hex digits', { field: 'sha256' });
-  checkSpan(ttlMs, 'ttl_ms', 1, limits.maxTokenMs);
+  checkRange(ttlMs, 'ttl_ms', 1, limits.maxTokenMs);
   const expiresAtMs = Date.now() + (ttlMs || limits.tokenMs);
   return { action: 'addToken', user, name: checkAuthName(name, 'name'), sha256, grants: grantsOf(grants), expiresAtMs };
 }

@@ -46,12 +46,12 @@ export function onList({ kind, name, pageToken }: ListAuthRequest, call: UnaryCa
   call.require(isOwn ? need.status : need.admin);
   call.readAt(undefined, ({ auth, revision }) => {
     const only = isOwn && !call.rights.isAdmin ? holder.user.name : name;
-    const isAsked = (each: string): boolean => only === '' || each === only;
+    const matchesName = (each: string): boolean => only === '' || each === only;
     const page = new Page(pageToken);
-    const answer: ListAuthResponseIn = { header: headerOf(call.replica, revision) };
+    const response: ListAuthResponseIn = { header: headerOf(call.replica, revision) };
     if (kind === 'users')
-      answer.users = page.of(
-        auth.users.all((user) => isAsked(user.name)),
+      response.users = page.of(
+        auth.users.all((user) => matchesName(user.name)),
         ({ name, roles, password, person }) => ({
           name,
           person,
@@ -60,18 +60,18 @@ export function onList({ kind, name, pageToken }: ListAuthRequest, call: UnaryCa
         }),
       );
     else if (kind === 'roles')
-      answer.roles = page.of(
-        auth.roles.all((role) => isAsked(role.name)),
+      response.roles = page.of(
+        auth.roles.all((role) => matchesName(role.name)),
         (role) => roleView(auth, role.name),
       );
     else {
-      const tokens = auth.tokens.all((token) => isAsked(token.user));
-      answer.tokens = page.of(
+      const tokens = auth.tokens.all((token) => matchesName(token.user));
+      response.tokens = page.of(
         tokens.map((token) => ({ name: `${token.user}\n${token.name}`, token })),
         ({ token }) => tokenView(token),
       );
     }
-    call.reply({ ...answer, nextPageToken: page.next });
+    call.reply({ ...response, nextPageToken: page.next });
   });
 }
 
@@ -102,25 +102,25 @@ export function onWhoCan(request: WhoCanRequest, call: UnaryCall<WhoCanResponseI
   const part = 'verb' in grant ? need.some(grant) : grant;
   call.readAt(undefined, ({ auth, revision }) => {
     const now = Date.now();
-    const ofRole = (role: string): Rights => Rights.of(auth.grantsOf([role]), false);
+    const permissionsOfRole = (role: string): Rights => Rights.of(auth.grantsOf([role]), false);
     const tokens = new Map<string, Token[]>();
     for (const token of auth.tokens.all()) if (!tokens.get(token.user)?.push(token)) tokens.set(token.user, [token]);
     const can = ({ id }: Pick<Token, 'id'>): boolean => auth.rightsOf(id, now)?.allows(grant) ?? false;
-    const left = auth.users.all().reverse();
+    const remaining = auth.users.all().reverse();
     const users: AllowedUserIn[] = [];
     call.inTurns(() => {
-      const user = left.pop();
+      const user = remaining.pop();
       if (user && can(user))
         users.push({
           name: user.name,
-          roles: user.roles.filter((role) => ofRole(role).allows(part)),
+          roles: user.roles.filter((role) => permissionsOfRole(role).allows(part)),
           tokens: (tokens.get(user.name) ?? [])
             .filter(can)
             .map(({ name }) => name)
             .sort(),
         });
       if (user) return false;
-      const dns = grant.kind === 'service' && grant.verb === 'read' && ofRole(DNS_ROLE).allows(grant);
+      const dns = grant.kind === 'service' && grant.verb === 'read' && permissionsOfRole(DNS_ROLE).allows(grant);
       call.reply({
         header: headerOf(call.replica, revision),
         enabled: auth.enabled,

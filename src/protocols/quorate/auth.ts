@@ -27,14 +27,14 @@ export function serveUsers(table: Handlers, anonymous: AnonymousCallers): void {
 /** Login also works while authentication is disabled, so that clients can be given credentials before it is enabled. */
 export function onLogin({ user: name, password }: LoginRequest, call: UnaryCall<LoginResponseIn>): void {
   call.require();
-  const isAsked = (): boolean => call.machine.auth.enabled || call.machine.auth.users.get(name) !== undefined;
+  const acceptsLogin = (): boolean => call.machine.auth.enabled || call.machine.auth.users.get(name) !== undefined;
   const login = (): void => {
-    if (!isAsked())
+    if (!acceptsLogin())
       throw new QuorateError('USERS_OFF', 'authentication is not enabled in this cluster; connect without credentials');
     call.after(call.caller.login(name, password), ({ token, untilMs }) =>
       call.reply({ header: headerOf(call.replica, call.revision), session: token, expiresAtMs: untilMs }),
     );
   };
-  if (isAsked()) login();
+  if (acceptsLogin()) login();
   else call.after(call.authenticator.catchUp(), login);
 }

@@ -9,7 +9,7 @@ import { limits } from '../../base/limits.js';
 import type { ConfigPublishCommand } from '../../core/machine/commands/config-publish.js';
 import type { ConfigChange, Publication } from '../../core/model/publication.js';
 import { checkComment, checkLabel, checkLease, checkStream, invalidField } from '../../core/model/validate.js';
-import { encodeOperation, packBulk, publicationToWire, refusalToWire } from '../../replica/codec/bulk-codec.js';
+import { encodeOperation, packBulk, publicationToWire, rejectionToWire } from '../../replica/codec/bulk-codec.js';
 import { BulkFields, bulkActions, operationsTag } from '../../wire/proto/bulk-fields.js';
 import { reading } from '../../wire/proto/reader.js';
 import { changeOf, contentOf } from './config/publish.js';
@@ -116,8 +116,8 @@ class PacketReader {
   private add(start: number, end: number): void {
     // checkSize() rejects the packet, and a million empty operations would each cost an error first.
     if (++this.count > limits.bulkOperations) return;
-    const anew = this.madeAnew(end - start);
-    if (anew === undefined) {
+    const reencoded = this.reencode(end - start);
+    if (reencoded === undefined) {
       if (start !== this.to) {
         this.endSlice();
         this.from = start;
@@ -125,8 +125,8 @@ class PacketReader {
       this.to = end;
     } else {
       this.endSlice();
-      this.pieces.push(anew);
-      this.bytes += anew.length;
+      this.pieces.push(reencoded);
+      this.bytes += reencoded.length;
     }
   }
 
@@ -140,7 +140,7 @@ class PacketReader {
    * Re-encodes the operation with derived fields added, or as a rejection. Returns undefined if the original bytes can
    * be used.
    */
-  private madeAnew(bytes: number): Buffer | undefined {
+  private reencode(bytes: number): Buffer | undefined {
     const { action, keyStart, keyEnd, lease, refusedStart } = this.fields;
     const plain = action === bulkActions.put || action === bulkActions.delete;
     if (plain && lease === '' && keyEnd > keyStart && bytes <= limits.bulkBytes && refusedStart === undefined)
@@ -154,7 +154,7 @@ class PacketReader {
       return plain ? this.raw() : this.change();
     } catch (error) {
       if (!(error instanceof QuorateError)) throw error;
-      return encodeOperation({ refused: refusalToWire(error) });
+      return encodeOperation({ refused: rejectionToWire(error) });
     }
   }
 

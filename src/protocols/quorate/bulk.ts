@@ -4,15 +4,15 @@ import { assert } from '../../base/assert.js';
 import { asBuffer } from '../../base/bytes.js';
 import { QuorateError, reasons } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
-import { denied } from '../../core/machine/auth/refusals.js';
+import { denied } from '../../core/machine/auth/errors.js';
 import { asError } from '../../core/machine/failure.js';
-import type { BulkRefused, Outcome } from '../../core/machine/types.js';
+import type { BulkFailure, Outcome } from '../../core/machine/types.js';
 import { need } from '../../core/model/grant.js';
 import type { ConfigChange } from '../../core/model/publication.js';
 import type { OutcomeCallback, Waiting } from '../../replica/types.js';
 import { mustRejectLease } from '../../server/call/foreign-leases.js';
 import { headerOf } from '../../server/call/header.js';
-import type { Conversation } from '../../server/call/message-stream.js';
+import type { BidiHandler } from '../../server/call/message-stream.js';
 import type { StreamingCall } from '../../server/call/streaming-call.js';
 import { prepareOperations } from '../../server/config/bulk-changes.js';
 import { needsPreparing } from '../../server/config/prepare.js';
@@ -29,31 +29,31 @@ const asBytes: Message<object, Buffer> = {
 };
 
 export function serveBulk(table: Handlers): void {
-  table.bidi({ ...bulkService.write, request: asBytes }, (call) => new BulkConversation(call));
+  table.bidi({ ...bulkService.write, request: asBytes }, (call) => new BulkStreamHandler(call));
 }
 
 /** One bulk write stream. Packets commit in arrival order, so their outcomes arrive in the same order. */
-class BulkConversation implements Conversation<Buffer> {
+class BulkStreamHandler implements BidiHandler<Buffer> {
   /** Packets in flight, oldest first. */
   private readonly waiting: Waiting[] = [];
   private halfClosed = false;
-  private over = false;
+  private closed = false;
   private paused = false;
   /** True while a packet's documents are being validated. No other packet is accepted meanwhile. */
   private preparing = false;
   /** False while the client is not reading responses (backpressure). */
-  private room = true;
+  private writable = true;
 
   constructor(private readonly call: StreamingCall) {
     call.require(need.lease);
     call.onDrain(() => {
-      this.room = true;
-      this.holdInput();
+      this.writable = true;
+      this.applyBackpressure();
     });
   }
 
   onMessage(request: Buffer): void {
-    if (this.over) return;
+    if (this.closed) return;
     const unprepared = new Map<number, ConfigChange>();
     const packet = this.read(request, (change, position) => {
       if (needsPreparing(this.call.machine, change)) unprepared.set(position, change);
@@ -75,21 +75,21 @@ class BulkConversation implements Conversation<Buffer> {
     this.preparing = true;
     this.call.after(prepareOperations(this.call, changes), (prepared) => {
       this.preparing = false;
-      if (!this.over) this.send(this.read(request, (_change, position) => prepared.get(position)));
+      if (!this.closed) this.send(this.read(request, (_change, position) => prepared.get(position)));
     });
   }
 
   private send(packet: BulkPacket): void {
     const deadline = performance.now() + limits.bulkDeadlineMs;
     const onOutcome: OutcomeCallback = (error, outcome) => {
-      if (this.over) return;
+      if (this.closed) return;
       if (outcome) this.onOutcome(packet, outcome);
       else this.call.fail(error);
     };
     const waiting = this.call.replicatePacked(packet.command, deadline, onOutcome);
-    if (this.over) return;
+    if (this.closed) return;
     this.waiting.push(waiting);
-    this.holdInput();
+    this.applyBackpressure();
   }
 
   onHalfClose(): void {
@@ -99,7 +99,7 @@ class BulkConversation implements Conversation<Buffer> {
 
   /** Abandons the packets in flight. The client resends them to another member. */
   cancel(): void {
-    this.over = true;
+    this.closed = true;
     for (const waiting of this.waiting) waiting.cancel();
     this.waiting.length = 0;
   }
@@ -112,29 +112,29 @@ class BulkConversation implements Conversation<Buffer> {
     }
     assert(result.kind === 'bulk', `unexpected ${result.kind} result for a bulk command`);
     const header = headerOf(this.call.replica, result.revision);
-    const refusals = result.refusals.map((refused) => refusalOf(first, refused));
-    this.room = this.call.write(BulkWriteResponse.encode({ header, upTo: last, refusals }));
+    const refusals = result.refusals.map((refused) => toRejection(first, refused));
+    this.writable = this.call.write(BulkWriteResponse.encode({ header, upTo: last, refusals }));
     if (this.halfClosed && this.waiting.length === 0 && !this.preparing) this.end();
-    else this.holdInput();
+    else this.applyBackpressure();
   }
 
   private end(): void {
-    if (this.over) return;
-    this.over = true;
+    if (this.closed) return;
+    this.closed = true;
     this.call.end();
   }
 
   /** Backpressure: pauses input while too many packets are in flight or the client is not reading responses. */
-  private holdInput(): void {
-    const hold = !this.room || this.waiting.length >= limits.bulkPackets;
-    if (hold === this.paused || this.over) return;
-    this.paused = hold;
-    if (hold) this.call.pause();
+  private applyBackpressure(): void {
+    const shouldPause = !this.writable || this.waiting.length >= limits.bulkPackets;
+    if (shouldPause === this.paused || this.closed) return;
+    this.paused = shouldPause;
+    if (shouldPause) this.call.pause();
     else this.call.resume();
   }
 }
 
-function refusalOf(first: number, { position, error }: BulkRefused): BulkRefusalIn {
+function toRejection(first: number, { position, error }: BulkFailure): BulkRefusalIn {
   const { reason, message, metadata } = error;
   return { number: first + position, code: reasons[reason], reason, message, metadata: { ...metadata } };
 }

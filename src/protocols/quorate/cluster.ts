@@ -4,7 +4,7 @@ import { unreachable } from '../../base/assert.js';
 import { QuorateError } from '../../base/errors.js';
 import type { MemberId } from '../../base/ids.js';
 import { KNOWN_LEVEL } from '../../base/levels.js';
-import { memoryThere } from '../../base/memory.js';
+import { availableMemory } from '../../base/memory.js';
 import { openFilesLimit } from '../../base/open-files.js';
 import { SharedWork } from '../../base/shared-work.js';
 import { need } from '../../core/model/grant.js';
@@ -15,8 +15,8 @@ import type { Replica } from '../../replica/types.js';
 import type { Access, Member } from '../../server/call/access.js';
 import { headerOf } from '../../server/call/header.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
-import { type Handlers, needing } from '../../server/grpc/handlers.js';
-import { memberName } from '../../server/inquiry/own-status.js';
+import { type Handlers, withPermission } from '../../server/grpc/handlers.js';
+import { memberName } from '../../server/peer-query/local-status.js';
 import {
   type CompactRequest,
   type CompactResponseIn,
@@ -43,14 +43,14 @@ export function serveCluster(
     call.settle(
       statusOf(call, withStateHash ? hashed : undefined).then((status) => ({
         ...status,
-        ...surroundings(replica, credentials),
+        ...hostStatus(replica, credentials),
       })),
     );
   });
   table.unary(clusterService.listMembers, (_request, call) => onListMembers(clusterName, call));
-  table.unary(clusterService.transferLeadership, needing(need.members, onTransferLeadership));
+  table.unary(clusterService.transferLeadership, withPermission(need.members, onTransferLeadership));
   serveMembers(table);
-  table.unary(clusterService.upgrade, needing(need.members, onUpgrade));
+  table.unary(clusterService.upgrade, withPermission(need.members, onUpgrade));
   table.unary(clusterService.compact, onCompact);
   table.serverStream(clusterService.snapshot, (_request, call) => streamSnapshot(call));
 }
@@ -102,16 +102,16 @@ async function statusOf(call: Access, hashed: SharedWork<StateHash> | undefined)
 }
 
 /** Host and certificate details for `quorate doctor` to check. */
-function surroundings(replica: Replica, credentials: Credentials | undefined): StatusResponseIn {
+function hostStatus(replica: Replica, credentials: Credentials | undefined): StatusResponseIn {
   const { sync } = replica.load().stages;
   const files = openFilesLimit();
   return {
     wallClockMs: Date.now(),
     syncMeanMs: sync.count === 0 ? 0 : sync.sumMs / sync.count,
     openFilesLimit: Number.isSafeInteger(files) ? files : 0,
-    memoryLimitBytes: memoryThere(),
-    certificateEndMs: credentials?.ends.member ?? 0,
-    caEndMs: credentials?.ends.ca ?? 0,
+    memoryLimitBytes: availableMemory(),
+    certificateEndMs: credentials?.expiresAt.member ?? 0,
+    caEndMs: credentials?.expiresAt.ca ?? 0,
   };
 }
 
@@ -121,11 +121,11 @@ interface StateHash {
 }
 
 async function stateHash(replica: Replica): Promise<StateHash> {
-  const image = await replica.openImage();
+  const snapshot = await replica.openSnapshot();
   try {
-    return { hash: await image.hash(), index: image.start.index };
+    return { hash: await snapshot.hash(), index: snapshot.start.index };
   } finally {
-    await image.close();
+    await snapshot.close();
   }
 }
 

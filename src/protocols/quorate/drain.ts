@@ -44,11 +44,7 @@ export function onDrain(request: DrainRequest, call: UnaryCall<DrainResponseIn>)
 }
 
 /** Sets the instance's status override to DRAINING, then waits for subscribers to acknowledge the change. */
-export function drain<Answer>(
-  request: DrainRequest,
-  call: Call<Answer>,
-  answer: (progress: DrainProgress) => Answer,
-): void {
+export function drain<Res>(request: DrainRequest, call: Call<Res>, toResponse: (progress: DrainProgress) => Res): void {
   const { namespace, service, id, reason, requestId } = request;
   checkInstanceName(request);
   checkLabel(reason, 'reason');
@@ -68,16 +64,16 @@ export function drain<Answer>(
     },
     requestId,
     'setStatus',
-    (_result, revision) => awaitSubscribers(call, { namespace, service, revision }, waitMs, answer),
+    (_result, revision) => awaitSubscribers(call, { namespace, service, revision }, waitMs, toResponse),
   );
 }
 
 /** Responds once all subscribers have acknowledged the revision, or when the wait or the caller's deadline expires. */
-export function awaitSubscribers<Answer>(
-  call: Call<Answer>,
+export function awaitSubscribers<Res>(
+  call: Call<Res>,
   query: Parameters<Member['awaitSubscribers']>[0],
   waitMs: number,
-  answer: (progress: DrainProgress) => Answer,
+  toResponse: (progress: DrainProgress) => Res,
 ): void {
   const { replica } = call;
   const deadline = call.waitAtMost(waitMs);
@@ -88,7 +84,7 @@ export function awaitSubscribers<Answer>(
       // The drain does not wait for a member that has been unreachable for a long time. That member is still listed as
       // unresponsive, but the result arrives before the deadline.
       const done = known.acknowledged === known.subscribers && (silent.length === 0 || performance.now() < deadline);
-      call.reply(answer({ ...known, revision: query.revision, done, missing: [...known.missing], silent }));
+      call.reply(toResponse({ ...known, revision: query.revision, done, missing: [...known.missing], silent }));
     }),
   );
 }
@@ -108,7 +104,7 @@ export function onAcknowledge(request: AcknowledgeRequest, call: UnaryCall<Ackno
   const revision = checkRevision(request.revision, 'revision');
   const { replica } = call;
   const { subscribers } = replica;
-  const isOwn = call.rights.isAdmin || !subscribers.isOfAnother(subscriber, call.caller.userName);
+  const isOwn = call.rights.isAdmin || !subscribers.belongsToOtherUser(subscriber, call.caller.userName);
   const known = isOwn && (leaving ? subscribers.leave(subscriber) : subscribers.acknowledge(subscriber, revision));
   call.reply({ header: headerOf(replica, call.revision), known });
 }

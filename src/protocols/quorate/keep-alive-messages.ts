@@ -1,6 +1,6 @@
 import type { LeaseId } from '../../base/ids.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import { need } from '../../core/model/grant.js';
 import { instanceFromVersion } from '../../core/model/instance.js';
 import { instanceKey } from '../../core/model/registry-keys.js';
@@ -18,10 +18,10 @@ export function nativeKeepAlive(
       if (instance !== null) checkInstanceName(instance);
       return checkLease(lease);
     },
-    answer: (lease, ttlMs, revision, { instance }) => {
-      const mayKnow =
+    encodeResponse: (lease, ttlMs, revision, { instance }) => {
+      const mayRead =
         instance !== null && call.rights.allows(need.service('read', instance.namespace, instance.service));
-      const owner = mayKnow ? ownerOf(call.machine, instance) : lease;
+      const owner = mayRead ? ownerOf(call.machine, instance) : lease;
       return KeepAliveResponse.encode({
         header: headerOf(call.replica, revision),
         lease,
@@ -36,10 +36,10 @@ export function nativeKeepAlive(
  * Returns the lease of the instance's latest registration, even if that lease has expired and self-preservation retains
  * the instance. Returns undefined if the instance is not registered.
  */
-function ownerOf(machine: Machine, { namespace, service, id }: InstanceRef): LeaseId | undefined {
+function ownerOf(machine: StateMachine, { namespace, service, id }: InstanceRef): LeaseId | undefined {
   const key = instanceKey(namespace, service, id);
   const lease = machine.leaseOf(key);
-  if (lease === undefined || machine.isOfClient(lease)) return lease;
+  if (lease === undefined || machine.isClientLease(lease)) return lease;
   const version = current(machine, key);
   return version && (instanceFromVersion(version).lease as LeaseId);
 }

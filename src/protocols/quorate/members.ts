@@ -7,7 +7,7 @@ import type { MemberInfo } from '../../replica/types.js';
 import type { Member } from '../../server/call/access.js';
 import { headerOf } from '../../server/call/header.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
-import { type Handlers, needing } from '../../server/grpc/handlers.js';
+import { type Handlers, withPermission } from '../../server/grpc/handlers.js';
 import {
   type AddMemberRequest,
   type AddMemberResponseIn,
@@ -22,10 +22,10 @@ import {
 } from '../../wire/proto/gen/quorate.js';
 
 export function serveMembers(table: Handlers): void {
-  table.unary(clusterService.addMember, needing(need.members, onAddMember));
-  table.unary(clusterService.promoteMember, needing(need.members, onPromoteMember));
-  table.unary(clusterService.removeMember, needing(need.members, onRemoveMember));
-  table.unary(clusterService.replaceMember, needing(need.members, onReplaceMember));
+  table.unary(clusterService.addMember, withPermission(need.members, onAddMember));
+  table.unary(clusterService.promoteMember, withPermission(need.members, onPromoteMember));
+  table.unary(clusterService.removeMember, withPermission(need.members, onRemoveMember));
+  table.unary(clusterService.replaceMember, withPermission(need.members, onReplaceMember));
 }
 
 function onAddMember(request: AddMemberRequest, call: UnaryCall<AddMemberResponseIn>): void {

@@ -4,7 +4,7 @@ import type { PortTls } from '../../net/tls/port-security.js';
 import type { Calls } from '../../server/call/calls.js';
 import type { RecordScan } from '../../server/call/record-scan.js';
 import { HandlerTable } from '../../server/grpc/handlers.js';
-import type { HttpSide } from '../../server/http/http-side.js';
+import type { HttpServer } from '../../server/http/http-server.js';
 import type { InstanceMirror } from '../../server/registry/mirror.js';
 import { serveAudit } from './audit.js';
 import { serveUsers } from './auth.js';
@@ -37,7 +37,7 @@ interface NativeOptions {
   readonly records: RecordScan;
 }
 
-export function serveQuorate(grpc: GrpcServer, http: HttpSide, calls: Calls, options: NativeOptions): void {
+export function serveQuorate(grpc: GrpcServer, http: HttpServer, calls: Calls, options: NativeOptions): void {
   const { clusterName, tls, instances, records } = options;
   const table = new HandlerTable(grpc, calls);
   serveConfigRules(table);
@@ -51,7 +51,7 @@ export function serveQuorate(grpc: GrpcServer, http: HttpSide, calls: Calls, opt
   serveSecrets(table);
   serveAudit(table, calls.audit);
   serveUsers(table, calls.anonymous);
-  http.routeLater('/api/v1/', async () => {
+  http.routeLazily('/api/v1/', async () => {
     const { serveHttpApi } = await import('./http/http-api.js');
     serveHttpApi(http, calls, instances, clusterName);
   });

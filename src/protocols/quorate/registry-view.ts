@@ -4,7 +4,7 @@
 import { present } from '../../base/assert.js';
 import type { Key, Revision } from '../../base/ids.js';
 import { instanceShare, withoutShare, withShare } from '../../base/instance-checksum.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Change } from '../../core/machine/types.js';
 import { instanceFromVersion } from '../../core/model/instance.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
@@ -19,7 +19,7 @@ import {
 } from '../../wire/proto/gen/quorate.js';
 import type { InstanceFilter } from './selector.js';
 import { existedBefore } from './watch-backlog.js';
-import type { News, StateReader, WatchView } from './watch-view.js';
+import type { KeyUpdate, StateReader, WatchView } from './watch-view.js';
 
 interface Content {
   readonly updated: Instance[];
@@ -35,7 +35,7 @@ interface Item {
 export class RegistryView implements WatchView<Item, Content> {
   readonly selection: string;
   /** True with a selector, where `shown` tracks the client's instances. Without a selector the client has them all. */
-  readonly remembers: boolean;
+  readonly tracksClientState: boolean;
   readonly nothing: Content = { updated: [], removed: [] };
   /** The checksum contribution of each instance that the client has. */
   private readonly shown = new Map<Key, number>();
@@ -48,15 +48,15 @@ export class RegistryView implements WatchView<Item, Content> {
     private readonly selects: InstanceFilter,
   ) {
     this.selection = `instances ${selector}`;
-    this.remembers = selector !== '';
+    this.tracksClientState = selector !== '';
   }
 
   stateAt(revision: Revision): StateReader<Item> {
     return new InstanceReader(this.ranges, revision, this.selects);
   }
 
-  heldAt(revision: Revision): StateReader<Item> {
-    return this.remembers ? this.stateAt(revision) : new NameReader(this.ranges, revision);
+  clientStateAt(revision: Revision): StateReader<Item> {
+    return this.tracksClientState ? this.stateAt(revision) : new NameReader(this.ranges, revision);
   }
 
   sizeOf({ version }: Item): number {
@@ -72,7 +72,7 @@ export class RegistryView implements WatchView<Item, Content> {
     for (const { version } of items) {
       const share = shareOf(version.key, version.modRevision);
       this.checksum = withShare(this.checksum, share);
-      if (this.remembers) this.shown.set(version.key, share);
+      if (this.tracksClientState) this.shown.set(version.key, share);
     }
   }
 
@@ -81,23 +81,23 @@ export class RegistryView implements WatchView<Item, Content> {
   }
 
   pass(changes: readonly Change[]): boolean {
-    if (this.remembers) return true;
-    const difference = differenceBy(changes);
-    if (difference === undefined) return false;
-    this.checksum = withShare(this.checksum, difference);
+    if (this.tracksClientState) return true;
+    const delta = checksumDelta(changes);
+    if (delta === undefined) return false;
+    this.checksum = withShare(this.checksum, delta);
     return true;
   }
 
-  contentOf(news: Iterable<News>): Content | undefined {
+  contentOf(updates: Iterable<KeyUpdate>): Content | undefined {
     const updated: Instance[] = [];
     const removed: InstanceRefIn[] = [];
-    for (const { current, existed } of news) {
+    for (const { current, existed } of updates) {
       const { key } = current;
       const instance = current.deleted ? undefined : decoded(current);
       if (instance && this.selects(instance)) {
         updated.push(instance);
-        if (this.remembers) this.show(current);
-      } else if (this.remembers ? this.hide(key) : existed) {
+        if (this.tracksClientState) this.show(current);
+      } else if (this.tracksClientState ? this.hide(key) : existed) {
         const name = parseInstanceKey(key);
         if (name) removed.push({ namespace: name.namespace, service: name.service, id: name.instance });
       }
@@ -145,21 +145,21 @@ function shareOf(key: Key, revision: Revision): number {
 }
 
 /** Caches the checksum delta of each array of changes, so it is computed once for all streams that share the array. */
-const differences = new WeakMap<readonly Change[], number>();
+const checksumDeltas = new WeakMap<readonly Change[], number>();
 
 /** Returns the checksum delta, or undefined if a replaced version has been compacted and its revision is unknown. */
-function differenceBy(changes: readonly Change[]): number | undefined {
-  const known = differences.get(changes);
+function checksumDelta(changes: readonly Change[]): number | undefined {
+  const known = checksumDeltas.get(changes);
   if (known !== undefined) return known;
-  let difference = 0;
+  let delta = 0;
   for (const { current, previous } of changes) {
     const { key, deleted, modRevision } = current;
-    if (previous) difference = withoutShare(difference, shareOf(key, previous.revision));
+    if (previous) delta = withoutShare(delta, shareOf(key, previous.revision));
     else if (existedBefore(current)) return undefined;
-    if (!deleted) difference = withShare(difference, shareOf(key, modRevision));
+    if (!deleted) delta = withShare(delta, shareOf(key, modRevision));
   }
-  differences.set(changes, difference);
-  return difference;
+  checksumDeltas.set(changes, delta);
+  return delta;
 }
 
 const instancesPerRead = 200;
@@ -185,7 +185,7 @@ class InstanceReader implements StateReader<Item> {
     return this.pages.done;
   }
 
-  read(machine: Machine): readonly Item[] {
+  read(machine: StateMachine): readonly Item[] {
     const items: Item[] = [];
     for (const version of this.pages.next(machine)) {
       const instance = instanceFromVersion(version);
@@ -207,7 +207,7 @@ class NameReader implements StateReader<Item> {
     return this.pages.done;
   }
 
-  read(machine: Machine): readonly Item[] {
+  read(machine: StateMachine): readonly Item[] {
     return this.pages.next(machine).map((version) => ({ version, instance: undefined }));
   }
 }

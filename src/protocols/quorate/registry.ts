@@ -4,7 +4,7 @@ import { QuorateError } from '../../base/errors.js';
 import { NO_LEASE } from '../../base/ids.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import { need } from '../../core/model/grant.js';
-import { checkChecksAreKnown } from '../../core/model/health-check.js';
+import { checkHealthChecksSupported } from '../../core/model/health-check.js';
 import { checkInstance, instanceFromVersion, instanceJson } from '../../core/model/instance.js';
 import { checkStatus } from '../../core/model/instance-status.js';
 import { instanceKey } from '../../core/model/registry-keys.js';
@@ -12,7 +12,7 @@ import { checkInstanceName, checkLabel, checkLease, checkRequestId, checkTtl } f
 import type { Replica } from '../../replica/types.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import type { Handlers } from '../../server/grpc/handlers.js';
-import { KeepAliveBatcher, KeepAliveConversation } from '../../server/grpc/keep-alive.js';
+import { KeepAliveBatcher, KeepAliveStream } from '../../server/grpc/keep-alive.js';
 import {
   type DeregisterRequest,
   type DeregisterResponseIn,
@@ -45,7 +45,7 @@ export function serveRegistry(table: Handlers, replica: Replica): void {
   table.unary(registryService.listInstances, onListInstances);
   table.bidi(registryService.keepAlive, (call) => {
     call.require(need.lease);
-    return new KeepAliveConversation(nativeKeepAlive(call), batcher, call);
+    return new KeepAliveStream(nativeKeepAlive(call), batcher, call);
   });
   table.serverStream(registryService.watch, watchRegistry);
 }
@@ -54,7 +54,7 @@ function onRegister(request: RegisterRequest, call: UnaryCall<RegisterResponseIn
   const { instance, requestId } = request;
   if (!instance) throw new QuorateError('INVALID_FIELD', 'instance is missing', { field: 'instance' });
   checkInstance(instance);
-  checkChecksAreKnown(instance.checks, call.machine.level);
+  checkHealthChecksSupported(instance.checks, call.machine.level);
   checkRequestId(requestId);
   const lease = request.lease === '' ? NO_LEASE : checkLease(request.lease);
   if (lease === NO_LEASE) checkTtl(request.ttlMs);

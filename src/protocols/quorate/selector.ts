@@ -25,7 +25,7 @@ export function instanceFilter(selector: InstanceSelector | null): InstanceFilte
     (zones.length === 0 || zones.includes(instance.zone)) &&
     (versions.length === 0 || versions.includes(instance.version)) &&
     metadata.every(([key, value]) => Object.hasOwn(instance.metadata, key) && instance.metadata[key] === value) &&
-    expressions.every((fulfilled) => fulfilled(instance.metadata));
+    expressions.every((matches) => matches(instance.metadata));
 }
 
 /** Returns a canonical string for a selector: equal strings imply equivalent selectors. An empty selector yields ''. */
@@ -50,14 +50,14 @@ function check(selector: InstanceSelector): void {
   checkCount(selector.expressions, 'selector.expressions', limits.expressionsPerSelector);
 }
 
-function checkLabels(labels: readonly string[], field: string, most: number): void {
-  checkCount(labels, field, most);
+function checkLabels(labels: readonly string[], field: string, max: number): void {
+  checkCount(labels, field, max);
   for (const label of labels) checkLabel(label, field);
 }
 
-function checkCount(list: readonly unknown[], field: string, most: number): void {
-  if (list.length > most)
-    throw new QuorateError('INVALID_FIELD', `${field} has ${list.length} entries, but the limit is ${most}`, { field });
+function checkCount(list: readonly unknown[], field: string, max: number): void {
+  if (list.length > max)
+    throw new QuorateError('INVALID_FIELD', `${field} has ${list.length} entries, but the limit is ${max}`, { field });
 }
 
 function checkHealth(health: number): void {

@@ -27,7 +27,7 @@ export class Tally {
   readonly statuses: Record<string, number> = {};
   readonly healths: Record<string, number> = {};
   private readonly conditions = new Map<Key, Condition>();
-  private guardingSince: number | undefined = 0;
+  private selfPreservationSince: number | undefined = 0;
 
   /** Records the latest version of an instance. */
   add(version: KeyVersion): void {
@@ -46,31 +46,31 @@ export class Tally {
 
   /** The time since which self-preservation has kept instances as SUSPECT, or 0 if it is not active. */
   get guardingSinceMs(): number {
-    if (this.guardingSince !== undefined) return this.guardingSince;
+    if (this.selfPreservationSince !== undefined) return this.selfPreservationSince;
     let since = Number.POSITIVE_INFINITY;
     for (const { health, healthChangedAtMs } of this.conditions.values())
       if (health === suspect) since = Math.min(since, healthChangedAtMs);
-    this.guardingSince = since === Number.POSITIVE_INFINITY ? 0 : since;
-    return this.guardingSince;
+    this.selfPreservationSince = since === Number.POSITIVE_INFINITY ? 0 : since;
+    return this.selfPreservationSince;
   }
 
-  private count({ status, health }: Condition, more: number): void {
-    move(this.statuses, status, more);
-    move(this.healths, health, more);
-    if (health === suspect) this.guardingSince = undefined;
+  private count({ status, health }: Condition, delta: number): void {
+    adjustCount(this.statuses, status, delta);
+    adjustCount(this.healths, health, delta);
+    if (health === suspect) this.selfPreservationSince = undefined;
   }
 }
 
-function move(numbers: Record<string, number>, name: string | undefined, more: number): void {
+function adjustCount(numbers: Record<string, number>, name: string | undefined, delta: number): void {
   if (name === undefined) return;
-  const number = (numbers[name] ?? 0) + more;
+  const number = (numbers[name] ?? 0) + delta;
   if (number === 0) delete numbers[name];
   else numbers[name] = number;
 }
 
-class FollowedTally implements WatchSink {
+class WatchedTally implements WatchSink {
   readonly isOwn = true;
-  askedAt = performance.now();
+  lastUsedAt = performance.now();
   watcher: Watcher | undefined;
 
   constructor(
@@ -78,12 +78,12 @@ class FollowedTally implements WatchSink {
     private readonly end: () => void,
   ) {}
 
-  get isForgotten(): boolean {
-    return performance.now() - this.askedAt > limits.tallyKeptMs;
+  get isIdle(): boolean {
+    return performance.now() - this.lastUsedAt > limits.tallyKeptMs;
   }
 
   onChanges(_revision: number, changes: readonly Change[]): boolean {
-    if (this.isForgotten) this.end();
+    if (this.isIdle) this.end();
     else for (const { current } of changes) this.tally.add(current);
     return true;
   }
@@ -94,7 +94,7 @@ class FollowedTally implements WatchSink {
 }
 
 export class ServiceTallies {
-  private readonly followed = new Map<Key, FollowedTally>();
+  private readonly followed = new Map<Key, WatchedTally>();
 
   constructor(private readonly replica: Pick<Replica, 'hub' | 'machine'>) {}
 
@@ -105,16 +105,16 @@ export class ServiceTallies {
   current(prefix: Key): Tally | undefined {
     const followed = this.followed.get(prefix);
     if (!followed) return undefined;
-    followed.askedAt = performance.now();
+    followed.lastUsedAt = performance.now();
     const { watcher, tally } = followed;
     return watcher?.live && watcher.deliveredRevision >= this.replica.machine.revision ? tally : undefined;
   }
 
   /** Caches counts taken at `revision` and keeps them up to date with a watch. */
   follow(prefix: Key, revision: Revision, tally: Tally): void {
-    for (const [other, followed] of this.followed) if (followed.isForgotten) this.end(other);
+    for (const [other, followed] of this.followed) if (followed.isIdle) this.end(other);
     if (this.followed.has(prefix)) return;
-    const followed = new FollowedTally(tally, () => this.end(prefix));
+    const followed = new WatchedTally(tally, () => this.end(prefix));
     this.followed.set(prefix, followed);
     followed.watcher = this.replica.hub.watch([prefixRange(prefix)], revision, followed);
   }

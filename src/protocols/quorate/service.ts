@@ -2,9 +2,9 @@
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import { need } from '../../core/model/grant.js';
-import { checkChecksAreKnown, checksWithSecrets } from '../../core/model/health-check.js';
+import { checkHealthChecksSupported, checksWithSecrets } from '../../core/model/health-check.js';
 import { servicePrefix, settingsKey } from '../../core/model/registry-keys.js';
 import { checkSettings, settingsFromVersion, settingsJson } from '../../core/model/service-settings.js';
 import { checkNamespace, checkNotNegative, checkRequestId, checkServiceName } from '../../core/model/validate.js';
@@ -25,7 +25,7 @@ export function onPutService(request: PutServiceRequest, call: UnaryCall<PutServ
   const { settings, ifVersion, requestId } = request;
   if (!settings) throw new QuorateError('INVALID_FIELD', 'settings is missing', { field: 'settings' });
   checkSettings(settings);
-  checkChecksAreKnown(settings.checks, call.machine.level);
+  checkHealthChecksSupported(settings.checks, call.machine.level);
   if (ifVersion !== undefined) checkNotNegative(ifVersion, 'if_version');
   checkRequestId(requestId);
   const { namespace, name: service } = settings;
@@ -76,13 +76,18 @@ export function onGetService(
 /**
  * Like serviceSettings, but callers who may change the settings also get the secrets of the checks, to write them back.
  */
-export function editableSettings(call: Access, machine: Machine, namespace: string, name: string): ServiceSettings {
+export function editableSettings(
+  call: Access,
+  machine: StateMachine,
+  namespace: string,
+  name: string,
+): ServiceSettings {
   const settings = serviceSettings(machine, namespace, name);
   if (!call.rights.allows(need.service('manage', namespace, name))) return settings;
   return { ...settings, checks: checksWithSecrets(current(machine, settingsKey(namespace, name))) };
 }
 
 /** Returns a service's settings from this member's local state, with defaults applied. */
-export function serviceSettings(machine: Machine, namespace: string, name: string): ServiceSettings {
+export function serviceSettings(machine: StateMachine, namespace: string, name: string): ServiceSettings {
   return settingsFromVersion(namespace, name, current(machine, settingsKey(namespace, name)));
 }

@@ -1,8 +1,8 @@
 import { headerOf } from '../../server/call/header.js';
 import type { Running } from '../../server/call/message-stream.js';
 import type { StreamingCall } from '../../server/call/streaming-call.js';
-import { ImageSender } from '../../server/grpc/image-sender.js';
-import type { Image } from '../../storage/store.js';
+import { SnapshotStreamer } from '../../server/grpc/snapshot-streamer.js';
+import type { Snapshot } from '../../storage/store.js';
 import { type ResponseHeaderIn, SnapshotResponse } from '../../wire/proto/gen/quorate.js';
 
 /** Streams a snapshot of the member's state in chunks, with backpressure. The last message carries its hash. */
@@ -10,7 +10,7 @@ export function streamSnapshot(call: StreamingCall): Running {
   return new SnapshotSender(call).start();
 }
 
-class SnapshotSender extends ImageSender {
+class SnapshotSender extends SnapshotStreamer {
   private header: ResponseHeaderIn | undefined;
 
   protected async onOpen(): Promise<void> {
@@ -21,7 +21,7 @@ class SnapshotSender extends ImageSender {
     return SnapshotResponse.encode({ header: this.header, chunk });
   }
 
-  protected async lastMessages(image: Image): Promise<readonly Buffer[]> {
-    return [SnapshotResponse.encode({ header: this.header, sha256: await image.hash() })];
+  protected async lastMessages(snapshot: Snapshot): Promise<readonly Buffer[]> {
+    return [SnapshotResponse.encode({ header: this.header, sha256: await snapshot.hash() })];
   }
 }

@@ -5,7 +5,7 @@ import { checkSubscriber } from '../../core/model/validate.js';
 import type { Subject } from '../../replica/watch/subscriptions.js';
 import type { Running } from '../../server/call/message-stream.js';
 import type { StreamingCall } from '../../server/call/streaming-call.js';
-import { concerns } from '../../server/config/canary/given.js';
+import { concerns } from '../../server/config/canary/served-version.js';
 import type { WatchStream } from './watch-stream.js';
 
 /**
@@ -33,7 +33,7 @@ export function subscribe<Item, Content>(
   const end = isAwaited ? subscribers.add(name, subject, watch, call.caller.userName) : undefined;
   watch.start(after);
   return {
-    checkRights: () => watch.checkRights(),
+    checkPermissions: () => watch.checkPermissions(),
     cancel: () => {
       unlist(mattersToRelease(call, subject) ? call.revision : undefined);
       end?.();

@@ -1,14 +1,14 @@
 import type { Key, Revision } from '../../base/ids.js';
 import type { Change } from '../../core/machine/types.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
-import type { News } from './watch-view.js';
+import type { KeyUpdate } from './watch-view.js';
 
 /** Approximate per-version overhead in addition to the key and value. */
 const overheadBytes = 64;
 
 /** Conflates the changes that a slow client has missed, keeping only the latest change per key. */
 export class Backlog {
-  private readonly news = new Map<Key, News>();
+  private readonly updates = new Map<Key, KeyUpdate>();
   private bytes = 0;
   private revisions = 0;
   private last: Revision | undefined;
@@ -17,7 +17,7 @@ export class Backlog {
   constructor(private readonly nameOf: (version: KeyVersion) => Key | undefined) {}
 
   get size(): number {
-    return this.news.size;
+    return this.updates.size;
   }
 
   /** True if the backlog merges more than one revision. */
@@ -32,12 +32,12 @@ export class Backlog {
 
   /** Returns true if adding these changes keeps the backlog within maxBytes. An empty backlog accepts any size. */
   fits(changes: readonly Change[], maxBytes: number): boolean {
-    if (this.news.size === 0) return true;
+    if (this.updates.size === 0) return true;
     let bytes = this.bytes;
     for (const { current } of changes) {
       const name = this.nameOf(current);
       if (name === undefined) continue;
-      const known = this.news.get(name);
+      const known = this.updates.get(name);
       bytes += sizeOf(current) - (known ? sizeOf(known.current) : 0);
     }
     return bytes <= maxBytes;
@@ -49,13 +49,13 @@ export class Backlog {
       const name = this.nameOf(current);
       if (name === undefined) continue;
       selected = true;
-      const known = this.news.get(name);
+      const known = this.updates.get(name);
       if (known) {
         this.bytes -= sizeOf(known.current);
-        this.news.delete(name);
+        this.updates.delete(name);
       }
       this.bytes += sizeOf(current);
-      this.news.set(name, { current, existed: known ? known.existed : existedBefore(current) });
+      this.updates.set(name, { current, existed: known ? known.existed : existedBefore(current) });
     }
     if (!selected) return;
     this.revisions++;
@@ -63,9 +63,9 @@ export class Backlog {
   }
 
   /** Returns all entries in change order and empties the backlog. */
-  take(): News[] {
-    const taken = [...this.news.values()];
-    this.news.clear();
+  take(): KeyUpdate[] {
+    const taken = [...this.updates.values()];
+    this.updates.clear();
     this.bytes = 0;
     this.revisions = 0;
     return taken;
@@ -73,7 +73,7 @@ export class Backlog {
 }
 
 /** Converts the changes of one revision to key updates. */
-export function newsOf(changes: readonly Change[]): News[] {
+export function updatesOf(changes: readonly Change[]): KeyUpdate[] {
   return changes.map(({ current }) => ({ current, existed: existedBefore(current) }));
 }
 

@@ -1,13 +1,13 @@
 import { limits } from '../../base/limits.js';
 
 /** A stream that is notified when it has sent nothing for a while. */
-export interface Quiet {
-  onQuiet(): void;
+export interface IdleListener {
+  onIdle(): void;
 }
 
-const looksPerPeriod = 8;
+const sweepsPerPeriod = 8;
 /** Maximum time that one sweep may block the event loop. */
-const lookMs = 5;
+const maxSweepMs = 5;
 
 /**
  * Finds streams that have been idle for limits.watchProgressMs. All streams share one timer, which runs only while
@@ -15,31 +15,31 @@ const lookMs = 5;
  */
 export class ProgressClock {
   /** The time of each stream's last message, oldest first. */
-  private readonly silentSince = new Map<Quiet, number>();
+  private readonly idleSince = new Map<IdleListener, number>();
   private timer: NodeJS.Timeout | undefined;
 
   /** Call when a stream starts or sends a message. */
-  heard(stream: Quiet): void {
-    this.silentSince.delete(stream);
-    this.silentSince.set(stream, performance.now());
-    this.timer ??= setInterval(() => this.look(), limits.watchProgressMs / looksPerPeriod).unref();
+  touch(stream: IdleListener): void {
+    this.idleSince.delete(stream);
+    this.idleSince.set(stream, performance.now());
+    this.timer ??= setInterval(() => this.sweep(), limits.watchProgressMs / sweepsPerPeriod).unref();
   }
 
-  remove(stream: Quiet): void {
-    this.silentSince.delete(stream);
-    if (this.silentSince.size > 0) return;
+  remove(stream: IdleListener): void {
+    this.idleSince.delete(stream);
+    if (this.idleSince.size > 0) return;
     clearInterval(this.timer);
     this.timer = undefined;
   }
 
-  private look(): void {
+  private sweep(): void {
     const now = performance.now();
-    for (const [stream, since] of this.silentSince) {
+    for (const [stream, since] of this.idleSince) {
       if (now - since < limits.watchProgressMs) return;
-      this.heard(stream);
-      stream.onQuiet();
-      if (performance.now() - now > lookMs) {
-        setImmediate(() => this.look());
+      this.touch(stream);
+      stream.onIdle();
+      if (performance.now() - now > maxSweepMs) {
+        setImmediate(() => this.sweep());
         return;
       }
     }

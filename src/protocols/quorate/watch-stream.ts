@@ -12,8 +12,8 @@ import type { Watcher, WatchSink } from '../../replica/watch/types.js';
 import { headerOf } from '../../server/call/header.js';
 import type { Running } from '../../server/call/message-stream.js';
 import type { StreamingCall } from '../../server/call/streaming-call.js';
-import { Backlog, newsOf } from './watch-backlog.js';
-import { progressClock, type Quiet } from './watch-progress.js';
+import { Backlog, updatesOf } from './watch-backlog.js';
+import { type IdleListener, progressClock } from './watch-progress.js';
 import type { StateReader, WatchView } from './watch-view.js';
 
 /**
@@ -25,19 +25,19 @@ const encoded = new WeakMap<readonly Change[], Map<string, Buffer | undefined>>(
 /** Estimated heap usage per watched range, across the view, the required permissions and the hub's index. */
 const rangeBytes = 768;
 
-export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, WatchPosition {
-  news = 0;
+export class WatchStream<Item, Content> implements Running, WatchSink, IdleListener, WatchPosition {
+  lastChange = 0;
   private ended = false;
   /** True while the stream's send queue is full. Nothing is written until it drains. */
   private full = false;
-  private hasRoom: () => void = () => {};
+  private onWritable: () => void = () => {};
   private waiting: Waiting | undefined;
   private watcher: Watcher | undefined;
   /**
    * True once the watch has caught up after its start or last resync. Conflation is allowed only then, because a
    * resuming client must receive every change.
    */
-  private arrived = false;
+  private hasCaughtUp = false;
   /** When the client fell behind, in performance.now() milliseconds. Undefined while it keeps up. */
   private behindSince: number | undefined;
   /** Conflated changes for a slow client. Undefined while the client receives every change. */
@@ -48,7 +48,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     private readonly view: WatchView<Item, Content>,
   ) {
     call.retain(view.ranges.length * rangeBytes);
-    call.onDrain(() => this.guarded(() => this.onDrain()));
+    call.onDrain(() => this.catching(() => this.onDrain()));
   }
 
   /** @param after the revision to resume after, or undefined to start with a snapshot */
@@ -71,8 +71,8 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     return this.backlog && this.backlog.size > 0 ? 0 : (this.watcher?.deliveredRevision ?? 0);
   }
 
-  checkRights(): void {
-    if (this.watcher && this.view.seesMore?.()) this.startOver();
+  checkPermissions(): void {
+    if (this.watcher && this.view.hasGainedAccess?.()) this.resync();
   }
 
   cancel(): void {
@@ -80,47 +80,47 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     this.waiting?.cancel();
     this.watcher?.cancel();
     progressClock.remove(this);
-    this.hasRoom();
+    this.onWritable();
   }
 
   // ---- watch hub callbacks ----
 
   onChanges(revision: Revision, stored: readonly Change[]): boolean {
     if (this.ended) return true;
-    this.guarded(() => {
+    this.catching(() => {
       const changes = this.view.translate ? this.view.translate(revision, stored) : stored;
-      if (!changes) this.startOver();
+      if (!changes) this.resync();
       else if (this.backlog) this.collect(this.backlog, revision, changes);
       else if (this.view.pass(changes)) {
         const message = this.messageOf(revision, changes);
-        if (message) this.tell(revision, message);
-      } else this.startOver();
+        if (message) this.sendUpdate(revision, message);
+      } else this.resync();
     });
     return !this.full;
   }
 
   onLive(): void {
-    this.guarded(() => this.keepUp());
+    this.catching(() => this.onCaughtUp());
   }
 
   onCompacted(): void {
-    this.startOver();
+    this.resync();
   }
 
-  private startOver(): void {
+  private resync(): void {
     this.watcher?.cancel();
     this.run(() => this.sendState(true));
   }
 
   // ---- progress clock callback ----
 
-  onQuiet(): void {
+  onIdle(): void {
     const { watcher } = this;
     // Do not report progress while changes are still in the backlog or the send queue.
     if (this.full || !watcher || (this.backlog && this.backlog.size > 0)) return;
     const age = Math.max(0, Math.round(this.call.replica.status().leaderContactAgeMs));
     const header = headerOf(this.call.replica, watcher.deliveredRevision);
-    this.guarded(() => this.write(this.view.encodeProgress(header, { leaderContactAgeMs: age })));
+    this.catching(() => this.write(this.view.encodeProgress(header, { leaderContactAgeMs: age })));
   }
 
   // ---- start, resume and resync ----
@@ -144,7 +144,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
 
   private async resume(after: Revision): Promise<void> {
     if (this.view.canResume?.(after) === false) return this.sendState(true);
-    const reader = this.view.heldAt(after);
+    const reader = this.view.clientStateAt(after);
     if (reader) {
       while (!reader.done) {
         const items = this.read(reader);
@@ -154,7 +154,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
         if (this.ended) return;
       }
     }
-    this.news = after;
+    this.lastChange = after;
     this.follow(after);
   }
 
@@ -166,7 +166,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     this.watcher = undefined;
     this.backlog = undefined;
     this.behindSince = undefined;
-    await this.room();
+    await this.untilWritable();
     for (;;) {
       if (this.ended) return;
       const { revision } = this.call;
@@ -189,13 +189,13 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
       part = part.length === 0 ? [...items] : part.concat(items);
       if (bytes >= limits.watchPartBytes || reader.done) {
         this.view.remember(part);
-        this.tell(
+        this.sendUpdate(
           revision,
           this.view.encodeSnapshot(headerOf(this.call.replica, revision), part, resync, !reader.done),
         );
         part = [];
         bytes = 0;
-        await this.room();
+        await this.untilWritable();
       }
       if (!reader.done) await nextTurn();
     } while (!this.ended && !reader.done);
@@ -214,10 +214,10 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
 
   private follow(after: Revision): void {
     this.watcher = this.call.watch(this.view.ranges, after, this);
-    this.arrived = this.watcher.live;
+    this.hasCaughtUp = this.watcher.live;
     this.behindSince = undefined;
-    progressClock.heard(this);
-    this.checkRights();
+    progressClock.touch(this);
+    this.checkPermissions();
   }
 
   // ---- changes ----
@@ -226,12 +226,12 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     const { view } = this;
     let messages = encoded.get(changes);
     const known = messages?.get(view.selection);
-    if (!view.remembers && (known || messages?.has(view.selection))) return known;
-    const content = view.contentOf(newsOf(changes));
-    if (!content && view.remembers) return undefined;
+    if (!view.tracksClientState && (known || messages?.has(view.selection))) return known;
+    const content = view.contentOf(updatesOf(changes));
+    if (!content && view.tracksClientState) return undefined;
     if (known) return known;
     const message = content ? view.encodeChanges(headerOf(this.call.replica, revision), content, false) : undefined;
-    if (content && view.isPersonal?.(content)) return message;
+    if (content && view.isCallerSpecific?.(content)) return message;
     if (!messages) {
       messages = new Map();
       encoded.set(changes, messages);
@@ -244,7 +244,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
   private collect(backlog: Backlog, revision: Revision, changes: readonly Change[]): void {
     if (!backlog.fits(changes, limits.watchMessageBytes)) this.sendBacklog(backlog, (revision - 1) as Revision);
     if (this.view.pass(changes)) backlog.add(revision, changes);
-    else this.startOver();
+    else this.resync();
   }
 
   /** @param upTo every change up to this revision is in the backlog or was already sent */
@@ -252,18 +252,18 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     const { conflated, lastRevision } = backlog;
     // If the conflated changes cancel out, send an empty message, unless the watch has a selector: such a client must
     // not be woken for changes it did not select.
-    const nothing = conflated && !this.view.remembers ? this.view.nothing : undefined;
+    const nothing = conflated && !this.view.tracksClientState ? this.view.nothing : undefined;
     const content = this.view.contentOf(backlog.take()) ?? nothing;
     const revision = conflated ? upTo : (lastRevision ?? upTo);
     if (content)
-      this.tell(revision, this.view.encodeChanges(headerOf(this.call.replica, revision), content, conflated));
+      this.sendUpdate(revision, this.view.encodeChanges(headerOf(this.call.replica, revision), content, conflated));
   }
 
   /** Called when the watcher has caught up. Flushes the backlog and stops conflating. */
-  private keepUp(): void {
+  private onCaughtUp(): void {
     const { backlog, watcher } = this;
     if (this.ended || !watcher) return;
-    this.arrived = true;
+    this.hasCaughtUp = true;
     this.backlog = undefined;
     if (backlog && backlog.size > 0) this.sendBacklog(backlog, watcher.deliveredRevision);
     if (!this.full) this.behindSince = undefined;
@@ -271,25 +271,25 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
 
   private onDrain(): void {
     this.full = false;
-    this.hasRoom();
+    this.onWritable();
     const { watcher } = this;
     if (this.ended || !watcher) return;
     watcher.resume();
-    if (watcher.live) this.keepUp();
-    else if (this.arrived && performance.now() - (this.behindSince ?? 0) >= limits.watchSlowMs)
+    if (watcher.live) this.onCaughtUp();
+    else if (this.hasCaughtUp && performance.now() - (this.behindSince ?? 0) >= limits.watchSlowMs)
       this.backlog ??= new Backlog((version) => this.view.nameOf(version));
   }
 
   // ---- writing ----
 
-  private tell(revision: Revision, message: Buffer): void {
-    this.news = revision;
+  private sendUpdate(revision: Revision, message: Buffer): void {
+    this.lastChange = revision;
     this.write(message);
   }
 
   private write(message: Buffer): void {
     if (this.ended) return;
-    progressClock.heard(this);
+    progressClock.touch(this);
     if (this.call.write(message)) return;
     this.full = true;
     this.watcher?.pause();
@@ -297,10 +297,10 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
   }
 
   /** Resolves when the stream is writable or has ended. */
-  private async room(): Promise<void> {
+  private async untilWritable(): Promise<void> {
     if (!this.full || this.ended) return;
     await new Promise<void>((resolve) => {
-      this.hasRoom = resolve;
+      this.onWritable = resolve;
     });
   }
 
@@ -317,7 +317,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
   /**
    * Turns an exception into an error status for the client. The hub would only cancel the watch of a sink that throws.
    */
-  private guarded(step: () => void): void {
+  private catching(step: () => void): void {
     try {
       step();
     } catch (thrown) {

@@ -2,14 +2,14 @@
  * The interface for the parts that differ between config watches and registry watches. WatchStream is common to both.
  */
 import type { Key, Revision } from '../../base/ids.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Change } from '../../core/machine/types.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import type { KeyRange } from '../../replica/watch/types.js';
 import type { ProgressIn, ResponseHeaderIn } from '../../wire/proto/gen/quorate.js';
 
 /** The latest change to a key across one or more revisions. */
-export interface News {
+export interface KeyUpdate {
   readonly current: KeyVersion;
   /** True if the key existed before the first of those revisions. */
   readonly existed: boolean;
@@ -22,7 +22,7 @@ export interface StateReader<Item> {
    * Reads the next batch of items, doing a bounded amount of work.
    * @throws QuorateError REVISION_COMPACTED
    */
-  read(machine: Machine): readonly Item[];
+  read(machine: StateMachine): readonly Item[];
 }
 
 /**
@@ -35,13 +35,13 @@ export interface WatchView<Item, Content> {
   /** Cache key for encoded messages: streams with the same selection receive identical messages. */
   readonly selection: string;
   /** True if the view tracks the client's state. `contentOf` must then be called for every change. */
-  readonly remembers: boolean;
+  readonly tracksClientState: boolean;
   stateAt(revision: Revision): StateReader<Item>;
   /**
    * Reads the state that a client resuming after this revision already has. Returns undefined if the view does not need
    * it.
    */
-  heldAt(revision: Revision): StateReader<Item> | undefined;
+  clientStateAt(revision: Revision): StateReader<Item> | undefined;
   /** Returns the item's approximate encoded size in bytes. */
   sizeOf(item: Item): number;
   /** Returns false if the client cannot resume after this revision and needs a full snapshot. */
@@ -68,11 +68,11 @@ export interface WatchView<Item, Content> {
   /** The empty payload, sent when conflated changes cancel out, such as an instance that was added and then removed. */
   readonly nothing: Content;
   /** Returns the payload for these updates, or undefined if there is nothing to send. */
-  contentOf(news: Iterable<News>): Content | undefined;
+  contentOf(updates: Iterable<KeyUpdate>): Content | undefined;
   /** Returns true if the payload depends on the caller's permissions, so its encoding must not be shared. */
-  isPersonal?(content: Content): boolean;
+  isCallerSpecific?(content: Content): boolean;
   /** Returns true if the caller has gained access to values that were withheld, and therefore needs a full snapshot. */
-  seesMore?(): boolean;
+  hasGainedAccess?(): boolean;
   encodeSnapshot(header: ResponseHeaderIn, items: readonly Item[], resync: boolean, more: boolean): Buffer;
   encodeChanges(header: ResponseHeaderIn, content: Content, conflated: boolean): Buffer;
   encodeProgress(header: ResponseHeaderIn, progress: ProgressIn): Buffer;

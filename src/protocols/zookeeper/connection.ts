@@ -11,7 +11,14 @@ import { type Origin, originOf } from '../../server/auth/origin.js';
 import type { OpenCall } from '../../server/call/open-calls.js';
 import type { Client, Shared } from './context.js';
 import { Credentials } from './credentials.js';
-import { answerHandshake, catchUp, type Handshake, openSession, reachLevel, readHandshake } from './handshake.js';
+import {
+  catchUp,
+  type Handshake,
+  openSession,
+  reachLevel,
+  readHandshake,
+  writeHandshakeResponse,
+} from './handshake.js';
 import { Frames } from './jute/frames.js';
 import { JuteError, type JuteReader } from './jute/reader.js';
 import { EVENT_XID } from './jute/records.js';
@@ -100,10 +107,10 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     const session = this.client?.session;
     if (session?.isStalled(now))
       this.fail(new QuorateError('NO_QUORUM', 'the session could not be renewed by a quorum'));
-    else if (session ? session.isLost(now) : now - this.openedAt > limits.firstBytesMs) this.leave();
+    else if (session ? session.isLost(now) : now - this.openedAt > limits.firstBytesMs) this.evict();
   }
 
-  checkRights(): void {
+  checkPermissions(): void {
     this.client?.credentials.refresh();
     if (this.client?.credentials.areOutdated) this.finish();
     else if (!this.socket.destroyed) this.restoreWatches();
@@ -111,7 +118,7 @@ export class Connection implements Link, OpenCall, ActiveConnection {
 
   private restoreWatches(): void {
     try {
-      this.client?.watcher.onRightsChanged();
+      this.client?.watcher.onPermissionsChanged();
     } catch (thrown) {
       this.fail(thrown);
     }
@@ -123,11 +130,11 @@ export class Connection implements Link, OpenCall, ActiveConnection {
   }
 
   /** Only a connection with a local session can be evicted to make room for others. */
-  restingSince(): number | undefined {
+  idleSince(): number | undefined {
     return this.client?.session.isLocal ? this.openedAt : undefined;
   }
 
-  leave(): void {
+  evict(): void {
     this.socket.destroy();
   }
 
@@ -182,7 +189,7 @@ export class Connection implements Link, OpenCall, ActiveConnection {
       const isStarved = this.takeRequests();
       this.flush();
       this.chargeBuffers();
-      if (isStarved || this.frames.heldBytes < windowBytes) this.socket.resume();
+      if (isStarved || this.frames.bufferedBytes < windowBytes) this.socket.resume();
       else this.socket.pause();
     } catch (thrown) {
       this.fail(thrown);
@@ -194,16 +201,16 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     if (socket.destroyed) return;
     // Count the socket's buffer only under backpressure. Otherwise it is small, and no 'drain' event would release it.
     this.output.resize(this.out.length + (socket.writableNeedDrain ? socket.writableLength : 0));
-    if (!input.resize(this.frames.heldBytes)) input.onEvicted();
+    if (!input.resize(this.frames.bufferedBytes)) input.onEvicted();
   }
 
   /** Processes queued requests. Returns true if it stopped because it needs more input. */
   private takeRequests(): boolean {
-    const begunAt = performance.now();
-    for (let now = begunAt; !this.isSuspended && !this.isFinishing; now = performance.now()) {
+    const startedAt = performance.now();
+    for (let now = startedAt; !this.isSuspended && !this.isFinishing; now = performance.now()) {
       if (this.isFull) this.flush();
       if (this.isFull || this.socket.destroyed) break;
-      if (now - begunAt > sliceMs) this.after(new Promise(setImmediate));
+      if (now - startedAt > sliceMs) this.after(new Promise(setImmediate));
       else if (this.pipeline ? this.pipeline.step(now) : this.takeHandshake()) this.renew(now);
       else return true;
     }
@@ -220,7 +227,7 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     const session = this.client?.session;
     const now = performance.now();
     if (session?.isLost(now)) {
-      this.leave();
+      this.evict();
       return;
     }
     if (out.length > 0 && session?.maySend(now) !== false) socket.write(out.take());
@@ -236,7 +243,7 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     if (!message) return false;
     const handshake = readHandshake(message);
     this.shared.calls.checkServing(callPath);
-    if (!this.slot.ask(this)) throw new QuorateError('OVERLOADED', this.slot.rejection());
+    if (!this.slot.activate(this)) throw new QuorateError('OVERLOADED', this.slot.rejection());
     const isReady = reachLevel(this.shared).then(() => catchUp(this.shared));
     this.after(isReady, () => this.open(handshake));
     return true;
@@ -246,16 +253,16 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     const { shared, out, mayImport } = this;
     const credentials = new Credentials(shared.calls, this.socket);
     this.after(openSession(shared, handshake, credentials.caller), (session) => {
-      answerHandshake(out, handshake, session);
+      writeHandshakeResponse(out, handshake, session);
       if (!session) return this.finish();
-      const watcher = new Watcher(shared.watches, shared.calls.budgets.calls.accountOf(this.socket), this.tell);
+      const watcher = new Watcher(shared.watches, shared.calls.budgets.calls.accountOf(this.socket), this.sendEvent);
       this.client = { credentials, session, out, mayImport, watcher };
       this.pipeline = new Pipeline(shared, this.client, this);
-      this.checkRights();
+      this.checkPermissions();
     });
   }
 
-  private readonly tell = (type: EventType, path: Key, acl = OPEN_ACL): void => {
+  private readonly sendEvent = (type: EventType, path: Key, acl = OPEN_ACL): void => {
     if (!this.client || this.socket.destroyed) return;
     const { caller, identities } = this.client.credentials;
     if (!sees(caller, path) || !permits(acl, Permission.read, identities)) return;
@@ -267,14 +274,14 @@ export class Connection implements Link, OpenCall, ActiveConnection {
 
   /** Closes the connection and logs the reason, because the protocol has no way to report it to the client. */
   readonly fail = (thrown: unknown): void => {
-    const { calls, complaints } = this.shared;
+    const { calls, throttledLog } = this.shared;
     const error = thrown instanceof JuteError ? thrown : calls.errorOf(thrown, callPath);
     if (!this.socket.destroyed && !calls.stopping) {
       const cause = error instanceof QuorateError ? error.reason : error.name;
-      const sentence = `closed a ZooKeeper client connection: ${error.message}`;
-      complaints.tell(cause, { caller: this.origin.address }, sentence);
+      const message = `closed a ZooKeeper client connection: ${error.message}`;
+      throttledLog.warn(cause, { caller: this.origin.address }, message);
     }
-    this.leave();
+    this.evict();
   };
 
   private onClose(): void {

@@ -1,4 +1,4 @@
-import type { Complaints } from '../../base/complaints.js';
+import type { ThrottledLog } from '../../base/throttled-log.js';
 import type { Calls } from '../../server/call/calls.js';
 import type { KeepAliveBatcher } from '../../server/grpc/keep-alive.js';
 import type { Credentials } from './credentials.js';
@@ -13,7 +13,7 @@ export interface Shared {
   readonly renewals: KeepAliveBatcher;
   readonly watches: Watches;
   readonly traffic: Traffic;
-  readonly complaints: Complaints;
+  readonly throttledLog: ThrottledLog;
 }
 
 /** The state of a connection after its handshake, as seen by request handlers. */

@@ -8,7 +8,7 @@ import { type Identity, SUPER } from '../../core/model/znode-acl.js';
 import type { OutcomeCallback, Waiting } from '../../replica/types.js';
 import type { Caller } from '../../server/call/caller.js';
 import type { Calls } from '../../server/call/calls.js';
-import { callerOf, isStranger, logIn } from './permissions.js';
+import { callerOf, hasNoPermissions, logIn } from './permissions.js';
 
 /**
  * A connection's credentials: at most one Quorate user, for permissions, and any number of ZooKeeper identities, for
@@ -30,14 +30,14 @@ export class Credentials {
     private readonly socket: Socket,
   ) {
     this.caller = callerOf(calls, socket);
-    this.isUnchecked = !this.hasUsers && this.caller.origin.certificateName !== undefined;
+    this.isUnchecked = !this.isAuthEnabled && this.caller.origin.certificateName !== undefined;
     this.refresh();
   }
 
   /** Whether the client must reconnect and authenticate again. */
   get areOutdated(): boolean {
     const { caller } = this;
-    return this.hasUsers && (caller.isAnonymous ? this.isUnchecked : isStranger(caller));
+    return this.isAuthEnabled && (caller.isAnonymous ? this.isUnchecked : hasNoPermissions(caller));
   }
 
   /** See Caller.submit. */
@@ -45,7 +45,7 @@ export class Credentials {
     return this.caller.submit(command, '', deadlineMs, done, this.calls.queues.ofStreams(this.socket));
   }
 
-  private get hasUsers(): boolean {
+  private get isAuthEnabled(): boolean {
     return this.caller.machine.auth.enabled;
   }
 
@@ -56,11 +56,11 @@ export class Credentials {
   async add(scheme: string, secret: Buffer): Promise<boolean> {
     if (scheme === 'ip') return true;
     if (scheme !== 'digest' && scheme !== 'token') return false;
-    if (this.hasUsers) await this.calls.authenticator.catchUp();
+    if (this.isAuthEnabled) await this.calls.authenticator.catchUp();
     else this.isUnchecked = true;
-    const isTaken = await (scheme === 'digest' ? this.addDigest(secret) : this.addToken(secret));
+    const isAccepted = await (scheme === 'digest' ? this.addDigest(secret) : this.addToken(secret));
     this.refresh();
-    return isTaken;
+    return isAccepted;
   }
 
   /** Recomputes the identities after a login or permission change. */
@@ -68,9 +68,9 @@ export class Credentials {
     const { userName, origin, rights } = this.caller;
     const user = userName === undefined ? [] : [{ scheme: 'user', id: userName }];
     const digests = [...this.digests].map((id) => ({ scheme: 'digest', id }));
-    const above = this.hasUsers && rights.isAdmin ? [SUPER] : [];
+    const superuser = this.isAuthEnabled && rights.isAdmin ? [SUPER] : [];
     this.own = [...user, ...digests.filter(({ id }) => nameIn(id) !== userName)];
-    this.identities = [{ scheme: 'ip', id: origin.address }, ...user, ...digests, ...above];
+    this.identities = [{ scheme: 'ip', id: origin.address }, ...user, ...digests, ...superuser];
   }
 
   /**
@@ -82,7 +82,7 @@ export class Credentials {
     if (auth.users.size === 0) return this.identities;
     const isHarmless = (id: string): boolean =>
       !auth.users.get(nameIn(id)) ||
-      znodes.records.names(id) ||
+      znodes.records.hasAclId(id) ||
       transactions.some((all) => all.some((each) => 'acl' in each && each.acl.some((entry) => entry.id === id)));
     return this.identities.filter(({ scheme, id }) => scheme !== 'digest' || isHarmless(id));
   }
@@ -93,13 +93,14 @@ export class Credentials {
     if (id.length > limits.znodeIdentityLength || this.digests.add(id).size > limits.zookeeperDigests) return false;
     const { caller } = this;
     // Digests that are only meant for ACLs must not count as failed logins.
-    const isLogin = this.hasUsers && (isStranger(caller) || caller.machine.auth.users.get(name) !== undefined);
+    const isLogin =
+      this.isAuthEnabled && (hasNoPermissions(caller) || caller.machine.auth.users.get(name) !== undefined);
     if (isLogin && (await this.logIn(`Basic ${secret.toString('base64')}`))) this.caller.audit?.onLogin(name, 'ok');
     return true;
   }
 
   private async addToken(secret: Buffer): Promise<boolean> {
-    return !this.hasUsers || this.logIn(`Bearer ${secret.toString()}`);
+    return !this.isAuthEnabled || this.logIn(`Bearer ${secret.toString()}`);
   }
 
   /** @throws QuorateError if the credential cannot be verified right now */

@@ -8,7 +8,7 @@ import { decodeWatchRequest } from './watch-requests.js';
 import { decodeWrite } from './writes.js';
 
 /** @throws JuteError if the request has no header */
-export function decodeRequest(input: JuteReader, client: Client, takenAt: number): Request {
+export function decodeRequest(input: JuteReader, client: Client, receivedAt: number): Request {
   const xid = input.int();
   const op = input.int();
   let body: Body;
@@ -18,7 +18,7 @@ export function decodeRequest(input: JuteReader, client: Client, takenAt: number
     if (!(thrown instanceof JuteError)) throw thrown;
     body = { kind: 'settled', code: ZnodeCode.marshallingError };
   }
-  return { xid, body, takenAt, hasCaughtUp: false };
+  return { xid, body, receivedAt, hasCaughtUp: false };
 }
 
 function decodeBody(op: number, input: JuteReader, client: Client): Body {

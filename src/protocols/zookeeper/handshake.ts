@@ -5,12 +5,12 @@ import { NO_LEASE } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import type { Caller } from '../../server/call/caller.js';
-import { levelNotKnown } from '../../server/call/level.js';
+import { featureLevelError } from '../../server/call/level.js';
 import type { Shared } from './context.js';
 import type { JuteReader } from './jute/reader.js';
 import { PASSWORD_BYTES } from './jute/records.js';
 import type { JuteWriter } from './jute/writer.js';
-import { isStranger } from './permissions.js';
+import { hasNoPermissions } from './permissions.js';
 import { Session } from './session.js';
 
 const levelPollMs = 50;
@@ -30,7 +30,11 @@ export function readHandshake(input: JuteReader) {
 export type Handshake = ReturnType<typeof readHandshake>;
 
 /** @param session the session, or undefined if it has expired */
-export function answerHandshake(out: JuteWriter, { hasReadOnly }: Handshake, session: Session | undefined): void {
+export function writeHandshakeResponse(
+  out: JuteWriter,
+  { hasReadOnly }: Handshake,
+  session: Session | undefined,
+): void {
   const { timeoutMs, id, password } = session ?? { timeoutMs: 0, id: NO_LEASE, password: Buffer.alloc(PASSWORD_BYTES) };
   out.begin().int(0).int(timeoutMs).session(id).bytes(password);
   if (hasReadOnly) out.bool(false);
@@ -49,7 +53,7 @@ export function catchUp({ calls }: Shared): Promise<void> {
 export async function reachLevel({ calls }: Shared): Promise<void> {
   const end = performance.now() + limits.zookeeperWaitMs;
   while (calls.replica.machine.level < since.znodes) {
-    if (performance.now() > end) throw levelNotKnown();
+    if (performance.now() > end) throw featureLevelError();
     await pause(levelPollMs, undefined, { ref: false });
   }
 }
@@ -65,7 +69,7 @@ export async function openSession(
 ): Promise<Session | undefined> {
   if (id === NO_LEASE) {
     const session = new Session(replica, renewals, timeoutMs);
-    if (!isStranger(caller)) await session.establish(caller.userId);
+    if (!hasNoPermissions(caller)) await session.establish(caller.userId);
     return session;
   }
   // The client has seen writes that a restore discarded. Expire its session, whereas ZooKeeper would reject the client

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import type { Key } from '../../base/ids.js';
 import { prefixEnd } from '../../base/ranges.js';
-import { type Need, need } from '../../core/model/grant.js';
+import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { childPrefix, systemPaths } from '../../core/model/znode-path.js';
 import { Caller, type Suspendable } from '../../server/call/caller.js';
 import type { Calls } from '../../server/call/calls.js';
@@ -28,12 +28,12 @@ function suspendable(calls: Calls): Suspendable {
 }
 
 /** Whether authentication is enabled and the caller has no permissions at all. */
-export function isStranger({ rights }: Caller): boolean {
+export function hasNoPermissions({ rights }: Caller): boolean {
   return !rights.allows(need.status);
 }
 
 /** Returns the permission needed to read a znode's data or ACL. */
-export function needToRead(path: Key): Need {
+export function needToRead(path: Key): RequiredPermission {
   return systemPaths.includes(path) ? need.status : need.keys('read', path);
 }
 
@@ -41,7 +41,7 @@ export function needToRead(path: Key): Need {
  * Returns the permission needed to see that a znode exists. Clients check each ancestor of their own znodes, so a grant
  * on any descendant is enough.
  */
-export function needToSee({ rights }: Caller, path: Key): Need {
+export function needToSee({ rights }: Caller, path: Key): RequiredPermission {
   const own = needToRead(path);
   if (rights.allows(own)) return own;
   const prefix = childPrefix(path);

@@ -3,17 +3,17 @@ import { limits } from '../../base/limits.js';
 import type { ZnodeWriteCommand } from '../../core/machine/commands/znode-write.js';
 import { asError } from '../../core/machine/failure.js';
 import type { Result, ZnodeOutcome } from '../../core/machine/types.js';
-import { type Need, need } from '../../core/model/grant.js';
-import { needOf, ZnodeCode } from '../../core/model/znode.js';
+import { need, type RequiredPermission } from '../../core/model/grant.js';
+import { permissionOf, ZnodeCode } from '../../core/model/znode.js';
 import type { Waiting } from '../../replica/types.js';
 import type { Caller } from '../../server/call/caller.js';
 import type { Client, Shared } from './context.js';
 import { decodeRequest } from './decode.js';
 import { catchUp } from './handshake.js';
 import type { JuteReader } from './jute/reader.js';
-import { isStranger } from './permissions.js';
+import { hasNoPermissions } from './permissions.js';
 import type { Read, Request, Write } from './request.js';
-import { answerWrite } from './writes.js';
+import { encodeWriteReply } from './writes.js';
 
 /** The interface that a pipeline uses to control its connection. */
 export interface Link {
@@ -61,13 +61,13 @@ export class Pipeline {
       // Catch up and check again, because the permission may just have been granted on another member.
       request.hasCaughtUp = true;
       link.after(this.shared.calls.authenticator.catchUp());
-    } else if (session.isLocal ? !isStranger(caller) : session.hasNewOwner(caller.userId))
+    } else if (session.isLocal ? !hasNoPermissions(caller) : session.hasNewOwner(caller.userId))
       link.after(session.establish(caller.userId));
     else {
       this.head = undefined;
       if (denial) {
         caller.noteDenial(denial);
-        this.refuse(request, ZnodeCode.noAuth);
+        this.reject(request, ZnodeCode.noAuth);
       } else this.serve(request);
     }
     return true;
@@ -84,9 +84,9 @@ export class Pipeline {
     return this.head;
   }
 
-  private needsOf({ body }: Request): readonly Need[] {
+  private needsOf({ body }: Request): readonly RequiredPermission[] {
     if (body.kind === 'read') return body.needs(this.caller);
-    if (body.kind === 'write') return body.operations.length > 0 ? body.operations.map(needOf) : [need.lease];
+    if (body.kind === 'write') return body.operations.length > 0 ? body.operations.map(permissionOf) : [need.lease];
     return body.kind === 'sync' ? [need.status] : [];
   }
 
@@ -98,7 +98,7 @@ export class Pipeline {
         this.read(request, body);
         return;
       case 'write':
-        this.write(this.gather({ ...request, body }));
+        this.write(this.collectBatch({ ...request, body }));
         return;
       case 'settled':
         this.reply(request, body.code);
@@ -110,11 +110,11 @@ export class Pipeline {
         });
         return;
       case 'auth':
-        link.after(client.credentials.add(body.scheme, body.secret), (isTaken) => {
-          if (!this.caller.isAnonymous) client.watcher.onRightsChanged();
+        link.after(client.credentials.add(body.scheme, body.secret), (isAccepted) => {
+          if (!this.caller.isAnonymous) client.watcher.onPermissionsChanged();
           // Reply with zxid 0, because clients authenticate before they have restored their watches.
-          this.reply(request, isTaken ? ZnodeCode.ok : ZnodeCode.authFailed, 0);
-          if (!isTaken) link.finish();
+          this.reply(request, isAccepted ? ZnodeCode.ok : ZnodeCode.authFailed, 0);
+          if (!isAccepted) link.finish();
         });
         return;
       case 'close':
@@ -126,16 +126,16 @@ export class Pipeline {
   }
 
   private read(request: Request, read: Read): void {
-    const { calls, complaints } = this.shared;
+    const { calls, throttledLog } = this.shared;
     calls.reads++;
     if (calls.audit.settings.reads) this.caller.audit?.onRead(read.needs(this.caller));
     read.before?.();
     const out = this.beginReply(request);
-    const code = read.answer();
+    const code = read.writeReply();
     const isTooLong = out.messageBytes > limits.zookeeperReplyBytes;
     if (isTooLong) {
-      const sentence = `rejected a ZooKeeper read: the reply would have more than ${limits.zookeeperReplyBytes} bytes`;
-      complaints.tell('reply', { caller: this.caller.origin.address }, sentence);
+      const message = `rejected a ZooKeeper read: the reply would have more than ${limits.zookeeperReplyBytes} bytes`;
+      throttledLog.warn('reply', { caller: this.caller.origin.address }, message);
     }
     this.endReply(request, isTooLong ? ZnodeCode.marshallingError : code);
   }
@@ -144,13 +144,13 @@ export class Pipeline {
    * Batches a write with the writes that follow it. While the memory quota is exceeded, writes are not batched, so that
    * deletes are not rejected along with the others.
    */
-  private gather(first: Request<Write>): Request<Write>[] {
+  private collectBatch(first: Request<Write>): Request<Write>[] {
     const { rights } = this.caller;
     const { replica } = this.shared.calls;
     const writes = [first];
     let { bytes } = first.body;
     let operations = first.body.operations.length;
-    for (let next = this.peek(first.takenAt); next && isWrite(next); next = this.peek(first.takenAt)) {
+    for (let next = this.peek(first.receivedAt); next && isWrite(next); next = this.peek(first.receivedAt)) {
       bytes += next.body.bytes;
       operations += Math.max(1, next.body.operations.length);
       if (replica.isFull || operations > limits.bulkOperations || bytes > limits.entryBytes) break;
@@ -181,7 +181,7 @@ export class Pipeline {
         else if (error?.reason !== 'NO_SPACE') throw error;
         // The batch exceeds the quota, but some writes may fit or be deletes, so retry them one at a time.
         else if (writes.length > 1) return this.write(writes.slice(0, 1), writes.slice(1));
-        else for (const write of writes) this.refuse(write, ZnodeCode.quotaExceeded);
+        else for (const write of writes) this.reject(write, ZnodeCode.quotaExceeded);
         if (later.length > 0) this.write(later.slice(0, 1), later.slice(1));
       }),
     );
@@ -195,20 +195,20 @@ export class Pipeline {
     });
   }
 
-  private refuse(request: Request, code: ZnodeCode): void {
+  private reject(request: Request, code: ZnodeCode): void {
     const { rights } = this.caller;
     const { revision } = this.caller.machine;
     if (!isWrite(request) || request.body.operations.length === 0) {
       this.reply(request, code);
       return;
     }
-    const denied = request.body.operations.findIndex((operation) => !rights.allows(needOf(operation)));
+    const denied = request.body.operations.findIndex((operation) => !rights.allows(permissionOf(operation)));
     this.replyToWrite(request, { code, position: Math.max(0, denied), written: [], revision });
   }
 
   private replyToWrite(write: Request<Write>, outcome: ZnodeOutcome): void {
     const out = this.beginReply(write, outcome.revision);
-    this.endReply(write, answerWrite(out, write.body, outcome), outcome.revision);
+    this.endReply(write, encodeWriteReply(out, write.body, outcome), outcome.revision);
   }
 
   private replyLast(request: Request, code: ZnodeCode): void {
@@ -233,7 +233,7 @@ export class Pipeline {
       this.beginReply(request, zxid, code);
     }
     out.end();
-    this.shared.traffic.onReply(performance.now() - request.takenAt);
+    this.shared.traffic.onReply(performance.now() - request.receivedAt);
   }
 }
 

@@ -7,7 +7,7 @@ import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { prefixEnd } from '../../base/ranges.js';
 import type { ZnodeTree } from '../../core/machine/znodes/tree.js';
-import { type Need, need } from '../../core/model/grant.js';
+import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { statOf, type Znode, ZnodeCode } from '../../core/model/znode.js';
 import { type AclEntry, Permission, permits, SUPER } from '../../core/model/znode-acl.js';
 import { childPrefix, ROOT } from '../../core/model/znode-path.js';
@@ -61,20 +61,20 @@ class NodeRead implements Read {
     return this.client.credentials.caller.machine.znodes;
   }
 
-  needs(caller: Caller): readonly Need[] {
+  needs(caller: Caller): readonly RequiredPermission[] {
     const { op, path } = this;
     if (op === Op.getAllChildrenNumber) return [need.keys('read', childPrefix(path), prefixEnd(childPrefix(path)))];
     return [op === Op.getData || op === Op.getAcl ? needToRead(path) : needToSee(caller, path)];
   }
 
-  answer(): ZnodeCode {
+  writeReply(): ZnodeCode {
     const node = this.find();
     if (typeof node === 'number') return node;
     this.write(node);
     return ZnodeCode.ok;
   }
 
-  answerAsPart(): void {
+  writeReplyPart(): void {
     const node = this.find();
     if (typeof node === 'number') writeFailedPart(this.client.out, node);
     else {
@@ -152,8 +152,8 @@ function multiRead(input: JuteReader, client: Client): Read {
   return {
     kind: 'read',
     needs: (caller) => [need.status, ...parts.flatMap((part) => part.needs(caller))],
-    answer() {
-      for (const part of parts) if (out.messageBytes <= limits.zookeeperReplyBytes) part.answerAsPart();
+    writeReply() {
+      for (const part of parts) if (out.messageBytes <= limits.zookeeperReplyBytes) part.writeReplyPart();
       endParts(out);
       return ZnodeCode.ok;
     },
@@ -164,7 +164,7 @@ function ephemerals(prefix: Key, { credentials, session, out }: Client): Read {
   return {
     kind: 'read',
     needs: () => [need.status],
-    answer() {
+    writeReply() {
       const { caller } = credentials;
       const { machine } = caller;
       const keys = machine.lease(session.id)?.keys ?? [];
@@ -179,7 +179,7 @@ function whoAmI({ credentials, out }: Client): Read {
   return {
     kind: 'read',
     needs: () => [],
-    answer() {
+    writeReply() {
       const shown = credentials.identities.filter((identity) => identity !== SUPER);
       out.list(shown, ({ scheme, id }) => out.text(scheme).text(scheme === 'digest' ? nameIn(id) : id));
       return ZnodeCode.ok;

@@ -1,6 +1,6 @@
 /** Types of decoded ZooKeeper requests. */
 
-import type { Need } from '../../core/model/grant.js';
+import type { RequiredPermission } from '../../core/model/grant.js';
 import type { ZnodeCode, ZnodeOperation } from '../../core/model/znode.js';
 import type { Caller } from '../../server/call/caller.js';
 
@@ -8,11 +8,11 @@ import type { Caller } from '../../server/call/caller.js';
 export interface Read {
   readonly kind: 'read';
   /** Returns the required permissions. Called only if authentication or auditing is enabled. */
-  needs(caller: Caller): readonly Need[];
+  needs(caller: Caller): readonly RequiredPermission[];
   /** Sends the events that must precede the reply. */
   before?(): void;
   /** Returns the reply's code, and writes its body if the code is ok. */
-  answer(): ZnodeCode;
+  writeReply(): ZnodeCode;
 }
 
 export interface Write {
@@ -37,7 +37,7 @@ export type Body =
 export interface Request<Of extends Body = Body> {
   readonly xid: number;
   readonly body: Of;
-  readonly takenAt: number;
+  readonly receivedAt: number;
   /** True once the member has caught up for this request, after which a denial is final. */
   hasCaughtUp: boolean;
 }

@@ -36,11 +36,11 @@ export class Session {
   constructor(
     private readonly replica: Replica,
     private readonly renewals: KeepAliveBatcher,
-    wishedMs: number,
+    requestedMs: number,
     readonly id = newId(),
     readonly password: Buffer = randomBytes(PASSWORD_BYTES),
   ) {
-    this.timeoutMs = Math.min(Math.max(wishedMs, limits.zookeeperMinTimeoutMs), limits.zookeeperMaxTimeoutMs);
+    this.timeoutMs = Math.min(Math.max(requestedMs, limits.zookeeperMinTimeoutMs), limits.zookeeperMaxTimeoutMs);
     this.slackMs = Math.min(Math.floor(this.timeoutMs / 6), limits.zookeeperSlackMs);
   }
 
@@ -118,14 +118,14 @@ export class Session {
 
   private replicate(epoch: number, ttlMs: number, owner?: Principal): Promise<void> {
     const { id, passwordHash } = this;
-    const askedAt = performance.now();
+    const requestedAt = performance.now();
     return new Promise((resolve, reject) => {
       const done: OutcomeCallback = (error, outcome) => {
         const failure = outcome?.result.kind === 'error' ? asError(outcome.result) : error;
         if (failure) return reject(failure);
         if (ttlMs > 0 && (epoch === 0 || owner === undefined)) this.epoch = epoch + 1;
         this.owner = owner;
-        this.renewedAt = askedAt;
+        this.renewedAt = requestedAt;
         resolve();
       };
       const command = {
@@ -136,7 +136,7 @@ export class Session {
         passwordHash,
         ...(owner !== undefined && { owner }),
       } as const;
-      this.replica.submit(command, '', askedAt + limits.zookeeperWaitMs, done, undefined, MEMBER);
+      this.replica.submit(command, '', requestedAt + limits.zookeeperWaitMs, done, undefined, MEMBER);
     });
   }
 }

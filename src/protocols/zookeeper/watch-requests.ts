@@ -34,7 +34,7 @@ function addWatch(path: Key, kind: number | undefined, { watcher, out }: Client)
   return {
     kind: 'read',
     needs: (caller) => [needToSee(caller, path)],
-    answer() {
+    writeReply() {
       if (kind === undefined) return ZnodeCode.badArguments;
       watcher.add(path, kind);
       out.int(ZnodeCode.ok);
@@ -47,7 +47,7 @@ function findWatches(path: Key, kinds: number | undefined, removes: boolean, { w
   return {
     kind: 'read',
     needs: () => [],
-    answer() {
+    writeReply() {
       if (kinds === undefined) return ZnodeCode.badArguments;
       if (!watcher.has(path, kinds)) return ZnodeCode.noWatcher;
       if (removes) watcher.remove(path, kinds);
@@ -60,11 +60,11 @@ function findWatches(path: Key, kinds: number | undefined, removes: boolean, { w
  * Restores watches after a reconnect. Each one is either set again or fires the event that it missed. Some clients send
  * this before they authenticate, so permissions are checked per event instead.
  */
-function setWatches(input: JuteReader, hasLasting: boolean, client: Client): Read {
+function setWatches(input: JuteReader, hasPersistent: boolean, client: Client): Read {
   const { session, watcher } = client;
   const since = input.long();
   const [data, absent, children] = [input.paths(), input.paths(), input.paths()];
-  const [persistent, recursive] = hasLasting ? [input.paths(), input.paths()] : [[], []];
+  const [persistent, recursive] = hasPersistent ? [input.paths(), input.paths()] : [[], []];
   return {
     kind: 'read',
     needs: () => [],
@@ -76,7 +76,7 @@ function setWatches(input: JuteReader, hasLasting: boolean, client: Client): Rea
       for (const path of persistent) watcher.add(path, Watch.persistent);
       for (const path of recursive) watcher.add(path, Watch.recursive);
     },
-    answer: () => (session.isLocal ? ZnodeCode.noAuth : ZnodeCode.ok),
+    writeReply: () => (session.isLocal ? ZnodeCode.noAuth : ZnodeCode.ok),
   };
 }
 
@@ -101,7 +101,7 @@ function restorer({ credentials, watcher }: Client, kind: number, missed: Missed
     const { caller } = credentials;
     const isSeen = sees(caller, path);
     const type = isSeen && missed(caller.machine.znodes, path, since);
-    if (type) watcher.tell(type, path);
+    if (type) watcher.notify(type, path);
     else if (!isSeen && caller.isAnonymous) watcher.postpone(path, restore);
     else watcher.add(path, kind);
   };

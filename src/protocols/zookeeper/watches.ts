@@ -14,10 +14,10 @@ import type { MemoryAccount } from '../../net/connections/call-memory.js';
 export const Watch = { data: 1, children: 2, persistent: 4, recursive: 8, all: 15 } as const;
 
 const oneShot = Watch.data | Watch.children;
-const ofData = Watch.data | Watch.persistent | Watch.recursive;
+const dataWatches = Watch.data | Watch.persistent | Watch.recursive;
 const triggeredBy: Readonly<Record<EventType, number>> = {
-  [EventType.created]: ofData,
-  [EventType.dataChanged]: ofData,
+  [EventType.created]: dataWatches,
+  [EventType.dataChanged]: dataWatches,
   [EventType.deleted]: Watch.all,
   [EventType.childrenChanged]: Watch.children | Watch.persistent,
 };
@@ -41,7 +41,7 @@ export class Watcher {
   constructor(
     private readonly all: Watches,
     private readonly memory: MemoryAccount,
-    readonly tell: (type: EventType, path: Key, acl?: Acl) => void,
+    readonly notify: (type: EventType, path: Key, acl?: Acl) => void,
   ) {}
 
   has(path: Key, kinds: number): boolean {
@@ -59,13 +59,13 @@ export class Watcher {
    * Defers a watch on a path that the client may not see until it has authenticated.
    * @throws QuorateError OVERLOADED
    */
-  postpone(path: Key, look: (path: Key) => void): void {
-    this.memory.take(memoryOf(path));
-    this.postponed.push([path, look]);
+  postpone(path: Key, restore: (path: Key) => void): void {
+    this.memory.reserve(memoryOf(path));
+    this.postponed.push([path, restore]);
   }
 
-  onRightsChanged(): void {
-    for (const [path, look] of this.takePostponed()) look(path);
+  onPermissionsChanged(): void {
+    for (const [path, restore] of this.takePostponed()) restore(path);
   }
 
   private takePostponed() {
@@ -86,7 +86,7 @@ export class Watcher {
     const before = this.kinds.get(path) ?? 0;
     const after = (before | added) & ~removed;
     if (after === before) return;
-    if (before === 0) this.memory.take(memoryOf(path));
+    if (before === 0) this.memory.reserve(memoryOf(path));
     else if (after === 0) this.memory.release(memoryOf(path));
     if (after === 0) this.kinds.delete(path);
     else this.kinds.set(path, after);
@@ -121,7 +121,7 @@ export class Watches {
     if (this.byPath.size === 0) return;
     for (const { type, path, acl, parentAcl } of events) {
       this.trigger(type, path, acl);
-      if (this.recursive.size > 0) this.triggerAbove(type, path, acl);
+      if (this.recursive.size > 0) this.triggerAncestors(type, path, acl);
       if (parentAcl) this.trigger(EventType.childrenChanged, parentOf(path), parentAcl);
     }
   }
@@ -133,17 +133,17 @@ export class Watches {
       if (!watcher.has(path, kinds)) continue;
       watcher.remove(path, kinds & oneShot);
       watcher.lastEvent = this.events;
-      watcher.tell(type, path, acl);
+      watcher.notify(type, path, acl);
     }
   }
 
-  private triggerAbove(type: EventType, path: Key, acl: Acl): void {
-    for (let above = path; above !== ROOT; ) {
-      above = parentOf(above);
-      for (const watcher of this.recursive.of(above)) {
+  private triggerAncestors(type: EventType, path: Key, acl: Acl): void {
+    for (let ancestor = path; ancestor !== ROOT; ) {
+      ancestor = parentOf(ancestor);
+      for (const watcher of this.recursive.of(ancestor)) {
         if (watcher.lastEvent === this.events) continue;
         watcher.lastEvent = this.events;
-        watcher.tell(type, path, acl);
+        watcher.notify(type, path, acl);
       }
     }
   }

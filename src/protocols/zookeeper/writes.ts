@@ -15,7 +15,7 @@ const { ephemeral, sequential, container } = CreateFlag;
 /** Create flags indexed by ZooKeeper's create mode. The last two modes have a TTL. */
 const flagsOfMode = [0, ephemeral, sequential, ephemeral | sequential, container, 0, sequential];
 const firstTtlMode = 5;
-const mostTtlMs = 2 ** 40 - 1;
+const maxTtlMs = 2 ** 40 - 1;
 const creates: readonly number[] = [Op.create, Op.create2, Op.createContainer, Op.createTtl];
 /** The encoding overhead of one operation or ACL entry: tags, lengths and numbers. */
 const overheadBytes = 32;
@@ -61,8 +61,8 @@ function decodeCreate(op: number, input: JuteReader, { credentials }: Client): Z
   const mode = input.int();
   const ttlMs = op === Op.createTtl ? input.long() : -1;
   const flags = flagsOfMode[mode];
-  const isTtlRight = mode >= firstTtlMode ? ttlMs > 0 && ttlMs <= mostTtlMs : ttlMs < 0;
-  if (flags === undefined || !isTtlRight || !namesParent(path)) return invalid(path, ZnodeCode.badArguments);
+  const isTtlValid = mode >= firstTtlMode ? ttlMs > 0 && ttlMs <= maxTtlMs : ttlMs < 0;
+  if (flags === undefined || !isTtlValid || !namesParent(path)) return invalid(path, ZnodeCode.badArguments);
   if (!acl) return invalid(path, ZnodeCode.invalidAcl);
   return { kind: 'create', path, data, acl, flags, ttlMs: Math.max(0, ttlMs) };
 }
@@ -96,7 +96,7 @@ function bytesOf(operation: ZnodeOperation): number {
 }
 
 /** Writes the reply's body and returns the code for its header. A multi reports its failure in the body instead. */
-export function answerWrite(out: JuteWriter, { isMulti, ops }: Write, outcome: ZnodeOutcome): ZnodeCode {
+export function encodeWriteReply(out: JuteWriter, { isMulti, ops }: Write, outcome: ZnodeOutcome): ZnodeCode {
   const { code, position, written } = outcome;
   if (!isMulti && code !== ZnodeCode.ok) return code;
   ops.forEach((op, at) => {

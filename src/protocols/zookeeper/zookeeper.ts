@@ -1,10 +1,10 @@
 /** Serves ZooKeeper's client protocol. This module is loaded on the first ZooKeeper connection. */
 
 import type { Socket } from 'node:net';
-import { Complaints } from '../../base/complaints.js';
 import type { Boundary } from '../../base/faults.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
+import { ThrottledLog } from '../../base/throttled-log.js';
 import type { ZnodeEvent } from '../../core/model/znode.js';
 import type { Slot } from '../../net/connections/connections.js';
 import type { ZnodeListener } from '../../replica/types.js';
@@ -12,9 +12,9 @@ import type { Calls } from '../../server/call/calls.js';
 import { KeepAliveBatcher } from '../../server/grpc/keep-alive.js';
 import { Connection } from './connection.js';
 import type { Shared } from './context.js';
+import { FourLetterWords } from './four-letter-words.js';
 import { Traffic } from './traffic.js';
 import { Watches } from './watches.js';
-import { Words } from './words.js';
 
 /** How often connections are checked for sessions that have expired or moved. */
 const checkMs = 500;
@@ -22,7 +22,7 @@ const checkMs = 500;
 export class ZooKeeper implements ZnodeListener {
   private readonly shared: Shared;
   private readonly connections = new Set<Connection>();
-  private readonly words: Words;
+  private readonly words: FourLetterWords;
   private readonly boundary: Boundary;
   private timer: NodeJS.Timeout | undefined;
 
@@ -32,23 +32,23 @@ export class ZooKeeper implements ZnodeListener {
       renewals: new KeepAliveBatcher(calls.replica),
       watches: new Watches(),
       traffic: new Traffic(),
-      complaints: new Complaints(log),
+      throttledLog: new ThrottledLog(log),
     };
     this.boundary = calls.replica.faults.boundary('zookeeper-sessions', log);
-    this.words = new Words(this.shared, this.connections, isServing);
+    this.words = new FourLetterWords(this.shared, this.connections, isServing);
     calls.replica.znodeListeners.add(this);
   }
 
   /** @param socket a socket with a complete four-letter word, or the start of a handshake, ready to read */
   accept(socket: Socket, slot: Slot, isClientPort: boolean): void {
-    if (!this.boundary.guard('a connection', () => this.serve(socket, slot, isClientPort))) socket.destroy();
+    if (!this.boundary.attempt('a connection', () => this.serve(socket, slot, isClientPort))) socket.destroy();
   }
 
   private serve(socket: Socket, slot: Slot, isClientPort: boolean): void {
     const first = socket.read() as Buffer | null;
     if (!first || socket.destroyed) return;
     if (first[0] !== 0) {
-      socket.resume().end(this.words.answer(first.toString('latin1', 0, 4), socket));
+      socket.resume().end(this.words.respond(first.toString('latin1', 0, 4), socket));
       const timer = setTimeout(() => socket.destroy(), limits.firstBytesMs).unref();
       socket.on('close', () => clearTimeout(timer));
       return;
@@ -66,13 +66,13 @@ export class ZooKeeper implements ZnodeListener {
 
   /** Closes all connections, so that clients discover the missed events when they reconnect. */
   onEventsLost(): void {
-    for (const connection of this.connections) connection.leave();
+    for (const connection of this.connections) connection.evict();
   }
 
   private check(): void {
     const now = performance.now();
     for (const connection of this.connections)
-      if (!this.boundary.guard('a connection', () => connection.check(now))) connection.leave();
+      if (!this.boundary.attempt('a connection', () => connection.check(now))) connection.evict();
     if (this.connections.size > 0) return;
     clearInterval(this.timer);
     this.timer = undefined;

@@ -22,7 +22,7 @@ export interface EncodedRun {
 
 /** Protobuf field numbers of Batch and Run. */
 const field = { clock: 1, run: 2, wall: 3 } as const;
-const ofRun = { member: 1, incarnation: 2, firstSequence: 3, command: 4 } as const;
+const runField = { member: 1, incarnation: 2, firstSequence: 3, command: 4 } as const;
 const fixed64Bytes = 9;
 
 /** Encodes a Batch message by hand, because it has many commands that only need to be copied. */
@@ -47,11 +47,11 @@ function runLength({ member, incarnation, firstSequence, commands }: EncodedRun)
 }
 
 function writeRun(writer: WireWriter, { member, incarnation, firstSequence, commands }: EncodedRun): void {
-  writer.numberField(ofRun.member, member);
-  writer.numberField(ofRun.incarnation, incarnation);
-  writer.numberField(ofRun.firstSequence, firstSequence);
+  writer.numberField(runField.member, member);
+  writer.numberField(runField.incarnation, incarnation);
+  writer.numberField(runField.firstSequence, firstSequence);
   for (const command of commands) {
-    writer.section(ofRun.command, command.length);
+    writer.section(runField.command, command.length);
     writer.bytes(command);
   }
 }
@@ -131,10 +131,10 @@ const requestIdTag = (REQUEST_ID << 3) | BYTES;
 const clockTag = (field.clock << 3) | FIXED64;
 const runTag = (field.run << 3) | BYTES;
 const wallTag = (field.wall << 3) | FIXED64;
-const memberTag = ofRun.member << 3;
-const incarnationTag = ofRun.incarnation << 3;
-const sequenceTag = ofRun.firstSequence << 3;
-const commandTag = (ofRun.command << 3) | BYTES;
+const memberTag = runField.member << 3;
+const incarnationTag = runField.incarnation << 3;
+const sequenceTag = runField.firstSequence << 3;
+const commandTag = (runField.command << 3) | BYTES;
 
 /**
  * Returns an entry's timestamp and each member's last sequence number. A new leader reads these from unapplied entries.

@@ -86,7 +86,7 @@ function operationToWire(operation: BulkOperation): wire.BulkOperationIn {
     case 'deleteRange':
       return { action: bulkActions.delete, key: keyBytes(operation.key) };
     case 'error':
-      return { refused: refusalToWire(operation) };
+      return { refused: rejectionToWire(operation) };
     case 'configPublish':
       return publicationToWire(operation);
   }
@@ -102,7 +102,7 @@ export function publicationToWire({ changes: [change], preparedAt }: Publication
   return { action: bulkActions.publish, ...name, value: asBuffer(value), contentType, sha256 };
 }
 
-export function refusalToWire({ reason, message, metadata }: Omit<ErrorResult, 'kind'>): wire.BulkRefusalIn {
+export function rejectionToWire({ reason, message, metadata }: Omit<ErrorResult, 'kind'>): wire.BulkRefusalIn {
   return { reason, message, metadata: { ...metadata } };
 }
 
@@ -165,7 +165,7 @@ class Decoder {
   private operation(): BulkOperation {
     const { bytes, fields } = this;
     const { action, refusedStart } = fields;
-    if (refusedStart !== undefined) return refusalFromWire(bytes.subarray(refusedStart, fields.refusedEnd));
+    if (refusedStart !== undefined) return rejectionFromWire(bytes.subarray(refusedStart, fields.refusedEnd));
     const key = bytes.toString('latin1', fields.keyStart, fields.keyEnd) as Key;
     if (action === bulkActions.put)
       return {
@@ -199,7 +199,7 @@ class Decoder {
   }
 }
 
-function refusalFromWire(bytes: Buffer): ErrorResult {
+function rejectionFromWire(bytes: Buffer): ErrorResult {
   const { reason, message, metadata } = wire.BulkRefusal.decode(bytes);
   return { kind: 'error', reason: isReason(reason) ? reason : 'UNKNOWN', message, metadata: { ...metadata } };
 }

@@ -10,8 +10,8 @@ import { encodePut } from './put-codec.js';
 import { emptyTxn, encodeTxn } from './txn-codec.js';
 
 /** A no-op that replaces a canceled command, so that the sequence numbers have no gap. */
-export const voidCommand: Uint8Array = Buffer.alloc(0);
-const nothing: Request = { command: emptyTxn, requestId: '' };
+export const noopCommand: Uint8Array = Buffer.alloc(0);
+const noop: Request = { command: emptyTxn, requestId: '' };
 
 export function encodeCommand(command: Command, requestId: string, principal = ANONYMOUS): Uint8Array {
   if (command.kind === 'put') return encodePut(command, requestId, principal);
@@ -25,9 +25,9 @@ export function encodeCommand(command: Command, requestId: string, principal = A
 
 /** @throws DecodeError if the bytes are not a valid command */
 export function decodeCommand(bytes: Uint8Array): Request {
-  if (bytes.length === 0) return nothing;
+  if (bytes.length === 0) return noop;
   if (isBulk(bytes)) return decodeBulk(asBuffer(bytes));
   const message = wire.Command.decode(bytes);
   const principal = (message.principal as Principal) || undefined;
-  return { command: commandFromMessage(message) ?? nothing.command, requestId: message.requestId, principal };
+  return { command: commandFromMessage(message) ?? noop.command, requestId: message.requestId, principal };
 }

@@ -16,7 +16,7 @@ import type {
   RangeQuery,
   TxnCommand,
 } from '../../core/machine/types.js';
-import type { Need } from '../../core/model/grant.js';
+import type { RequiredPermission } from '../../core/model/grant.js';
 import { RegistryChanges } from '../../wire/proto/gen/internal.js';
 import { NestingWriter } from '../../wire/proto/nesting-writer.js';
 import type { Reader } from '../../wire/proto/reader.js';
@@ -29,8 +29,8 @@ const TXN = 3;
 /** First byte of a Command that is a txn. */
 export const txnTag = (TXN << 3) | BYTES;
 
-const ofTxn = { compare: 1, success: 2, failure: 3, ownsRecords: 4, needs: 5, registry: 6 } as const;
-const ofCompare = {
+const txnField = { compare: 1, success: 2, failure: 3, ownsRecords: 4, needs: 5, registry: 6 } as const;
+const compareField = {
   operator: 1,
   key: 2,
   end: 3,
@@ -40,9 +40,9 @@ const ofCompare = {
   value: 7,
   lease: 8,
 } as const;
-const ofOperation = { range: 1, put: 2, deleteRange: 3, txn: 4 } as const;
-const ofDelete = { key: 1, end: 2, prevKv: 3 } as const;
-const ofRange = {
+const operationField = { range: 1, put: 2, deleteRange: 3, txn: 4 } as const;
+const deleteField = { key: 1, end: 2, prevKv: 3 } as const;
+const rangeField = {
   key: 1,
   end: 2,
   limit: 3,
@@ -70,29 +70,29 @@ export function encodeTxn(txn: TxnCommand, requestId: string, principal: Princip
 function writeTxn(field: number, txn: TxnCommand): void {
   const start = out.open(field);
   for (const compare of txn.compares) writeCompare(compare);
-  for (const operation of txn.success) writeOperation(ofTxn.success, operation);
-  for (const operation of txn.failure) writeOperation(ofTxn.failure, operation);
-  out.flagField(ofTxn.ownsRecords, txn.ownsRecords === true);
-  if (txn.needs) out.textField(ofTxn.needs, JSON.stringify(txn.needs));
+  for (const operation of txn.success) writeOperation(txnField.success, operation);
+  for (const operation of txn.failure) writeOperation(txnField.failure, operation);
+  out.flagField(txnField.ownsRecords, txn.ownsRecords === true);
+  if (txn.needs) out.textField(txnField.needs, JSON.stringify(txn.needs));
   if (txn.registry) {
     const bytes = RegistryChanges.encode(registryChangesToMessage(txn.registry));
-    out.section(ofTxn.registry, bytes.length);
+    out.section(txnField.registry, bytes.length);
     out.bytes(bytes);
   }
   out.close(start);
 }
 
 function writeCompare({ operator, key, end, target }: Compare): void {
-  const start = out.open(ofTxn.compare);
-  out.numberField(ofCompare.operator, operators.indexOf(operator));
-  out.latin1Field(ofCompare.key, key);
-  out.latin1Field(ofCompare.end, end ?? '');
+  const start = out.open(txnField.compare);
+  out.numberField(compareField.operator, operators.indexOf(operator));
+  out.latin1Field(compareField.key, key);
+  out.latin1Field(compareField.end, end ?? '');
   // The target is written even if it is empty or 0, because its field number selects what is compared.
   if (target.kind === 'value') {
-    out.section(ofCompare.value, target.value.length);
+    out.section(compareField.value, target.value.length);
     out.bytes(target.value);
-  } else if (target.kind === 'lease') out.textField(ofCompare.lease, target.value);
-  else out.int64Field(ofCompare[target.kind], target.value);
+  } else if (target.kind === 'lease') out.textField(compareField.lease, target.value);
+  else out.int64Field(compareField[target.kind], target.value);
   out.close(start);
 }
 
@@ -100,40 +100,40 @@ function writeOperation(field: number, operation: Operation): void {
   if (operation.kind === 'put') {
     const length = putLength(operation);
     out.section(field, sectionSize(length));
-    out.section(ofOperation.put, length);
+    out.section(operationField.put, length);
     writePut(out, operation);
     return;
   }
   const start = out.open(field);
   if (operation.kind === 'range') writeRange(operation);
   else if (operation.kind === 'deleteRange') writeDelete(operation);
-  else if (operation.kind === 'txn') writeTxn(ofOperation.txn, operation);
+  else if (operation.kind === 'txn') writeTxn(operationField.txn, operation);
   else unreachable(operation);
   out.close(start);
 }
 
 function writeDelete({ key, end, prevKv }: DeleteRangeCommand): void {
-  const start = out.open(ofOperation.deleteRange);
-  out.latin1Field(ofDelete.key, key);
-  out.latin1Field(ofDelete.end, end ?? '');
-  out.flagField(ofDelete.prevKv, prevKv);
+  const start = out.open(operationField.deleteRange);
+  out.latin1Field(deleteField.key, key);
+  out.latin1Field(deleteField.end, end ?? '');
+  out.flagField(deleteField.prevKv, prevKv);
   out.close(start);
 }
 
 function writeRange(range: RangeQuery): void {
-  const start = out.open(ofOperation.range);
-  out.latin1Field(ofRange.key, range.key);
-  out.latin1Field(ofRange.end, range.end ?? '');
-  writeUnlessZero(ofRange.limit, range.limit);
-  writeUnlessZero(ofRange.revision, range.revision);
-  out.numberField(ofRange.sortOrder, sortOrders.indexOf(range.sortOrder));
-  out.numberField(ofRange.sortTarget, sortTargets.indexOf(range.sortTarget));
-  out.flagField(ofRange.keysOnly, range.keysOnly);
-  out.flagField(ofRange.countOnly, range.countOnly);
-  writeUnlessZero(ofRange.minMod, range.minModRevision);
-  writeUnlessZero(ofRange.maxMod, range.maxModRevision);
-  writeUnlessZero(ofRange.minCreate, range.minCreateRevision);
-  writeUnlessZero(ofRange.maxCreate, range.maxCreateRevision);
+  const start = out.open(operationField.range);
+  out.latin1Field(rangeField.key, range.key);
+  out.latin1Field(rangeField.end, range.end ?? '');
+  writeUnlessZero(rangeField.limit, range.limit);
+  writeUnlessZero(rangeField.revision, range.revision);
+  out.numberField(rangeField.sortOrder, sortOrders.indexOf(range.sortOrder));
+  out.numberField(rangeField.sortTarget, sortTargets.indexOf(range.sortTarget));
+  out.flagField(rangeField.keysOnly, range.keysOnly);
+  out.flagField(rangeField.countOnly, range.countOnly);
+  writeUnlessZero(rangeField.minMod, range.minModRevision);
+  writeUnlessZero(rangeField.maxMod, range.maxModRevision);
+  writeUnlessZero(rangeField.minCreate, range.minCreateRevision);
+  writeUnlessZero(rangeField.maxCreate, range.maxCreateRevision);
   out.close(start);
 }
 
@@ -158,12 +158,12 @@ export function readTxn(reader: Reader): TxnCommand {
   for (const end = reader.enter(); reader.isBefore(end); ) {
     const tag = reader.uint32();
     const field = tag >>> 3;
-    if (field === ofTxn.compare) compares = appended(compares, readCompare(reader));
-    else if (field === ofTxn.success) success = appended(success, readOperation(reader));
-    else if (field === ofTxn.failure) failure = appended(failure, readOperation(reader));
-    else if (field === ofTxn.ownsRecords) rare = reader.bool() ? { ...rare, ownsRecords: true } : rare;
-    else if (field === ofTxn.needs) rare = { ...rare, needs: JSON.parse(reader.string()) as Need[] };
-    else if (field === ofTxn.registry)
+    if (field === txnField.compare) compares = appended(compares, readCompare(reader));
+    else if (field === txnField.success) success = appended(success, readOperation(reader));
+    else if (field === txnField.failure) failure = appended(failure, readOperation(reader));
+    else if (field === txnField.ownsRecords) rare = reader.bool() ? { ...rare, ownsRecords: true } : rare;
+    else if (field === txnField.needs) rare = { ...rare, needs: JSON.parse(reader.string()) as RequiredPermission[] };
+    else if (field === txnField.registry)
       rare = { ...rare, registry: registryChangesFromMessage(RegistryChanges.decode(asBuffer(reader.bytes()))) };
     else reader.skipType(tag & 7);
   }
@@ -188,14 +188,14 @@ function readCompare(reader: Reader): Compare {
   for (const end = reader.enter(); reader.isBefore(end); ) {
     const tag = reader.uint32();
     const field = tag >>> 3;
-    if (field === ofCompare.operator) compare.operator = operators[reader.int32()] ?? 'equal';
-    else if (field === ofCompare.key) compare.key = readKey(reader);
-    else if (field === ofCompare.end) compare.end = readKey(reader) || undefined;
-    else if (field === ofCompare.version) compare.target = { kind: 'version', value: reader.int64() };
-    else if (field === ofCompare.createRevision) compare.target = { kind: 'createRevision', value: reader.int64() };
-    else if (field === ofCompare.modRevision) compare.target = { kind: 'modRevision', value: reader.int64() };
-    else if (field === ofCompare.value) compare.target = { kind: 'value', value: reader.bytes() };
-    else if (field === ofCompare.lease) compare.target = { kind: 'lease', value: reader.string() as LeaseId };
+    if (field === compareField.operator) compare.operator = operators[reader.int32()] ?? 'equal';
+    else if (field === compareField.key) compare.key = readKey(reader);
+    else if (field === compareField.end) compare.end = readKey(reader) || undefined;
+    else if (field === compareField.version) compare.target = { kind: 'version', value: reader.int64() };
+    else if (field === compareField.createRevision) compare.target = { kind: 'createRevision', value: reader.int64() };
+    else if (field === compareField.modRevision) compare.target = { kind: 'modRevision', value: reader.int64() };
+    else if (field === compareField.value) compare.target = { kind: 'value', value: reader.bytes() };
+    else if (field === compareField.lease) compare.target = { kind: 'lease', value: reader.string() as LeaseId };
     else reader.skipType(tag & 7);
   }
   return compare;
@@ -206,10 +206,10 @@ function readOperation(reader: Reader): Operation {
   for (const end = reader.enter(); reader.isBefore(end); ) {
     const tag = reader.uint32();
     const field = tag >>> 3;
-    if (field === ofOperation.put) operation = readPut(reader);
-    else if (field === ofOperation.range) operation = readRange(reader);
-    else if (field === ofOperation.deleteRange) operation = readDelete(reader);
-    else if (field === ofOperation.txn) operation = readTxn(reader);
+    if (field === operationField.put) operation = readPut(reader);
+    else if (field === operationField.range) operation = readRange(reader);
+    else if (field === operationField.deleteRange) operation = readDelete(reader);
+    else if (field === operationField.txn) operation = readTxn(reader);
     else reader.skipType(tag & 7);
   }
   return operation;
@@ -220,9 +220,9 @@ function readDelete(reader: Reader): DeleteRangeCommand {
   for (const end = reader.enter(); reader.isBefore(end); ) {
     const tag = reader.uint32();
     const field = tag >>> 3;
-    if (field === ofDelete.key) command.key = readKey(reader);
-    else if (field === ofDelete.end) command.end = readKey(reader) || undefined;
-    else if (field === ofDelete.prevKv) command.prevKv = reader.bool();
+    if (field === deleteField.key) command.key = readKey(reader);
+    else if (field === deleteField.end) command.end = readKey(reader) || undefined;
+    else if (field === deleteField.prevKv) command.prevKv = reader.bool();
     else reader.skipType(tag & 7);
   }
   return command;
@@ -247,40 +247,40 @@ function readRange(reader: Reader): RangeQuery {
   for (const end = reader.enter(); reader.isBefore(end); ) {
     const tag = reader.uint32();
     switch (tag >>> 3) {
-      case ofRange.key:
+      case rangeField.key:
         range.key = readKey(reader);
         break;
-      case ofRange.end:
+      case rangeField.end:
         range.end = readKey(reader) || undefined;
         break;
-      case ofRange.limit:
+      case rangeField.limit:
         range.limit = reader.int64();
         break;
-      case ofRange.revision:
+      case rangeField.revision:
         range.revision = reader.int64();
         break;
-      case ofRange.sortOrder:
+      case rangeField.sortOrder:
         range.sortOrder = sortOrders[reader.int32()] ?? 'none';
         break;
-      case ofRange.sortTarget:
+      case rangeField.sortTarget:
         range.sortTarget = sortTargets[reader.int32()] ?? 'key';
         break;
-      case ofRange.keysOnly:
+      case rangeField.keysOnly:
         range.keysOnly = reader.bool();
         break;
-      case ofRange.countOnly:
+      case rangeField.countOnly:
         range.countOnly = reader.bool();
         break;
-      case ofRange.minMod:
+      case rangeField.minMod:
         range.minModRevision = reader.int64();
         break;
-      case ofRange.maxMod:
+      case rangeField.maxMod:
         range.maxModRevision = reader.int64();
         break;
-      case ofRange.minCreate:
+      case rangeField.minCreate:
         range.minCreateRevision = reader.int64();
         break;
-      case ofRange.maxCreate:
+      case rangeField.maxCreate:
         range.maxCreateRevision = reader.int64();
         break;
       default:

@@ -14,11 +14,11 @@ export function corruptAlarms(known: readonly Difference[], nameOf: (member: Mem
     kind: 'corrupt',
     member: difference.member,
     since: difference.foundAt,
-    message: difference.side > 0 ? sides : oddMessage(difference, nameOf(difference.member)),
+    message: difference.side > 0 ? sides : minorityMessage(difference, nameOf(difference.member)),
   }));
 }
 
-function oddMessage(difference: Difference, name: string): string {
+function minorityMessage(difference: Difference, name: string): string {
   const what = difference.slice
     ? `has data on disk that differs from the majority (detected at ${time(difference)})`
     : `has diverged from the majority since ${place(difference)}`;

@@ -27,7 +27,7 @@ export interface Difference {
 }
 
 /** The hash that one member reported. */
-export interface Held {
+export interface ReportedHash {
   readonly hash: string;
   readonly agreedIndex: Index;
 }
@@ -35,18 +35,18 @@ export interface Held {
 /** The hashes that the members reported for the log entry at `index`. */
 export interface Comparison {
   readonly index: Index;
-  readonly held: ReadonlyMap<MemberId, Held>;
+  readonly hashes: ReadonlyMap<MemberId, ReportedHash>;
   readonly membership: Pick<Membership, 'voters' | 'outgoing'>;
   readonly wall: number;
   /** Set if the hashes cover this range of on-disk records. */
   readonly slice?: Slice | undefined;
 }
 
-export interface Judgement {
+export interface ComparisonResult {
   /** The same array instance as before if nothing has changed. */
   readonly differences: readonly Difference[];
   /** The members whose data is considered correct. */
-  readonly right: readonly MemberId[];
+  readonly correct: readonly MemberId[];
 }
 
 /**
@@ -54,16 +54,16 @@ export interface Judgement {
  * could be on either side. After such a decision, members that matched the majority stand in for it while others are
  * down. Earlier findings about members that did not respond are kept.
  */
-export function judge(comparison: Comparison, known: readonly Difference[]): Judgement {
-  const groups = groupsOf(comparison.held);
-  const right = rightOf(groups, comparison.membership, known);
-  const differences = right ? decided(comparison, right, known) : undecided(comparison, groups, known);
-  return { differences: equal(differences, known) ? known : differences, right: right ?? [] };
+export function findDifferences(comparison: Comparison, known: readonly Difference[]): ComparisonResult {
+  const groups = groupsOf(comparison.hashes);
+  const correct = correctGroup(groups, comparison.membership, known);
+  const differences = correct ? decided(comparison, correct, known) : undecided(comparison, groups, known);
+  return { differences: equal(differences, known) ? known : differences, correct: correct ?? [] };
 }
 
-function groupsOf(held: Comparison['held']): MemberId[][] {
+function groupsOf(hashes: Comparison['hashes']): MemberId[][] {
   const groups = new Map<string, MemberId[]>();
-  for (const [member, { hash }] of [...held].sort(([a], [b]) => a - b)) {
+  for (const [member, { hash }] of [...hashes].sort(([a], [b]) => a - b)) {
     const group = groups.get(hash);
     if (group) group.push(member);
     else groups.set(hash, [member]);
@@ -71,7 +71,7 @@ function groupsOf(held: Comparison['held']): MemberId[][] {
   return [...groups.values()];
 }
 
-function rightOf(
+function correctGroup(
   groups: readonly MemberId[][],
   { voters, outgoing }: Comparison['membership'],
   known: readonly Difference[],
@@ -88,18 +88,18 @@ function rightOf(
   return trusted.length === 1 ? trusted[0] : undefined;
 }
 
-function decided(comparison: Comparison, right: readonly MemberId[], known: readonly Difference[]): Difference[] {
-  const { held } = comparison;
-  const rightSides = new Set(known.flatMap(({ member, side }) => (side > 0 && right.includes(member) ? side : [])));
+function decided(comparison: Comparison, correct: readonly MemberId[], known: readonly Difference[]): Difference[] {
+  const { hashes } = comparison;
+  const correctSides = new Set(known.flatMap(({ member, side }) => (side > 0 && correct.includes(member) ? side : [])));
   const differences: Difference[] = [];
   for (const difference of known) {
-    if (held.has(difference.member)) continue;
+    if (hashes.has(difference.member)) continue;
     // This member was on one side of a tie, and the new majority shows whether that side was correct.
-    if (difference.side === 0 || rightSides.size === 0) differences.push(difference);
-    else if (!rightSides.has(difference.side)) differences.push({ ...difference, side: 0 });
+    if (difference.side === 0 || correctSides.size === 0) differences.push(difference);
+    else if (!correctSides.has(difference.side)) differences.push({ ...difference, side: 0 });
   }
-  for (const [member, said] of held)
-    if (!right.includes(member)) differences.push(differenceOf(comparison, member, said, 0, known));
+  for (const [member, reported] of hashes)
+    if (!correct.includes(member)) differences.push(differenceOf(comparison, member, reported, 0, known));
   return differences;
 }
 
@@ -109,15 +109,15 @@ function undecided(
   known: readonly Difference[],
 ): readonly Difference[] {
   if (groups.length < 2) return known;
-  const { held } = comparison;
-  const absent = known.filter(({ member }) => !held.has(member));
+  const { hashes } = comparison;
+  const absent = known.filter(({ member }) => !hashes.has(member));
   const differences = absent.map((difference) =>
     difference.side === 0 ? difference : { ...difference, side: groups.length + difference.side },
   );
   for (const [i, group] of groups.entries())
     for (const member of group) {
-      const said = held.get(member);
-      if (said) differences.push(differenceOf(comparison, member, said, i + 1, known));
+      const reported = hashes.get(member);
+      if (reported) differences.push(differenceOf(comparison, member, reported, i + 1, known));
     }
   return differences;
 }
@@ -125,7 +125,7 @@ function undecided(
 function differenceOf(
   { index, wall, slice }: Comparison,
   member: MemberId,
-  { agreedIndex }: Held,
+  { agreedIndex }: ReportedHash,
   side: number,
   known: readonly Difference[],
 ): Difference {

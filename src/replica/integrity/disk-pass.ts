@@ -5,10 +5,10 @@
  */
 import type { Difference, Slice } from './differences.js';
 
-const nothing = Buffer.alloc(0);
+const empty = Buffer.alloc(0);
 
 export class DiskPass {
-  private from: Uint8Array = nothing;
+  private from: Uint8Array = empty;
   private nextAt: number;
 
   constructor(
@@ -25,12 +25,12 @@ export class DiskPass {
   next(now: number, known: readonly Difference[]): Slice | undefined {
     const differing = known.find(({ slice }) => slice);
     if (differing) return differing.slice;
-    return known.length === 0 && now >= this.nextAt ? { from: this.from, to: nothing } : undefined;
+    return known.length === 0 && now >= this.nextAt ? { from: this.from, to: empty } : undefined;
   }
 
   /** Records that the responding members match up to key `to`, or to the end if it is undefined. */
   passed(to: Uint8Array | undefined, now: number): void {
-    this.from = to ?? nothing;
+    this.from = to ?? empty;
     if (!to) this.nextAt = now + this.pauseMs;
   }
 }

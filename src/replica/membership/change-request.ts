@@ -2,20 +2,20 @@
 import { createHash } from 'node:crypto';
 import { type ClusterId, index, type MemberId } from '../../base/ids.js';
 import type { Raft } from '../../core/raft/raft.js';
-import type { ChangeRefusal, MemberRecord, Membership } from '../../core/raft/types.js';
+import type { ChangeRejection, MemberRecord, Membership } from '../../core/raft/types.js';
 import { ChangeAnswer as AnswerMessage, ChangeRequest } from '../../wire/proto/gen/internal.js';
 import type { MemberChange } from '../types.js';
 
-export type Refusal = ChangeRefusal | 'exists' | 'levelNotKnown';
+export type Rejection = ChangeRejection | 'exists' | 'levelNotKnown';
 
 /** A change that a member requests from the leader. */
 export type Change = MemberChange | { readonly kind: 'raiseLevel'; readonly level: number };
 
 type Description = Omit<MemberChange & { kind: 'describe' }, 'kind' | 'id'>;
 
-export interface Answer {
+export interface ChangeResponse {
   /** Undefined if the change is in progress or already in effect. */
-  readonly refused: Refusal | undefined;
+  readonly refused: Rejection | undefined;
   readonly why: string;
   /** The log index at which the change takes effect. */
   readonly index: number;
@@ -44,14 +44,14 @@ export function decodeRequest(data: Uint8Array): Change | undefined {
   }
   if (describe) {
     const { id, name, clientAddress, peerAddress } = describe;
-    return { kind: 'describe', id: id as MemberId, ...said({ name, clientAddress, peerAddress }) };
+    return { kind: 'describe', id: id as MemberId, ...nonEmpty({ name, clientAddress, peerAddress }) };
   }
   if (promote) return { kind: 'promote', id: promote as MemberId };
   return remove ? { kind: 'remove', id: remove as MemberId } : undefined;
 }
 
 /** Drops the empty fields. */
-function said(fields: { readonly [name in keyof Description]-?: string }): Description {
+function nonEmpty(fields: { readonly [name in keyof Description]-?: string }): Description {
   const { name, clientAddress, peerAddress } = fields;
   return {
     ...(name !== '' && { name }),
@@ -60,17 +60,17 @@ function said(fields: { readonly [name in keyof Description]-?: string }): Descr
   };
 }
 
-export function encodeAnswer({ refused, why, index }: Answer): Uint8Array {
+export function encodeResponse({ refused, why, index }: ChangeResponse): Uint8Array {
   return AnswerMessage.encode({ refused: refused ?? '', why, index });
 }
 
-export function decodeAnswer(data: Uint8Array): Answer {
+export function decodeResponse(data: Uint8Array): ChangeResponse {
   const { refused, why, index } = AnswerMessage.decode(data);
-  return { refused: refused === '' ? undefined : (refused as Refusal), why, index };
+  return { refused: refused === '' ? undefined : (refused as Rejection), why, index };
 }
 
 /** Returns the ID of the affected member if the membership already reflects the change. */
-export function madeSo(
+export function changedMember(
   change: MemberChange,
   { voters, outgoing, records = [], removed = [] }: Membership,
 ): MemberId | undefined {
@@ -103,13 +103,13 @@ function isSame(record: MemberRecord, change: MemberChange & { kind: 'add' }): b
 }
 
 /** Handles a membership change request on the leader. */
-export function decide(raft: Raft, clusterId: ClusterId, change: MemberChange): Answer {
+export function decide(raft: Raft, clusterId: ClusterId, change: MemberChange): ChangeResponse {
   const { membership, membershipIndex, role, id, term, lastIndex } = raft.status();
   if (role !== 'leader') return { refused: 'notLeader', why: 'this member is not the leader', index: 0 };
   // The bootstrap entry records the initial members, and an earlier change would omit them.
   if (membership.records === undefined)
     return { refused: 'inProgress', why: 'the initial membership is not in the log yet', index: 0 };
-  if (madeSo(change, membership) !== undefined) return { refused: undefined, why: '', index: membershipIndex };
+  if (changedMember(change, membership) !== undefined) return { refused: undefined, why: '', index: membershipIndex };
   // The change in progress may be this same one.
   if (membership.outgoing.length > 0)
     return { refused: 'inProgress', why: 'another membership change is in progress', index: 0 };
@@ -121,10 +121,10 @@ export function decide(raft: Raft, clusterId: ClusterId, change: MemberChange): 
     // The member was added without a name. Keep its ID and the options it was added with.
     if (unstarted) {
       const { id: same } = unstarted;
-      return answerOf(raft.changeMembership({ kind: 'describe', id: same, name, clientAddress, peerAddress }));
+      return responseOf(raft.changeMembership({ kind: 'describe', id: same, name, clientAddress, peerAddress }));
     }
     const fresh = newMemberId(clusterId, name, `${term}/${lastIndex + 1}`);
-    return answerOf(
+    return responseOf(
       raft.changeMembership({
         kind: 'add',
         record: { id: fresh, name, clientAddress, peerAddress, promote, replaces },
@@ -136,13 +136,13 @@ export function decide(raft: Raft, clusterId: ClusterId, change: MemberChange): 
     raft.transferLeadership(undefined);
     return { refused: 'notLeader', why: 'the leader is transferring leadership before it is removed', index: 0 };
   }
-  if (change.kind !== 'describe') return answerOf(raft.changeMembership(change));
+  if (change.kind !== 'describe') return responseOf(raft.changeMembership(change));
   const record = membership.records.find((each) => each.id === change.id);
   if (!record) return { refused: 'unknownMember', why: 'the cluster has no such member', index: 0 };
-  const why = taken(change, membership.records, record.id);
+  const why = duplicateOf(change, membership.records, record.id);
   if (why) return { ...why, index: 0 };
   const { name, clientAddress, peerAddress } = { ...record, ...change };
-  return answerOf(raft.changeMembership({ kind: 'describe', id: change.id, name, clientAddress, peerAddress }));
+  return responseOf(raft.changeMembership({ kind: 'describe', id: change.id, name, clientAddress, peerAddress }));
 }
 
 /**
@@ -163,19 +163,19 @@ function conflict(
   change: MemberChange & { kind: 'add' },
   { voters, records = [] }: Membership,
   self: MemberId | undefined,
-): { refused: Refusal; why: string } | undefined {
+): { refused: Rejection; why: string } | undefined {
   const { replaces } = change;
   if (replaces !== undefined && !voters.includes(replaces))
     return { refused: 'unknownMember', why: 'the member to replace is not a voter of the cluster' };
-  return taken(change, records, self ?? replaces);
+  return duplicateOf(change, records, self ?? replaces);
 }
 
 /** Returns a rejection if another member already uses the name or one of the addresses. */
-function taken(
+function duplicateOf(
   { name, clientAddress, peerAddress }: Description,
   records: readonly MemberRecord[],
   except: MemberId | undefined,
-): { refused: Refusal; why: string } | undefined {
+): { refused: Rejection; why: string } | undefined {
   for (const record of records) {
     if (record.id === except) continue;
     if (name && record.name.toLowerCase() === name.toLowerCase())
@@ -194,12 +194,12 @@ function nameOf({ id, name }: MemberRecord): string {
   return name === '' ? `member ${id.toString(16)}, which has not been started yet` : `member ${name}`;
 }
 
-function answerOf({ index: at, refused, why }: ReturnType<Raft['changeMembership']>): Answer {
+function responseOf({ index: at, refused, why }: ReturnType<Raft['changeMembership']>): ChangeResponse {
   return { refused, why, index: at ?? index(0) };
 }
 
 /** Returns a 48-bit ID that no earlier member had, because the hash includes the log position of the change. */
-function newMemberId(clusterId: ClusterId, name: string, place: string): MemberId {
-  const hash = createHash('sha256').update(`member\0${clusterId}\0${name}\0${place}`, 'utf8').digest();
+function newMemberId(clusterId: ClusterId, name: string, position: string): MemberId {
+  const hash = createHash('sha256').update(`member\0${clusterId}\0${name}\0${position}`, 'utf8').digest();
   return (hash.readUIntBE(0, 6) || 1) as MemberId;
 }

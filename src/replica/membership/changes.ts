@@ -5,7 +5,7 @@
 import { QuorateError, type Reason } from '../../base/errors.js';
 import type { Index } from '../../base/ids.js';
 import type { Membership } from '../../core/raft/types.js';
-import type { Answer, Change, Refusal } from './change-request.js';
+import type { Change, ChangeResponse, Rejection } from './change-request.js';
 
 /** This member's applied state. */
 export interface Applied {
@@ -19,20 +19,20 @@ interface Pending {
   tokens: number[];
   readonly change: Change;
   readonly deadline: number;
-  readonly began: number;
+  readonly startedAt: number;
   /** Undefined if the request should be sent as soon as there is a leader. */
-  askedAt: number | undefined;
-  isAnswered: boolean;
+  sentAt: number | undefined;
+  hasResponse: boolean;
   /** The log index at which the leader appended the change. */
   index: number | undefined;
-  last: Answer | undefined;
+  last: ChangeResponse | undefined;
   /** Resolves the caller's promise and returns true if the change has taken effect. */
-  readonly arrives: (applied: Applied) => boolean;
+  readonly trySettle: (applied: Applied) => boolean;
   readonly reject: (error: QuorateError) => void;
 }
 
 /** The error reason for each rejection. Rejections without one are retried until the deadline. */
-const reasonOf: Readonly<Record<Refusal, Reason | undefined>> = {
+const reasonOf: Readonly<Record<Rejection, Reason | undefined>> = {
   notLeader: undefined,
   inProgress: undefined,
   unknownMember: 'MEMBER_NOT_FOUND',
@@ -43,74 +43,78 @@ const reasonOf: Readonly<Record<Refusal, Reason | undefined>> = {
   levelNotKnown: 'LEVEL_NOT_KNOWN',
 };
 /** Rejections that are retried for one election timeout, because a new leader has not heard from every member yet. */
-const mayPass: readonly Refusal[] = ['notCaughtUp', 'losesQuorum', 'levelNotKnown'];
+const transientRejections: readonly Rejection[] = ['notCaughtUp', 'losesQuorum', 'levelNotKnown'];
 
 export class Changes {
   private pending: Pending[] = [];
-  private newest = 0;
+  private lastToken = 0;
 
   /** @param electionMs the election timeout */
-  constructor(private readonly patienceMs: number) {}
+  constructor(private readonly electionMs: number) {}
 
   get isEmpty(): boolean {
     return this.pending.length === 0;
   }
 
   /** @param resultOf returns the caller's result once the change has taken effect, and undefined until then */
-  add<T>(change: Change, made: (applied: Applied) => T | undefined, deadline: number, now: number): Promise<T> {
+  add<T>(change: Change, resultOf: (applied: Applied) => T | undefined, deadline: number, now: number): Promise<T> {
     return new Promise((resolve, reject) => {
-      const arrives = (applied: Applied): boolean => {
-        const told = made(applied);
-        if (told !== undefined) resolve(told);
-        return told !== undefined;
+      const trySettle = (applied: Applied): boolean => {
+        const result = resultOf(applied);
+        if (result !== undefined) resolve(result);
+        return result !== undefined;
       };
-      const fields = { askedAt: undefined, isAnswered: false, index: undefined, last: undefined, began: now };
-      this.pending.push({ tokens: [], change, deadline, arrives, reject, ...fields });
+      const fields = { sentAt: undefined, hasResponse: false, index: undefined, last: undefined, startedAt: now };
+      this.pending.push({ tokens: [], change, deadline, trySettle, reject, ...fields });
     });
   }
 
   /** Returns the requests that should be sent now. */
   due(now: number): readonly { readonly token: number; readonly change: Change }[] {
-    const due = this.pending.filter(({ askedAt, isAnswered, index }) => {
+    const due = this.pending.filter(({ sentAt, hasResponse, index }) => {
       // Resend an unanswered request too, because it may have been lost.
-      const pauseMs = isAnswered ? this.patienceMs / 4 : this.patienceMs;
-      return index === undefined && (askedAt === undefined || now - askedAt >= pauseMs);
+      const pauseMs = hasResponse ? this.electionMs / 4 : this.electionMs;
+      return index === undefined && (sentAt === undefined || now - sentAt >= pauseMs);
     });
     return due.map((pending) => {
-      const token = ++this.newest;
+      const token = ++this.lastToken;
       pending.tokens.push(token);
-      pending.askedAt = now;
-      pending.isAnswered = false;
+      pending.sentAt = now;
+      pending.hasResponse = false;
       return { token, change: pending.change };
     });
   }
 
   /** Resends all requests after a leader change, because the old leader's responses may no longer hold. */
-  askAgain(): void {
+  resendAll(): void {
     for (const pending of this.pending) {
       pending.tokens = [];
-      pending.askedAt = undefined;
+      pending.sentAt = undefined;
       pending.index = undefined;
     }
   }
 
-  onAnswer(token: number, answer: Answer, now: number): void {
+  onResponse(token: number, response: ChangeResponse, now: number): void {
     const pending = this.pending.find(({ tokens }) => tokens.includes(token));
-    if (!pending || (answer.refused !== undefined && token !== pending.tokens.at(-1))) return;
-    pending.isAnswered = true;
-    pending.last = answer;
-    if (answer.refused === undefined) {
-      pending.index = answer.index;
+    if (!pending || (response.refused !== undefined && token !== pending.tokens.at(-1))) return;
+    pending.hasResponse = true;
+    pending.last = response;
+    if (response.refused === undefined) {
+      pending.index = response.index;
       return;
     }
-    const reason = reasonOf[answer.refused];
-    if (reason === undefined || (mayPass.includes(answer.refused) && now - pending.began < this.patienceMs)) return;
-    this.settle([pending], () => pending.reject(new QuorateError(reason, answer.why)));
+    const reason = reasonOf[response.refused];
+    if (
+      reason === undefined ||
+      (transientRejections.includes(response.refused) && now - pending.startedAt < this.electionMs)
+    )
+      return;
+    this.settle([pending], () => pending.reject(new QuorateError(reason, response.why)));
   }
 
   onApplied(applied: Applied): void {
     const due = this.pending.filter(({ index }) => index !== undefined && index <= applied.index);
-    const arrived = due.filter(({ arrives }) => arrives(applied));
+    const arrived = due.filter(({ trySettle }) => trySettle(applied));
     // Retry the rest: their entry was lost in a leader change, or joint consensus has not finished yet.
     for (const pending of due) pending.index = undefined;
     this.settle(arrived, () => {});

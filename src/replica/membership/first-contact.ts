@@ -18,9 +18,9 @@ export class FirstContact {
   }
 
   /** Records a connection to a peer. Returns true if it shows that this member may have lost data. */
-  onConnected(peer: MemberId, founded: boolean): boolean {
+  onConnected(peer: MemberId, bootstrapped: boolean): boolean {
     this.heard.add(peer);
-    return this.pristine && founded;
+    return this.pristine && bootstrapped;
   }
 
   onReady(ready: Ready): void {

@@ -26,12 +26,12 @@ export class Members {
   constructor(
     private readonly self: MemberId,
     applied: Membership | undefined,
-    private readonly first: readonly MemberInfo[],
+    private readonly initial: readonly MemberInfo[],
     private readonly bootstraps: boolean,
   ) {
     this.applied = applied ?? noMembers;
-    this.infos = first;
-    this.infosHash = hashOf(first);
+    this.infos = initial;
+    this.infosHash = hashOf(initial);
   }
 
   get list(): readonly MemberInfo[] {
@@ -49,7 +49,7 @@ export class Members {
     if (membership.records) {
       const { learners, records } = membership;
       this.infos = records.map((record) => {
-        const { id, name, clientAddress, peerAddress } = this.known(record, records);
+        const { id, name, clientAddress, peerAddress } = this.resolve(record, records);
         return { id, name, clientAddress, peerAddress, learner: learners.includes(id) };
       });
       this.infosHash = hashOf(this.infos);
@@ -68,21 +68,21 @@ export class Members {
   get peers(): readonly PeerAddress[] | undefined {
     if (!this.effective.records && !this.applied.records) return undefined;
     const peers = new Map<MemberId, PeerAddress>();
-    const known = [...(this.applied.records ?? []), ...(this.effective.records ?? [])];
+    const resolve = [...(this.applied.records ?? []), ...(this.effective.records ?? [])];
     // A joining member replays old memberships first. Until one includes it, keep the peers from the join response,
     // which include the leader.
-    const told = known.some(({ id }) => id === this.self) ? [] : this.first;
-    for (const record of [...told, ...known]) {
-      const { id, name, peerAddress } = this.known(record, known);
+    const fromJoin = resolve.some(({ id }) => id === this.self) ? [] : this.initial;
+    for (const record of [...fromJoin, ...resolve]) {
+      const { id, name, peerAddress } = this.resolve(record, resolve);
       if (id !== this.self) peers.set(id, { id, name: name === '' ? peerAddress : name, address: peerAddress });
     }
     return [...peers.values()];
   }
 
   /** Returns a member's details from the settings or the join response, falling back to the log. */
-  private known(record: MemberInfo, records: readonly MemberInfo[]): MemberInfo {
+  private resolve(record: MemberInfo, records: readonly MemberInfo[]): MemberInfo {
     if (!this.bootstraps && records.some(({ id }) => id === this.self)) return record;
-    return this.first.find(({ id }) => id === record.id) ?? record;
+    return this.initial.find(({ id }) => id === record.id) ?? record;
   }
 
   /**
@@ -93,7 +93,7 @@ export class Members {
     if (this.effective.records) return undefined;
     const records: MemberRecord[] = [];
     for (const id of allMembers(this.effective)) {
-      const info = this.first.find((member) => member.id === id);
+      const info = this.initial.find((member) => member.id === id);
       if (!info) return undefined;
       const { name, clientAddress, peerAddress } = info;
       records.push({ id, name, clientAddress, peerAddress, promote: false, replaces: undefined });

@@ -3,7 +3,7 @@
  */
 import type { QuorateError } from '../../base/errors.js';
 import type { MemberId } from '../../base/ids.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Raft } from '../../core/raft/raft.js';
 import type { Entry, Membership } from '../../core/raft/types.js';
 import { membershipCodec } from '../../wire/proto/membership.js';
@@ -11,14 +11,14 @@ import type { ReplicaOptions } from '../options.js';
 import type { ChangeMessage } from '../transport/transport.js';
 import type { MemberChange, MemberInfo } from '../types.js';
 import {
-  type Answer,
   type Change,
+  type ChangeResponse,
+  changedMember,
   decide,
-  decodeAnswer,
   decodeRequest,
-  encodeAnswer,
+  decodeResponse,
   encodeRequest,
-  madeSo,
+  encodeResponse,
 } from './change-request.js';
 import { type Applied, Changes } from './changes.js';
 import { Members } from './members.js';
@@ -71,25 +71,25 @@ export class Peers {
 
   /** Requests a membership change. Resolves once it is applied on this member. */
   add(change: MemberChange, deadline: number, now: number): Promise<MemberId> {
-    return this.changes.add(change, ({ membership }) => madeSo(change, membership), deadline, now);
+    return this.changes.add(change, ({ membership }) => changedMember(change, membership), deadline, now);
   }
 
   /** Requests an upgrade to the highest feature level that any member supports. */
-  raiseLevel(raft: Raft, machine: Machine, deadline: number, now: number): Promise<number> {
-    const wanted = Math.max(machine.level, this.upgrade.highest(raft));
-    const made = ({ level }: Applied): number | undefined => (level >= wanted ? level : undefined);
-    return this.changes.add({ kind: 'raiseLevel', level: wanted }, made, deadline, now);
+  raiseLevel(raft: Raft, machine: StateMachine, deadline: number, now: number): Promise<number> {
+    const target = Math.max(machine.level, this.upgrade.highest(raft));
+    const resultOf = ({ level }: Applied): number | undefined => (level >= target ? level : undefined);
+    return this.changes.add({ kind: 'raiseLevel', level: target }, resultOf, deadline, now);
   }
 
   /** Sends the due change requests to the leader, which may be this member. */
-  ask(raft: Raft, machine: Machine, now: number): void {
+  sendRequests(raft: Raft, machine: StateMachine, now: number): void {
     const { leader, id: from } = raft.status();
     if (leader === undefined || !this.isBusy) return;
     const { transport } = this.options;
     for (const { token, change } of this.changes.due(now)) {
       const own = this.decide(raft, machine, change);
       // Any member can detect an unsupported feature level, and the leader may be too old to respond to the request.
-      if (leader === from || own.refused === 'levelNotKnown') this.changes.onAnswer(token, own, now);
+      if (leader === from || own.refused === 'levelNotKnown') this.changes.onResponse(token, own, now);
       else transport.send({ kind: 'change', from, to: leader, token, answer: false, data: encodeRequest(change) });
     }
     const { appliedIndex: index, level } = machine;
@@ -97,25 +97,25 @@ export class Peers {
   }
 
   /** Handles a change request or response from a peer. */
-  onMessage(raft: Raft, machine: Machine, { from, to, token, answer, data }: ChangeMessage, now: number): void {
+  onMessage(raft: Raft, machine: StateMachine, { from, to, token, answer, data }: ChangeMessage, now: number): void {
     if (answer) {
-      this.changes.onAnswer(token, decodeAnswer(data), now);
+      this.changes.onResponse(token, decodeResponse(data), now);
       return;
     }
     const change = decodeRequest(data);
     if (!change) return;
-    const reply = encodeAnswer(this.decide(raft, machine, change));
+    const reply = encodeResponse(this.decide(raft, machine, change));
     this.options.transport.send({ kind: 'change', from: to, to: from, token, answer: true, data: reply });
   }
 
-  private decide(raft: Raft, machine: Machine, change: Change): Answer {
+  private decide(raft: Raft, machine: StateMachine, change: Change): ChangeResponse {
     if (change.kind === 'raiseLevel') return this.upgrade.decide(raft, machine, change.level);
     return decide(raft, this.options.identity.clusterId, change);
   }
 
   /** Resends pending requests after a leader change. */
   onLeader(): void {
-    this.changes.askAgain();
+    this.changes.resendAll();
   }
 
   /** Writes the initial membership to the log. Only the cluster's first leader does this. */
@@ -126,13 +126,13 @@ export class Peers {
 
   /** Sets the latest membership in the log. */
   setEffective(membership: Membership): void {
-    if (this.members.setEffective(membership)) this.spread();
+    if (this.members.setEffective(membership)) this.propagate();
   }
 
   /** Sets the applied membership, from a log entry or a Raft snapshot. */
   setApplied(membership: Membership): void {
     this.members.applied = membership;
-    this.spread();
+    this.propagate();
   }
 
   /** Called just before an entry is applied. */
@@ -141,7 +141,7 @@ export class Peers {
   }
 
   /** Updates the transport's peer list, and calls onRemoved if this member has been removed. */
-  spread(): void {
+  propagate(): void {
     const { peers, applied, isRemoved } = this.members;
     if (peers) this.options.transport.setPeers(peers, applied.removed ?? []);
     if (isRemoved) this.options.onRemoved?.();

@@ -21,7 +21,7 @@ export class Transfers {
    * Starts a leadership transfer and resolves with the new leader.
    * @param disksMs extra time to allow for the peers' disks
    */
-  ask(raft: Raft, to: MemberId | undefined, now: number, disksMs: number): Promise<MemberId> {
+  request(raft: Raft, to: MemberId | undefined, now: number, disksMs: number): Promise<MemberId> {
     const { membership, leader: from } = raft.status();
     if (to !== undefined && !membership.voters.includes(to))
       return Promise.reject(new QuorateError('MEMBER_NOT_FOUND', `member ${to} is not a voter of this cluster`));

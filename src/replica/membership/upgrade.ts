@@ -1,16 +1,16 @@
 /** Raises the cluster's feature level (base/levels.ts) once all members, including learners, support a higher one. */
 import type { MemberId } from '../../base/ids.js';
 import { KNOWN_LEVEL } from '../../base/levels.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import { allMembers } from '../../core/raft/membership.js';
 import type { Raft } from '../../core/raft/raft.js';
 import { Level } from '../../wire/proto/gen/internal.js';
 import { replicaBounds } from '../bounds.js';
 import type { ReplicaOptions } from '../options.js';
-import type { Standing } from '../transport/transport.js';
-import type { Answer } from './change-request.js';
+import type { PeerStatus } from '../transport/transport.js';
+import type { ChangeResponse } from './change-request.js';
 
-type Version = Pick<Standing, 'knows' | 'format'>;
+type Version = Pick<PeerStatus, 'knows' | 'format'>;
 
 interface Seen {
   readonly knows: number;
@@ -25,7 +25,7 @@ export class Upgrade {
   /** On the leader, the highest feature level in its log, whether committed or not. */
   private inLog = 0;
   /** The feature level that the transport announces to peers. */
-  private spoken = 0;
+  private announced = 0;
 
   constructor(
     private readonly options: ReplicaOptions,
@@ -37,18 +37,18 @@ export class Upgrade {
   }
 
   /** Called on becoming leader. A previous leader may have raised the level in an entry that is not applied yet. */
-  begin(raft: Raft, machine: Machine): void {
+  begin(raft: Raft, machine: StateMachine): void {
     this.inLog = machine.level;
     for (const { kind, data } of raft.tailAfter(machine.appliedIndex))
       if (kind === 'level') this.inLog = Math.max(this.inLog, Level.decode(data).level);
-    this.speak(machine);
+    this.announce(machine);
   }
 
   /** Called on losing leadership, which may discard an uncommitted level entry. */
-  end(machine: Machine): void {
+  end(machine: StateMachine): void {
     if (this.inLog === 0) return;
     this.inLog = 0;
-    this.speak(machine);
+    this.announce(machine);
   }
 
   /**
@@ -56,29 +56,29 @@ export class Upgrade {
    * A leader announces as soon as it appends the entry, so that older members that cannot accept it are free to elect
    * another leader.
    */
-  speak({ level }: Machine): void {
-    const spoken = Math.max(level, this.inLog);
-    if (spoken === this.spoken) return;
-    this.spoken = spoken;
-    this.options.transport.setLevel(spoken);
+  announce({ level }: StateMachine): void {
+    const announced = Math.max(level, this.inLog);
+    if (announced === this.announced) return;
+    this.announced = announced;
+    this.options.transport.setLevel(announced);
   }
 
   /** Checks whether the level can be raised. Called on ticks and when a peer connects. */
-  run(raft: Raft, machine: Machine, now: number): void {
+  run(raft: Raft, machine: StateMachine, now: number): void {
     if (machine.level >= this.ownLevel) return;
     const members = allMembers(raft.status().membership);
-    for (const id of members) this.look(id, now);
+    for (const id of members) this.observe(id, now);
     if (raft.status().role !== 'leader') return;
     const versions = members.map((id) => this.versionOf(id));
-    const due = Math.max(lowest(versions, 'format'), this.knownForLong(members, now) ? lowest(versions, 'knows') : 0);
+    const due = Math.max(lowest(versions, 'format'), this.isStable(members, now) ? lowest(versions, 'knows') : 0);
     if (due > this.inLog) this.raise(raft, machine, due);
   }
 
   /** Handles a request to raise the feature level. */
-  decide(raft: Raft, machine: Machine, level: number): Answer {
+  decide(raft: Raft, machine: StateMachine, level: number): ChangeResponse {
     const { role, membership, lastIndex } = raft.status();
     if (level <= machine.level) return { refused: undefined, why: '', index: machine.appliedIndex };
-    const why = this.obstacle(allMembers(membership), level);
+    const why = this.blockers(allMembers(membership), level);
     if (why !== undefined) return { refused: 'levelNotKnown', why, index: 0 };
     if (role !== 'leader') return { refused: 'notLeader', why: 'this member is not the leader', index: 0 };
     if (level <= this.inLog) return { refused: undefined, why: '', index: lastIndex };
@@ -92,7 +92,7 @@ export class Upgrade {
     return Math.max(...allMembers(raft.status().membership).map((id) => this.versionOf(id)?.knows ?? 0));
   }
 
-  private raise(raft: Raft, machine: Machine, level: number): number | undefined {
+  private raise(raft: Raft, machine: StateMachine, level: number): number | undefined {
     const index = raft.propose([Level.encode({ level })], 'level');
     if (index === undefined) return undefined;
     this.options.log.info(
@@ -100,7 +100,7 @@ export class Upgrade {
       'all members support a higher feature level; upgrading the cluster',
     );
     this.inLog = level;
-    this.speak(machine);
+    this.announce(machine);
     return index;
   }
 
@@ -111,20 +111,20 @@ export class Upgrade {
 
   private versionOf(id: MemberId): Version | undefined {
     const { identity, transport } = this.options;
-    return id === identity.memberId ? this.version : transport.standingOf(id);
+    return id === identity.memberId ? this.version : transport.statusOf(id);
   }
 
-  private look(id: MemberId, now: number): void {
+  private observe(id: MemberId, now: number): void {
     const knows = this.versionOf(id)?.knows;
     if (knows !== undefined && this.seen.get(id)?.knows !== knows) this.seen.set(id, { knows, since: now });
   }
 
-  private knownForLong(members: readonly MemberId[], now: number): boolean {
+  private isStable(members: readonly MemberId[], now: number): boolean {
     return members.every((id) => now - (this.seen.get(id)?.since ?? now) >= this.waitMs);
   }
 
   /** Returns a message that names the members that block an upgrade to `level`, if there are any. */
-  private obstacle(members: readonly MemberId[], level: number): string | undefined {
+  private blockers(members: readonly MemberId[], level: number): string | undefined {
     const reasons = members.flatMap((id) => {
       const name = this.nameOf(id) || `member ${id.toString(16)}`;
       const version = this.versionOf(id);

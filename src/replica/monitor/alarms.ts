@@ -17,7 +17,7 @@ export interface Alarm {
 }
 
 export class Alarms {
-  private present: readonly Alarm[] = [];
+  private active: readonly Alarm[] = [];
 
   constructor(
     private readonly log: Log,
@@ -25,20 +25,20 @@ export class Alarms {
   ) {}
 
   get list(): readonly Alarm[] {
-    return this.present;
+    return this.active;
   }
 
   /** Replaces all alarms of one kind. Logs each problem once when it is raised and once when it clears. */
   set(kind: AlarmKind, alarms: readonly Alarm[]): void {
-    const before = this.present.filter((alarm) => alarm.kind === kind);
-    this.present = [...this.present.filter((alarm) => alarm.kind !== kind), ...alarms];
+    const before = this.active.filter((alarm) => alarm.kind === kind);
+    this.active = [...this.active.filter((alarm) => alarm.kind !== kind), ...alarms];
     const messages = new Set(alarms.map(({ message }) => message));
     const runbook = `docs/operations/runbook.md#alarm-${kind}`;
     for (const message of messages)
       if (!before.some((alarm) => alarm.message === message))
         this.log.warn({ alarm: kind, members: this.names(alarms, message), runbook }, message);
-    const over = before.filter(({ member }) => !alarms.some((alarm) => alarm.member === member));
-    if (over.length > 0) this.log.warn({ alarm: kind, members: this.names(over) }, 'alarm cleared');
+    const cleared = before.filter(({ member }) => !alarms.some((alarm) => alarm.member === member));
+    if (cleared.length > 0) this.log.warn({ alarm: kind, members: this.names(cleared) }, 'alarm cleared');
   }
 
   private names(alarms: readonly Alarm[], message?: string): string[] {

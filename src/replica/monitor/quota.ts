@@ -12,20 +12,20 @@ import type { MemberId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import type { Growth } from '../../core/machine/growth.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Alarm, Alarms } from './alarms.js';
 
 // The following constants are fractions of the quota.
 /** Usage at which a warning is logged. */
 const warnShare = 0.8;
 /** Usage below which the warning is re-armed. */
-const calmShare = 0.75;
+const rearmShare = 0.75;
 /** Usage below which the alarm clears. */
-const alarmOverShare = 0.98;
+const alarmClearShare = 0.98;
 /** History may exceed the quota by this much. */
 const historyShare = 0.25;
 /** Minimum amount of history that justifies an early compaction. */
-const worthShare = 0.05;
+const minCompactionShare = 0.05;
 /**
  * Large records that were over the quota when the state was loaded may grow by this much, so that deployments keep
  * working after an upgrade.
@@ -71,7 +71,7 @@ export class Quota {
   /** Usage from flat charges, including all history. */
   private total = 0;
   private surcharge = 0;
-  private machine: Machine | undefined;
+  private machine: StateMachine | undefined;
   /** The usage at the time the current state machine was loaded. */
   private inherited = 0;
   private warned = false;
@@ -114,13 +114,13 @@ export class Quota {
   }
 
   /** Call periodically, and after entries are applied. */
-  update(members: readonly { readonly id: MemberId }[], machine: Machine): void {
+  update(members: readonly { readonly id: MemberId }[], machine: StateMachine): void {
     let quota = Number.POSITIVE_INFINITY;
     let holder: MemberId | undefined;
     for (const { id } of members) {
-      const told = this.quotas.get(id);
-      if (told === undefined || told >= quota) continue;
-      quota = told;
+      const reported = this.quotas.get(id);
+      if (reported === undefined || reported >= quota) continue;
+      quota = reported;
       holder = id;
     }
     this.quota = quota;
@@ -129,7 +129,7 @@ export class Quota {
     this.onApplied(machine);
   }
 
-  onApplied(machine: Machine): void {
+  onApplied(machine: StateMachine): void {
     const total = machine.memoryBytes;
     // The estimate can be negative just after nearly everything was deleted and compacted.
     const used = Math.max(0, total - machine.historyBytes, total - historyShare * this.quota);
@@ -141,9 +141,9 @@ export class Quota {
     // Halved, because the other members' view of the usage lags.
     this.freeShare = (quota - usage) / (2 * this.memberCount);
     if (machine !== this.machine) this.inherited = usage;
-    else if (this.inherited > quota && usage < calmShare * quota) this.inherited = 0;
+    else if (this.inherited > quota && usage < rearmShare * quota) this.inherited = 0;
     this.machine = machine;
-    if (this.alarmed || this.warned || usage >= warnShare * quota) this.tell();
+    if (this.alarmed || this.warned || usage >= warnShare * quota) this.report();
   }
 
   /**
@@ -157,7 +157,7 @@ export class Quota {
     const used = this.used + before;
     const hasRoomForVersions = this.total + before < (1 + historyShare) * quota;
     if (used >= quota && (kind === 'new' || (kind === 'change' && !hasRoomForVersions)))
-      return this.noSpace(this.sentence);
+      return this.noSpace(this.fullMessage);
     if (bytes > smallBytes && !growth.isVersions && used + bytes >= quota) return this.tooLarge(bytes, quota - used);
     if (surcharge <= 0) return undefined;
     const free = this.limitForLargeRecords - this.usage - before;
@@ -188,25 +188,26 @@ export class Quota {
   }
 
   /** Returns true if old revisions should be compacted early to free memory. True results are rate-limited. */
-  needsCompaction(machine: Machine, now: number): boolean {
+  needsCompaction(machine: StateMachine, now: number): boolean {
     const { total, quota } = this;
     if (total < quota || now < this.nextCompaction || machine.compacting) return false;
-    if (machine.revision <= machine.compactedRevision || machine.historyBytes < worthShare * quota) return false;
-    this.nextCompaction = now + limits.pressedCompactionMs;
+    if (machine.revision <= machine.compactedRevision || machine.historyBytes < minCompactionShare * quota)
+      return false;
+    this.nextCompaction = now + limits.quotaCompactionMs;
     return true;
   }
 
-  private tell(): void {
+  private report(): void {
     const { used, usage, quota, holder } = this;
     if (!this.warned && usage >= warnShare * quota) {
       this.warned = true;
-      const facts = { smallest: this.name, usedBytes: Math.round(usage), quotaBytes: quota };
-      if (!this.isFull) this.options.log.warn(facts, 'data size has reached 80% of the memory quota');
-    } else if (usage < calmShare * quota) this.warned = false;
+      const fields = { smallest: this.name, usedBytes: Math.round(usage), quotaBytes: quota };
+      if (!this.isFull) this.options.log.warn(fields, 'data size has reached 80% of the memory quota');
+    } else if (usage < rearmShare * quota) this.warned = false;
     if (this.isFull && this.alarmed?.member !== holder && holder !== undefined) {
-      this.alarmed = { kind: 'nospace', member: holder, since: this.options.wall(), message: this.sentence };
+      this.alarmed = { kind: 'nospace', member: holder, since: this.options.wall(), message: this.fullMessage };
       this.alarms.set('nospace', [this.alarmed]);
-    } else if (this.alarmed && used < alarmOverShare * quota) {
+    } else if (this.alarmed && used < alarmClearShare * quota) {
       this.alarmed = undefined;
       this.alarms.set('nospace', []);
     }
@@ -220,7 +221,7 @@ export class Quota {
     return `${Math.round(this.quota / 2 ** 20)} MiB`;
   }
 
-  private get sentence(): string {
+  private get fullMessage(): string {
     return `the memory quota of ${this.name} (${this.size}) is full, so new data is rejected: delete unneeded data, run "quorate config purge" for deleted documents, or give ${this.name} more memory or a higher quota`;
   }
 }

@@ -3,7 +3,7 @@
  * followers' disks are faster. Otherwise it stays leader, because a new leader would be just as slow and an election
  * needs even more disk writes.
  */
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Raft } from '../../core/raft/raft.js';
 import type { RaftStatus } from '../../core/raft/types.js';
 import type { ReplicaOptions } from '../options.js';
@@ -11,11 +11,11 @@ import type { Persister } from '../persister.js';
 import type { Leadership } from '../writes/leadership.js';
 
 /** Minimum interval between slow disk warnings, so that they do not flood the log. */
-const tellEveryMs = 60_000;
+const warnIntervalMs = 60_000;
 
 export class SlowDisk {
   private readonly electionMs: number;
-  private toldAt = Number.NEGATIVE_INFINITY;
+  private warnedAt = Number.NEGATIVE_INFINITY;
 
   constructor(
     private readonly options: Pick<ReplicaOptions, 'electionTicks' | 'tickMs' | 'log'>,
@@ -26,7 +26,7 @@ export class SlowDisk {
   }
 
   /** Checks the duration of the in-flight write. */
-  onTick(raft: Raft, { role, membership }: RaftStatus, machine: Machine, now: number): void {
+  onTick(raft: Raft, { role, membership }: RaftStatus, machine: StateMachine, now: number): void {
     const ms = Math.round(this.persister.busyFor(now));
     if (ms <= this.electionMs / 2) return;
     if (role === 'leader' && this.isOutpaced(raft, ms)) {
@@ -37,8 +37,8 @@ export class SlowDisk {
     // Followers can only prove to be faster if they have an entry to write.
     if (role === 'leader' && membership.voters.length > 2 && !raft.pace().behind)
       this.leadership.proposeAnything(raft, machine, now);
-    if (ms <= this.electionMs || now - this.toldAt < tellEveryMs) return;
-    this.toldAt = now;
+    if (ms <= this.electionMs || now - this.warnedAt < warnIntervalMs) return;
+    this.warnedAt = now;
     this.options.log.warn({ ms }, 'slow disk: a write is taking longer than raft.election, which delays changes');
   }
 
@@ -46,8 +46,8 @@ export class SlowDisk {
    * Whether the followers committed long ago what this disk is still writing. A factor of two is normal disk variance.
    */
   private isOutpaced(raft: Raft, ms: number): boolean {
-    const { othersTook } = raft.pace();
-    if (othersTook === undefined || raft.status().transferTarget !== undefined) return false;
-    return ms > this.electionMs + 2 * othersTook * this.options.tickMs;
+    const { followerCommitTicks } = raft.pace();
+    if (followerCommitTicks === undefined || raft.status().transferTarget !== undefined) return false;
+    return ms > this.electionMs + 2 * followerCommitTicks * this.options.tickMs;
   }
 }

@@ -42,8 +42,8 @@ export class Stages {
     this.watched = undefined;
   }
 
-  onApplied(begunAt: number, appliedAt: number, hadCallers: boolean): void {
-    this.apply.record(appliedAt - begunAt);
+  onApplied(startedAt: number, appliedAt: number, hadCallers: boolean): void {
+    this.apply.record(appliedAt - startedAt);
     if (hadCallers) this.reply.record(this.now() - appliedAt);
   }
 }

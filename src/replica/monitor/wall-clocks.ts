@@ -12,24 +12,24 @@ import type { ClockMessage, Transport } from '../transport/transport.js';
 import type { MemberInfo } from '../types.js';
 import type { Alarm, Alarms } from './alarms.js';
 
-interface Surroundings {
-  readonly transport: Pick<Transport, 'send' | 'standingOf'>;
+interface WallClocksOptions {
+  readonly transport: Pick<Transport, 'send' | 'statusOf'>;
   readonly scheduler: Pick<ReplicaOptions['scheduler'], 'now' | 'wall'>;
 }
 
 /** Readings with a longer round trip are discarded as too imprecise. */
-const longestTripMs = 5_000;
-const bothWaysMs = 500;
+const maxRoundTripMs = 5_000;
+const connectDelayMs = 500;
 
 export class WallClocks {
   /** Each peer's wall clock minus this member's monotonic clock, which cannot jump. */
   private readonly offsets = new Map<MemberId, number>();
-  private readonly asked = new Map<MemberId, number>();
+  private readonly pending = new Map<MemberId, number>();
   private nextRound = 0;
 
   constructor(
     private readonly self: MemberId,
-    private readonly around: Surroundings,
+    private readonly options: WallClocksOptions,
     private readonly members: { readonly list: readonly Pick<MemberInfo, 'id' | 'name'>[] },
     private readonly alarms: Alarms,
   ) {}
@@ -38,44 +38,44 @@ export class WallClocks {
     if (now < this.nextRound) return;
     this.nextRound = now + limits.clockCheckMs;
     // Evaluate the previous round, in case a peer did not respond.
-    this.judge();
-    this.asked.clear();
-    for (const { id } of this.members.list) this.ask(id);
+    this.evaluate();
+    this.pending.clear();
+    for (const { id } of this.members.list) this.query(id);
   }
 
   /** Schedules a round after a short delay, because the response uses the peer's own stream, which may open later. */
   onConnected(now: number): void {
-    this.nextRound = Math.min(this.nextRound, now + bothWaysMs);
+    this.nextRound = Math.min(this.nextRound, now + connectDelayMs);
   }
 
-  private ask(to: MemberId): void {
-    const { transport, scheduler } = this.around;
+  private query(to: MemberId): void {
+    const { transport, scheduler } = this.options;
     // Version 0.1.0 does not support clock queries.
-    if ((transport.standingOf(to)?.knows ?? since.first) === since.first) {
+    if ((transport.statusOf(to)?.knows ?? since.first) === since.first) {
       this.offsets.delete(to);
       return;
     }
     const token = Math.floor(scheduler.now());
-    this.asked.set(to, token);
+    this.pending.set(to, token);
     transport.send({ kind: 'clock', from: this.self, to, token, answer: false, data: new Uint8Array() });
   }
 
   onMessage({ from, token, answer, data }: ClockMessage): void {
-    const { transport, scheduler } = this.around;
+    const { transport, scheduler } = this.options;
     const now = scheduler.now();
     if (!answer) {
       const time = WallClock.encode({ wallMs: Math.floor(scheduler.wall()) });
       transport.send({ kind: 'clock', from: this.self, to: from, token, answer: true, data: time });
-    } else if (token === this.asked.get(from) && now - token <= longestTripMs) {
+    } else if (token === this.pending.get(from) && now - token <= maxRoundTripMs) {
       this.offsets.set(from, WallClock.decode(data).wallMs - (token + now) / 2);
-      this.asked.delete(from);
-      if (this.asked.size === 0) this.judge();
+      this.pending.delete(from);
+      if (this.pending.size === 0) this.evaluate();
     }
   }
 
   /** A clock counts as skewed unless more than half of all clocks agree with it. */
-  private judge(): void {
-    const { scheduler } = this.around;
+  private evaluate(): void {
+    const { scheduler } = this.options;
     this.offsets.set(this.self, scheduler.wall() - scheduler.now());
     const clocks = this.members.list.flatMap(({ id, name }) => {
       const offset = this.offsets.get(id);
@@ -86,14 +86,14 @@ export class WallClocks {
       const [other] = apart;
       if (!other || 2 * apart.length < clocks.length) return [];
       const known = this.alarms.list.find((alarm) => alarm.kind === 'clock' && alarm.member === member);
-      const message = sentence(name, other.name, offset - other.offset);
+      const message = skewMessage(name, other.name, offset - other.offset);
       return [{ kind: 'clock', member, since: known?.since ?? scheduler.wall(), message }];
     });
     this.alarms.set('clock', alarms);
   }
 }
 
-function sentence(name: string, other: string, aheadMs: number): string {
+function skewMessage(name: string, other: string, aheadMs: number): string {
   const how = `${Math.round(Math.abs(aheadMs) / 60_000)} min ${aheadMs > 0 ? 'ahead of' : 'behind'}`;
   return `the clock of ${name} is ${how} that of ${other}: synchronize it (timedatectl set-ntp true). Elections and leases are not affected, but token and certificate expiry depend on it`;
 }

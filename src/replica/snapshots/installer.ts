@@ -6,40 +6,40 @@ import type { Log } from '../../base/log.js';
 import { heapMiBFor } from '../../base/memory.js';
 import type { BoundsAt } from '../../core/machine/bounds.js';
 import { memoryOfKey } from '../../core/machine/footprint.js';
-import { Machine } from '../../core/machine/machine.js';
+import { StateMachine } from '../../core/machine/state-machine.js';
 import type { HardState, SnapshotMeta } from '../../core/raft/types.js';
 import type { Store, StoredState } from '../../storage/store.js';
 import type { IncomingSnapshot } from '../transport/transport.js';
-import { type ReceivedImage, receiveImage } from './snapshots.js';
+import { type ReceivedSnapshot, receiveSnapshot } from './snapshots.js';
 
 /** A Raft snapshot transfer in progress. */
 class Receiving {
   readonly term: Term;
   /** The incoming snapshot. Its chunk iterator throws if the transfer is aborted. */
   readonly snapshot: IncomingSnapshot;
-  readonly over: Promise<void>;
+  readonly finished: Promise<void>;
   end: () => void = () => {};
-  giveUp: () => void = () => {};
+  abort: () => void = () => {};
 
   constructor(snapshot: IncomingSnapshot) {
     this.term = snapshot.term;
-    this.over = new Promise((resolve) => {
+    this.finished = new Promise((resolve) => {
       this.end = resolve;
     });
-    const givenUp = new Promise<never>((_resolve, reject) => {
-      this.giveUp = () => reject(new Error('superseded by a snapshot from a newer leader'));
+    const aborted = new Promise<never>((_resolve, reject) => {
+      this.abort = () => reject(new Error('superseded by a snapshot from a newer leader'));
     });
-    givenUp.catch(() => undefined);
-    this.snapshot = { ...snapshot, chunks: untilGivenUp(snapshot.chunks, givenUp), sha256: () => snapshot.sha256() };
+    aborted.catch(() => undefined);
+    this.snapshot = { ...snapshot, chunks: untilAborted(snapshot.chunks, aborted), sha256: () => snapshot.sha256() };
   }
 }
 
 /** Yields the chunks until the transfer is aborted, without waiting for a chunk that may never arrive. */
-async function* untilGivenUp(chunks: AsyncIterable<Uint8Array>, givenUp: Promise<never>): AsyncGenerator<Uint8Array> {
+async function* untilAborted(chunks: AsyncIterable<Uint8Array>, aborted: Promise<never>): AsyncGenerator<Uint8Array> {
   const iterator = chunks[Symbol.asyncIterator]();
   try {
     for (;;) {
-      const next = await Promise.race([iterator.next(), givenUp]);
+      const next = await Promise.race([iterator.next(), aborted]);
       if (next.done) return;
       yield next.value;
     }
@@ -50,7 +50,7 @@ async function* untilGivenUp(chunks: AsyncIterable<Uint8Array>, givenUp: Promise
 }
 
 export class Installer {
-  private received: (ReceivedImage & { readonly installed: (done: boolean) => void }) | undefined;
+  private received: (ReceivedSnapshot & { readonly installed: (done: boolean) => void }) | undefined;
   private receiving: Receiving | undefined;
 
   constructor(
@@ -59,7 +59,7 @@ export class Installer {
     private readonly log: Log,
     private readonly boundsAt?: BoundsAt,
     /** The maximum estimated data size that fits in memory. */
-    private readonly mostBytes = Number.POSITIVE_INFINITY,
+    private readonly maxBytes = Number.POSITIVE_INFINITY,
   ) {}
 
   /**
@@ -70,22 +70,22 @@ export class Installer {
   async receive(snapshot: IncomingSnapshot, offer: () => boolean): Promise<boolean> {
     const earlier = this.receiving;
     if (earlier && snapshot.term > earlier.term) {
-      earlier.giveUp();
-      await earlier.over;
+      earlier.abort();
+      await earlier.finished;
     }
     if (this.receiving || this.received) return false;
     const receiving = new Receiving(snapshot);
     this.receiving = receiving;
     try {
-      const image = await receiveImage(this.store, receiving.snapshot, this.log);
-      if (!image) return false;
+      const received = await receiveSnapshot(this.store, receiving.snapshot, this.log);
+      if (!received) return false;
       const installed = new Promise<boolean>((resolve) => {
-        this.received = { ...image, meta: snapshot.meta, installed: resolve };
+        this.received = { ...received, meta: snapshot.meta, installed: resolve };
       });
       this.receiving = undefined;
       if (offer()) return await installed;
       this.received = undefined;
-      await image.staged.abort();
+      await received.staged.abort();
       return false;
     } finally {
       if (this.receiving === receiving) this.receiving = undefined;
@@ -102,18 +102,18 @@ export class Installer {
     meta: SnapshotMeta,
     hardState: HardState,
     idle: Promise<void>,
-    old: Machine,
-  ): Promise<{ stored: StoredState; machine: Machine; done: () => Promise<void> }> {
-    const image = this.received;
-    assert(image && image.meta.index === meta.index, 'Raft installs the snapshot that was received');
+    old: StateMachine,
+  ): Promise<{ stored: StoredState; machine: StateMachine; done: () => Promise<void> }> {
+    const received = this.received;
+    assert(received && received.meta.index === meta.index, 'Raft installs the snapshot that was received');
     await idle;
-    const stored = await image.staged.commit(image.meta, image.sha256, hardState);
+    const stored = await received.staged.commit(received.meta, received.sha256, hardState);
     const machine = await loadMachine(
       this.store,
       stored,
       this.cacheBytes,
       this.boundsAt,
-      this.mostBytes - old.memoryBytes,
+      this.maxBytes - old.memoryBytes,
     );
     this.log.info({ index: meta.index, revision: machine.revision }, 'installed a Raft snapshot from the leader');
     return {
@@ -121,7 +121,7 @@ export class Installer {
       machine,
       done: () => {
         this.received = undefined;
-        image.installed(true);
+        received.installed(true);
         return this.store.clearReplaced();
       },
     };
@@ -129,7 +129,7 @@ export class Installer {
 }
 
 /** Number of records loaded between memory checks. */
-const recordsBetween = 4_096;
+const recordsPerMemoryCheck = 4_096;
 
 /**
  * Loads the state machine from the store.
@@ -141,33 +141,33 @@ export async function loadMachine(
   stored: StoredState,
   cacheBytes: number,
   boundsAt?: BoundsAt,
-  mostBytes = Number.POSITIVE_INFINITY,
-): Promise<Machine> {
-  const machine = new Machine({ reader: store, cacheBytes, ...(boundsAt && { boundsAt }) });
+  maxBytes = Number.POSITIVE_INFINITY,
+): Promise<StateMachine> {
+  const machine = new StateMachine({ reader: store, cacheBytes, ...(boundsAt && { boundsAt }) });
   let records = 0;
   /**
    * The estimated total size, once the limit is exceeded. The remaining records are only counted, each version as one
    * key.
    */
-  let beyond = 0;
+  let estimatedBytes = 0;
   const visit: Parameters<Store['loadMachine']>[0] = (record) => {
-    if (beyond > 0) {
-      if (record.kind === 'version') beyond += memoryOfKey(record.version.key);
+    if (estimatedBytes > 0) {
+      if (record.kind === 'version') estimatedBytes += memoryOfKey(record.version.key);
       return;
     }
     machine.load(record);
-    if (++records % recordsBetween === 0 && machine.memoryBytes > mostBytes) beyond = machine.memoryBytes;
+    if (++records % recordsPerMemoryCheck === 0 && machine.memoryBytes > maxBytes) estimatedBytes = machine.memoryBytes;
   };
   if (stored.machine) await store.loadMachine(visit);
-  if (beyond > 0) throw tooMuch(beyond, mostBytes);
+  if (estimatedBytes > 0) throw tooLargeError(estimatedBytes, maxBytes);
   machine.finishLoad(stored.machine);
   return machine;
 }
 
-function tooMuch(bytes: number, mostBytes: number): FatalError {
-  const mib = (some: number): number => Math.round(some / 1024 ** 2);
+function tooLargeError(bytes: number, maxBytes: number): FatalError {
+  const mib = (size: number): number => Math.round(size / 1024 ** 2);
   return new FatalError(
-    `the data needs about ${mib(bytes)} MiB of memory, but the V8 heap can hold only ${mib(mostBytes)} MiB: start this member with NODE_OPTIONS=--max-old-space-size=${heapMiBFor(bytes)}`,
+    `the data needs about ${mib(bytes)} MiB of memory, but the V8 heap can hold only ${mib(maxBytes)} MiB: start this member with NODE_OPTIONS=--max-old-space-size=${heapMiBFor(bytes)}`,
     ExitCode.SETTINGS,
   );
 }

@@ -3,13 +3,13 @@ import { createHash } from 'node:crypto';
 import type { Index, MemberId } from '../../base/ids.js';
 import type { Log } from '../../base/log.js';
 import type { RaftStatus, SnapshotMeta } from '../../core/raft/types.js';
-import type { StagedImage, Store } from '../../storage/store.js';
+import type { StagedSnapshot, Store } from '../../storage/store.js';
 import type { IncomingSnapshot, Transport } from '../transport/transport.js';
 
 /** A completely received snapshot that is waiting for Raft to accept it. */
-export interface ReceivedImage {
+export interface ReceivedSnapshot {
   readonly meta: SnapshotMeta;
-  readonly staged: StagedImage;
+  readonly staged: StagedSnapshot;
   readonly sha256: string;
 }
 
@@ -38,14 +38,14 @@ export class SnapshotSender {
     let meta: SnapshotMeta = { index: 0 as Index, term, membership };
     let ok = false;
     try {
-      const image = await this.store.openImage();
-      meta = image.start;
+      const snapshot = await this.store.openSnapshot();
+      meta = snapshot.start;
       this.sending.set(to, meta.index);
       this.log.info({ to, index: meta.index }, 'sending a Raft snapshot to a lagging member');
       try {
-        ok = await this.transport.sendSnapshot(to, term, meta, image.chunks(), () => image.hash());
+        ok = await this.transport.sendSnapshot(to, term, meta, snapshot.chunks(), () => snapshot.hash());
       } finally {
-        await image.close();
+        await snapshot.close();
       }
     } catch (error) {
       this.log.warn({ to, error: String(error) }, 'failed to send a Raft snapshot; will retry');
@@ -59,12 +59,12 @@ export class SnapshotSender {
  * Receives a snapshot into the staging area and verifies its hash. Returns undefined if it is incomplete or corrupt.
  * The caller must commit or abort the result.
  */
-export async function receiveImage(
+export async function receiveSnapshot(
   store: Store,
   snapshot: IncomingSnapshot,
   log: Log,
-): Promise<{ staged: StagedImage; sha256: string } | undefined> {
-  const staged = await store.stageImage();
+): Promise<{ staged: StagedSnapshot; sha256: string } | undefined> {
+  const staged = await store.stageSnapshot();
   try {
     const hash = createHash('sha256');
     for await (const chunk of snapshot.chunks) {

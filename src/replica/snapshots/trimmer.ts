@@ -57,7 +57,7 @@ export class Trimmer {
     if (this.trimming) return undefined;
     const { syncedApplied } = this.store;
     const sending = this.sender.oldestIndex ?? syncedApplied;
-    const unneeded = raft.firstIndex === 1 && this.bytes < this.bounds.wholeLogBytes ? 0 : raft.replicated;
+    const unneeded = raft.firstIndex === 1 && this.bytes < this.bounds.untruncatedLogBytes ? 0 : raft.replicated;
     const start = this.next(applied, sending < syncedApplied ? sending : syncedApplied, unneeded);
     if (!start) return undefined;
     this.trimming = true;

@@ -18,7 +18,7 @@ const KEEPALIVE_MS = 5_000;
 /**
  * During a snapshot transfer, a ping queues behind a full window of data. This timeout allows links down to 400 KiB/s.
  */
-const IMAGE_PING_ANSWER_MS = 20_000;
+const SNAPSHOT_PING_TIMEOUT_MS = 20_000;
 const CONNECT_MS = 20_000;
 
 export function sessionOptions(log: Log): SessionOptions {
@@ -34,18 +34,18 @@ export function sessionOptions(log: Log): SessionOptions {
 }
 
 /** The address at which a peer was reached. */
-export interface Called {
+export interface PeerTarget {
   readonly address: string;
   /** The peer's name, if known. */
   readonly knownName: string | undefined;
 }
 
 /** Opens a channel with its own connection to a peer, for one snapshot. */
-export function snapshotChannel({ address, knownName }: Called, tls: PeerTls | undefined, log: Log): Channel {
+export function snapshotChannel({ address, knownName }: PeerTarget, tls: PeerTls | undefined, log: Log): Channel {
   const target = present(parseAddress(address), `${address} is a peer address`);
   return new Channel({
     ...sessionOptions(log),
-    keepaliveTimeoutMs: IMAGE_PING_ANSWER_MS,
+    keepaliveTimeoutMs: SNAPSHOT_PING_TIMEOUT_MS,
     authority: address,
     isEncrypted: tls !== undefined,
     dial: () => (tls ? connectTls({ ...target, ...peerClientTls(knownName, tls) }) : connect(target)),

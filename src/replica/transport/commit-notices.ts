@@ -7,22 +7,22 @@ import type { PeerMessage } from './transport.js';
 
 /** Notices are held once `minStreak` of them in a row were each followed by entries within this time. */
 const soonMs = 1;
-const inARow = 3;
+const minStreak = 3;
 /** Maximum time that a notice is held, which is the extra watch latency for the last write of a burst. */
-const longestWaitMs = 2;
+const maxHoldMs = 2;
 /** Notices are not held for this long after a follower forwards a write, because its clients are waiting for them. */
-const callersMs = 1_000;
+const activeClientsMs = 1_000;
 
 /** Sits in front of one follower's outbox. Message order is preserved. */
 export class CommitNotices {
-  private waiting: PeerMessage | undefined;
+  private held: PeerMessage | undefined;
   private timer: NodeJS.Timeout | undefined;
   /** When the first notice after the last entries was issued. */
   private noticeAt: number | undefined;
-  private followedSoon = 0;
+  private streak = 0;
   private forwardedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(private readonly pass: (message: PeerMessage) => void) {}
+  constructor(private readonly sendNow: (message: PeerMessage) => void) {}
 
   /** Called when the follower forwards a write. */
   onForward(): void {
@@ -30,12 +30,12 @@ export class CommitNotices {
   }
 
   send(message: PeerMessage): void {
-    const wasWaiting = this.waiting !== undefined;
+    const wasWaiting = this.held !== undefined;
     this.release();
-    if (message.kind !== 'appendRequest') this.pass(message);
+    if (message.kind !== 'appendRequest') this.sendNow(message);
     else if (message.entries.length > 0) this.sendEntries(message);
     else if (message.quiet && !wasWaiting) this.sendNotice(message);
-    else this.pass(message);
+    else this.sendNow(message);
   }
 
   stop(): void {
@@ -43,26 +43,25 @@ export class CommitNotices {
   }
 
   private sendEntries(message: PeerMessage): void {
-    if (this.noticeAt !== undefined)
-      this.followedSoon = performance.now() - this.noticeAt < soonMs ? this.followedSoon + 1 : 0;
+    if (this.noticeAt !== undefined) this.streak = performance.now() - this.noticeAt < soonMs ? this.streak + 1 : 0;
     this.noticeAt = undefined;
-    this.pass(message);
+    this.sendNow(message);
   }
 
   private sendNotice(notice: PeerMessage): void {
     const now = performance.now();
     this.noticeAt ??= now;
-    if (this.followedSoon < inARow || now - this.forwardedAt < callersMs) {
-      this.pass(notice);
+    if (this.streak < minStreak || now - this.forwardedAt < activeClientsMs) {
+      this.sendNow(notice);
       return;
     }
-    this.waiting = notice;
-    this.timer = this.timer?.refresh() ?? setTimeout(() => this.release(), longestWaitMs);
+    this.held = notice;
+    this.timer = this.timer?.refresh() ?? setTimeout(() => this.release(), maxHoldMs);
   }
 
   private release(): void {
-    const { waiting } = this;
-    this.waiting = undefined;
-    if (waiting) this.pass(waiting);
+    const { held } = this;
+    this.held = undefined;
+    if (held) this.sendNow(held);
   }
 }

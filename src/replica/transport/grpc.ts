@@ -16,7 +16,7 @@ import { PeerServer, type Self } from './peer-server.js';
 import { counted, PeerTraffic } from './peer-traffic.js';
 import { isOutdated, type Run } from './runs.js';
 import { SnapshotStreamError, streamSnapshot } from './snapshot-stream.js';
-import type { PeerAddress, PeerMessage, Standing, Transport, TransportHandlers } from './transport.js';
+import type { PeerAddress, PeerMessage, PeerStatus, Transport, TransportHandlers } from './transport.js';
 
 export interface GrpcTransportOptions {
   readonly self: Self;
@@ -26,7 +26,7 @@ export interface GrpcTransportOptions {
   /** Must increase with every start of this member. */
   readonly incarnation: number;
   /** Returns this member's status for each handshake. */
-  readonly standing: () => Standing;
+  readonly peerStatus: () => PeerStatus;
   /** Where this member's previous run ended according to its data directory, if known. */
   readonly lastRun?: Run | undefined;
   /**
@@ -34,7 +34,7 @@ export interface GrpcTransportOptions {
    */
   readonly onOutdated?: (witness: string) => void;
   /** Called if another process is already running as this member. This process should stop. */
-  readonly onDuplicate?: (sentence: string) => void;
+  readonly onDuplicate?: (message: string) => void;
   readonly log: Log;
   /** The process-wide connection limit. Unlimited by default. */
   readonly connections?: Connections;
@@ -60,14 +60,14 @@ export class GrpcTransport implements Transport {
 
   async start(handlers: TransportHandlers): Promise<void> {
     assert(!this.server, 'a transport is started once');
-    const { self, peers, clusterId, standing, log, connections = Connections.unbounded(), tls } = this.options;
+    const { self, peers, clusterId, peerStatus, log, connections = Connections.unbounded(), tls } = this.options;
     const { peerNames, removed } = this;
     this.handlers = handlers;
     const onCaller = ({ from, address }: Handshake) => this.links.get(from)?.onCall(address);
-    const onUnknown = (caller: Handshake, name: string | undefined) => this.welcome(caller, name);
+    const onUnknown = (caller: Handshake, name: string | undefined) => this.acceptUnknown(caller, name);
     const isGuest = (peer: MemberId) => this.guests.has(peer);
     const level = () => this.level;
-    const known = { self, clusterId, peerNames, removed, standing, level };
+    const known = { self, clusterId, peerNames, removed, peerStatus, level };
     const onForward = (peer: MemberId) => this.links.get(peer)?.notices.onForward();
     const trafficOf = (peer: MemberId) => this.links.get(peer)?.traffic ?? new PeerTraffic();
     const options = { ...known, log, connections, tls, onCaller, onForward, onUnknown, isGuest, trafficOf };
@@ -98,8 +98,8 @@ export class GrpcTransport implements Transport {
   }
 
   /** Handles a connection from an unknown member. It is accepted if it has a non-empty log and gives its address. */
-  private welcome({ from, founded, address }: Handshake, name: string | undefined): boolean {
-    if (!founded || !parseAddress(address) || this.stopping.signal.aborted) return false;
+  private acceptUnknown({ from, bootstrapped, address }: Handshake, name: string | undefined): boolean {
+    if (!bootstrapped || !parseAddress(address) || this.stopping.signal.aborted) return false;
     this.guests.add(from);
     this.link({ id: from, name: name ?? from.toString(16), isNameless: name === undefined, address });
     return true;
@@ -111,7 +111,7 @@ export class GrpcTransport implements Transport {
     assert(handlers, 'the transport is started');
     const { log } = this.options;
     const events = this.eventsOf(peer, handlers);
-    const link = new PeerLink(peer, () => this.handshakeWith(peer.id), events, Math.random, log, this.ownTls);
+    const link = new PeerLink(peer, () => this.handshakeWith(peer.id), events, Math.random, log, this.outboundTls);
     this.links.set(peer.id, link);
     if (this.listening) link.connect();
   }
@@ -119,7 +119,7 @@ export class GrpcTransport implements Transport {
   private eventsOf({ name }: PeerAddress, handlers: TransportHandlers): LinkEvents {
     const { lastRun, onOutdated, onDuplicate } = this.options;
     return {
-      onConnected: (peer, standing) => handlers.onConnected(peer, standing),
+      onConnected: (peer, peerStatus) => handlers.onConnected(peer, peerStatus),
       onDisconnected: (peer, refused) => handlers.onDisconnected(peer, refused),
       onRemoved: () => handlers.onRemoved?.(),
       onFirstAccepted: (seen) => {
@@ -129,10 +129,10 @@ export class GrpcTransport implements Transport {
         onOutdated?.(name);
         return false;
       },
-      onDuplicate: (sentence) => {
+      onDuplicate: (message) => {
         // If a peer has already accepted this process, it may be the original, and the duplicate merely reached a
         // restarted peer first.
-        if (!this.wasAccepted) onDuplicate?.(sentence);
+        if (!this.wasAccepted) onDuplicate?.(message);
       },
     };
   }
@@ -167,9 +167,9 @@ export class GrpcTransport implements Transport {
       peer.traffic.sentBytes += bytes;
     });
     try {
-      const image = { term, meta, chunks: sent, sha256 };
-      const channel = snapshotChannel(peer, this.ownTls, this.options.log);
-      return await streamSnapshot(channel, metadata, image, this.stopping.signal);
+      const snapshot = { term, meta, chunks: sent, sha256 };
+      const channel = snapshotChannel(peer, this.outboundTls, this.options.log);
+      return await streamSnapshot(channel, metadata, snapshot, this.stopping.signal);
     } catch (error) {
       if (!(error instanceof SnapshotStreamError)) throw error;
       peer.traffic.sendFailures++;
@@ -182,7 +182,7 @@ export class GrpcTransport implements Transport {
   }
 
   /** The TLS configuration for outbound connections. Undefined means plaintext. */
-  private get ownTls(): PeerTls | undefined {
+  private get outboundTls(): PeerTls | undefined {
     const { tls } = this.options;
     return tls?.mode === 'accept' ? undefined : tls;
   }
@@ -193,8 +193,8 @@ export class GrpcTransport implements Transport {
     for (const link of this.links.values()) link.dropOlder(level);
   }
 
-  standingOf(peer: MemberId): Standing | undefined {
-    return this.links.get(peer)?.standing;
+  statusOf(peer: MemberId): PeerStatus | undefined {
+    return this.links.get(peer)?.status;
   }
 
   isConnected(peer: MemberId): boolean {
@@ -212,8 +212,8 @@ export class GrpcTransport implements Transport {
   }
 
   private handshakeWith(to: MemberId): Handshake {
-    const { self, clusterId, incarnation, standing, lastRun } = this.options;
+    const { self, clusterId, incarnation, peerStatus, lastRun } = this.options;
     const address = self.peerAddress;
-    return { level: this.level, clusterId, from: self.id, to, incarnation, ...standing(), address, lastRun };
+    return { level: this.level, clusterId, from: self.id, to, incarnation, ...peerStatus(), address, lastRun };
   }
 }

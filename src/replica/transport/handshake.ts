@@ -3,9 +3,9 @@ import type { ClusterId, MemberId } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import type { Metadata } from '../../net/grpc/call.js';
 import type { Run } from './runs.js';
-import type { Standing } from './transport.js';
+import type { PeerStatus } from './transport.js';
 
-export interface Handshake extends Standing {
+export interface Handshake extends PeerStatus {
   /** The cluster's feature level as the sender knows it. Version 0.1.0 rejects any value other than 1. */
   readonly level: number;
   readonly clusterId: ClusterId;
@@ -20,7 +20,7 @@ export interface Handshake extends Standing {
 }
 
 /** The receiver's state that decides whether a handshake is accepted. */
-export interface Addressee {
+export interface Receiver {
   readonly clusterId: ClusterId;
   readonly id: MemberId;
   /** The cluster's feature level as the receiver knows it, and the highest level that the receiver supports. */
@@ -35,7 +35,7 @@ export interface Addressee {
 }
 
 /** Why a stream is rejected. `cause` groups log lines, and `message` is shown to operators on both sides. */
-export interface Refusal {
+export interface Rejection {
   readonly cause:
     | 'handshake'
     | 'version'
@@ -46,7 +46,7 @@ export interface Refusal {
     | 'removed'
     | 'certificate'
     | 'incarnation';
-  readonly sentence: string;
+  readonly message: string;
 }
 
 const names = {
@@ -72,7 +72,7 @@ export type SentMetadata = Readonly<Record<string, string>>;
 export function handshakeMetadata(handshake: Handshake): SentMetadata {
   const named = entriesOf(names).map(([field, name]) => [name, String(handshake[field])]);
   const optional = { [ADDRESS]: handshake.address, ...lastRunMetadata(handshake.lastRun) };
-  return { ...standingMetadata(handshake), ...Object.fromEntries(named), ...optional };
+  return { ...statusMetadata(handshake), ...Object.fromEntries(named), ...optional };
 }
 
 /** Returns undefined if the metadata is not a peer handshake. */
@@ -88,28 +88,28 @@ export function parseHandshake(metadata: Metadata): Handshake | undefined {
     clusterId: read.clusterId as ClusterId,
     from: read.from as MemberId,
     to: read.to as MemberId,
-    ...parseStanding(metadata),
+    ...parsePeerStatus(metadata),
     address: String(metadata.get(ADDRESS)[0] ?? ''),
     lastRun: parseLastRun(metadata),
   };
 }
 
 /** The metadata that the receiver responds with when it accepts a stream. */
-export function standingMetadata({ founded, recovering, knows, format, quota }: Standing): SentMetadata {
-  const flags = { [FOUNDED]: founded ? '1' : '0', [RECOVERING]: recovering ? '1' : '0' };
+export function statusMetadata({ bootstrapped, recovering, knows, format, quota }: PeerStatus): SentMetadata {
+  const flags = { [FOUNDED]: bootstrapped ? '1' : '0', [RECOVERING]: recovering ? '1' : '0' };
   const versions = { [KNOWS]: String(knows), [FORMAT]: String(format) };
   return quota === undefined ? { ...flags, ...versions } : { ...flags, ...versions, [QUOTA]: String(quota) };
 }
 
 /** Version 0.1.0 sends only the `quorate-founded` flag. */
-export function parseStanding(metadata: Metadata): Standing {
+export function parsePeerStatus(metadata: Metadata): PeerStatus {
   const levelIn = (name: string): number => {
     const [text] = metadata.get(name);
     return typeof text === 'string' && /^\d{1,9}$/.test(text) ? Number(text) : since.first;
   };
   const [quota] = metadata.get(QUOTA);
   return {
-    founded: metadata.get(FOUNDED)[0] === '1',
+    bootstrapped: metadata.get(FOUNDED)[0] === '1',
     recovering: metadata.get(RECOVERING)[0] === '1',
     knows: levelIn(KNOWS),
     format: levelIn(FORMAT),
@@ -120,14 +120,14 @@ export function parseStanding(metadata: Metadata): Standing {
 /** Sent when rejecting a removed member, to tell it to stop. */
 export const removedMetadata = { [REMOVED]: Buffer.from('1') };
 
-export function saysRemoved(metadata: Metadata): boolean {
+export function hasRemovedFlag(metadata: Metadata): boolean {
   return metadata.get(REMOVED)[0] === '1';
 }
 
 /** Sent when rejecting a member that is already connected from another address. */
 export const duplicateMetadata = { [DUPLICATE]: Buffer.from('1') };
 
-export function saysDuplicate(metadata: Metadata): boolean {
+export function hasDuplicateFlag(metadata: Metadata): boolean {
   return metadata.get(DUPLICATE)[0] === '1';
 }
 
@@ -143,37 +143,37 @@ export function parseLastRun(metadata: Metadata): Run | undefined {
   return found ? { incarnation: Number(found[1]), term: Number(found[2]), index: Number(found[3]) } : undefined;
 }
 
-export const forMembers = 'this is the peer port, which only members of a Quorate cluster can use';
+export const peerPortMessage = 'this is the peer port, which only members of a Quorate cluster can use';
 
 /** Validates an incoming handshake. Returns undefined if it is accepted. */
-export function refusalOf(offered: Handshake | undefined, own: Addressee): Refusal | undefined {
-  if (!offered) return { cause: 'handshake', sentence: forMembers };
+export function rejectionOf(offered: Handshake | undefined, own: Receiver): Rejection | undefined {
+  if (!offered) return { cause: 'handshake', message: peerPortMessage };
   const { clusterId, from, to, level, knows } = offered;
   if (clusterId !== own.clusterId) {
-    const sentence = `this member belongs to cluster ${hex(own.clusterId)}, but the caller belongs to cluster ${hex(clusterId)}: if one was restored from the other, stop the members of the old cluster; otherwise compare "cluster" and the peer addresses in their settings`;
-    return { cause: 'cluster', sentence };
+    const message = `this member belongs to cluster ${hex(own.clusterId)}, but the caller belongs to cluster ${hex(clusterId)}: if one was restored from the other, stop the members of the old cluster; otherwise compare "cluster" and the peer addresses in their settings`;
+    return { cause: 'cluster', message };
   }
   if (to !== own.id) {
-    const sentence = `this is member ${hex(own.id)}, but the caller expects member ${hex(to)}: the peer addresses in the settings disagree`;
-    return { cause: 'addressee', sentence };
+    const message = `this is member ${hex(own.id)}, but the caller expects member ${hex(to)}: the peer addresses in the settings disagree`;
+    return { cause: 'addressee', message };
   }
   if (!own.isCertified(from)) {
-    const sentence = `the caller claims to be ${own.nameOf(from)}, but its certificate is for another member`;
-    return { cause: 'certificate', sentence };
+    const message = `the caller claims to be ${own.nameOf(from)}, but its certificate is for another member`;
+    return { cause: 'certificate', message };
   }
-  if (own.isRemoved(from)) return { cause: 'removed', sentence: `member ${hex(from)} was removed from the cluster` };
-  if (level > own.knows) return { cause: 'own version', sentence: tooOld(own.nameOf(own.id), own.knows, level) };
-  if (knows < own.level) return { cause: 'version', sentence: tooOld(own.nameOf(from), knows, own.level) };
+  if (own.isRemoved(from)) return { cause: 'removed', message: `member ${hex(from)} was removed from the cluster` };
+  if (level > own.knows) return { cause: 'own version', message: tooOldMessage(own.nameOf(own.id), own.knows, level) };
+  if (knows < own.level) return { cause: 'version', message: tooOldMessage(own.nameOf(from), knows, own.level) };
   if (!own.isPeer(from)) {
-    const sentence = `member ${hex(from)} is not in the membership known to member ${hex(own.id)}`;
-    return { cause: 'sender', sentence };
+    const message = `member ${hex(from)} is not in the membership known to member ${hex(own.id)}`;
+    return { cause: 'sender', message };
   }
   return undefined;
 }
 
 /** The message for a member whose version does not support the cluster's feature level. */
-export function tooOld(name: string, knows: number, level: number): string {
-  return `the cluster is at feature level ${level}, but ${name} runs a version of Quorate that supports only feature level ${knows}: upgrade ${name}`;
+export function tooOldMessage(name: string, supportedLevel: number, level: number): string {
+  return `the cluster is at feature level ${level}, but ${name} runs a version of Quorate that supports only feature level ${supportedLevel}: upgrade ${name}`;
 }
 
 function hex(id: number): string {

@@ -1,10 +1,10 @@
-import type { OverListener, Requests, StreamCall } from '../../net/grpc/call.js';
+import type { CloseListener, RequestStreamHandler, StreamCall } from '../../net/grpc/call.js';
 
 /**
  * Exposes a request stream as an async iterator with backpressure: unread messages stay in the flow control window and
  * block the sender.
  */
-export class IncomingRecords implements Requests, OverListener, AsyncIterableIterator<Buffer> {
+export class IncomingRecords implements RequestStreamHandler, CloseListener, AsyncIterableIterator<Buffer> {
   private waiting: Buffer | undefined;
   private ended = false;
   private broken = false;
@@ -12,7 +12,7 @@ export class IncomingRecords implements Requests, OverListener, AsyncIterableIte
 
   constructor(private readonly call: StreamCall) {
     call.pause();
-    call.onOver(this);
+    call.onClose(this);
   }
 
   onMessage(message: Buffer): void {
@@ -26,7 +26,7 @@ export class IncomingRecords implements Requests, OverListener, AsyncIterableIte
     this.wake();
   }
 
-  onOver(): void {
+  onClose(): void {
     this.broken = !this.ended;
     this.wake();
   }

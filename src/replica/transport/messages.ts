@@ -12,7 +12,7 @@ import { Level } from '../../wire/proto/gen/internal.js';
 import { Reader, reading } from '../../wire/proto/reader.js';
 import { fieldSize, sectionSize } from '../../wire/proto/varint.js';
 import { BYTES, VARINT, WireWriter } from '../../wire/proto/wire-writer.js';
-import type { PeerMessage, QuestionMessage } from './transport.js';
+import type { PeerMessage, QueryMessage } from './transport.js';
 
 /** Field numbers in PeerMessage. */
 const Kind = {
@@ -37,7 +37,7 @@ const Kind = {
 } as const satisfies Record<PeerMessage['kind'], number>;
 
 /** The request/response kinds, which share one shape: a token, a response flag and a payload. */
-const questionKinds: Readonly<Record<number, QuestionMessage['kind']>> = {
+const queryKinds: Readonly<Record<number, QueryMessage['kind']>> = {
   [Kind.clock]: 'clock',
   [Kind.change]: 'change',
   [Kind.subscribers]: 'subscribers',
@@ -245,10 +245,10 @@ function readBody(reader: Reader, kind: number, end: number, from: MemberId, to:
     else reader.skipType(tag & 7);
   }
   if (entries) return appendRequest(from, to, entries);
-  const question = questionKinds[kind];
-  if (commands && question) {
+  const queryKind = queryKinds[kind];
+  if (commands && queryKind) {
     const [data = emptyData] = commands;
-    return { kind: question, from, to, token: numbers.a, answer: numbers.b !== 0, data };
+    return { kind: queryKind, from, to, token: numbers.a, answer: numbers.b !== 0, data };
   }
   if (commands) return { kind: 'forward', from, to, incarnation: numbers.b, firstSequence: numbers.c, commands };
   return numbersOnly(kind, from, to);

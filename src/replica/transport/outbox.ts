@@ -13,7 +13,7 @@ const resolved = Promise.resolve();
  * The stream that envelopes are written to. The outbox's owner must flush the outbox whenever `queuedBytes` decreases.
  */
 export interface EnvelopeStream {
-  readonly waitingBytes: number;
+  readonly queuedBytes: number;
   write(envelope: Buffer): void;
   /** Writes the buffered data to the socket. */
   flush(): void;
@@ -42,7 +42,7 @@ export class Outbox {
       this.onDropped(message, `is ${size} bytes, over the peer message limit of ${limits.peerMessageBytes}`);
       return;
     }
-    if (this.queuedBytes + this.stream.waitingBytes + size > limits.peerQueueBytes) {
+    if (this.queuedBytes + this.stream.queuedBytes + size > limits.peerQueueBytes) {
       this.onDropped(message, `does not fit in the send queue, which already holds ${this.queuedBytes} bytes`);
       return;
     }
@@ -74,7 +74,7 @@ export class Outbox {
     this.flushScheduled = false;
     if (this.closed || this.queue.length === 0) return;
     let begin = 0;
-    while (begin < this.queue.length && this.stream.waitingBytes < IN_FLIGHT_BYTES) {
+    while (begin < this.queue.length && this.stream.queuedBytes < IN_FLIGHT_BYTES) {
       let bytes = this.sizes[begin] ?? 0;
       let end = begin + 1;
       for (; end < this.queue.length; end++) {
@@ -82,8 +82,8 @@ export class Outbox {
         if (bytes + size > ENVELOPE_BYTES) break;
         bytes += size;
       }
-      const whole = begin === 0 && end === this.queue.length;
-      const envelope = encodeEnvelope(whole ? this.queue : this.queue.slice(begin, end));
+      const isEntireQueue = begin === 0 && end === this.queue.length;
+      const envelope = encodeEnvelope(isEntireQueue ? this.queue : this.queue.slice(begin, end));
       this.stream.write(envelope);
       this.traffic.sentBytes += envelope.length;
       this.queuedBytes -= bytes;

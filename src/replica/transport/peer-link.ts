@@ -1,10 +1,10 @@
 import type { Socket } from 'node:net';
 import { type Address, parseAddress } from '../../base/address.js';
 import { present } from '../../base/assert.js';
-import { Complaints } from '../../base/complaints.js';
 import type { MemberId } from '../../base/ids.js';
 import type { Log } from '../../base/log.js';
 import type { Random } from '../../base/random.js';
+import { ThrottledLog } from '../../base/throttled-log.js';
 import type { CallEnd } from '../../net/grpc/call-headers.js';
 import { ClientStream } from '../../net/grpc/client-stream.js';
 import { ABORTED, FAILED_PRECONDITION, UNAUTHENTICATED, UNIMPLEMENTED } from '../../net/grpc/status.js';
@@ -16,17 +16,17 @@ import { dial } from './dial.js';
 import {
   type Handshake,
   handshakeMetadata,
+  hasDuplicateFlag,
+  hasRemovedFlag,
   parseLastRun,
-  parseStanding,
-  saysDuplicate,
-  saysRemoved,
-  tooOld,
+  parsePeerStatus,
+  tooOldMessage,
 } from './handshake.js';
 import { Outbox } from './outbox.js';
 import { encrypt } from './peer-tls.js';
 import { PeerTraffic } from './peer-traffic.js';
 import type { Run } from './runs.js';
-import type { PeerAddress, PeerMessage, Standing } from './transport.js';
+import type { PeerAddress, PeerMessage, PeerStatus } from './transport.js';
 
 const DIAL_TIMEOUT_MS = 1_000;
 const HANDSHAKE_TIMEOUT_MS = 3_000;
@@ -36,12 +36,12 @@ const FIRST_DELAY_MS = 50;
  * two before its port closes.
  */
 const FIRST_DELAY_AFTER_LOSS_MS = 2;
-const LONGEST_DELAY_MS = 1_000;
+const MAX_DELAY_MS = 1_000;
 /** The status codes with which a peer rejects a stream. */
-const refusals: ReadonlySet<number> = new Set([ABORTED, FAILED_PRECONDITION, UNAUTHENTICATED]);
+const rejectionCodes: ReadonlySet<number> = new Set([ABORTED, FAILED_PRECONDITION, UNAUTHENTICATED]);
 
 export interface LinkEvents {
-  onConnected(peer: MemberId, standing: Standing): void;
+  onConnected(peer: MemberId, status: PeerStatus): void;
   /** Called once when the stream breaks, and again with `refused` if the peer's process is later found to be gone. */
   onDisconnected(peer: MemberId, refused: boolean): void;
   onRemoved?(): void;
@@ -50,7 +50,7 @@ export interface LinkEvents {
    */
   onFirstAccepted(seen: Run | undefined): boolean;
   /** Called if the peer is already connected to another process with this member's ID. */
-  onDuplicate(sentence: string): void;
+  onDuplicate(message: string): void;
 }
 
 /**
@@ -67,18 +67,18 @@ export class PeerLink {
   private stopped = false;
   private call: ClientStream | undefined;
   private outbox: Outbox | undefined;
-  private peerStanding: Standing | undefined;
+  private peerStatus: PeerStatus | undefined;
   private cancelDial: (() => void) | undefined;
   private retryTimer: NodeJS.Timeout | undefined;
   private handshakeTimer: NodeJS.Timeout | undefined;
   private delayMs = FIRST_DELAY_MS;
   /** What has been reported through onDisconnected since the stream broke. */
   private loss: 'none' | 'untold' | 'told' | 'gone' = 'none';
-  private readonly complaints: Complaints;
+  private readonly throttledLog: ThrottledLog;
   /** The address of the open stream, or of the next attempt. */
-  private at: string;
+  private currentAddress: string;
   /** The address that the peer announced, which may differ from the configured one. */
-  private said: string | undefined;
+  private announcedAddress: string | undefined;
 
   constructor(
     private peer: PeerAddress,
@@ -88,8 +88,8 @@ export class PeerLink {
     private readonly log: Log,
     private readonly tls?: PeerTls,
   ) {
-    this.complaints = new Complaints(log);
-    this.at = peer.address;
+    this.throttledLog = new ThrottledLog(log);
+    this.currentAddress = peer.address;
   }
 
   get name(): string {
@@ -103,7 +103,7 @@ export class PeerLink {
 
   /** The address of the open stream, or of the next attempt. */
   get address(): string {
-    return this.at;
+    return this.currentAddress;
   }
 
   get connected(): boolean {
@@ -111,8 +111,8 @@ export class PeerLink {
   }
 
   /** The peer's status from the handshake. Undefined if not connected. */
-  get standing(): Standing | undefined {
-    return this.connected ? this.peerStanding : undefined;
+  get status(): PeerStatus | undefined {
+    return this.connected ? this.peerStatus : undefined;
   }
 
   /** The message is dropped unless the stream is open. */
@@ -127,8 +127,8 @@ export class PeerLink {
 
   /** Disconnects if the peer does not support the cluster's new feature level. */
   dropOlder(level: number): void {
-    const { standing } = this;
-    if (standing && standing.knows < level) this.leaveOlder(standing.knows, level);
+    const { status } = this;
+    if (status && status.knows < level) this.disconnectOlder(status.knows, level);
   }
 
   /** Updates the peer's configured address. An open stream is kept. */
@@ -139,16 +139,16 @@ export class PeerLink {
     this.cancelDial?.();
     this.cancelDial = undefined;
     this.closeStream();
-    this.at = peer.address;
+    this.currentAddress = peer.address;
     this.delayMs = FIRST_DELAY_MS;
     this.connect();
   }
 
   /** Called when the peer connects to this member. `address` is the one it announced, and may be empty. */
   onCall(address: string): void {
-    if (address !== this.said && parseAddress(address)) {
-      this.said = address;
-      if (!this.call && !this.cancelDial) this.at = address;
+    if (address !== this.announcedAddress && parseAddress(address)) {
+      this.announcedAddress = address;
+      if (!this.call && !this.cancelDial) this.currentAddress = address;
     }
     this.connect();
   }
@@ -157,10 +157,10 @@ export class PeerLink {
   connect(): void {
     if (this.stopped || this.call || this.cancelDial) return;
     clearTimeout(this.retryTimer);
-    const address: Address = present(parseAddress(this.at), `${this.at} is a peer address`);
+    const address: Address = present(parseAddress(this.currentAddress), `${this.currentAddress} is a peer address`);
     this.cancelDial = dial(address, DIAL_TIMEOUT_MS, (result) => {
       this.cancelDial = undefined;
-      this.tellLoss(result === 'refused');
+      this.reportDisconnect(result === 'refused');
       if (result === 'refused' || result === 'failed') this.retryLater();
       else if (this.tls) this.encrypt(result, this.tls);
       else this.open(result);
@@ -172,15 +172,15 @@ export class PeerLink {
     this.cancelDial = encrypt(socket, this.knownName, tls, HANDSHAKE_TIMEOUT_MS, (result) => {
       this.cancelDial = undefined;
       if (!(result instanceof Error)) {
-        this.complaints.settle('tls');
+        this.throttledLog.reset('tls');
         this.open(result);
         return;
       }
-      const fields = { peer: name, address: this.at };
-      this.complaints.tell(
+      const fields = { peer: name, address: this.currentAddress };
+      this.throttledLog.warn(
         'tls',
         fields,
-        `cannot connect to ${name} at ${this.at}: ${result.message}`,
+        `cannot connect to ${name} at ${this.currentAddress}: ${result.message}`,
         String(result.cause),
       );
       this.retryLater();
@@ -200,9 +200,9 @@ export class PeerLink {
     const metadata = handshakeMetadata(this.handshake());
     const call = new ClientStream(
       socket,
-      { ...sessionOptions(this.log), path, authority: this.at, metadata },
+      { ...sessionOptions(this.log), path, authority: this.currentAddress, metadata },
       {
-        onAccepted: (answer) => this.onAccepted(call, parseStanding(answer), parseLastRun(answer)),
+        onAccepted: (metadata) => this.onAccepted(call, parsePeerStatus(metadata), parseLastRun(metadata)),
         onSent: () => this.outbox?.flush(),
         onEnded: (end) => this.onEnded(end),
         onRoundTrip: (ms) => this.traffic.roundTrips.record(ms),
@@ -212,27 +212,27 @@ export class PeerLink {
     this.handshakeTimer = setTimeout(() => this.onEnded(undefined), HANDSHAKE_TIMEOUT_MS);
   }
 
-  private onAccepted(call: ClientStream, standing: Standing, seen: Run | undefined): void {
+  private onAccepted(call: ClientStream, status: PeerStatus, seen: Run | undefined): void {
     clearTimeout(this.handshakeTimer);
-    if (!this.peerStanding && !this.events.onFirstAccepted(seen)) return;
+    if (!this.peerStatus && !this.events.onFirstAccepted(seen)) return;
     const { level } = this.handshake();
-    if (standing.knows < level) {
-      this.leaveOlder(standing.knows, level);
+    if (status.knows < level) {
+      this.disconnectOlder(status.knows, level);
       return;
     }
-    this.peerStanding = standing;
+    this.peerStatus = status;
     this.loss = 'none';
-    this.complaints.settle('refused');
-    this.complaints.settle('older');
+    this.throttledLog.reset('refused');
+    this.throttledLog.reset('older');
     this.outbox = new Outbox(call, (message, why) => this.onDropped(message, why), this.traffic);
-    this.log.debug({ peer: this.peer.name, address: this.at }, `connected to ${this.peer.name}`);
-    this.events.onConnected(this.peer.id, standing);
+    this.log.debug({ peer: this.peer.name, address: this.currentAddress }, `connected to ${this.peer.name}`);
+    this.events.onConnected(this.peer.id, status);
   }
 
   private onDropped({ kind }: PeerMessage, why: string): void {
     const { name } = this.peer;
     this.traffic.sendFailures++;
-    this.complaints.tell('dropped', { peer: name, kind }, `dropped a message to ${name}: it ${why}`);
+    this.throttledLog.warn('dropped', { peer: name, kind }, `dropped a message to ${name}: it ${why}`);
   }
 
   /** @param end undefined if the handshake timed out */
@@ -245,47 +245,47 @@ export class PeerLink {
       this.loss = 'untold';
       this.delayMs = FIRST_DELAY_AFTER_LOSS_MS;
     }
-    if (end && saysRemoved(end.metadata)) this.events.onRemoved?.();
-    if (end && saysDuplicate(end.metadata)) this.events.onDuplicate(end.details);
+    if (end && hasRemovedFlag(end.metadata)) this.events.onRemoved?.();
+    if (end && hasDuplicateFlag(end.metadata)) this.events.onDuplicate(end.details);
     const isOtherPort = end?.code === UNIMPLEMENTED;
-    const unwanted = end !== undefined && (isOtherPort || refusals.has(end.code));
-    if (unwanted) {
-      const fields = { peer: this.peer.name, address: this.at };
+    const isRejected = end !== undefined && (isOtherPort || rejectionCodes.has(end.code));
+    if (isRejected) {
+      const fields = { peer: this.peer.name, address: this.currentAddress };
       const why = isOtherPort
         ? "this is not a peer port; check that it is not the member's client address"
         : end.details;
-      this.complaints.tell(
+      this.throttledLog.warn(
         'refused',
         fields,
-        `${this.peer.name} at ${this.at} rejected the connection: ${why}`,
+        `${this.peer.name} at ${this.currentAddress} rejected the connection: ${why}`,
         String(end.code),
       );
-      this.delayMs = LONGEST_DELAY_MS;
+      this.delayMs = MAX_DELAY_MS;
     }
-    if (wasOpen && !unwanted) {
+    if (wasOpen && !isRejected) {
       this.connect();
     } else {
-      this.tellLoss(false);
+      this.reportDisconnect(false);
       this.retryLater();
     }
   }
 
   /** Disconnects from a peer that is too old, but keeps retrying in case it is upgraded. */
-  private leaveOlder(knows: number, level: number): void {
+  private disconnectOlder(knows: number, level: number): void {
     const { name } = this.peer;
-    this.complaints.tell(
+    this.throttledLog.warn(
       'older',
-      { peer: name, address: this.at },
-      `disconnecting from ${name}: ${tooOld(name, knows, level)}`,
+      { peer: name, address: this.currentAddress },
+      `disconnecting from ${name}: ${tooOldMessage(name, knows, level)}`,
     );
     if (this.connected) this.loss = 'untold';
     this.closeStream();
-    this.delayMs = LONGEST_DELAY_MS;
-    this.tellLoss(false);
+    this.delayMs = MAX_DELAY_MS;
+    this.reportDisconnect(false);
     this.retryLater();
   }
 
-  private tellLoss(refused: boolean): void {
+  private reportDisconnect(refused: boolean): void {
     const known = this.loss;
     if (known === 'none' || known === 'gone' || (known === 'told' && !refused)) return;
     this.loss = refused ? 'gone' : 'told';
@@ -295,9 +295,10 @@ export class PeerLink {
   /** Exponential backoff up to one second, with jitter so that members do not retry in lockstep. */
   private retryLater(): void {
     if (this.stopped) return;
-    this.at = this.at === this.peer.address ? (this.said ?? this.at) : this.peer.address;
+    this.currentAddress =
+      this.currentAddress === this.peer.address ? (this.announcedAddress ?? this.currentAddress) : this.peer.address;
     const delay = this.delayMs * (0.5 + this.random() / 2);
-    this.delayMs = Math.min(this.delayMs * 2, LONGEST_DELAY_MS);
+    this.delayMs = Math.min(this.delayMs * 2, MAX_DELAY_MS);
     this.retryTimer = setTimeout(() => this.connect(), delay);
   }
 

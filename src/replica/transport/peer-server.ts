@@ -2,12 +2,12 @@
 import { TLSSocket } from 'node:tls';
 import { parseAddress } from '../../base/address.js';
 import { present } from '../../base/assert.js';
-import { Complaints } from '../../base/complaints.js';
 import type { ClusterId, MemberId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
+import { ThrottledLog } from '../../base/throttled-log.js';
 import type { Connections } from '../../net/connections/connections.js';
-import type { Requests, StreamCall } from '../../net/grpc/call.js';
+import type { RequestStreamHandler, StreamCall } from '../../net/grpc/call.js';
 import { GrpcServer } from '../../net/grpc/server.js';
 import { ABORTED, FAILED_PRECONDITION, OK, UNAVAILABLE, UNIMPLEMENTED } from '../../net/grpc/status.js';
 import type { PeerTls } from '../../net/tls/member-tls.js';
@@ -17,14 +17,14 @@ import { peerService as service } from '../../wire/proto/gen/internal.js';
 import { sessionOptions } from './channel.js';
 import {
   duplicateMetadata,
-  forMembers,
   type Handshake,
   lastRunMetadata,
   parseHandshake,
-  refusalOf,
+  peerPortMessage,
+  rejectionOf,
   removedMetadata,
-  standingMetadata,
-  tooOld,
+  statusMetadata,
+  tooOldMessage,
 } from './handshake.js';
 import { IncomingRecords } from './incoming-records.js';
 import { decodeEnvelope } from './messages.js';
@@ -33,7 +33,7 @@ import { peerPortTls } from './peer-tls.js';
 import { counted, type PeerTraffic } from './peer-traffic.js';
 import { PeerRuns } from './runs.js';
 import { incomingSnapshot } from './snapshot-stream.js';
-import type { PeerMessage, Standing, TransportHandlers } from './transport.js';
+import type { PeerMessage, PeerStatus, TransportHandlers } from './transport.js';
 
 /** This member. */
 export interface Self {
@@ -52,7 +52,7 @@ export interface PeerServerOptions {
   /** A live view of the other members. */
   readonly peerNames: ReadonlyMap<MemberId, string>;
   readonly removed: ReadonlySet<MemberId>;
-  readonly standing: () => Standing;
+  readonly peerStatus: () => PeerStatus;
   /** Returns the cluster's current feature level. */
   readonly level: () => number;
   readonly log: Log;
@@ -83,12 +83,12 @@ const streamsPerConnection = 16;
 /** Smaller messages are copied, because a view would keep the larger socket buffer alive. */
 const smallBytes = 4 * 1024;
 /** Discards the messages of a rejected call. */
-const deaf: Requests = { onMessage() {}, onEnd() {} };
+const ignoreRequests: RequestStreamHandler = { onMessage() {}, onEnd() {} };
 
 export class PeerServer {
   private readonly server: GrpcServer;
   private readonly port: PeerPort;
-  private readonly complaints: Complaints;
+  private readonly throttledLog: ThrottledLog;
   /** The member names in each connection's certificate. */
   private readonly certified = new WeakMap<object, readonly string[]>();
   /** The single open Exchange stream from each peer. */
@@ -100,15 +100,15 @@ export class PeerServer {
     private readonly options: PeerServerOptions,
     private readonly handlers: TransportHandlers,
   ) {
-    this.complaints = new Complaints(options.log);
+    this.throttledLog = new ThrottledLog(options.log);
     const { tls, log } = options;
     const security = new PortSecurity({ port: 'peer', tls: tls && peerPortTls(tls), log });
     this.port = new PeerPort(options.connections, (accepted, slot) =>
-      security.take(accepted, (socket) =>
+      security.accept(accepted, (socket) =>
         this.server.accept(socket, (connection) => {
           if (tls && socket instanceof TLSSocket)
             this.certified.set(socket, tls.names.in(socket.getPeerX509Certificate()?.subjectAltName));
-          return slot.ask(connection);
+          return slot.activate(connection);
         }),
       ),
     );
@@ -122,7 +122,7 @@ export class PeerServer {
       kind: 'bidi',
       onCall: (call) => this.onInstallSnapshot(call),
     });
-    this.server.registerOthers({ kind: 'bidi', onCall: (call) => this.onStranger(call) });
+    this.server.registerFallback({ kind: 'bidi', onCall: (call) => this.onClientCall(call) });
   }
 
   /** @throws FatalError PORT */
@@ -146,85 +146,85 @@ export class PeerServer {
   /** Closes the streams from peers that do not support the cluster's new feature level. */
   dropOlder(level: number): void {
     for (const [from, { knows, close }] of this.incoming)
-      if (knows < level) close(tooOld(this.nameOf(from), knows, level));
+      if (knows < level) close(tooOldMessage(this.nameOf(from), knows, level));
   }
 
   /** Handles a client that connected to the peer port by mistake. */
-  private onStranger(call: StreamCall): Requests {
+  private onClientCall(call: StreamCall): RequestStreamHandler {
     const { clientAddress } = this.options.self;
     const elsewhere = clientAddress === undefined ? '' : `; clients connect to ${clientAddress}`;
-    call.end({ code: UNIMPLEMENTED, details: `${forMembers}${elsewhere}` });
-    return deaf;
+    call.end({ code: UNIMPLEMENTED, details: `${peerPortMessage}${elsewhere}` });
+    return ignoreRequests;
   }
 
-  private onExchange(call: StreamCall): Requests {
+  private onExchange(call: StreamCall): RequestStreamHandler {
     const handshake = this.accept(call);
-    if (!handshake) return deaf;
+    if (!handshake) return ignoreRequests;
     const { from, incarnation, address } = handshake;
     const older = this.incoming.get(from);
     if (older && older.incarnation !== incarnation && older.address !== address) {
       const peer = this.nameOf(from);
-      const sentence = `${peer} is already running at ${older.address}, and a second ${peer} was started at ${address}: give the second one its own name and an empty data directory, and let it join. To move ${peer}, stop it first`;
-      this.refuse(call, 'duplicate', { peer }, sentence, duplicateMetadata);
-      return deaf;
+      const message = `${peer} is already running at ${older.address}, and a second ${peer} was started at ${address}: give the second one its own name and an empty data directory, and let it join. To move ${peer}, stop it first`;
+      this.reject(call, 'duplicate', { peer }, message, duplicateMetadata);
+      return ignoreRequests;
     }
     if (older && older.incarnation > incarnation) {
-      const sentence = 'a newer incarnation of this member is already connected';
-      this.refuse(call, 'incarnation', { peer: this.nameOf(from) }, sentence);
-      return deaf;
+      const message = 'a newer incarnation of this member is already connected';
+      this.reject(call, 'incarnation', { peer: this.nameOf(from) }, message);
+      return ignoreRequests;
     }
     older?.close('replaced by a newer stream from the same member');
     const close = (why: string) => call.end({ code: ABORTED, details: why });
     const stream: Incoming = { ...handshake, traffic: this.options.trafficOf(from), close };
     this.incoming.set(from, stream);
-    const onOver = (): void => {
+    const onClose = (): void => {
       if (this.incoming.get(from) === stream) this.incoming.delete(from);
     };
-    call.onOver({ onOver });
+    call.onClose({ onClose });
     this.runs.onCall(from, handshake);
     const lastRun = lastRunMetadata(this.runs.before(from, incarnation));
-    call.accept({ ...standingMetadata(this.options.standing()), ...lastRun });
+    call.accept({ ...statusMetadata(this.options.peerStatus()), ...lastRun });
     this.options.onCaller(handshake);
     return {
       onMessage: (bytes) => this.onEnvelope(bytes, from, stream),
       onPart: () => this.handlers.onSending?.(from),
-      onEnd: () => answer(call, noReply),
+      onEnd: () => respond(call, noReply),
     };
   }
 
   private onEnvelope(bytes: Buffer, from: MemberId, stream: Incoming): void {
     if (this.stopped) return;
     stream.traffic.receivedBytes += bytes.length;
-    for (const message of this.decoded(kept(bytes), from, stream)) {
+    for (const message of this.decode(retainable(bytes), from, stream)) {
       this.runs.onMessage(message, stream);
       if (message.kind === 'forward') this.options.onForward(from);
       // Ignore writes and membership changes from a guest. They are meant for the leader, whose log lists every member.
-      const wants = message.kind === 'forward' || message.kind === 'change';
-      if (!wants || !this.options.isGuest(from)) this.handlers.onMessage(message);
+      const isForLeader = message.kind === 'forward' || message.kind === 'change';
+      if (!isForLeader || !this.options.isGuest(from)) this.handlers.onMessage(message);
     }
   }
 
   /** Decodes an envelope. If it is malformed, closes the stream and returns no messages. */
-  private decoded(bytes: Buffer, from: MemberId, stream: Incoming): readonly PeerMessage[] {
+  private decode(bytes: Buffer, from: MemberId, stream: Incoming): readonly PeerMessage[] {
     try {
       return decodeEnvelope(bytes, from, this.options.self.id);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       const peer = this.nameOf(from);
-      this.complaints.tell('garbled', { peer, error: error.message }, `${peer} sent a malformed message envelope`);
+      this.throttledLog.warn('garbled', { peer, error: error.message }, `${peer} sent a malformed message envelope`);
       stream.traffic.receiveFailures++;
       stream.close(`malformed envelope: ${error.message}`);
       return [];
     }
   }
 
-  private onInstallSnapshot(call: StreamCall): Requests {
+  private onInstallSnapshot(call: StreamCall): RequestStreamHandler {
     const handshake = this.accept(call);
-    if (!handshake) return deaf;
+    if (!handshake) return ignoreRequests;
     const records = new IncomingRecords(call);
     const traffic = this.options.trafficOf(handshake.from);
     void this.install(records, handshake.from, traffic).then(
-      (installed) => answer(call, service.installSnapshot.response.encode({ installed })),
+      (installed) => respond(call, service.installSnapshot.response.encode({ installed })),
       (error: unknown) => {
         traffic.receiveFailures++;
         const reason = error instanceof Error ? error.message : String(error);
@@ -247,37 +247,37 @@ export class PeerServer {
 
   /** Validates the handshake and returns it, or rejects the call and returns undefined. */
   private accept(call: StreamCall): Handshake | undefined {
-    const { self, clusterId, peerNames, removed, onUnknown, level, standing } = this.options;
+    const { self, clusterId, peerNames, removed, onUnknown, level, peerStatus } = this.options;
     const handshake = parseHandshake(call.metadata);
     const certified = this.certified.get(call.socket);
-    const refusal = refusalOf(handshake, {
+    const rejection = rejectionOf(handshake, {
       clusterId,
       id: self.id,
       isCertified: (id) => certified === undefined || certified.includes(peerNames.get(id) ?? certified[0] ?? ''),
       level: level(),
-      knows: standing().knows,
+      knows: peerStatus().knows,
       isPeer: (id) => peerNames.has(id) || (handshake !== undefined && onUnknown(handshake, certified?.[0])),
       isRemoved: (id) => removed.has(id),
       nameOf: (id) => this.nameOf(id),
     });
-    if (!refusal && !this.stopped) return handshake;
-    if (handshake && refusal?.cause === 'removed') {
-      call.end({ code: FAILED_PRECONDITION, details: refusal.sentence, metadata: removedMetadata });
+    if (!rejection && !this.stopped) return handshake;
+    if (handshake && rejection?.cause === 'removed') {
+      call.end({ code: FAILED_PRECONDITION, details: rejection.message, metadata: removedMetadata });
       this.handlers.onDisconnected(handshake.from, true);
-    } else if (refusal) this.refuse(call, refusal.cause, { caller: call.caller }, refusal.sentence);
+    } else if (rejection) this.reject(call, rejection.cause, { caller: call.caller }, rejection.message);
     else call.end({ code: UNAVAILABLE, details: 'stopping' });
     return undefined;
   }
 
-  private refuse(
+  private reject(
     call: StreamCall,
     cause: string,
     fields: Record<string, unknown>,
-    sentence: string,
+    message: string,
     metadata = {},
   ): void {
-    this.complaints.tell(cause, fields, `rejected a peer connection: ${sentence}`);
-    call.end({ code: FAILED_PRECONDITION, details: sentence, metadata });
+    this.throttledLog.warn(cause, fields, `rejected a peer connection: ${message}`);
+    call.end({ code: FAILED_PRECONDITION, details: message, metadata });
   }
 
   private nameOf(id: MemberId): string {
@@ -286,7 +286,7 @@ export class PeerServer {
   }
 }
 
-function answer(call: StreamCall, message: Buffer): void {
+function respond(call: StreamCall, message: Buffer): void {
   call.send(message);
   call.end({ code: OK, details: '' });
 }
@@ -295,6 +295,6 @@ function answer(call: StreamCall, message: Buffer): void {
  * Copies the bytes unless they fill most of their buffer. Raft keeps views of them for as long as the entries are in
  * memory, which would otherwise keep the whole socket chunk alive.
  */
-function kept(bytes: Buffer): Buffer {
+function retainable(bytes: Buffer): Buffer {
   return bytes.length < smallBytes || bytes.buffer.byteLength > 2 * bytes.length ? Buffer.from(bytes) : bytes;
 }

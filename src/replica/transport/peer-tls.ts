@@ -1,10 +1,10 @@
 /** Mutual TLS between members. Each side presents a certificate that contains its member name. */
 import type { Socket } from 'node:net';
 import { type ConnectionOptions, connect, type PeerCertificate, type TLSSocket } from 'node:tls';
+import { describePeerTlsError } from '../../net/tls/error-messages.js';
 import type { MemberNames } from '../../net/tls/member-names.js';
 import type { PeerTls } from '../../net/tls/member-tls.js';
 import type { PortTls } from '../../net/tls/port-security.js';
-import { untrustedMember } from '../../net/tls/words.js';
 
 const minVersion = 'TLSv1.3';
 
@@ -14,11 +14,11 @@ export function peerPortTls({ credentials, names, mode }: PeerTls): PortTls {
     credentials,
     minVersion,
     certificates: 'required',
-    refuses: (altNames) =>
+    rejectionOf: (altNames) =>
       names.in(altNames).length > 0
         ? undefined
-        : `presented a certificate that is not a member certificate: expected ${names.wanted('<name>')}`,
-    takesPlain: () => mode !== 'require',
+        : `presented a certificate that is not a member certificate: expected ${names.expected('<name>')}`,
+    allowsPlaintext: () => mode !== 'require',
   };
 }
 
@@ -57,7 +57,7 @@ export function encrypt(
   const timer = setTimeout(() => settle(new Error('the TLS handshake timed out')), timeoutMs);
   secure.once('secureConnect', () => settle(secure));
   secure.on('error', (error: NodeJS.ErrnoException) =>
-    settle(new Error(untrustedMember(error, secure.getPeerX509Certificate()), { cause: error.code ?? 'name' })),
+    settle(new Error(describePeerTlsError(error, secure.getPeerX509Certificate()), { cause: error.code ?? 'name' })),
   );
   secure.once('close', () => settle(new Error('it closed the connection during the TLS handshake')));
   return () => settle(undefined);
@@ -72,5 +72,5 @@ function wrongMember(
   const found = names.in(subjectaltname);
   if (member === undefined ? found.length > 0 : found.includes(member)) return undefined;
   const shown = found.length === 0 ? 'its certificate names no member' : `its certificate is for ${found.join(', ')}`;
-  return new Error(`${shown}, but it must include ${names.wanted(member ?? '<name>')}`);
+  return new Error(`${shown}, but it must include ${names.expected(member ?? '<name>')}`);
 }

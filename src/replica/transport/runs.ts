@@ -4,7 +4,7 @@
  * leader that is missing committed entries.
  */
 import type { MemberId } from '../../base/ids.js';
-import type { PeerMessage, Standing } from './transport.js';
+import type { PeerMessage, PeerStatus } from './transport.js';
 
 /** One run of a member's process, and a lower bound for the term and index that it had persisted when it ended. */
 export interface Run {
@@ -21,29 +21,29 @@ export function isOutdated(stored: Run, seen: Run): boolean {
   return (stored.incarnation - seen.incarnation || stored.term - seen.term || stored.index - seen.index) < 0;
 }
 
-interface Caller extends Pick<Standing, 'founded' | 'recovering'> {
+interface Caller extends Pick<PeerStatus, 'bootstrapped' | 'recovering'> {
   readonly incarnation: number;
   /** The previous run according to the sender's data directory. */
   readonly lastRun?: Run | undefined;
 }
 
-interface Noted {
+interface RunRecord {
   readonly incarnation: number;
   /** A data directory that is older than this is missing data from the run. */
   least: Run;
 }
 
 export class PeerRuns {
-  private readonly latest = new Map<MemberId, Noted>();
-  private readonly earlier = new Map<MemberId, Noted>();
+  private readonly latest = new Map<MemberId, RunRecord>();
+  private readonly earlier = new Map<MemberId, RunRecord>();
 
   /**
    * A new data directory derives its incarnation from the clock. If the clock was set back, it would look outdated
    * forever, so its earlier runs are forgotten.
    */
-  onCall(peer: MemberId, { founded, recovering, incarnation }: Caller): void {
+  onCall(peer: MemberId, { bootstrapped, recovering, incarnation }: Caller): void {
     const isEarlier = incarnation < (this.latest.get(peer)?.incarnation ?? 0);
-    if (!isEarlier || (founded && !recovering)) return;
+    if (!isEarlier || (bootstrapped && !recovering)) return;
     this.latest.delete(peer);
     this.earlier.delete(peer);
   }
@@ -58,31 +58,31 @@ export class PeerRuns {
       least.term = message.term;
       least.index = message.index;
     } else if (message.kind === 'heartbeat') this.notePromise(message.from, sender);
-    else if (!sender.founded || sender.recovering) return;
+    else if (!sender.bootstrapped || sender.recovering) return;
     else if (message.kind === 'voteRequest' || (message.kind === 'voteReply' && message.granted))
       this.notePromise(message.from, sender);
     else this.note(message.from, sender);
   }
 
-  private notePromise(peer: MemberId, sender: Caller): Noted {
-    const noted = this.note(peer, sender);
+  private notePromise(peer: MemberId, sender: Caller): RunRecord {
+    const record = this.note(peer, sender);
     const { incarnation } = sender;
-    if (noted.least.incarnation !== incarnation) noted.least = { incarnation, term: 0, index: 0 };
-    return noted;
+    if (record.least.incarnation !== incarnation) record.least = { incarnation, term: 0, index: 0 };
+    return record;
   }
 
   /**
    * Records a run that has made no promise to this member but may have to others. Only the state it started from is
    * marked outdated, because the run may itself be an old copy that another peer is about to stop.
    */
-  private note(peer: MemberId, { incarnation, lastRun }: Caller): Noted {
+  private note(peer: MemberId, { incarnation, lastRun }: Caller): RunRecord {
     const latest = this.latest.get(peer);
     if (latest?.incarnation === incarnation) return latest;
     if (latest) this.earlier.set(peer, latest);
-    const least = lastRun ? { ...lastRun, index: lastRun.index + 1 } : { incarnation, term: 0, index: 0 };
-    const noted = { incarnation, least };
-    this.latest.set(peer, noted);
-    return noted;
+    const minimum = lastRun ? { ...lastRun, index: lastRun.index + 1 } : { incarnation, term: 0, index: 0 };
+    const record = { incarnation, least: minimum };
+    this.latest.set(peer, record);
+    return record;
   }
 
   /**

@@ -49,18 +49,18 @@ export interface ContentsMessage {
   readonly data: Uint8Array;
 }
 /** A query for data that only one member has, or its response. */
-export interface InquiryMessage extends Omit<SubscribersMessage, 'kind'> {
+export interface PeerQueryMessage extends Omit<SubscribersMessage, 'kind'> {
   readonly kind: 'inquiry';
 }
 
 /** The request/response messages between members that are not part of Raft. */
-export type QuestionMessage = ChangeMessage | ClockMessage | SubscribersMessage | ContentsMessage | InquiryMessage;
-export type PeerMessage = RaftMessage | ForwardMessage | QuestionMessage;
+export type QueryMessage = ChangeMessage | ClockMessage | SubscribersMessage | ContentsMessage | PeerQueryMessage;
+export type PeerMessage = RaftMessage | ForwardMessage | QueryMessage;
 
 /** The status that a member reports in the peer handshake. */
-export interface Standing {
+export interface PeerStatus {
   /** True if the member's Raft log is not empty. */
-  readonly founded: boolean;
+  readonly bootstrapped: boolean;
   /** True if the member has lost data and not recovered yet. It does not vote or count toward a quorum. */
   readonly recovering: boolean;
   /** The highest feature level that the member's version supports (base/levels.ts). */
@@ -97,7 +97,7 @@ export interface TransportHandlers {
    */
   onSending?(peer: MemberId): void;
   /** Called when the outbound stream to the peer opens. Messages queued earlier may have been lost. */
-  onConnected(peer: MemberId, standing: Standing): void;
+  onConnected(peer: MemberId, status: PeerStatus): void;
   /**
    * Called when the outbound stream to the peer breaks. `refused` means that the peer is known to be down: reconnecting
    * was refused, or it was told of its removal. If that is learned later, the handler is called again with true.
@@ -149,7 +149,7 @@ export interface Transport {
    */
   setLevel(level: number): void;
   /** Returns the peer's status from the handshake, or undefined if it is not connected. */
-  standingOf(peer: MemberId): Standing | undefined;
+  statusOf(peer: MemberId): PeerStatus | undefined;
   isConnected(peer: MemberId): boolean;
   stop(): Promise<void>;
 }

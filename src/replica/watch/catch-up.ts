@@ -29,10 +29,10 @@ export interface CatchUpHost {
   /** Runs the callback after a delay, and returns a function that cancels it. */
   after(milliseconds: number, callback: () => void): () => void;
   /** Whether the changes after this revision have been compacted. */
-  lost(after: Revision): boolean;
+  isCompactedAfter(after: Revision): boolean;
   inTime(started: number): boolean;
   /** Delivers one revision to the watchers in a round. Returns false if time ran out before all of them got it. */
-  spread(changes: RevisionChanges, round: number, started: number): boolean;
+  deliverToRound(changes: RevisionChanges, round: number, started: number): boolean;
   caughtUp(watcher: HubWatcher): void;
   compactedAway(watcher: HubWatcher): void;
 }
@@ -73,7 +73,7 @@ export class CatchUp {
   }
 
   add(watcher: HubWatcher): void {
-    const near = watcher.position >= this.recent.after && !watcher.refused;
+    const near = watcher.position >= this.recent.after && !watcher.startedCompacted;
     (near ? this.near : this.far).add(watcher);
     this.schedule();
   }
@@ -136,7 +136,7 @@ export class CatchUp {
     const started = host.now();
     while (position < recent.length && host.inTime(started)) {
       const changes = recent.at(position);
-      if (!host.spread(changes, round, started)) break;
+      if (!host.deliverToRound(changes, round, started)) break;
       last = changes.revision;
       position++;
     }
@@ -163,20 +163,20 @@ export class CatchUp {
     }
     const round = this.begin(this.far, from, chunk.last);
     let last = from;
-    let given = true;
+    let delivered = true;
     const started = this.host.now();
     for (const changes of chunk.revisions) {
       if (changes.revision <= from) continue;
-      given = this.host.inTime(started) && this.host.spread(changes, round, started);
-      if (!given) break;
+      delivered = this.host.inTime(started) && this.host.deliverToRound(changes, round, started);
+      if (!delivered) break;
       last = changes.revision;
     }
-    this.finish(this.far, round, given ? chunk.last : last, first);
+    this.finish(this.far, round, delivered ? chunk.last : last, first);
   }
 
   private firstFar(): HubWatcher | undefined {
     for (const watcher of this.far) {
-      if (this.host.lost(watcher.position)) {
+      if (this.host.isCompactedAfter(watcher.position)) {
         this.far.delete(watcher);
         this.host.compactedAway(watcher);
       } else if (watcher.position >= this.recent.after) {

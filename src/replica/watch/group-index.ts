@@ -60,11 +60,11 @@ export class GroupIndex {
     for (const change of changes) {
       const key = change.current.key;
       const exact = this.exact.get(key);
-      if (exact) for (const group of exact) give(group, change, touched);
+      if (exact) for (const group of exact) addMatch(group, change, touched);
       this.ranged.collect(key, this.found);
       // Skip the reset if possible, because setting an array's length calls into the V8 runtime.
       if (this.found.length === 0) continue;
-      for (const group of this.found) give(group, change, touched);
+      for (const group of this.found) addMatch(group, change, touched);
       this.found.length = 0;
     }
     return touched;
@@ -99,7 +99,7 @@ export class GroupIndex {
 
 const none: readonly Group[] = [];
 
-function give(group: Group, change: Change, touched: Group[]): void {
+function addMatch(group: Group, change: Change, touched: Group[]): void {
   const { matched } = group;
   if (matched.length === 0) touched.push(group);
   // A group with overlapping ranges matches the same change twice in a row.

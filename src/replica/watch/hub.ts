@@ -97,7 +97,7 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
     if (sink.isOwn) this.own++;
     if (after < this.revision) {
       watcher.state = 'lagging';
-      watcher.refused = this.lost(after);
+      watcher.startedCompacted = this.isCompactedAfter(after);
       this.catchUp.add(watcher);
     }
     return watcher;
@@ -119,7 +119,7 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
     this.busy = true;
     const started = this.now();
     for (const each of changes) {
-      this.handOut(each, started);
+      this.deliverLive(each, started);
       this.delivered = each.revision;
     }
     this.delivered = revision;
@@ -158,7 +158,7 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
     this.catchUp.close();
   }
 
-  lost(after: Revision): boolean {
+  isCompactedAfter(after: Revision): boolean {
     return isCompacted(after, this.compactedRevision);
   }
 
@@ -202,7 +202,7 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
     }
   }
 
-  spread(revisionChanges: RevisionChanges, round: number, started: number): boolean {
+  deliverToRound(revisionChanges: RevisionChanges, round: number, started: number): boolean {
     const { revision } = revisionChanges;
     let inTime = true;
     let complete = true;
@@ -227,7 +227,7 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
   }
 
   /** Delivers a new revision to the live watchers. Once the time slice is used up, the rest get it through catch-up. */
-  private handOut(revisionChanges: RevisionChanges, started: number): void {
+  private deliverLive(revisionChanges: RevisionChanges, started: number): void {
     const { revision } = revisionChanges;
     for (const group of this.index.match(revisionChanges)) {
       const changes = group.take();

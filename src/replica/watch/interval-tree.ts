@@ -11,7 +11,7 @@ interface Node<T> {
   readonly end: Key | undefined;
   readonly items: T[];
   /** The maximum end in this node's subtree. */
-  latest: Key | undefined;
+  maxEnd: Key | undefined;
   /** The random heap priority, which keeps the depth logarithmic for any insertion order. */
   readonly priority: number;
   left: Node<T> | undefined;
@@ -39,7 +39,7 @@ export class IntervalTree<T> {
 
   private inserted(node: Node<T> | undefined, start: Key, end: Key | undefined, item: T): Node<T> {
     if (!node)
-      return { start, end, items: [item], latest: end, priority: this.random(), left: undefined, right: undefined };
+      return { start, end, items: [item], maxEnd: end, priority: this.random(), left: undefined, right: undefined };
     const order = compare(start, end, node);
     if (order === 0) {
       node.items.push(item);
@@ -58,7 +58,7 @@ export class IntervalTree<T> {
 }
 
 function collect<T>(node: Node<T> | undefined, key: Key, found: T[]): void {
-  if (!node || (node.latest !== undefined && node.latest <= key)) return;
+  if (!node || (node.maxEnd !== undefined && node.maxEnd <= key)) return;
   collect(node.left, key, found);
   if (node.start > key) return;
   if (node.end === undefined || key < node.end) for (const item of node.items) found.push(item);
@@ -111,9 +111,9 @@ function rotatedLeft<T>(node: Node<T>, right: Node<T>): Node<T> {
 
 function refresh<T>(node: Node<T>): void {
   let latest = node.end;
-  if (node.left) latest = later(latest, node.left.latest);
-  if (node.right) latest = later(latest, node.right.latest);
-  node.latest = latest;
+  if (node.left) latest = later(latest, node.left.maxEnd);
+  if (node.right) latest = later(latest, node.right.maxEnd);
+  node.maxEnd = latest;
 }
 
 function later(a: Key | undefined, b: Key | undefined): Key | undefined {

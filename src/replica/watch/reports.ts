@@ -17,7 +17,7 @@ interface Period extends CallCounts {
 }
 
 /** Reports that arrive faster than requested are merged, to bound memory use. */
-const shortestPeriodMs = 1_000;
+const minPeriodMs = 1_000;
 const maxPeriods = 64;
 
 export class Reports {
@@ -60,7 +60,7 @@ export class Reports {
     const last = this.periods.at(-1);
     const from = this.revision || this.resumedAfter;
     const isApart = last?.from !== from && this.periods.length < maxPeriods;
-    if (last && !isApart && nowMs - last.endMs < shortestPeriodMs)
+    if (last && !isApart && nowMs - last.endMs < minPeriodMs)
       Object.assign(last, sumOfCounts([last, { calls, errors }]));
     else this.periods.push({ calls, errors, from, endMs: nowMs });
   }

@@ -49,7 +49,7 @@ class SubscribedWatch {
   ) {}
 
   hasAcknowledged(revision: Revision): boolean {
-    return actsBy(revision, this.position, this.subscriber.acknowledged);
+    return hasAcknowledgedRevision(revision, this.position, this.subscriber.acknowledged);
   }
 }
 
@@ -57,8 +57,12 @@ class SubscribedWatch {
  * Whether a watch has acknowledged the state at `revision`. The watch must have been sent up to that revision, whatever
  * the subscriber claims. If it had no changes since an earlier revision, acknowledging that one is enough.
  */
-export function actsBy(revision: number, { told, news }: WatchPosition, acknowledged: number): boolean {
-  return told >= revision && acknowledged >= Math.min(revision, news);
+export function hasAcknowledgedRevision(
+  revision: number,
+  { told, lastChange }: WatchPosition,
+  acknowledged: number,
+): boolean {
+  return told >= revision && acknowledged >= Math.min(revision, lastChange);
 }
 
 export class Subscribers {
@@ -113,7 +117,7 @@ export class Subscribers {
    * Whether the name belongs to a different user. Anyone who can read the service sees the names, so a name proves
    * nothing.
    */
-  isOfAnother(name: string, user: string | undefined): boolean {
+  belongsToOtherUser(name: string, user: string | undefined): boolean {
     return (this.byName.get(name)?.user ?? user) !== user;
   }
 
@@ -143,12 +147,12 @@ export class Subscribers {
     const missing: string[] = [];
     for (const [{ name }, has] of live) {
       if (has) acknowledged++;
-      else if (missing.length < limits.subscribersNamed) missing.push(name);
+      else if (missing.length < limits.drainSubscribersListed) missing.push(name);
     }
     const vanished = new Set<string>();
     for (const watch of gone)
       if (!live.has(watch.subscriber) && !watch.hasAcknowledged(revision)) vanished.add(watch.subscriber.name);
-    const named = [...vanished].slice(0, limits.subscribersNamed);
+    const named = [...vanished].slice(0, limits.drainSubscribersListed);
     const unnamed = vanished.size - named.length;
     const found = sought.filter((name) => {
       const subscriber = this.byName.get(name);
@@ -161,8 +165,8 @@ export class Subscribers {
     this.forgetEnded();
     if (watch.endedAt !== undefined || !watch.subscriber.watches.has(watch)) return;
     watch.endedAt = this.now();
-    const { told, news } = watch.position;
-    watch.position = { told, news };
+    const { told, lastChange } = watch.position;
+    watch.position = { told, lastChange };
     this.ended.add(watch);
   }
 

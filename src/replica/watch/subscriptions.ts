@@ -16,7 +16,7 @@ export interface WatchPosition {
   /** All matching changes up to this revision have been sent. 0 if nothing has been sent yet. */
   readonly told: number;
   /** The latest revision at which a change was actually sent. */
-  readonly news: number;
+  readonly lastChange: number;
 }
 
 export interface Documents {
@@ -42,7 +42,7 @@ export interface Subscription<Of extends Subject = Subject> {
   readonly end?: { readonly atMs: number; readonly revision: number };
 }
 
-export function isOfDocuments(subscription: Subscription): subscription is Subscription<Documents> {
+export function isDocumentSubscription(subscription: Subscription): subscription is Subscription<Documents> {
   return subscription.subject.kind === 'documents';
 }
 
@@ -103,8 +103,8 @@ export class Subscriptions implements Iterable<Subscription> {
 
   private keep(subscription: Subscription, revision: number): void {
     // Copy the fields, because `position` is the stream object and would keep it alive.
-    const { told, news } = subscription.position;
-    const ended = { ...subscription, position: { told, news }, end: { atMs: this.now(), revision } };
+    const { told, lastChange } = subscription.position;
+    const ended = { ...subscription, position: { told, lastChange }, end: { atMs: this.now(), revision } };
     const key = keyOf(ended.name, ended.user);
     this.kept.add(ended);
     if (this.named.get(key) === subscription) this.named.set(key, ended);
@@ -113,7 +113,7 @@ export class Subscriptions implements Iterable<Subscription> {
   private forgetOld(): void {
     for (const oldest of this.kept) {
       const isRecent = this.now() - (oldest.end?.atMs ?? 0) < limits.endedWatchMs;
-      if (isRecent && this.kept.size <= limits.censusConsumers) return;
+      if (isRecent && this.kept.size <= limits.consumersPerRelease) return;
       this.forget(oldest);
     }
   }

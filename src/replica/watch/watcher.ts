@@ -28,7 +28,7 @@ export class HubWatcher implements Watcher {
    * True if the watch started at a compacted revision. It must get onCompacted() even if the changes are still in
    * memory.
    */
-  refused = false;
+  startedCompacted = false;
   /** The catch-up round that the watcher is in, or 0. */
   round = 0;
   group: Group | undefined;

@@ -4,20 +4,20 @@ import type { OutcomeCallback, Waiting } from '../types.js';
 const costPerCommand = 1_024;
 
 /** A pending write. */
-export class Pending implements Waiting {
+export class PendingWrite implements Waiting {
   /** The bytes that this command has in flight to the leader. */
-  underWay = 0;
+  inFlightBytes = 0;
   /**
    * The memory that the command may add to the state: an upper bound before the quota gate, and the reserved amount
    * after it.
    */
   growth = 0;
   /** Links in the command's queue. */
-  next: Pending | undefined;
-  previous: Pending | undefined;
+  next: PendingWrite | undefined;
+  previous: PendingWrite | undefined;
 
   constructor(
-    private readonly keeper: { forget(pending: Pending): void },
+    private readonly owner: { forget(pending: PendingWrite): void },
     public bytes: Uint8Array,
     readonly deadline: number,
     /** The arrival time, by the queue's clock, which may lag slightly. */
@@ -33,7 +33,7 @@ export class Pending implements Waiting {
 
   /** Called when the client stops waiting. */
   cancel(): void {
-    if (this.done !== undefined) this.keeper.forget(this);
+    if (this.done !== undefined) this.owner.forget(this);
   }
 }
 
@@ -55,9 +55,9 @@ export class CommandQueue {
   /** True while new commands are rejected; see FairQueue. */
   shedding = false;
   private slowSince: number | undefined;
-  private goal = 0;
-  private oldest: Pending | undefined;
-  private newest: Pending | undefined;
+  private resumeSize = 0;
+  private oldest: PendingWrite | undefined;
+  private newest: PendingWrite | undefined;
 
   /**
    * @param urgent has priority over other queues and is never shed; for lease keep-alives and the member's own commands
@@ -65,10 +65,10 @@ export class CommandQueue {
    */
   constructor(
     readonly urgent = false,
-    private readonly patient = false,
+    private readonly selfLimiting = false,
   ) {}
 
-  push(pending: Pending): void {
+  push(pending: PendingWrite): void {
     pending.previous = this.newest;
     if (this.newest) this.newest.next = pending;
     else this.oldest = pending;
@@ -78,13 +78,13 @@ export class CommandQueue {
   }
 
   /** Removes and returns the oldest command. */
-  shift(): Pending | undefined {
+  shift(): PendingWrite | undefined {
     const { oldest } = this;
     if (oldest) this.remove(oldest);
     return oldest;
   }
 
-  remove(pending: Pending): void {
+  remove(pending: PendingWrite): void {
     const { previous, next } = pending;
     if (previous) previous.next = next;
     else this.oldest = next;
@@ -98,7 +98,7 @@ export class CommandQueue {
   }
 
   /** Iterates oldest first. */
-  *[Symbol.iterator](): Iterator<Pending> {
+  *[Symbol.iterator](): Iterator<PendingWrite> {
     for (let pending = this.oldest; pending; pending = pending.next) yield pending;
   }
 
@@ -107,18 +107,18 @@ export class CommandQueue {
    * `intervalMs`. It stops when half of the backlog is gone or waits are short again; draining the whole queue first
    * would leave the member idle.
    */
-  onTaken(waitMs: number, now: number, slowMs: number, patienceMs: number): void {
+  onDequeued(waitMs: number, now: number, slowMs: number, intervalMs: number): void {
     this.lastWaitMs = waitMs;
-    if (waitMs < slowMs || this.size === 0 || this.patient) {
+    if (waitMs < slowMs || this.size === 0 || this.selfLimiting) {
       this.slowSince = undefined;
       this.shedding = false;
       return;
     }
     this.slowSince ??= now;
-    if (!this.shedding && now - this.slowSince >= patienceMs) {
+    if (!this.shedding && now - this.slowSince >= intervalMs) {
       this.shedding = true;
-      this.goal = this.size / 2;
-    } else if (this.shedding && this.size <= this.goal) {
+      this.resumeSize = this.size / 2;
+    } else if (this.shedding && this.size <= this.resumeSize) {
       this.shedding = false;
       this.slowSince = now;
     }

@@ -5,7 +5,7 @@
  * on enqueue, where rejecting is cheapest). A long queue with short waits is not shed.
  */
 import { QuorateError } from '../../base/errors.js';
-import { CommandQueue, type Pending, QueueList } from './command-queue.js';
+import { CommandQueue, type PendingWrite, QueueList } from './command-queue.js';
 
 export interface QueueBounds {
   /** Maximum number and size of queued commands, in total and per connection. */
@@ -14,11 +14,11 @@ export interface QueueBounds {
   readonly queueCommands: number;
   readonly queueBytes: number;
   /**
-   * A connection is slow while its commands wait longer than `slowWaitMs`. After `slowPatienceMs` of that, its new
+   * A connection is slow while its commands wait longer than `slowWaitMs`. After `slowGraceMs` of that, its new
    * commands are rejected.
    */
   readonly slowWaitMs: number;
-  readonly slowPatienceMs: number;
+  readonly slowGraceMs: number;
 }
 
 /**
@@ -35,9 +35,9 @@ export type ShedCalls = Readonly<Record<ShedCause, number>>;
 const quantum = 4_096;
 /** The granularity and the maximum of the retry delay suggested to clients, in milliseconds. */
 const retryGrainMs = 100;
-const longestRetryMs = 5_000;
+const maxRetryMs = 5_000;
 
-const sentences: Readonly<Record<ShedCause, string>> = {
+const messages: Readonly<Record<ShedCause, string>> = {
   wait: 'writes on this connection are waiting too long; try again later',
   connection: 'this connection has too many writes waiting; try again later',
   member: 'this member has too many writes waiting; try again later',
@@ -53,8 +53,8 @@ export class FairQueue {
   private readonly old = new QueueList();
   /** The queue with the highest cost as of the last push. */
   private heaviest = new CommandQueue();
-  private refusal: QuorateError | undefined;
-  private refusedFor: ShedCause | undefined;
+  private cachedError: QuorateError | undefined;
+  private cachedCause: ShedCause | undefined;
   private retryMs = 0;
 
   constructor(private readonly bounds: QueueBounds) {}
@@ -64,7 +64,7 @@ export class FairQueue {
   }
 
   /** Returns the error for a command that the queue cannot accept now, or undefined if it can. */
-  refuse(queue: CommandQueue, bytes: number): QuorateError | undefined {
+  checkAdmission(queue: CommandQueue, bytes: number): QuorateError | undefined {
     if (queue.urgent) return undefined;
     const { queueCommands, queueBytes } = this.bounds;
     if (queue.shedding) return this.shed('wait', queue);
@@ -78,7 +78,7 @@ export class FairQueue {
     return undefined;
   }
 
-  push(queue: CommandQueue, pending: Pending): void {
+  push(queue: CommandQueue, pending: PendingWrite): void {
     queue.push(pending);
     this.size++;
     this.bytes += pending.bytes.length;
@@ -94,7 +94,7 @@ export class FairQueue {
    * Dequeues the next command.
    * @param since the earliest time from which waiting counts, because no leader was available before it
    */
-  shift(now: number, since: number): Pending | undefined {
+  shift(now: number, since: number): PendingWrite | undefined {
     for (;;) {
       const list = this.urgent.first ? this.urgent : this.fresh.first ? this.fresh : this.old;
       const queue = list.first;
@@ -110,8 +110,8 @@ export class FairQueue {
         this.size--;
         this.bytes -= pending.bytes.length;
         queue.credit -= pending.cost;
-        const { slowWaitMs, slowPatienceMs } = this.bounds;
-        if (!queue.urgent) queue.onTaken(now - Math.max(pending.at, since), now, slowWaitMs, slowPatienceMs);
+        const { slowWaitMs, slowGraceMs } = this.bounds;
+        if (!queue.urgent) queue.onDequeued(now - Math.max(pending.at, since), now, slowWaitMs, slowGraceMs);
         return pending;
       }
       queue.onEmpty();
@@ -123,7 +123,7 @@ export class FairQueue {
   }
 
   /** Removes a canceled command. */
-  remove(pending: Pending, queue: CommandQueue): void {
+  remove(pending: PendingWrite, queue: CommandQueue): void {
     this.size--;
     this.bytes -= pending.bytes.length;
     queue.remove(pending);
@@ -131,7 +131,7 @@ export class FairQueue {
   }
 
   /** Iterates over all queued commands. */
-  *[Symbol.iterator](): Iterator<Pending> {
+  *[Symbol.iterator](): Iterator<PendingWrite> {
     for (const list of [this.urgent, this.fresh, this.old]) for (const queue of list) yield* queue;
   }
 
@@ -154,12 +154,12 @@ export class FairQueue {
   private shed(cause: ShedCause, queue: CommandQueue): QuorateError {
     this.counts[cause]++;
     const wait = Math.max(queue.lastWaitMs, this.bounds.slowWaitMs / 2);
-    const retryMs = Math.min(Math.ceil(wait / retryGrainMs) * retryGrainMs, longestRetryMs);
+    const retryMs = Math.min(Math.ceil(wait / retryGrainMs) * retryGrainMs, maxRetryMs);
     // Reuse the error object, because creating one costs more than the rest of a rejection.
-    if (this.refusal && this.refusedFor === cause && this.retryMs === retryMs) return this.refusal;
-    this.refusedFor = cause;
+    if (this.cachedError && this.cachedCause === cause && this.retryMs === retryMs) return this.cachedError;
+    this.cachedCause = cause;
     this.retryMs = retryMs;
-    this.refusal = new QuorateError('OVERLOADED', sentences[cause], { retryAfterMs: String(retryMs) });
-    return this.refusal;
+    this.cachedError = new QuorateError('OVERLOADED', messages[cause], { retryAfterMs: String(retryMs) });
+    return this.cachedError;
   }
 }

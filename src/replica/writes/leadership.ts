@@ -1,6 +1,6 @@
 /** The leader's write path: appends commands to the log, timestamped with the cluster clock. */
 import type { ClusterTime, Index, MemberId } from '../../base/ids.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { OriginState } from '../../core/machine/types.js';
 import type { Raft } from '../../core/raft/raft.js';
 import { type EncodedRun, encodeBatch, inspectBatch } from '../codec/batch-codec.js';
@@ -40,7 +40,7 @@ export class Leadership {
   }
 
   /** Called on becoming leader. The cluster clock and each member's sequence number continue from the log. */
-  begin(raft: Raft, machine: Machine, members: readonly MemberId[], now: number): void {
+  begin(raft: Raft, machine: StateMachine, members: readonly MemberId[], now: number): void {
     this.end();
     let newest: ClusterTime = machine.clock;
     for (const member of members) {
@@ -75,7 +75,7 @@ export class Leadership {
   }
 
   /** Appends all queued commands, unless too many bytes are already unapplied. */
-  propose(raft: Raft, machine: Machine, now: number): void {
+  propose(raft: Raft, machine: StateMachine, now: number): void {
     if (!this.hasRoom(machine.appliedIndex)) return;
     if (this.unproposed.length === 0) {
       if (this.intake.isEmpty) return;
@@ -88,19 +88,19 @@ export class Leadership {
    * Appends an empty batch if the state machine needs one: for expired leases or other pending work, or to advance the
    * cluster clock for leases and canary analysis, since the clock advances only with commits.
    */
-  proposeUpkeep(raft: Raft, machine: Machine, now: number): void {
+  proposeUpkeep(raft: Raft, machine: StateMachine, now: number): void {
     if (!this.intake.isEmpty || this.unproposed.length > 0 || !this.hasRoom(machine.appliedIndex)) return;
     const { nextDeadline, backlog } = machine.status();
     const due = nextDeadline !== undefined && nextDeadline <= this.clock.peek(now, machine.clock);
     const behind =
-      (nextDeadline !== undefined || machine.releases.areTimed) && now - this.lastProposalAt >= this.electionMs / 2;
+      (nextDeadline !== undefined || machine.releases.hasTimed) && now - this.lastProposalAt >= this.electionMs / 2;
     if (!due && !behind && !backlog) return;
     this.unproposed.push(this.encode([], machine, now));
     this.append(raft, now);
   }
 
   /** Appends the queued commands, or an empty batch if there are none. */
-  proposeAnything(raft: Raft, machine: Machine, now: number): void {
+  proposeAnything(raft: Raft, machine: StateMachine, now: number): void {
     if (this.unproposed.length === 0 && this.intake.isEmpty) this.unproposed.push(this.encode([], machine, now));
     this.propose(raft, machine, now);
   }
@@ -128,7 +128,7 @@ export class Leadership {
     this.lastProposalAt = now;
   }
 
-  private encode(runs: readonly EncodedRun[], machine: Machine, now: number): Uint8Array {
+  private encode(runs: readonly EncodedRun[], machine: StateMachine, now: number): Uint8Array {
     return encodeBatch(this.clock.stamp(now, machine.clock), Math.floor(this.wall()), runs);
   }
 }

@@ -11,7 +11,7 @@ import { since } from '../../base/levels.js';
 import type { Command } from '../../core/machine/commands/all.js';
 import type { BulkCommand, BulkOperation } from '../../core/machine/commands/bulk.js';
 import { failure } from '../../core/machine/failure.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import { writesOf } from '../codec/bulk-codec.js';
 import { decodeCommand, encodeCommand } from '../codec/command-codec.js';
 import type { Quota } from '../monitor/quota.js';
@@ -38,7 +38,7 @@ export interface Rejection {
 }
 
 /** Returns an upper bound for the memory that an encoded command adds, without decoding its keys. */
-export function maxGrowthOf(machine: Machine, kind: Command['kind'], bytes: Uint8Array): number {
+export function maxGrowthOf(machine: StateMachine, kind: Command['kind'], bytes: Uint8Array): number {
   if (kind === 'znodeSession') return Number.POSITIVE_INFINITY;
   if ((kind !== 'put' && kind !== 'bulk') || machine.znodes.isActive) return maxBytesPerByte * bytes.length;
   return maxBytesPerWrite * writesOf(bytes) + maxNameCopies * bytes.length;
@@ -47,7 +47,7 @@ export function maxGrowthOf(machine: Machine, kind: Command['kind'], bytes: Uint
 export class QuotaGate {
   constructor(
     private readonly quota: Quota,
-    private readonly machine: () => Machine,
+    private readonly machine: () => StateMachine,
   ) {}
 
   /**

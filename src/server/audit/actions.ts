@@ -12,7 +12,7 @@ import type { AuthChange } from '../../core/machine/commands/change-auth.js';
 import type { ReleaseMoveCommand } from '../../core/machine/commands/release-move.js';
 import type { SecretKeysCommand } from '../../core/machine/commands/secret-keys.js';
 import type { Operation, Result, TxnCommand } from '../../core/machine/types.js';
-import { cutNames, type Grant, type Names, type Need } from '../../core/model/grant.js';
+import { type Grant, type Names, type RequiredPermission, truncateNames } from '../../core/model/grant.js';
 import { grantText, namesText } from '../../core/model/grant-text.js';
 import type { ZnodeOperation } from '../../core/model/znode.js';
 import type { MemberChange, MemberInfo } from '../../replica/types.js';
@@ -29,7 +29,7 @@ export function actionsOf(command: SingleCommand, result?: Result): readonly Act
     case 'deleteRange':
       return [onNames('key delete', command)];
     case 'txn':
-      return command.ownsRecords ? ofRecords(command, result) : ofTxn(command, result);
+      return command.ownsRecords ? recordTxnActions(command, result) : txnActions(command, result);
     case 'compact':
       return [{ action: 'compact', detail: `to revision ${command.revision || 'now'}` }];
     case 'leaseGrant':
@@ -79,7 +79,7 @@ export function actionsOf(command: SingleCommand, result?: Result): readonly Act
     case 'putService':
       return [onService('settings', command)];
     case 'changeAuth':
-      return ofAuth(command.change);
+      return authActions(command.change);
     case 'configForget':
       return [on('config forget', `${command.namespace}/${command.key}`, `version ${command.version}`)];
     case 'configPurge':
@@ -87,7 +87,7 @@ export function actionsOf(command: SingleCommand, result?: Result): readonly Act
         on('config purge', `${command.namespace}/${key}`, `up to version ${version}`),
       );
     case 'secretKeys':
-      return ofSecretKeys(command);
+      return secretKeyActions(command);
     case 'releaseJudge':
     case 'auditHeads':
       return [];
@@ -96,7 +96,7 @@ export function actionsOf(command: SingleCommand, result?: Result): readonly Act
   }
 }
 
-export function actionOfNeed(need: Need): Action {
+export function actionOfNeed(need: RequiredPermission): Action {
   return 'verb' in need ? onNames(`${need.kind} ${need.verb}`, need) : { action: need.kind };
 }
 
@@ -139,9 +139,10 @@ export function onLease(action: string, id: LeaseId): Action {
 
 export function onNames(action: string, names: Names): Action {
   const { key, end } = names;
-  const most = limits.auditNameLength;
-  if (key.length <= most && (end?.length ?? 0) <= most) return { action, name: namesText(names), detail: undefined };
-  const name = namesText(cutNames(names, most));
+  const maxLength = limits.auditNameLength;
+  if (key.length <= maxLength && (end?.length ?? 0) <= maxLength)
+    return { action, name: namesText(names), detail: undefined };
+  const name = namesText(truncateNames(names, maxLength));
   return { action, name, detail: 'the name is cut' };
 }
 
@@ -154,14 +155,14 @@ function onService(verb: string, { namespace, service }: { namespace: string; se
   return on(`service ${verb}`, `${namespace}/${service}`, detail);
 }
 
-function ofTxn({ success, failure }: TxnCommand, result: Result | undefined): readonly Action[] {
-  if (result?.kind !== 'txn') return [...success, ...failure].flatMap((operation) => ofOperation(operation));
+function txnActions({ success, failure }: TxnCommand, result: Result | undefined): readonly Action[] {
+  if (result?.kind !== 'txn') return [...success, ...failure].flatMap((operation) => operationActions(operation));
   return (result.succeeded ? success : failure).flatMap((operation, at) =>
-    ofOperation(operation, result.responses[at]),
+    operationActions(operation, result.responses[at]),
   );
 }
 
-function ofOperation(operation: Operation, result?: Result): readonly Action[] {
+function operationActions(operation: Operation, result?: Result): readonly Action[] {
   return operation.kind === 'range' ? [] : actionsOf(operation, result);
 }
 
@@ -169,16 +170,19 @@ function ofOperation(operation: Operation, result?: Result): readonly Action[] {
  * Reserved keys mean nothing to operators and may contain a session ID, so the required permissions are logged instead.
  * A transaction whose comparisons failed is not logged, because it will be retried.
  */
-function ofRecords({ success, registry, needs = [] }: TxnCommand, result: Result | undefined): readonly Action[] {
+function recordTxnActions(
+  { success, registry, needs = [] }: TxnCommand,
+  result: Result | undefined,
+): readonly Action[] {
   if ((success.length === 0 && !registry?.instances.length) || (result?.kind === 'txn' && !result.succeeded)) return [];
-  const ofKeys = success.flatMap((each) =>
-    'key' in each && !each.key.startsWith(RESERVED_ROOT) ? ofOperation(each) : [],
+  const keyActions = success.flatMap((each) =>
+    'key' in each && !each.key.startsWith(RESERVED_ROOT) ? operationActions(each) : [],
   );
   const writing = needs.filter(
-    (need) => !('verb' in need) || (need.verb !== 'read' && (need.kind !== 'key' || ofKeys.length === 0)),
+    (need) => !('verb' in need) || (need.verb !== 'read' && (need.kind !== 'key' || keyActions.length === 0)),
   );
-  const once = new Map(writing.map((need) => [grantText(need), need]));
-  const all = [...ofKeys, ...[...once.values()].map(actionOfNeed)];
+  const distinct = new Map(writing.map((need) => [grantText(need), need]));
+  const all = [...keyActions, ...[...distinct.values()].map(actionOfNeed)];
   return all.length > 0 ? all : [{ action: 'write' }];
 }
 
@@ -186,14 +190,14 @@ export function onRelease({ namespace, id, move }: Pick<ReleaseMoveCommand, 'nam
   return on(`config ${move.toLowerCase()}`, `${namespace}/`, `release ${id}`);
 }
 
-function ofSecretKeys(command: SecretKeysCommand): readonly Action[] {
+function secretKeyActions(command: SecretKeysCommand): readonly Action[] {
   if (command.action === 'use') return [on('secrets use', command.master.name)];
   return (command.action === 'add' ? [command.key] : command.keys).map(({ namespace, number, master }) =>
     on(`secrets ${command.action}`, namespace, `data key ${number}, wrapped by ${master.name}`),
   );
 }
 
-function ofAuth(change: AuthChange): readonly Action[] {
+function authActions(change: AuthChange): readonly Action[] {
   switch (change.action) {
     case 'enable':
       return [change.admin ? on('auth enable', change.admin.user) : { action: 'auth enable' }];
@@ -214,16 +218,16 @@ function ofAuth(change: AuthChange): readonly Action[] {
     case 'revokeRole':
       return [on('user revoke', change.user, change.role)];
     case 'addRole':
-      return [on('role add', change.role), ...ofGrants('role grant', change.role, change.grants)];
+      return [on('role add', change.role), ...grantActions('role grant', change.role, change.grants)];
     case 'addGrants':
-      return ofGrants('role grant', change.role, change.grants);
+      return grantActions('role grant', change.role, change.grants);
     case 'revokeGrants':
-      return ofGrants('role revoke', change.role, change.grants);
+      return grantActions('role revoke', change.role, change.grants);
     case 'deleteRole':
       return [on('role delete', change.role)];
     case 'addToken': {
       const name = `${change.user}/${change.name}`;
-      return [on('token add', name), ...ofGrants('token grant', name, change.grants)];
+      return [on('token add', name), ...grantActions('token grant', name, change.grants)];
     }
     case 'revokeToken':
       return [on('token revoke', `${change.user}/${change.name}`)];
@@ -232,6 +236,6 @@ function ofAuth(change: AuthChange): readonly Action[] {
   }
 }
 
-function ofGrants(action: string, name: string, grants: readonly Grant[]): readonly Action[] {
+function grantActions(action: string, name: string, grants: readonly Grant[]): readonly Action[] {
   return grants.map((grant) => on(action, name, grantText(grant)));
 }

@@ -6,12 +6,12 @@ import type { Log } from '../../base/log.js';
 import { Serial } from '../../base/serial.js';
 import type { Replica } from '../../replica/types.js';
 import type { ListAuditRequest } from '../../wire/proto/gen/quorate.js';
+import { DeniedRequests } from './denied-requests.js';
 import { AuditDirectory, type FileSettings } from './directory.js';
 import { type Action, Actor, type AuditOutcome, entryText, type Who } from './entry.js';
 import { Heads } from './heads.js';
 import { LineBuffer } from './line-buffer.js';
 import { listPage, type Page } from './list.js';
-import { Refusals } from './refusals.js';
 import { type VerifiedFile, verifyNext } from './verify.js';
 import { AuditWriter } from './writer.js';
 
@@ -30,7 +30,7 @@ const closeMs = 1_000;
 /** One member's audit log of writes and denied requests (docs/operations/audit.md). */
 export class Audit {
   readonly lines: LineBuffer;
-  readonly refusals = new Refusals((text) => this.lines.add(text));
+  readonly denials = new DeniedRequests((text) => this.lines.add(text));
   private readonly directory: AuditDirectory;
   private readonly writer: AuditWriter;
   private readonly heads: Heads;
@@ -69,7 +69,7 @@ export class Audit {
   /** Records an action unconditionally. The caller must have checked `isOn` when the action started. */
   record(actor: Actor, what: Action, outcome: AuditOutcome, revision?: number): void {
     if (outcome === 'ok' || outcome === 'unknown') this.lines.add(entryText(actor, what, outcome, revision));
-    else this.refusals.add(actor, what, outcome);
+    else this.denials.add(actor, what, outcome);
   }
 
   /** See listPage. */
@@ -94,20 +94,20 @@ export class Audit {
     // If there is no leader yet, the timer below retries after a minute.
     void this.boundary.round(committing, () => this.heads.commit().catch(rethrowBugs));
     this.timer = setInterval(() => {
-      this.boundary.retry('summarizing denied requests', () => this.refusals.endMinute());
+      this.boundary.retry('summarizing denied requests', () => this.denials.endMinute());
       void this.commit();
     }, minuteMs).unref();
   }
 
   /** Commits the heads early: if all members stop together, quorum is lost by the time stop() runs. */
   async beforeStop(): Promise<void> {
-    this.refusals.flush();
+    this.denials.flush();
     await within(commitAtStopMs, this.commit());
   }
 
   async stop(): Promise<void> {
     clearInterval(this.timer);
-    this.refusals.flush();
+    this.denials.flush();
     const closed = this.lines.afterLines(() => this.writer.close());
     await within(
       closeMs,
@@ -133,7 +133,7 @@ export class Audit {
   private async read<T>(step: () => Promise<T>): Promise<T> {
     if (this.readers.size >= limits.auditReaders)
       throw new QuorateError('OVERLOADED', 'too many concurrent audit log reads');
-    this.refusals.flush();
+    this.denials.flush();
     return this.readers.run(step).catch((error: NodeJS.ErrnoException) => {
       throw error.syscall ? new QuorateError('AUDIT_UNREADABLE', `cannot read the audit log: ${error.message}`) : error;
     });

@@ -26,7 +26,7 @@ export interface Block {
   readonly bytes: number;
   /** The hash in the block's seal, or undefined if the file ends without a seal. */
   readonly hash: string | undefined;
-  readonly fits: boolean;
+  readonly isValid: boolean;
   /** True if the block contains zero bytes, which a power failure leaves in unsynced data. */
   readonly hasZeros: boolean;
 }
@@ -51,14 +51,14 @@ export async function* blocksOf(file: string): AsyncGenerator<Block> {
     const data = Buffer.concat([rest, chunk]);
     let [taken, start] = [0, 0];
     for (let end = data.indexOf(NEWLINE) + 1; end > 0; start = end, end = data.indexOf(NEWLINE, end) + 1) {
-      const maySeal = end - start === sealBytes && !isInLongLine;
-      const hash = maySeal ? sealPattern.exec(data.toString('latin1', start, end))?.[1] : undefined;
+      const couldBeSeal = end - start === sealBytes && !isInLongLine;
+      const hash = couldBeSeal ? sealPattern.exec(data.toString('latin1', start, end))?.[1] : undefined;
       isInLongLine = false;
       lines++;
       if (hash === undefined) continue;
       take(data.subarray(taken, start));
       bytes += sealBytes;
-      yield { firstLine, lines, bytes, hash, fits: sum.digest('hex') === hash, hasZeros };
+      yield { firstLine, lines, bytes, hash, isValid: sum.digest('hex') === hash, hasZeros };
       [sum, firstLine, sealedBytes, taken, hasZeros] = [blockHash(hash), lines + 1, bytes, end, false];
     }
     isInLongLine ||= data.length - start >= sealBytes;
@@ -67,5 +67,5 @@ export async function* blocksOf(file: string): AsyncGenerator<Block> {
   }
   take(rest);
   if (isInLongLine || rest.length > 0) lines++;
-  if (bytes > sealedBytes) yield { firstLine, lines, bytes, hash: undefined, fits: false, hasZeros };
+  if (bytes > sealedBytes) yield { firstLine, lines, bytes, hash: undefined, isValid: false, hasZeros };
 }

@@ -23,7 +23,7 @@ export function ifMissing(error: NodeJS.ErrnoException): undefined {
 }
 
 export class AuditDirectory {
-  private lastBegunMs = 0;
+  private lastCreatedMs = 0;
 
   constructor(readonly settings: FileSettings) {}
 
@@ -40,8 +40,8 @@ export class AuditDirectory {
   /** Returns a name that sorts after all existing names, even if the clock has gone backward. */
   async nextName(): Promise<string> {
     const newest = begunAtMs((await this.names()).at(-1) ?? '') || 0;
-    this.lastBegunMs = Math.max(Date.now(), newest + 1, this.lastBegunMs + 1);
-    return `${new Date(this.lastBegunMs).toISOString().replace(/[-:]/g, '')}.jsonl`;
+    this.lastCreatedMs = Math.max(Date.now(), newest + 1, this.lastCreatedMs + 1);
+    return `${new Date(this.lastCreatedMs).toISOString().replace(/[-:]/g, '')}.jsonl`;
   }
 
   async removeBefore(oldest: string): Promise<void> {

@@ -30,8 +30,8 @@ export function entryOf(line: string): AuditEntry | undefined {
     name: text(fields.name),
     detail: text(fields.detail),
     outcome: text(fields.outcome),
-    revision: whole(fields.revision),
-    count: whole(fields.count) || 1,
+    revision: positiveInteger(fields.revision),
+    count: positiveInteger(fields.count) || 1,
   };
 }
 
@@ -62,6 +62,6 @@ function text(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }
 
-function whole(value: unknown): number {
+function positiveInteger(value: unknown): number {
   return typeof value === 'number' && Number.isSafeInteger(value) && value > 0 ? value : 0;
 }

@@ -104,10 +104,10 @@ export class Heads {
 
   private submit(heads: readonly AuditHead[], oldest: string): Promise<void> {
     const { replica } = this;
-    const strange = replica.machine.auth.auditHeads.all(
+    const ofRemovedMembers = replica.machine.auth.auditHeads.all(
       ({ member }) => !replica.members.some(({ id }) => id === member),
     );
-    const gone = [...new Set(strange.map(({ member }) => member))];
+    const gone = [...new Set(ofRemovedMembers.map(({ member }) => member))];
     const command = { kind: 'auditHeads', member: replica.memberId, heads, oldest, gone } as const;
     return new Promise((resolve, reject) => {
       const done: OutcomeCallback = (error, outcome) => {

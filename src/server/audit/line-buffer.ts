@@ -1,7 +1,7 @@
-import { Complaints } from '../../base/complaints.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import { Serial } from '../../base/serial.js';
+import { ThrottledLog } from '../../base/throttled-log.js';
 import { type Action, type Actor, entryText, TimeField } from './entry.js';
 import type { AuditWriter } from './writer.js';
 
@@ -20,13 +20,13 @@ export class LineBuffer {
   private readonly time = new TimeField();
   /** Serializes disk access, so that a hung disk blocks one libuv pool thread and leaves the rest for LevelDB. */
   private readonly disk = new Serial();
-  private readonly complaints: Complaints;
+  private readonly throttledLog: ThrottledLog;
   private text = '';
   private pieces: Buffer[] = [];
   private bytes = 0;
   private lines = 0;
   private timer: NodeJS.Timeout | undefined;
-  private lostTold = 0;
+  private lostReported = 0;
   private lostSinceMs = 0;
 
   constructor(
@@ -34,13 +34,13 @@ export class LineBuffer {
     private readonly self: Actor,
     log: Log,
   ) {
-    this.complaints = new Complaints(log);
+    this.throttledLog = new ThrottledLog(log);
   }
 
   /** @param entry see entryText */
   add(entry: string): void {
     if (this.bytes >= limits.auditBufferBytes) {
-      this.lose(1, 'the disk cannot keep up');
+      this.drop(1, 'the disk cannot keep up');
       return;
     }
     this.text += this.time.at(Date.now()) + entry;
@@ -75,10 +75,10 @@ export class LineBuffer {
   private async write(): Promise<void> {
     clearTimeout(this.timer);
     const { pieces, lines } = this;
-    const untold = this.lost - this.lostTold;
-    if (lines + untold === 0) return;
-    if (untold > 0) {
-      const detail = `${untold} lines were lost since ${new Date(this.lostSinceMs).toISOString()}`;
+    const unreported = this.lost - this.lostReported;
+    if (lines + unreported === 0) return;
+    if (unreported > 0) {
+      const detail = `${unreported} lines were lost since ${new Date(this.lostSinceMs).toISOString()}`;
       this.text += this.time.at(Date.now()) + entryText(this.self, { action: 'audit gap', detail }, 'unknown');
     }
     this.endPiece();
@@ -86,18 +86,18 @@ export class LineBuffer {
     this.bytes = 0;
     this.lines = 0;
     try {
-      await this.writer.append(pieces, lines + Math.sign(untold));
+      await this.writer.append(pieces, lines + Math.sign(unreported));
       this.written += lines;
-      this.lostTold += untold;
+      this.lostReported += unreported;
     } catch (error) {
-      this.lose(lines, String(error));
+      this.drop(lines, String(error));
     }
   }
 
-  private lose(lines: number, why: string): void {
-    if (this.lost === this.lostTold) this.lostSinceMs = Date.now() - limits.auditBlockMs;
+  private drop(lines: number, why: string): void {
+    if (this.lost === this.lostReported) this.lostSinceMs = Date.now() - limits.auditBlockMs;
     this.lost += lines;
-    this.complaints.tell(
+    this.throttledLog.warn(
       'lost',
       { why, lost: this.lost },
       'dropped audit log entries; the member continues to serve requests',

@@ -21,8 +21,8 @@ export async function listPage(
   scanBytes: number = limits.auditScanBytes,
 ): Promise<Page> {
   const matches = filterOf(request);
-  const from = placeOf(request.pageToken);
-  const most = Math.min(request.limit || limits.auditPageEntries, limits.auditPageEntries);
+  const from = cursorOf(request.pageToken);
+  const maxEntries = Math.min(request.limit || limits.auditPageEntries, limits.auditPageEntries);
   const entries: AuditEntry[] = [];
   const tokens: string[] = [];
   let [read, taken] = [0, 0];
@@ -32,7 +32,7 @@ export async function listPage(
       let end = start + text.length;
       let newestMs = 0;
       for (const line of text.split('\n').reverse()) {
-        if (entries.length === most || taken >= limits.auditPageBytes || read >= scanBytes)
+        if (entries.length === maxEntries || taken >= limits.auditPageBytes || read >= scanBytes)
           return { entries, tokens, nextPageToken: `${file}:${end}` };
         end -= line.length + 1;
         read += line.length + 1;
@@ -49,7 +49,7 @@ export async function listPage(
   return { entries, tokens, nextPageToken: '' };
 }
 
-function placeOf(token: string): { readonly file: string; readonly end: number } | undefined {
+function cursorOf(token: string): { readonly file: string; readonly end: number } | undefined {
   if (token === '') return undefined;
   const [, file = '', end] = /^(.{1,40}):(\d{1,15})$/.exec(token) ?? [];
   if (!(begunAtMs(file) > 0))

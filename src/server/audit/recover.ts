@@ -10,9 +10,9 @@ export async function recoverFile(file: string, committed: AuditHead): Promise<A
   let head = { ...committed, closed: true };
   let isPast = committed.hash === '';
   let isTorn = false;
-  for await (const { lines, bytes, hash, fits, hasZeros } of blocksOf(file)) {
+  for await (const { lines, bytes, hash, isValid, hasZeros } of blocksOf(file)) {
     if (!isPast) isPast = hash === committed.hash && bytes === committed.bytes;
-    else if (fits && hash !== undefined) head = { ...head, lines, bytes, hash };
+    else if (isValid && hash !== undefined) head = { ...head, lines, bytes, hash };
     else {
       isTorn = hash === undefined || hasZeros;
       break;

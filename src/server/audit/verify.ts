@@ -40,8 +40,8 @@ export async function verifyNext(
     const findings = head && (await findingsIn(directory.pathOf(file), head).catch(ifMissing));
     if (!findings && file < heads.oldestKept) continue;
     const lines = head?.lines ?? 0;
-    const whole = { kind: head ? 'missing' : 'unknown', firstLine: Math.min(1, lines), lastLine: lines } as const;
-    return { file, begunAtMs: begunAtMs(file), lines, findings: findings ?? [whole] };
+    const wholeFile = { kind: head ? 'missing' : 'unknown', firstLine: Math.min(1, lines), lastLine: lines } as const;
+    return { file, begunAtMs: begunAtMs(file), lines, findings: findings ?? [wholeFile] };
   }
   return undefined;
 }
@@ -60,7 +60,7 @@ async function findingsIn(file: string, head: AuditHead): Promise<readonly Findi
     // The member is still appending past the committed head.
     if (isPast && !head.closed) break;
     if (isPast) add('added', block.firstLine, block.lines);
-    else if (!block.fits && block.hash !== undefined) add('changed', block.firstLine, block.lines);
+    else if (!block.isValid && block.hash !== undefined) add('changed', block.firstLine, block.lines);
     isPast ||= block.hash === head.hash;
     last = block;
   }

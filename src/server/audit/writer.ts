@@ -22,13 +22,13 @@ export class AuditWriter {
 
   constructor(
     private readonly directory: AuditDirectory,
-    private readonly onBegun: () => void,
+    private readonly onFileCreated: () => void,
   ) {}
 
   /** Appends one block atomically: a failed write is truncated away. */
   async append(pieces: readonly Buffer[], lines: number): Promise<void> {
     await this.closeIfDone();
-    const file = this.file ?? (await this.begin());
+    const file = this.file ?? (await this.createFile());
     const { handle, head } = file;
     const hash = pieces.reduce((sum, piece) => sum.update(piece), blockHash(head.hash)).digest('hex');
     const block = [...pieces, Buffer.from(sealLine(hash))];
@@ -77,14 +77,14 @@ export class AuditWriter {
     if (!isOurs || head.bytes >= this.directory.settings.fileBytes) await this.close();
   }
 
-  private async begin(): Promise<OpenFile> {
+  private async createFile(): Promise<OpenFile> {
     const { directory } = this;
     await mkdir(directory.settings.directory, { recursive: true, mode: 0o700 });
     const head = emptyHead(await directory.nextName());
     const handle = await open(directory.pathOf(head.file), 'wx', 0o600);
     this.synced.set(head.file, head);
     this.file = { handle, inode: (await handle.stat()).ino, head };
-    this.onBegun();
+    this.onFileCreated();
     return this.file;
   }
 }

@@ -9,7 +9,7 @@ import { Serial } from '../../base/serial.js';
 import { tokenHash } from '../../base/token-secret.js';
 import type { AuthTable } from '../../core/machine/auth/table.js';
 import type { Replica } from '../../replica/types.js';
-import type { Origin, Proof } from './origin.js';
+import type { Origin, VerifiedCredential } from './origin.js';
 import { PasswordHasher } from './password-hasher.js';
 import { type Attempt, Passwords } from './passwords.js';
 import { newSigningKey, readSession, type Session, signSession } from './sessions.js';
@@ -36,9 +36,9 @@ export class Authenticator {
    * Fast path: returns the principal last authenticated with this headers object, if nothing has changed since. The
    * gRPC server reuses one object for byte-identical headers.
    */
-  recall({ proven }: Origin, headers: object, nowMs: number): Principal | undefined {
-    const holds = proven?.headers === headers && proven.revision === this.auth.revision;
-    return holds && proven.untilMs > nowMs ? proven.principal : undefined;
+  cachedPrincipal({ verified }: Origin, headers: object, nowMs: number): Principal | undefined {
+    const isValid = verified?.headers === headers && verified.revision === this.auth.revision;
+    return isValid && verified.untilMs > nowMs ? verified.principal : undefined;
   }
 
   /**
@@ -51,20 +51,20 @@ export class Authenticator {
       const name = origin.certificateName;
       return (name === undefined ? undefined : auth.users.get(name)?.id) ?? ANONYMOUS;
     }
-    const { proven } = origin;
-    if (proven && this.stillProves(proven, credential)) {
-      proven.headers = headers;
-      proven.revision = auth.revision;
-      return proven.principal;
+    const { verified } = origin;
+    if (verified && this.isStillValid(verified, credential)) {
+      verified.headers = headers;
+      verified.revision = auth.revision;
+      return verified.principal;
     }
     // Clear the cached credential, or guesses on this connection could be compared against it without being throttled.
-    origin.proven = undefined;
+    origin.verified = undefined;
     const { revision } = auth;
     const remember = (session: Session): Principal => {
-      origin.proven = { credential, signingKey: auth.signingKey, headers, revision, ...session };
+      origin.verified = { credential, signingKey: auth.signingKey, headers, revision, ...session };
       return session.principal;
     };
-    const attempt = basicOf(credential, origin.address);
+    const attempt = parseBasicAuth(credential, origin.address);
     if (attempt) {
       if (!auth.enabled && !auth.users.get(attempt.name)) return UNKNOWN_CALLER;
       return this.passwords.check(attempt).then((principal) => remember(sessionOf(principal)));
@@ -99,11 +99,11 @@ export class Authenticator {
    */
   catchUp(): Promise<void> {
     return new Promise((resolve) => {
-      this.replica.readBarrier(performance.now() + limits.rightsCatchUpMs, () => resolve());
+      this.replica.readBarrier(performance.now() + limits.permissionsCatchUpMs, () => resolve());
     });
   }
 
-  private stillProves(proven: Proof, credential: string): boolean {
+  private isStillValid(proven: VerifiedCredential, credential: string): boolean {
     const { auth } = this;
     const now = Date.now();
     if (!isSameSecret(proven.credential, credential) || proven.signingKey !== auth.signingKey) return false;
@@ -135,7 +135,7 @@ function sessionOf(principal: Principal): Session {
 }
 
 /** Parses Basic credentials (RFC 7617). Returns undefined for any other scheme. */
-export function basicOf(credential: string, address: string): Attempt | undefined {
+export function parseBasicAuth(credential: string, address: string): Attempt | undefined {
   const encoded = /^Basic +(.*)/i.exec(credential)?.[1];
   if (encoded === undefined) return undefined;
   const [name = '', ...rest] = Buffer.from(encoded, 'base64').toString().split(':');

@@ -9,10 +9,10 @@ export interface Origin {
   /** The common name of the client certificate, if the CA signed it. */
   readonly certificateName: string | undefined;
   /** The last valid credential on this connection. Most clients send the same one with every request. */
-  proven: Proof | undefined;
+  verified: VerifiedCredential | undefined;
 }
 
-export interface Proof extends Session {
+export interface VerifiedCredential extends Session {
   readonly credential: string;
   readonly signingKey: string | undefined;
   /** The headers object and the auth revision at the credential's last successful check. */
@@ -25,7 +25,11 @@ const origins = new WeakMap<Socket, Origin>();
 export function originOf(socket: Socket): Origin {
   let origin = origins.get(socket);
   if (!origin) {
-    origin = { address: plainAddress(socket.remoteAddress), certificateName: commonNameOf(socket), proven: undefined };
+    origin = {
+      address: plainAddress(socket.remoteAddress),
+      certificateName: commonNameOf(socket),
+      verified: undefined,
+    };
     origins.set(socket, origin);
   }
   return origin;

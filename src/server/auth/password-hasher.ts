@@ -46,23 +46,23 @@ export class PasswordHasher {
 
   private derive(password: string, salt: string, cost: number): Promise<Buffer> {
     // Normalize, so that the password matches however the keyboard composes accented characters.
-    const derived = this.last.then(() => this.ask({ password: password.normalize('NFC'), salt, N: 2 ** cost }));
-    this.last = derived.catch(() => this.rest());
+    const derived = this.last.then(() => this.runInWorker({ password: password.normalize('NFC'), salt, N: 2 ** cost }));
+    this.last = derived.catch(() => this.stopWorker());
     return derived;
   }
 
-  private async ask(question: object): Promise<Buffer> {
+  private async runInWorker(job: object): Promise<Buffer> {
     clearTimeout(this.idle);
     this.hashes++;
     this.worker ??= new Worker(program, { eval: true, execArgv: [] });
-    this.worker.postMessage(question);
+    this.worker.postMessage(job);
     const [hash] = (await once(this.worker, 'message')) as [Uint8Array];
     this.worker.unref();
-    this.idle = setTimeout(() => this.rest(), idleMs).unref();
+    this.idle = setTimeout(() => this.stopWorker(), idleMs).unref();
     return Buffer.from(hash);
   }
 
-  private rest(): void {
+  private stopWorker(): void {
     void this.worker?.terminate();
     this.worker = undefined;
   }

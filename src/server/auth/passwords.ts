@@ -28,7 +28,7 @@ const holdMs = 1_000;
 export class Passwords {
   private readonly throttle = new LoginThrottle();
   /** HMACs of recently verified passwords. Some clients send their password with every request. */
-  private readonly proven = new RecentMap<string, { readonly id: Principal; readonly untilMs: number }>(limits.users);
+  private readonly verified = new RecentMap<string, { readonly id: Principal; readonly untilMs: number }>(limits.users);
   private readonly secret = randomBytes(32);
   private last: Promise<unknown> = Promise.resolve();
   /** User names of the queued attempts, in order. */
@@ -41,32 +41,32 @@ export class Passwords {
 
   /** @throws QuorateError LOGIN_FAILED, LOGIN_DELAYED, OVERLOADED */
   async check(attempt: Attempt): Promise<Principal> {
-    if (attempt.name.length > limits.labelLength || attempt.password.length > limits.passwordLength) throw wrong;
+    if (attempt.name.length > limits.labelLength || attempt.password.length > limits.passwordLength) throw loginFailed;
     const waitMs = this.waitMs(attempt);
     if (waitMs > 0) await pause(Math.min(waitMs + 1, holdMs), undefined, { ref: false });
-    const known = this.withoutHashing(attempt);
+    const known = this.checkCached(attempt);
     const { name } = attempt;
     // A cached password must not overtake queued guesses that are not yet counted, or a thousand could be tried at
     // once.
-    if (known !== undefined && !this.waiting.includes(name)) return this.letIn(attempt, known);
+    if (known !== undefined && !this.waiting.includes(name)) return this.accept(attempt, known);
     if (this.waiting.length >= limits.waitingLogins) {
       // Count a failure: a cache miss reveals that the guess is wrong, just as hashing it would.
-      if (!this.waiting.includes(name)) this.throttle.onWrong(attempt.address, name, performance.now());
+      if (!this.waiting.includes(name)) this.throttle.onFailure(attempt.address, name, performance.now());
       throw new QuorateError('OVERLOADED', 'too many concurrent logins');
     }
     this.waiting.push(name);
     // No hash is needed for an attempt queued behind the same correct password, or behind the failure that triggers
     // throttling.
     const checked = Promise.all([this.last, this.users.catchUp()]).then(
-      () => this.withoutHashing(attempt) ?? this.byHashing(attempt),
+      () => this.checkCached(attempt) ?? this.checkByHashing(attempt),
     );
     const leave = (): unknown => this.waiting.shift();
     this.last = checked.then(leave, leave);
-    return this.letIn(attempt, await checked);
+    return this.accept(attempt, await checked);
   }
 
-  private letIn({ address, name }: Attempt, principal: Principal): Principal {
-    this.throttle.onRight(address, name);
+  private accept({ address, name }: Attempt, principal: Principal): Principal {
+    this.throttle.onSuccess(address, name);
     return principal;
   }
 
@@ -74,34 +74,34 @@ export class Passwords {
     return Math.ceil(this.throttle.waitMs(address, name, performance.now()));
   }
 
-  private withoutHashing(attempt: Attempt): Principal | undefined {
+  private checkCached(attempt: Attempt): Principal | undefined {
     const waitMs = this.waitMs(attempt);
     if (waitMs > 0) throw delayed(Math.ceil(waitMs / 1_000));
-    const proof = this.proven.get(this.proofOf(attempt));
+    const proof = this.verified.get(this.cacheKeyOf(attempt));
     if (!proof || proof.untilMs < performance.now() || proof.id !== this.users.user(attempt.name)?.password?.id)
       return undefined;
     return proof.id;
   }
 
-  private async byHashing(attempt: Attempt): Promise<Principal> {
+  private async checkByHashing(attempt: Attempt): Promise<Principal> {
     const { name, address } = attempt;
     const stored = this.users.user(name)?.password;
     if (!(await this.hasher.verify(attempt.password, stored?.hash)) || !stored) {
-      this.throttle.onWrong(address, name, performance.now());
-      throw wrong;
+      this.throttle.onFailure(address, name, performance.now());
+      throw loginFailed;
     }
-    this.proven.set(this.proofOf(attempt), { id: stored.id, untilMs: performance.now() + limits.sessionMs });
+    this.verified.set(this.cacheKeyOf(attempt), { id: stored.id, untilMs: performance.now() + limits.sessionMs });
     return stored.id;
   }
 
-  private proofOf({ name, password }: Attempt): string {
+  private cacheKeyOf({ name, password }: Attempt): string {
     return createHmac('sha256', this.secret)
       .update(JSON.stringify([name, password]))
       .digest('base64');
   }
 }
 
-const wrong = new QuorateError('LOGIN_FAILED', 'invalid user name or password');
+const loginFailed = new QuorateError('LOGIN_FAILED', 'invalid user name or password');
 
 /** Errors cached by delay in seconds. Creating an Error costs more than the rest of a rejection. */
 const delays: QuorateError[] = [];

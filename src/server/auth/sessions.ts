@@ -15,15 +15,15 @@ export function newSigningKey(): string {
 }
 
 export function signSession({ principal, untilMs }: Session, key: string): string {
-  const said = `qs_${principal}.${untilMs}`;
-  return `${said}.${createHmac('sha256', key).update(said).digest('base64url')}`;
+  const payload = `qs_${principal}.${untilMs}`;
+  return `${payload}.${createHmac('sha256', key).update(payload).digest('base64url')}`;
 }
 
 /** Returns undefined if the text is not a session token or was not signed with this key. */
 export function readSession(text: string, key: string | undefined): Session | undefined {
-  const said = /^qs_(\d{1,15})\.(\d{1,15})\./.exec(text);
-  if (!said || key === undefined) return undefined;
-  const session = { principal: Number(said[1]) as Principal, untilMs: Number(said[2]) };
-  const [shown, right] = [Buffer.from(text), Buffer.from(signSession(session, key))];
-  return shown.length === right.length && timingSafeEqual(shown, right) ? session : undefined;
+  const match = /^qs_(\d{1,15})\.(\d{1,15})\./.exec(text);
+  if (!match || key === undefined) return undefined;
+  const session = { principal: Number(match[1]) as Principal, untilMs: Number(match[2]) };
+  const [actual, expected] = [Buffer.from(text), Buffer.from(signSession(session, key))];
+  return actual.length === expected.length && timingSafeEqual(actual, expected) ? session : undefined;
 }

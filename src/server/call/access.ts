@@ -1,7 +1,7 @@
 import type { MemberId, Revision } from '../../base/ids.js';
 import type { Command } from '../../core/machine/commands/all.js';
-import type { Machine } from '../../core/machine/machine.js';
-import type { Need } from '../../core/model/grant.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
+import type { RequiredPermission } from '../../core/model/grant.js';
 import type { Rights } from '../../core/model/rights.js';
 import type { Metadata, ServerCall } from '../../net/grpc/call.js';
 import type { MemberChange, OutcomeCallback, Replica, Waiting } from '../../replica/types.js';
@@ -15,20 +15,20 @@ import { Caller, type Suspendable } from './caller.js';
 import type { Calls } from './calls.js';
 import { waitUntil as endOfWait } from './deadline.js';
 
-type ThroughTheCall =
+type AccessOnly =
   | 'machine'
   | 'hub'
   | 'submit'
   | 'submitPacked'
   | 'readBarrier'
   | 'waitForRevision'
-  | 'openImage'
+  | 'openSnapshot'
   | 'changeMembership'
   | 'transferLeadership'
   | 'raiseLevel';
 
 /** The part of Replica that handlers may use directly. State access and audited operations must go through Access. */
-export type Member = Omit<Replica, ThroughTheCall> & { readonly hub: Pick<WatchHub, 'size'> };
+export type Member = Omit<Replica, AccessOnly> & { readonly hub: Pick<WatchHub, 'size'> };
 
 /** Estimated heap usage of a long-lived request with one watch. */
 const longLivedBytes = 2_048;
@@ -57,7 +57,7 @@ export abstract class Access implements Suspendable {
   abstract after<T>(promise: Promise<T>, step: (value: T) => void): void;
 
   /** See Caller.require. */
-  require(...needs: readonly Need[]): void {
+  require(...needs: readonly RequiredPermission[]): void {
     this.caller.require(needs);
   }
 
@@ -98,7 +98,7 @@ export abstract class Access implements Suspendable {
    * This member's local state, which may be stale. Wait for `readBarrier` first for a linearizable read. Do not hold
    * the reference across event loop turns.
    */
-  get machine(): Machine {
+  get machine(): StateMachine {
     return this.calls.replica.machine;
   }
 
@@ -122,7 +122,7 @@ export abstract class Access implements Suspendable {
 
   /** Charges heap to `limits.watchMemory` until release(), or until the call ends. @throws QuorateError OVERLOADED */
   retain(bytes: number): void {
-    this.calls.budgets.calls.accountOf(this.transport.socket).take(bytes);
+    this.calls.budgets.calls.accountOf(this.transport.socket).reserve(bytes);
     this.retainedBytes += bytes;
   }
 
@@ -150,12 +150,12 @@ export abstract class Access implements Suspendable {
   /** See Replica.changeMembership. */
   changeMembership(change: MemberChange): Promise<MemberId> {
     const what = actionOfMemberChange(change, this.replica.members);
-    return this.recorded(this.calls.replica.changeMembership(change, this.waitUntil), () => what);
+    return this.audited(this.calls.replica.changeMembership(change, this.waitUntil), () => what);
   }
 
   /** See Replica.transferLeadership. */
   transferLeadership(to: MemberId | undefined): Promise<MemberId> {
-    return this.recorded(this.calls.replica.transferLeadership(to), (leader = to) => ({
+    return this.audited(this.calls.replica.transferLeadership(to), (leader = to) => ({
       action: 'leader transfer',
       name: leader === undefined ? undefined : memberName(leader, this.replica.members),
     }));
@@ -163,14 +163,14 @@ export abstract class Access implements Suspendable {
 
   /** See Replica.raiseLevel. */
   raiseLevel(): Promise<number> {
-    return this.recorded(this.calls.replica.raiseLevel(this.waitUntil), (level) => ({
+    return this.audited(this.calls.replica.raiseLevel(this.waitUntil), (level) => ({
       action: 'cluster upgrade',
       detail: level === undefined ? undefined : `to level ${level}`,
     }));
   }
 
   /** See CallAudit.followPromise. */
-  protected recorded<T>(promise: Promise<T>, what: (value: T | undefined) => Action): Promise<T> {
+  protected audited<T>(promise: Promise<T>, what: (value: T | undefined) => Action): Promise<T> {
     this.caller.audit?.followPromise(promise, what);
     return promise;
   }

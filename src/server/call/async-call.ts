@@ -12,22 +12,22 @@ import { atLevel } from './level.js';
  * Keeps the call open while the handler runs, and fails it if the handler rejects. Check permissions before calling
  * this: a lagging member catches up and retries a denied call only if the denial was thrown synchronously.
  */
-export function runAsync<Answer>(call: Call<Answer>, handler: () => Promise<void>): void {
+export function runAsync<Res>(call: Call<Res>, handler: () => Promise<void>): void {
   call.wait({ cancel() {} });
   handler().catch((thrown: unknown) => call.fail(thrown));
 }
 
 /** Resolves when reads are linearizable. The caller's permissions are checked again. */
-export function readBarrier<Answer>(call: Call<Answer>): Promise<void> {
+export function readBarrier<Res>(call: Call<Res>): Promise<void> {
   return new Promise((resolve) => call.over || call.readAt(undefined, () => resolve()));
 }
 
 /** See atLevel. */
-export function waitForLevel<Answer>(call: Call<Answer>, level: number): Promise<void> {
+export function waitForLevel<Res>(call: Call<Res>, level: number): Promise<void> {
   return new Promise((resolve) => call.over || atLevel(call, level, resolve));
 }
 
 /** See Call.execute. The command is queued before this returns. */
-export function execute<Answer>(call: Call<Answer>, command: Command, requestId: string): Promise<Outcome> {
+export function execute<Res>(call: Call<Res>, command: Command, requestId: string): Promise<Outcome> {
   return new Promise((resolve) => call.over || call.execute(command, requestId, resolve));
 }

@@ -8,7 +8,7 @@ import type { BulkCommand } from '../../core/machine/commands/bulk.js';
 import { NOT_ALLOWED } from '../../core/machine/commands/lease-keep-alive.js';
 import type { ZnodeWriteCommand } from '../../core/machine/commands/znode-write.js';
 import type { BulkResult, Outcome, ZnodeOutcome } from '../../core/machine/types.js';
-import type { Need } from '../../core/model/grant.js';
+import type { RequiredPermission } from '../../core/model/grant.js';
 import { ZnodeCode } from '../../core/model/znode.js';
 import { decodeCommand } from '../../replica/codec/command-codec.js';
 import type { OutcomeCallback } from '../../replica/types.js';
@@ -25,7 +25,7 @@ const actors = new WeakMap<Origin, { readonly principal: Principal; readonly byP
 
 export class CallAudit implements WriteListener {
   /** The command that was denied before it reached the Raft log. The denial is audited against its actions. */
-  refused: Command | undefined;
+  deniedCommand: Command | undefined;
   private readonly actor: Actor;
   private isRead = true;
   /** True once the denial that ends the request has been audited. */
@@ -45,7 +45,7 @@ export class CallAudit implements WriteListener {
     }
     let actor = known.byPath.get(path);
     if (!actor) {
-      const who = whoIs(holder, principal);
+      const who = identityOf(holder, principal);
       actor = calls.audit.actor({ ...who, from: origin.address, protocol: protocolOf(path), call: path });
       known.byPath.set(path, actor);
     }
@@ -67,7 +67,8 @@ export class CallAudit implements WriteListener {
   }
 
   onNoOutcome(command: Command | Uint8Array, error: unknown, wasOn: boolean): void {
-    if (wasOn || this.calls.audit.isOn || turnsUsersOn(command)) this.onFailure(unpacked(command), outcomeOf(error));
+    if (wasOn || this.calls.audit.isOn || enablesAuthentication(command))
+      this.onFailure(unpacked(command), outcomeOf(error));
   }
 
   /**
@@ -94,30 +95,30 @@ export class CallAudit implements WriteListener {
     );
   }
 
-  onRefusedRenewal(lease: LeaseId, endsCall: boolean): void {
+  onDeniedRenewal(lease: LeaseId, endsCall: boolean): void {
     this.isDenied ||= endsCall;
     this.record(onLease('lease renew', lease), 'PERMISSION_DENIED');
   }
 
   /** Called when the response is sent or the stream starts. */
-  onAnswer(needs: readonly Need[], failure?: Reason): void {
+  onResponse(needs: readonly RequiredPermission[], failure?: Reason): void {
     if (this.isRead) this.onRead(needs, failure);
     this.isRead = false;
   }
 
-  onRead(needs: readonly Need[], failure?: Reason): void {
+  onRead(needs: readonly RequiredPermission[], failure?: Reason): void {
     if (!this.calls.audit.settings.reads) return;
     for (const need of needs) this.record(actionOfNeed(need), failure ?? 'ok', this.calls.replica.machine.revision);
   }
 
   /** Called when the request ends with a denial. */
-  onDenied(denial: Failure, needs: readonly Need[]): void {
+  onDenied(denial: Failure, needs: readonly RequiredPermission[]): void {
     if (this.isDenied) return;
     this.isDenied = true;
-    if (!this.refused || !this.onFailure(this.refused, denial.reason)) this.onDenial(denial, needs);
+    if (!this.deniedCommand || !this.onFailure(this.deniedCommand, denial.reason)) this.onDenial(denial, needs);
   }
 
-  onDenial({ reason, metadata }: Failure, [first]: readonly Need[]): void {
+  onDenial({ reason, metadata }: Failure, [first]: readonly RequiredPermission[]): void {
     if (metadata.need !== undefined) this.record(actionOfNeedText(metadata.need), reason);
     else this.record(first ? actionOfNeed(first) : { action: 'call' }, reason);
   }
@@ -131,8 +132,8 @@ export class CallAudit implements WriteListener {
     } else if (command.kind === 'znodeWrite') {
       if (result.kind === 'znodeWrite') this.onZnodes(command, result.outcomes);
     } else if (result.kind === 'leaseKeepAlive') {
-      const refused = actionsOf(command).filter((_what, at) => result.ttlsMs[at] === NOT_ALLOWED);
-      for (const what of refused) this.record(what, 'PERMISSION_DENIED');
+      const deniedCommand = actionsOf(command).filter((_what, at) => result.ttlsMs[at] === NOT_ALLOWED);
+      for (const what of deniedCommand) this.record(what, 'PERMISSION_DENIED');
     } else for (const what of actionsOf(command, result)) this.record(what, 'ok', revision);
   }
 
@@ -165,24 +166,24 @@ export class CallAudit implements WriteListener {
   /** @returns true if any entry was recorded */
   private onFailure(command: Command, outcome: AuditOutcome): boolean {
     const { audit, replica } = this.calls;
-    let isSaid = false;
+    let hasRecorded = false;
     for (const each of partsOf(command)) {
       if (each.kind === 'leaseKeepAlive' && outcome === 'unknown') continue;
       // Rate-limit unauthorized commands even if their outcome is unknown. Otherwise a client with no permissions could
       // fill the audit files by disconnecting.
-      const isRefused = outcome !== 'unknown' || replica.machine.denialOf(each, this.principal, Date.now());
-      if (isRefused && !audit.isOn) continue;
+      const isRejected = outcome !== 'unknown' || replica.machine.authorize(each, this.principal, Date.now());
+      if (isRejected && !audit.isOn) continue;
       for (const what of actionsOf(each)) {
-        if (isRefused) audit.refusals.add(this.actor, what, outcome);
+        if (isRejected) audit.denials.add(this.actor, what, outcome);
         else this.record(what, outcome);
-        isSaid = true;
+        hasRecorded = true;
       }
     }
-    return isSaid;
+    return hasRecorded;
   }
 }
 
-export function turnsUsersOn(command: Command | Uint8Array): boolean {
+export function enablesAuthentication(command: Command | Uint8Array): boolean {
   return 'kind' in command && command.kind === 'changeAuth' && command.change.action === 'enable';
 }
 
@@ -205,7 +206,7 @@ function outcomeOf(thrown: unknown): AuditOutcome {
   return thrown instanceof QuorateError && !inDoubt.includes(thrown.reason) ? thrown.reason : 'unknown';
 }
 
-function whoIs(holder: Holder | undefined, principal: Principal): Who {
+function identityOf(holder: Holder | undefined, principal: Principal): Who {
   if (!holder) return { via: principal === ANONYMOUS ? 'anonymous' : 'invalid' };
   const { user, token } = holder;
   if (token) return { user: user.name, via: 'token', token: token.name };

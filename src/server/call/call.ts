@@ -4,10 +4,10 @@ import { isDenial, QuorateError } from '../../base/errors.js';
 import { type Revision, revision as revisionOf } from '../../base/ids.js';
 import { responseBuffersFull } from '../../base/limit-errors.js';
 import type { Command } from '../../core/machine/commands/all.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Outcome, Result } from '../../core/machine/types.js';
-import type { Need } from '../../core/model/grant.js';
-import type { OverListener } from '../../net/grpc/call.js';
+import type { RequiredPermission } from '../../core/model/grant.js';
+import type { CloseListener } from '../../net/grpc/call.js';
 import type { OutcomeCallback, Waiting } from '../../replica/types.js';
 import type { CommandQueue } from '../../replica/writes/command-queue.js';
 import { type LeaseCommands, leaseCommands } from '../registry/txn-fallback.js';
@@ -19,13 +19,13 @@ export type ResultKind = Exclude<Result['kind'], 'error'>;
 export type ResultOf<Kind extends ResultKind> = Extract<Result, { readonly kind: Kind }>;
 
 /** Pass to `readAt` to read this member's local state, however stale. */
-export const asItIs = revisionOf(0);
+export const staleRead = revisionOf(0);
 
 /**
  * A request with a single response, in any protocol. The first call to `reply` or `fail` completes it, and later calls
  * are ignored. Its commands wait in its connection's queue. Subclasses encode responses and errors.
  */
-export abstract class Call<Answer> extends Access implements OpenCall, OverListener {
+export abstract class Call<Res> extends Access implements OpenCall, CloseListener {
   /** Set for long polls, which end immediately when the member shuts down, as streams do. */
   endsAtStop = false;
   /**
@@ -34,18 +34,18 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
    */
   waitsForOthers = false;
   /** Called after permissions change, unless the change ended the request. */
-  onRightsChanged: (() => void) | undefined;
+  onPermissionsChanged: (() => void) | undefined;
   place = 0;
   private finished = false;
   private waiting: Waiting | undefined;
   private isRetained = false;
   private hasWritten = false;
-  private answerReservation: Reservation | undefined;
+  private responseReservation: Reservation | undefined;
 
   /**
    * Sends the response, and must call finish() once nothing else can throw. An exception becomes the error response.
    */
-  protected abstract send(answer: Answer): void;
+  protected abstract send(response: Res): void;
   protected abstract sendFailure(failure: Failure): void;
 
   /** True once the response was sent or the client disconnected. Long-running work for the request can stop. */
@@ -61,15 +61,15 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
    * Authenticates the caller and runs the handler, unless the member is shutting down or has diverged. An exception
    * becomes the error response.
    */
-  serve(answer: () => void): void {
+  serve(handler: () => void): void {
     this.attempt(() => {
       this.calls.checkServing(this.path);
-      this.caller.admit(this, answer);
+      this.caller.admit(this, handler);
     });
   }
 
   after<T>(promise: Promise<T>, step: (value: T) => void): void {
-    this.wait(nothing);
+    this.wait(nothingToCancel);
     promise.then(
       (value) => this.finished || this.attempt(() => step(value)),
       (thrown: unknown) => this.fail(thrown),
@@ -80,7 +80,7 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
    * Runs `step` after checking a permission against the latest state. For changes that bypass the state machine's own
    * check, such as membership changes.
    */
-  ifAllowed(need: Need, step: () => void): void {
+  ifAllowed(need: RequiredPermission, step: () => void): void {
     this.require(need);
     // A follower may not know yet that authentication is enabled, and the leader trusts the requests that followers
     // forward.
@@ -92,10 +92,10 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
    * Ends long-waiting requests whose permissions were revoked. A write in flight is left for the state machine to
    * authorize.
    */
-  checkRights(): void {
+  checkPermissions(): void {
     const denial = this.endsAtStop || this.waitsForOthers ? this.caller.denialOf() : undefined;
     if (denial) this.stop(denial);
-    if (!this.finished) this.onRightsChanged?.();
+    if (!this.finished) this.onPermissionsChanged?.();
   }
 
   /**
@@ -106,7 +106,7 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
     command: Command,
     requestId: string,
     kind: Kind,
-    done: (result: ResultOf<Kind>, revision: Revision, machine: Machine) => void,
+    done: (result: ResultOf<Kind>, revision: Revision, machine: StateMachine) => void,
   ): void {
     this.execute(command, requestId, (outcome) => {
       if (outcome.result.kind === 'error') this.failWith(outcome.result);
@@ -138,10 +138,10 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
    * @param minRevision the revision that this member must have applied, or `staleRead`; undefined for a linearizable
    * read
    */
-  readAt(minRevision: Revision | undefined, read: (machine: Machine) => void): void {
+  readAt(minRevision: Revision | undefined, read: (machine: StateMachine) => void): void {
     const { replica } = this.calls;
     const needsBarrier = minRevision === undefined || replica.isBehind;
-    if (minRevision === asItIs && !needsBarrier) {
+    if (minRevision === staleRead && !needsBarrier) {
       this.readWithoutBarrier(read);
       return;
     }
@@ -163,9 +163,9 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
    * they were revoked.
    * @param step receives the current state machine each time, since installing a Raft snapshot replaces it
    */
-  inTurns(step: (machine: Machine) => boolean): void {
+  inTurns(step: (machine: StateMachine) => boolean): void {
     if (step(this.machine)) return;
-    this.wait(nothing);
+    this.wait(nothingToCancel);
     this.calls.longWork.add(() => {
       let over = true;
       if (!this.finished)
@@ -178,8 +178,8 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
   }
 
   /** Responds with the promise's result. */
-  settle(promise: Promise<Answer>): void {
-    this.after(promise, (answer) => this.reply(answer));
+  settle(promise: Promise<Res>): void {
+    this.after(promise, (response) => this.reply(response));
   }
 
   /** Registers the operation that the request is waiting for, so that it is canceled if the client disconnects. */
@@ -187,7 +187,7 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
     if (this.finished) return;
     if (!this.waiting) {
       this.calls.open.add(this);
-      this.transport.onOver(this);
+      this.transport.onClose(this);
     }
     this.waiting = waiting;
     if (!this.endsAtStop) return;
@@ -211,16 +211,16 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
    * @param bytes the total size so far
    * @throws QuorateError OVERLOADED, or ANSWER_TOO_LARGE after a write, so that the client does not retry it
    */
-  reserveAnswer(bytes: number): void {
+  reserveResponse(bytes: number): void {
     if (bytes <= smallBufferBytes || this.finished) return;
     const { responses } = this.calls.budgets;
-    this.answerReservation ??= responses.reserve(() => this.stop(this.noRoomForAnswer()));
-    this.answerReservation.noteProgress();
-    if (!this.answerReservation.resize(bytes) && responses.bytes - bytes > responses.maxBytes)
-      throw this.noRoomForAnswer();
+    this.responseReservation ??= responses.reserve(() => this.stop(this.responseBudgetError()));
+    this.responseReservation.noteProgress();
+    if (!this.responseReservation.resize(bytes) && responses.bytes - bytes > responses.maxBytes)
+      throw this.responseBudgetError();
   }
 
-  private noRoomForAnswer(): QuorateError {
+  private responseBudgetError(): QuorateError {
     const error = responseBuffersFull(this.calls.budgets.responses.maxBytes);
     if (!this.hasWritten) return error;
     return new QuorateError(
@@ -229,11 +229,11 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
     );
   }
 
-  reply(answer: Answer): void {
+  reply(response: Res): void {
     if (this.finished) return;
     this.attempt(() => {
       this.caller.checkResponse();
-      this.send(answer);
+      this.send(response);
     });
   }
 
@@ -253,14 +253,14 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
   protected finish(): void {
     this.finished = true;
     this.release();
-    this.answerReservation?.release();
+    this.responseReservation?.release();
     if (this.waiting) this.calls.open.delete(this);
   }
 
-  onOver(): void {
+  onClose(): void {
     if (this.finished) return;
     this.finish();
-    this.calls.requests.guard(this.path, () => this.waiting?.cancel());
+    this.calls.requests.attempt(this.path, () => this.waiting?.cancel());
   }
 
   private admitAgain(step: () => void): void {
@@ -271,12 +271,12 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
    * While the request waited, this member may have learned that authentication is enabled, but not yet the caller's
    * grants.
    */
-  private readWithoutBarrier(read: (machine: Machine) => void): void {
+  private readWithoutBarrier(read: (machine: StateMachine) => void): void {
     if (this.caller.denialOf()) this.after(this.authenticator.catchUp(), () => this.readNow(read));
     else this.readNow(read);
   }
 
-  private readNow(read: (machine: Machine) => void): void {
+  private readNow(read: (machine: StateMachine) => void): void {
     if (this.caller.mayBeKnownNow) {
       this.admitAgain(() => this.readNow(read));
       return;
@@ -300,7 +300,7 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
 
   private failWith(failure: Failure): void {
     this.finish();
-    const isSent = this.calls.requests.guard(this.path, () => {
+    const isSent = this.calls.requests.attempt(this.path, () => {
       this.caller.noteFailure(failure);
       this.sendFailure(failure);
     });
@@ -310,7 +310,7 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
 }
 
 /** Placeholder for an open request that has nothing to cancel. */
-const nothing: Waiting = { cancel() {} };
+const nothingToCancel: Waiting = { cancel() {} };
 
 export function resultOf<Kind extends ResultKind>({ result }: Outcome, kind: Kind): ResultOf<Kind> {
   if (!isKind(result, kind)) throw new AssertionFailure(`expected a ${kind} result, not ${result.kind}`);

@@ -1,30 +1,30 @@
 import type { Socket } from 'node:net';
 import { isDenial, QuorateError } from '../../base/errors.js';
 import { ANONYMOUS, type Principal, UNKNOWN_CALLER } from '../../base/ids.js';
-import { denied, invalidToken } from '../../core/machine/auth/refusals.js';
+import { denied, invalidToken } from '../../core/machine/auth/errors.js';
 import type { AuthTable, Holder } from '../../core/machine/auth/table.js';
 import type { Command } from '../../core/machine/commands/all.js';
 import { asError } from '../../core/machine/failure.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { ErrorResult } from '../../core/machine/types.js';
-import { type Need, need } from '../../core/model/grant.js';
+import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { grantText } from '../../core/model/grant-text.js';
 import { Rights } from '../../core/model/rights.js';
 import type { Metadata } from '../../net/grpc/call.js';
 import type { OutcomeCallback, Waiting } from '../../replica/types.js';
 import type { CommandQueue } from '../../replica/writes/command-queue.js';
-import { basicOf } from '../auth/authenticator.js';
+import { parseBasicAuth } from '../auth/authenticator.js';
 import { type Origin, originOf } from '../auth/origin.js';
 import type { Session } from '../auth/sessions.js';
-import { CallAudit, turnsUsersOn } from './call-audit.js';
+import { CallAudit, enablesAuthentication } from './call-audit.js';
 import type { Calls } from './calls.js';
 import { leasesUsedBy, memberChecksLeaseOwners, mustRejectLease } from './foreign-leases.js';
 import type { Failure } from './status.js';
 
 /** Marks a request whose permissions are determined by its command, or by each of its parts. */
-const byCommand: readonly Need[] = [];
+const byCommand: readonly RequiredPermission[] = [];
 /** The permission required by default, if the handler declares none. */
-const adminOnly: readonly Need[] = [need.admin];
+const adminOnly: readonly RequiredPermission[] = [need.admin];
 
 /** A request that can be suspended while its caller is authenticated. */
 export interface Suspendable {
@@ -46,18 +46,18 @@ export interface Suspendable {
 export class Caller {
   principal = ANONYMOUS;
   readonly origin: Origin;
-  private required: readonly Need[] | undefined;
+  private required: readonly RequiredPermission[] | undefined;
   /** `required` without duplicates and without `provisional`. Computed lazily. */
-  private exact: readonly Need[] | undefined;
-  private provisional: Need | undefined;
-  private toList: Need | undefined;
+  private exact: readonly RequiredPermission[] | undefined;
+  private provisional: RequiredPermission | undefined;
+  private toList: RequiredPermission | undefined;
   /** Caches the last successful permission check: most reads repeat the same check after their read barrier. */
-  private allowed: readonly Need[] | undefined;
+  private allowed: readonly RequiredPermission[] | undefined;
   private allowedBy: Rights | undefined;
   private loginFailure: QuorateError | undefined;
   /** True while the handler runs synchronously, when an exception becomes the error response. */
   private isStarting = false;
-  private isSecondStart = false;
+  private isRetry = false;
   /**
    * The caller's user and token, captured at the start because they may be deleted before the audit entry is written.
    */
@@ -92,7 +92,10 @@ export class Caller {
     }
     const settled = found.catch((thrown: unknown) => {
       this.loginFailure = this.calls.errorOf(thrown, this.path);
-      this.audit?.onLogin(basicOf(this.credential ?? '', this.origin.address)?.name ?? '', this.loginFailure.reason);
+      this.audit?.onLogin(
+        parseBasicAuth(this.credential ?? '', this.origin.address)?.name ?? '',
+        this.loginFailure.reason,
+      );
       return UNKNOWN_CALLER;
     });
     request.after(settled, (principal) => this.start(request, principal, handler, hasCaughtUp));
@@ -141,7 +144,7 @@ export class Caller {
     const { authenticator, tickedAtMs } = this.calls;
     const cacheKey = this.headers ?? this;
     return (
-      authenticator.recall(this.origin, cacheKey, tickedAtMs) ??
+      authenticator.cachedPrincipal(this.origin, cacheKey, tickedAtMs) ??
       authenticator.identify(this.origin, cacheKey, this.credential)
     );
   }
@@ -151,7 +154,7 @@ export class Caller {
     this.isStarting = true;
     this.audited = undefined;
     this.holder = this.isAnonymous ? undefined : this.auth.holderOf(principal);
-    this.isSecondStart = hasCaughtUp;
+    this.isRetry = hasCaughtUp;
     try {
       handler();
     } catch (thrown) {
@@ -171,11 +174,11 @@ export class Caller {
 
   /** The caller's current permissions; all of them while authentication is disabled. */
   get rights(): Rights {
-    return this.auth.enabled ? (this.lookUpRights() ?? Rights.none) : Rights.all;
+    return this.auth.enabled ? (this.lookUpPermissions() ?? Rights.none) : Rights.all;
   }
 
   /** The distinct permissions required so far. Retrying a transaction adds no duplicates. */
-  get needs(): readonly Need[] {
+  get needs(): readonly RequiredPermission[] {
     if (!this.required || this.required.length < 2) return this.required ?? adminOnly;
     this.exact ??= distinct(this.required, this.provisional);
     return this.exact;
@@ -185,7 +188,7 @@ export class Caller {
    * Requires these permissions. An empty list makes the request public.
    * @throws QuorateError see denialOf
    */
-  require(needs: readonly Need[]): void {
+  require(needs: readonly RequiredPermission[]): void {
     this.exact = this.required ? undefined : needs;
     this.required = this.required ? [...this.required, ...needs] : needs;
     this.check(needs);
@@ -195,7 +198,7 @@ export class Caller {
    * Rejects unauthorized callers before any record is read. The permissions required later must imply this one, and
    * replace it.
    */
-  requireAtLeast(provisional: Need): void {
+  requireAtLeast(provisional: RequiredPermission): void {
     this.provisional = provisional;
     this.require([provisional]);
   }
@@ -204,7 +207,7 @@ export class Caller {
    * For lists that are filtered rather than forbidden. Only invalid credentials are rejected; the handler must return
    * an empty list to a caller that lacks the permission.
    */
-  requireOrFilter(toList: Need): void {
+  requireOrFilter(toList: RequiredPermission): void {
     this.toList = toList;
     this.require([toList]);
   }
@@ -215,16 +218,16 @@ export class Caller {
    */
   requireByParts(): void {
     this.required ??= byCommand;
-    if (!this.isSecondStart) this.check([need.status]);
+    if (!this.isRetry) this.check([need.status]);
   }
 
   /**
    * Returns LOGIN_REQUIRED, LOGIN_FAILED, LOGIN_DELAYED, INVALID_TOKEN or PERMISSION_DENIED, or undefined if the caller
    * has these permissions now.
    */
-  denialOf(needs: readonly Need[] = this.needs): QuorateError | undefined {
+  denialOf(needs: readonly RequiredPermission[] = this.needs): QuorateError | undefined {
     if (!this.auth.enabled || needs.length === 0) return undefined;
-    const rights = this.lookUpRights();
+    const rights = this.lookUpPermissions();
     if (!rights) return this.loginFailure ?? asError(invalidToken);
     if (needs === this.allowed && rights === this.allowedBy) return undefined;
     for (const each of needs)
@@ -246,7 +249,7 @@ export class Caller {
     // A list that is empty for lack of permission is audited as a denial, so that operators can find the missing grant.
     if (this.toList && !this.rights.allows(this.toList))
       this.noteDenial(asError(denied(this.auth, this.principal, this.toList)));
-    else if (this.calls.audit.settings.reads) this.audit?.onAnswer(this.needs);
+    else if (this.calls.audit.settings.reads) this.audit?.onResponse(this.needs);
   }
 
   /**
@@ -258,17 +261,17 @@ export class Caller {
     const { machine } = this;
     if (!machine.auth.enabled) return;
     const denial =
-      (this.isStarting ? machine.denialOf(command, this.principal, this.wallMs) : undefined) ??
+      (this.isStarting ? machine.authorize(command, this.principal, this.wallMs) : undefined) ??
       this.foreignLeaseDenial(command);
-    if (!denial || machine.remembers(requestId, this.principal)) return;
-    if (this.audit) this.audit.refused = command;
+    if (!denial || machine.hasCachedOutcome(requestId, this.principal)) return;
+    if (this.audit) this.audit.deniedCommand = command;
     throw this.loginFailure ?? asError(denial);
   }
 
   /** Checks a command, and replicates it in the caller's name, with an audit entry. See Replica.submit. */
   submit(command: Command, requestId: string, deadlineMs: number, done: OutcomeCallback, queue: CommandQueue): Waiting {
     this.checkCommand(command, requestId);
-    const write = this.auditOfWrite(turnsUsersOn(command))?.follow(command, done);
+    const write = this.auditOfWrite(enablesAuthentication(command))?.follow(command, done);
     const onOutcome = write?.onOutcome ?? done;
     const waiting = this.calls.replica.submit(command, requestId, deadlineMs, onOutcome, queue, this.principal);
     return write?.submitted(waiting) ?? waiting;
@@ -281,7 +284,7 @@ export class Caller {
     return isRejected ? denied(machine.auth, this.principal, need.admin) : undefined;
   }
 
-  private lookUpRights(): Rights | undefined {
+  private lookUpPermissions(): Rights | undefined {
     return this.auth.rightsOf(this.principal, this.wallMs);
   }
 
@@ -306,8 +309,8 @@ export class Caller {
    */
   auditOfWrite(enablesAuth = false): CallAudit | undefined {
     const { users, roles } = this.auth;
-    const mayComeOn = (enablesAuth || users.size + roles.size > 0) && this.calls.audit.settings.mode !== 'off';
-    return mayComeOn ? this.openAudit() : this.audit;
+    const mayBeEnabled = (enablesAuth || users.size + roles.size > 0) && this.calls.audit.settings.mode !== 'off';
+    return mayBeEnabled ? this.openAudit() : this.audit;
   }
 
   /** Audits a denial that does not end the request, such as one denied watch on a multiplexed stream. */
@@ -318,7 +321,7 @@ export class Caller {
   /** Audits the failure that ends the request. */
   noteFailure(failure: Failure): void {
     const needs = this.required ?? [];
-    if (!isDenial(failure.reason)) this.audit?.onAnswer(needs, failure.reason);
+    if (!isDenial(failure.reason)) this.audit?.onResponse(needs, failure.reason);
     else if (!this.loginFailure) this.audit?.onDenied(failure, needs);
   }
 
@@ -327,7 +330,7 @@ export class Caller {
     return this.audited;
   }
 
-  get machine(): Machine {
+  get machine(): StateMachine {
     return this.calls.replica.machine;
   }
 
@@ -337,7 +340,10 @@ export class Caller {
 }
 
 /** Leaves out `provisional`, unless nothing else was required. */
-function distinct(needs: readonly Need[], provisional: Need | undefined): readonly Need[] {
+function distinct(
+  needs: readonly RequiredPermission[],
+  provisional: RequiredPermission | undefined,
+): readonly RequiredPermission[] {
   const exact = needs.filter((each) => each !== provisional);
   if (exact.length === 0) return needs;
   return [...new Map(exact.map((each) => [`${'some' in each} ${grantText(each)}`, each])).values()];

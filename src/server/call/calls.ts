@@ -58,35 +58,35 @@ export class Calls {
 
   /** Starts rechecking open requests when permissions change or tokens expire. */
   start(): void {
-    this.replica.rightsListeners.add(this.checkRights);
+    this.replica.permissionListeners.add(this.checkPermissions);
     this.timer = setInterval(() => this.tick(), tickMs).unref();
   }
 
   stop(): void {
     this.stopping = true;
-    this.replica.rightsListeners.delete(this.checkRights);
+    this.replica.permissionListeners.delete(this.checkPermissions);
     clearInterval(this.timer);
   }
 
   /** Fails closed: a request is ended if its permissions cannot be checked. */
-  private readonly checkRights = (): void => {
+  private readonly checkPermissions = (): void => {
     for (const call of this.open.all())
-      if (!this.authorization.guard(call.path, () => call.checkRights()))
-        this.authorization.guard(call.path, () => call.stop(internalError()));
+      if (!this.authorization.attempt(call.path, () => call.checkPermissions()))
+        this.authorization.attempt(call.path, () => call.stop(internalError()));
   };
 
   private tick(): void {
     const [before, now] = [this.tickedAtMs, Date.now()];
     this.tickedAtMs = now;
-    if (this.authorization.guard('token expiry', () => this.expireTokens(before, now)))
+    if (this.authorization.attempt('token expiry', () => this.expireTokens(before, now)))
       this.authorization.clear('token expiry');
-    else this.checkRights();
-    this.authorization.guard('anonymous callers', () => this.countAnonymous(before, now));
+    else this.checkPermissions();
+    this.authorization.attempt('anonymous callers', () => this.countAnonymous(before, now));
   }
 
   private expireTokens(before: number, now: number): void {
     const ended = this.replica.machine.auth.tokens.all(({ expiresAtMs }) => expiresAtMs > before && expiresAtMs <= now);
-    if (ended.length > 0) this.checkRights();
+    if (ended.length > 0) this.checkPermissions();
   }
 
   private countAnonymous(before: number, now: number): void {
@@ -105,7 +105,7 @@ export class Calls {
     // Metrics are served for as long as the process runs.
     if (path === '/metrics') return;
     if (this.stopping) throw stoppingError();
-    if (this.replica.differsFromMajority && !aboutMembers.test(path)) throw differsError();
+    if (this.replica.differsFromMajority && !managementPaths.test(path)) throw divergedError();
   }
 
   /** Ends open streams and long polls. Other unary requests continue. */
@@ -134,14 +134,14 @@ export class Calls {
  * Requests that a diverged member still serves: cluster management, audit and login. Backups are excluded because they
  * would save the diverged data.
  */
-const aboutMembers =
+const managementPaths =
   /^\/(?:quorate\.v1\.(?:Cluster|Audit)Service|etcdserverpb\.(?:Cluster|Maintenance))\/(?!Snapshot$)|^\/quorate\.v1\.AuthService\/Login$|^\/etcdserverpb\.Auth\/Authenticate$|^\/api\/v1\/(?:cluster|session|audit)\b/;
 
 /**
  * The error of a member whose data differs from the majority's, which can serve the request instead. If no majority
  * agrees, all members keep serving: the correct state is unknown, and rejecting requests would stop the whole cluster.
  */
-export function differsError(): QuorateError {
+export function divergedError(): QuorateError {
   return new QuorateError(
     'MEMBER_DIFFERS',
     'this member\'s data has diverged from the majority; use another member, and run "quorate status" for repair steps',

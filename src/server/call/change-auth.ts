@@ -8,15 +8,15 @@ import type { VerbOf } from '../../core/model/grant.js';
 import type { Call } from './call.js';
 import { atLevel } from './level.js';
 
-export function changeAuth<Answer>(
-  call: Call<Answer>,
+export function changeAuth<Res>(
+  call: Call<Res>,
   change: AuthChange,
   requestId: string,
-  answer: (revision: Revision) => Answer,
+  toResponse: (revision: Revision) => Res,
 ): void {
   atLevel(call, levelFor(change), () =>
     call.apply({ kind: 'changeAuth', change }, requestId, 'changeAuth', (_result, revision) =>
-      call.reply(answer(revision)),
+      call.reply(toResponse(revision)),
     ),
   );
 }
@@ -46,8 +46,8 @@ function levelFor(change: AuthChange): number {
  * Hashes a password, then runs `step`. Hashing is expensive, so check the caller's permissions first.
  * @param password if undefined, `step` receives no hash
  */
-export function withPasswordHash<Answer>(
-  call: Call<Answer>,
+export function withPasswordHash<Res>(
+  call: Call<Res>,
   password: string | undefined,
   step: (hash: string | undefined) => void,
 ): void {

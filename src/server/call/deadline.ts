@@ -15,11 +15,11 @@ const marginShare = 0.1;
  */
 export function waitUntil(
   deadline: number,
-  mostMs = Number.POSITIVE_INFINITY,
-  withoutMs: number = limits.defaultDeadlineMs,
+  maxMs = Number.POSITIVE_INFINITY,
+  defaultMs: number = limits.defaultDeadlineMs,
 ): number {
   const now = performance.now();
-  if (deadline === Number.POSITIVE_INFINITY) return now + Math.min(mostMs, withoutMs);
-  const left = Math.max(0, deadline - Date.now());
-  return now + Math.min(mostMs, left - Math.min(marginMs, left * marginShare));
+  if (deadline === Number.POSITIVE_INFINITY) return now + Math.min(maxMs, defaultMs);
+  const remainingMs = Math.max(0, deadline - Date.now());
+  return now + Math.min(maxMs, remainingMs - Math.min(marginMs, remainingMs * marginShare));
 }

@@ -8,15 +8,15 @@ import { type Failure, statusOf } from './status.js';
 export interface Dialect {
   statusOf(failure: Failure): CallStatus;
   /** Returns a protocol-specific error to send instead of this failure, or undefined to keep it. */
-  refusalFor?(failure: Failure, call: Pick<Access, 'path' | 'replica'>): QuorateError | undefined;
+  mapError?(failure: Failure, call: Pick<Access, 'path' | 'replica'>): QuorateError | undefined;
   /** Maximum size of a unary response. */
-  readonly answerBytes: number;
+  readonly maxResponseBytes: number;
   /** Maximum time in milliseconds that a request waits for the cluster, even if its deadline is later or absent. */
   readonly waitMs: number;
 }
 
 export const nativeDialect: Dialect = {
   statusOf,
-  answerBytes: limits.clientMessageBytes,
+  maxResponseBytes: limits.clientMessageBytes,
   waitMs: Number.POSITIVE_INFINITY,
 };

@@ -2,15 +2,15 @@
 import type { LeaseId, Principal } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import type { Command } from '../../core/machine/commands/all.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Operation } from '../../core/machine/types.js';
 
-export function memberChecksLeaseOwners({ auth, level }: Machine): boolean {
+export function memberChecksLeaseOwners({ auth, level }: StateMachine): boolean {
   return auth.enabled && level < since.leaseOwners;
 }
 
 /** Whether this member must reject the caller's use of a lease, because the state machine would not. */
-export function mustRejectLease(machine: Machine, id: LeaseId, principal: Principal): boolean {
+export function mustRejectLease(machine: StateMachine, id: LeaseId, principal: Principal): boolean {
   if (!memberChecksLeaseOwners(machine) || !machine.isForeignLease(id, principal)) return false;
   return machine.auth.rightsOf(principal, Date.now())?.isAdmin === false;
 }

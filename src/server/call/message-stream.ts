@@ -22,11 +22,11 @@ export interface MessageStream {
 export interface Running {
   cancel(): void;
   /** Called when permissions may have changed. For streams whose parts require different permissions. */
-  checkRights?(): void;
+  checkPermissions?(): void;
 }
 
 /** The server's side of a bidirectional stream. */
-export interface Conversation<Req> extends Running {
+export interface BidiHandler<Req> extends Running {
   onMessage(request: Req): void;
   /** Called when the client has finished sending. */
   onHalfClose(): void;
@@ -59,7 +59,7 @@ export class GrpcMessageStream implements MessageStream {
   write(message: Buffer): boolean {
     if (this.ended) return false;
     this.call.send(message);
-    this.full = this.call.waitingBytes >= limits.watchQueueBytes;
+    this.full = this.call.queuedBytes >= limits.watchQueueBytes;
     return !this.full;
   }
 
@@ -82,7 +82,7 @@ export class GrpcMessageStream implements MessageStream {
   }
 
   private onSent(): void {
-    if (!this.full || this.ended || this.call.waitingBytes > limits.watchQueueBytes / 2) return;
+    if (!this.full || this.ended || this.call.queuedBytes > limits.watchQueueBytes / 2) return;
     this.full = false;
     this.drained();
   }

@@ -9,7 +9,7 @@ export interface OpenCall {
   /** The request's index in OpenCalls. */
   place: number;
   /** Called when permissions may have changed or a token may have expired. */
-  checkRights(): void;
+  checkPermissions(): void;
   /** Ends the request immediately with this error. */
   stop(error: QuorateError): void;
 }

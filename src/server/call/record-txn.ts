@@ -22,22 +22,22 @@ import { prefixRange } from '../../base/ranges.js';
 import { maxRecordsAt } from '../../core/machine/commands/txn-validation.js';
 import { asError } from '../../core/machine/failure.js';
 import { current, rangeQuery } from '../../core/machine/kv/range-query.js';
-import type { Machine } from '../../core/machine/machine.js';
 import { isObject, type JsonObject, objectBytes, parseObject } from '../../core/machine/registry/json-object.js';
 import { withNodeFault } from '../../core/machine/registry/reported-health.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Compare, InstanceWrite, NodeFault, Operation, TxnCommand } from '../../core/machine/types.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
-import { markKey } from '../../core/model/registry-keys.js';
+import { overrideKey } from '../../core/model/registry-keys.js';
 import type { Replica } from '../../replica/types.js';
 import type { KeyRange } from '../../replica/watch/types.js';
 import type { CommandQueue } from '../../replica/writes/command-queue.js';
 import { isRedundant, resultOfWrite } from '../registry/instance-writes.js';
 import { leaseCommands, sendWithLeases } from '../registry/txn-fallback.js';
 import type { Call } from './call.js';
-import { atLevel, levelNotKnown } from './level.js';
+import { atLevel, featureLevelError } from './level.js';
 
 /** Maximum attempts for a transaction that conflicts with concurrent writes. */
-const mostTries = 100;
+const maxAttempts = 100;
 /** A request starts no further attempt after this long. On a busy member, all attempts together could take minutes. */
 const retryForMs = 15_000;
 
@@ -64,7 +64,7 @@ export class RecordTxn {
   private abandoned = false;
 
   constructor(
-    readonly machine: Machine,
+    readonly machine: StateMachine,
     private readonly newLeaseId = randomLeaseId,
   ) {}
 
@@ -131,9 +131,9 @@ export class RecordTxn {
   /** Registers an instance that has no lease. @param json from `instanceJson` */
   register(key: Key, json: Uint8Array): void {
     this.get(key);
-    this.get(markKey(key));
+    this.get(overrideKey(key));
     // The registration is applied first and copies the status override, so the override record must stay.
-    this.writes.delete(markKey(key));
+    this.writes.delete(overrideKey(key));
     this.instances.set(key, { action: 'register', key, json, atMs: 0 });
   }
 
@@ -301,36 +301,36 @@ export type Send = (txn: TxnCommand, settled: (succeeded: boolean, revision: Rev
  * @param done receives the plan's return value
  */
 export function transactBy<T>(
-  machine: () => Machine,
+  machine: () => StateMachine,
   send: Send,
   plan: (txn: RecordTxn) => T,
   done: (result: T, revision: Revision) => void,
   newLeaseId = randomLeaseId,
-  triesLeft = mostTries,
+  attemptsLeft = maxAttempts,
 ): void {
-  if (machine().level < since.ownedRecords) throw levelNotKnown();
-  if (triesLeft === 0) throw contended();
+  if (machine().level < since.ownedRecords) throw featureLevelError();
+  if (attemptsLeft === 0) throw contended();
   const txn = new RecordTxn(machine(), newLeaseId);
   let finish: (revision: Revision) => void;
-  let isRefused = false;
+  let hasThrown = false;
   try {
     const result = plan(txn);
     finish = (revision) => done(result, revision);
   } catch (thrown) {
-    isRefused = true;
+    hasThrown = true;
     finish = () => {
       throw thrown;
     };
   }
-  const batch = isRefused ? undefined : txn.firstBatch();
-  send((batch ?? txn).command(!isRefused), (succeeded, revision) => {
+  const batch = hasThrown ? undefined : txn.firstBatch();
+  send((batch ?? txn).command(!hasThrown), (succeeded, revision) => {
     if (succeeded && !batch) finish(revision);
-    else transactBy(machine, send, plan, done, newLeaseId, succeeded ? triesLeft : triesLeft - 1);
+    else transactBy(machine, send, plan, done, newLeaseId, succeeded ? attemptsLeft : attemptsLeft - 1);
   });
 }
 
 /** Runs a transaction on the member's own behalf, outside any request. */
-export function transactAlone<T>(
+export function transactAsMember<T>(
   replica: Pick<Replica, 'machine' | 'submit'>,
   queue: CommandQueue,
   plan: (txn: RecordTxn) => T,
@@ -373,8 +373,8 @@ export function transactAlone<T>(
  * Runs a transaction for a request. An exception in `plan` or `done` becomes the error response. The request's required
  * permissions, including those added in `plan`, are checked again when the transaction is applied.
  */
-export function transact<T, Answer>(
-  call: Call<Answer>,
+export function transact<T, Res>(
+  call: Call<Res>,
   plan: (txn: RecordTxn) => T,
   done: (result: T, revision: Revision) => void,
 ): void {

@@ -1,10 +1,10 @@
 import type { QuorateError } from '../../base/errors.js';
-import type { OverListener, ServerCall } from '../../net/grpc/call.js';
+import type { CloseListener, ServerCall } from '../../net/grpc/call.js';
 import { withPrincipal } from '../../replica/codec/principal-codec.js';
-import { behind } from '../../replica/membership/recovery-watch.js';
+import { catchingUpError } from '../../replica/membership/recovery-watch.js';
 import type { OutcomeCallback, Waiting } from '../../replica/types.js';
 import type { CommandQueue } from '../../replica/writes/command-queue.js';
-import type { Image } from '../../storage/store.js';
+import type { Snapshot } from '../../storage/store.js';
 import { Access } from './access.js';
 import type { Calls } from './calls.js';
 import type { Dialect } from './dialect.js';
@@ -18,7 +18,7 @@ export interface ClosableStream extends MessageStream {
 }
 
 /** A streaming RPC, from its first message to its final status. */
-export class StreamingCall extends Access implements MessageStream, Input, OpenCall, OverListener {
+export class StreamingCall extends Access implements MessageStream, Input, OpenCall, CloseListener {
   readonly endsAtStop = true;
   place = 0;
   private running: Running | undefined;
@@ -30,7 +30,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
 
   constructor(
     calls: Calls,
-    private readonly dialect: Pick<Dialect, 'waitMs' | 'refusalFor'>,
+    private readonly dialect: Pick<Dialect, 'waitMs' | 'mapError'>,
     transport: ServerCall,
     private readonly output: ClosableStream,
     private readonly input: Input,
@@ -42,7 +42,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   /** Starts the stream's handler. An exception becomes the RPC's error status. */
   run(start: () => Running): void {
     this.calls.open.add(this);
-    this.transport.onOver(this);
+    this.transport.onClose(this);
     this.attempt(() => {
       this.calls.checkServing(this.path);
       this.retainCall();
@@ -63,13 +63,13 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   }
 
   /** Ends the stream if the caller no longer has the required permissions. */
-  checkRights(): void {
+  checkPermissions(): void {
     if (!this.running || this.stopped) return;
     this.attempt(() => {
       // The credentials may be valid by now, so return a retryable error instead of a denial.
-      if (this.caller.mayBeKnownNow && this.caller.denialOf()) throw behind();
+      if (this.caller.mayBeKnownNow && this.caller.denialOf()) throw catchingUpError();
       this.caller.check();
-      this.running?.checkRights?.();
+      this.running?.checkPermissions?.();
     });
   }
 
@@ -100,24 +100,24 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     if (!this.closed) this.stop(error);
   };
 
-  /** Ends the stream with an error. onOver() is called once the status has been sent. */
+  /** Ends the stream with an error. onClose() is called once the status has been sent. */
   stop(error: QuorateError): void {
     this.stopped = true;
-    const hasEnded = this.calls.requests.guard(this.path, () => {
+    const hasEnded = this.calls.requests.attempt(this.path, () => {
       this.running?.cancel();
       this.end(error);
     });
     if (!hasEnded) this.transport.socket.destroy();
   }
 
-  onOver(): void {
+  onClose(): void {
     if (this.closed) return;
     this.closed = true;
     this.calls.open.delete(this);
     this.release();
     this.output.close();
     this.input.close?.();
-    this.calls.requests.guard(this.path, () => this.running?.cancel());
+    this.calls.requests.attempt(this.path, () => this.running?.cancel());
   }
 
   // ---- messages ----
@@ -132,7 +132,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
 
   end(error?: QuorateError): void {
     if (error) this.caller.noteFailure(error);
-    this.output.end(error && (this.dialect.refusalFor?.(error, this) ?? error));
+    this.output.end(error && (this.dialect.mapError?.(error, this) ?? error));
   }
 
   pause(): void {
@@ -159,8 +159,8 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     return write?.submitted(waiting) ?? waiting;
   }
 
-  /** See Replica.openImage. */
-  openImage(): Promise<Image> {
-    return this.recorded(this.calls.replica.openImage(), () => ({ action: 'snapshot' }));
+  /** See Replica.openSnapshot. */
+  openSnapshot(): Promise<Snapshot> {
+    return this.audited(this.calls.replica.openSnapshot(), () => ({ action: 'snapshot' }));
   }
 }

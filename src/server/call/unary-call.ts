@@ -1,19 +1,19 @@
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
 import type { Command } from '../../core/machine/commands/all.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import { checkRevision } from '../../core/model/validate.js';
 import type { SingleCall } from '../../net/grpc/call.js';
 import { CANCELLED, OK } from '../../net/grpc/status.js';
 import { Consistency } from '../../wire/proto/gen/quorate/v1/Consistency.js';
 import type { ReadOptions, ResponseHeaderIn } from '../../wire/proto/gen/quorate.js';
 import type { Message } from '../../wire/proto/schema.js';
-import { checkAnswerSize } from './answer-size.js';
 import { Call, type ResultKind, type ResultOf } from './call.js';
 import type { CountedCall, MethodCounts } from './call-counts.js';
 import type { Calls } from './calls.js';
 import type { Dialect } from './dialect.js';
 import { headerOf } from './header.js';
+import { checkResponseSize } from './response-size.js';
 import type { Failure } from './status.js';
 
 /** A unary RPC with a protobuf response. */
@@ -37,15 +37,15 @@ export class UnaryCall<Res extends object> extends Call<Res> {
     command: Command,
     requestId: string,
     kind: Kind,
-    answer: (result: ResultOf<Kind>, header: ResponseHeaderIn, machine: Machine) => Res,
+    toResponse: (result: ResultOf<Kind>, header: ResponseHeaderIn, machine: StateMachine) => Res,
   ): void {
     this.apply(command, requestId, kind, (result, revision, machine) =>
-      this.reply(answer(result, headerOf(this.replica, revision), machine)),
+      this.reply(toResponse(result, headerOf(this.replica, revision), machine)),
     );
   }
 
   /** Calls `read` once this member's state meets the requested consistency. An exception becomes the error response. */
-  read(options: ReadOptions | null, read: (machine: Machine) => void): void {
+  read(options: ReadOptions | null, read: (machine: StateMachine) => void): void {
     this.readAt(checkReadOptions(options), read);
   }
 
@@ -60,9 +60,9 @@ export class UnaryCall<Res extends object> extends Call<Res> {
     }
   }
 
-  override onOver(): void {
+  override onClose(): void {
     if (!this.over) this.counted?.onEnd(CANCELLED);
-    super.onOver();
+    super.onClose();
   }
 
   protected send(response: Res): void {
@@ -70,14 +70,14 @@ export class UnaryCall<Res extends object> extends Call<Res> {
   }
 
   protected sendFailure(failure: Failure): void {
-    const status = this.dialect.statusOf(this.dialect.refusalFor?.(failure, this) ?? failure);
+    const status = this.dialect.statusOf(this.dialect.mapError?.(failure, this) ?? failure);
     this.counted?.onEnd(status.code);
     this.call.respond(status);
   }
 
   private respond(bytes: Buffer): void {
-    checkAnswerSize(bytes.length, this.dialect.answerBytes);
-    this.reserveAnswer(bytes.length);
+    checkResponseSize(bytes.length, this.dialect.maxResponseBytes);
+    this.reserveResponse(bytes.length);
     this.finish();
     this.counted?.onEnd(OK);
     this.call.respond(null, bytes);

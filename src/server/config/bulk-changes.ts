@@ -5,11 +5,16 @@
  */
 import { Code, QuorateError } from '../../base/errors.js';
 import { fullName } from '../../core/model/config-keys.js';
-import { type ConfigChange, needsOf, type Publication, withKeptType } from '../../core/model/publication.js';
+import {
+  type ConfigChange,
+  type Publication,
+  requiredPermissions,
+  withKeptType,
+} from '../../core/model/publication.js';
 import type { Access } from '../call/access.js';
 import { ContentJob } from './content-job.js';
+import { encryptSecrets, markSecrets } from './encrypt.js';
 import type { RequestedChange } from './publish-request.js';
-import { markSecrets, seal } from './seal.js';
 import type { Candidate } from './worker/jobs.js';
 
 /** Both maps are keyed by the operation's position in the packet. */
@@ -27,24 +32,24 @@ export async function prepareOperations(
     try {
       admitted.set(position, admit(call, change));
     } catch (error) {
-      prepared.set(position, asRefusal(error));
+      prepared.set(position, asRejection(error));
     }
   }
-  const refusals = await check(call, admitted);
+  const rejections = await check(call, admitted);
   for (const [position, change] of admitted) {
-    const sealed = refusals.get(position) ?? (await seal(call, [change]).catch(asRefusal));
+    const encrypted = rejections.get(position) ?? (await encryptSecrets(call, [change]).catch(asRejection));
     prepared.set(
       position,
-      sealed instanceof QuorateError ? sealed : { changes: sealed, preconditions: [], preparedAt },
+      encrypted instanceof QuorateError ? encrypted : { changes: encrypted, preconditions: [], preparedAt },
     );
   }
   return prepared;
 }
 
 function admit(call: Access, change: ConfigChange): RequestedChange {
-  const refusal =
-    call.caller.denialOf(needsOf({ changes: [change], preconditions: [] })) ?? refusalOfLayers(call, change);
-  if (refusal) throw refusal;
+  const error =
+    call.caller.denialOf(requiredPermissions({ changes: [change], preconditions: [] })) ?? layerError(call, change);
+  if (error) throw error;
   const typed = withKeptType(change, call.machine);
   return markSecrets(call, [typed])[0] ?? typed;
 }
@@ -52,25 +57,25 @@ function admit(call: Access, change: ConfigChange): RequestedChange {
 /** If the job exceeds its resource limits, all of its documents are rejected. */
 async function check(call: Access, changes: ReadonlyMap<number, RequestedChange>): Promise<Map<number, QuorateError>> {
   const job = new ContentJob(call);
-  const ruled = [...changes].flatMap(([position, { content, ...name }]) =>
+  const toValidate = [...changes].flatMap(([position, { content, ...name }]) =>
     content === 'delete' || call.machine.rules.checkedSince(name) === 0 ? [] : { position, name, content },
   );
-  if (ruled.length === 0) return new Map();
+  if (toValidate.length === 0) return new Map();
   try {
     const candidates = new Map<number, Candidate>();
-    for (const { position, name, content } of ruled)
+    for (const { position, name, content } of toValidate)
       candidates.set(position, { ...job.document(name, content), schemas: job.schemasOf(name) });
-    const refusals = [...(await job.run('refusals', candidates))];
+    const rejections = [...(await job.run('refusals', candidates))];
     return new Map(
-      refusals.map(([at, { reason, message, metadata }]) => [at, new QuorateError(reason, message, metadata)]),
+      rejections.map(([at, { reason, message, metadata }]) => [at, new QuorateError(reason, message, metadata)]),
     );
   } catch (error) {
-    return new Map(ruled.map(({ position }) => [position, asRefusal(error)]));
+    return new Map(toValidate.map(({ position }) => [position, asRejection(error)]));
   }
 }
 
 /** Bulk writes cannot merge layers: a merge depends on earlier operations that are still in flight. */
-function refusalOfLayers({ machine }: Access, change: ConfigChange): QuorateError | undefined {
+function layerError({ machine }: Access, change: ConfigChange): QuorateError | undefined {
   if (machine.rules.mergedAt(change) === 0) return undefined;
   const document = fullName(change);
   return new QuorateError(
@@ -81,7 +86,7 @@ function refusalOfLayers({ machine }: Access, change: ConfigChange): QuorateErro
 }
 
 /** Rethrows transient errors, which end the stream so that the client resends the packet. */
-function asRefusal(error: unknown): QuorateError {
+function asRejection(error: unknown): QuorateError {
   if (error instanceof QuorateError && error.reason !== 'OVERLOADED' && error.code !== Code.UNAVAILABLE) return error;
   throw error;
 }

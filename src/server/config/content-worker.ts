@@ -8,14 +8,14 @@ import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { packageFile } from '../../base/package.js';
 import { Serial } from '../../base/serial.js';
-import type { Answer, JobInput, JobKind, JobOutput, Question } from './worker/jobs.js';
+import type { JobInput, JobKind, JobOutput, JobRequest, JobResponse } from './worker/jobs.js';
 
 /** The thread is stopped when idle to free its memory: most members publish only a few times a day. */
 const idleMs = 120_000;
 
 class ContentWorker {
-  private readonly line = new Serial();
-  private waitingBytes = 0;
+  private readonly queue = new Serial();
+  private queuedBytes = 0;
   private thread: Worker | undefined;
   private idle: NodeJS.Timeout | undefined;
 
@@ -31,31 +31,31 @@ class ContentWorker {
     until: number,
     resultBytes = 0,
   ): Promise<JobOutput<Kind>> {
-    if (this.waitingBytes > limits.contentWaitingBytes) throw overloaded();
-    this.waitingBytes += bytes;
-    const answer = await this.line.run(() => {
-      this.waitingBytes -= bytes;
+    if (this.queuedBytes > limits.contentWaitingBytes) throw overloaded();
+    this.queuedBytes += bytes;
+    const response = await this.queue.run(() => {
+      this.queuedBytes -= bytes;
       if (performance.now() > until) throw overloaded();
-      return this.ask({ kind, input, timeoutMs: timeoutFor(bytes + resultBytes) });
+      return this.runInWorker({ kind, input, timeoutMs: timeoutFor(bytes + resultBytes) });
     });
-    if ('output' in answer) return answer.output;
-    throw new QuorateError(answer.reason, answer.message, answer.metadata);
+    if ('output' in response) return response.output;
+    throw new QuorateError(response.reason, response.message, response.metadata);
   }
 
-  private async ask<Kind extends JobKind>(question: Question<Kind>): Promise<Answer<Kind>> {
+  private async runInWorker<Kind extends JobKind>(request: JobRequest<Kind>): Promise<JobResponse<Kind>> {
     clearTimeout(this.idle);
     this.thread ??= new Worker(packageFile('dist/bin/content-thread.js'), {
       execArgv: [],
       resourceLimits: { maxOldGenerationSizeMb: limits.contentHeapMiB },
     });
     try {
-      this.thread.postMessage(question);
-      const [answer] = (await once(this.thread, 'message')) as [Answer<Kind>];
+      this.thread.postMessage(request);
+      const [response] = (await once(this.thread, 'message')) as [JobResponse<Kind>];
       this.thread.unref();
-      this.idle = setTimeout(() => this.rest(), idleMs).unref();
-      return answer;
+      this.idle = setTimeout(() => this.stopWorker(), idleMs).unref();
+      return response;
     } catch (error) {
-      this.rest();
+      this.stopWorker();
       if ((error as NodeJS.ErrnoException).code !== 'ERR_WORKER_OUT_OF_MEMORY') throw error;
       throw new QuorateError(
         'CHECK_TOO_COSTLY',
@@ -64,7 +64,7 @@ class ContentWorker {
     }
   }
 
-  private rest(): void {
+  private stopWorker(): void {
     void this.thread?.terminate();
     this.thread = undefined;
   }

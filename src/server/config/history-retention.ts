@@ -9,14 +9,14 @@ import type { Log } from '../../base/log.js';
 import type { Replica } from '../../replica/types.js';
 import { actionsOf } from '../audit/actions.js';
 import type { Audit } from '../audit/audit.js';
-import { type AskClocks, majorityTime } from './majority-time.js';
+import { majorityTime, type QueryClocks } from './majority-time.js';
 import { type PurgeHost, purge } from './purge.js';
 
 export interface HistoryRetentionOptions {
   readonly replica: Pick<Replica, 'machine' | 'members' | 'submit' | 'leadsSinceMs' | 'faults'>;
   readonly audit: Pick<Audit, 'note'>;
   readonly log: Log;
-  readonly askClocks: AskClocks;
+  readonly queryClocks: QueryClocks;
   /** If undefined, nothing is purged. */
   readonly retentionMs: number | undefined;
 }
@@ -53,9 +53,9 @@ export class HistoryRetention {
 
   /** Returns true if more documents remain to be purged. */
   private async purgeExpired(retentionMs: number): Promise<boolean> {
-    const { replica, askClocks, log } = this.options;
+    const { replica, queryClocks, log } = this.options;
     // A purge cannot be undone, so one wrong clock must not cause it.
-    const nowMs = await majorityTime(replica, askClocks);
+    const nowMs = await majorityTime(replica, queryClocks);
     if (nowMs === undefined) return false;
     try {
       const request = { selects: () => true, deletedByMs: nowMs - retentionMs, dryRun: false };

@@ -1,7 +1,7 @@
 /** The dependency graph between documents and their layers, as it will be after a set of changes is published. */
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import { type DocumentName, fullName } from '../../core/model/config-keys.js';
 import type { RequestedChange } from './publish-request.js';
 
@@ -13,7 +13,7 @@ export class LayerGraph {
 
   /** @throws QuorateError PART_NEEDED, LAYERS_INVALID */
   constructor(
-    private readonly rules: Machine['rules'],
+    private readonly rules: StateMachine['rules'],
     changes: readonly RequestedChange[],
   ) {
     this.changes = new Map(changes.map((change) => [fullName(change), change]));
@@ -54,11 +54,12 @@ export class LayerGraph {
     const changes = [...this.changes.values()];
     for (const change of changes) {
       this.depthOf(change);
-      const [user] = change.content === 'delete' ? this.dependentsOf(change) : [];
-      if (user) throw invalid(change, `is a layer of ${fullName(user)}; remove it from that document's layers first`);
+      const [dependent] = change.content === 'delete' ? this.dependentsOf(change) : [];
+      if (dependent)
+        throw invalid(change, `is a layer of ${fullName(dependent)}; remove it from that document's layers first`);
     }
-    this.checkRoom(changes.flatMap(({ content }) => (content === 'delete' ? [] : (content.layers ?? []))));
-    const all = reached(changes, this.dependentsOf);
+    this.checkDependentCount(changes.flatMap(({ content }) => (content === 'delete' ? [] : (content.layers ?? []))));
+    const all = reachableFrom(changes, this.dependentsOf);
     if (all.length > limits.changesPerPublish)
       throw new QuorateError(
         'TOO_MANY_CHANGES',
@@ -93,15 +94,15 @@ export class LayerGraph {
   }
 
   /** Limits the dependents of a layer. With more, a change to the layer could never be published. */
-  private checkRoom(layers: readonly DocumentName[]): void {
-    for (const layer of reached(layers, (each) => this.layersOf(each)))
-      if (reached([layer], this.dependentsOf).length > limits.changesPerPublish)
+  private checkDependentCount(layers: readonly DocumentName[]): void {
+    for (const layer of reachableFrom(layers, (each) => this.layersOf(each)))
+      if (reachableFrom([layer], this.dependentsOf).length > limits.changesPerPublish)
         throw invalid(layer, `would be a layer of more than ${limits.changesPerPublish - 1} documents`);
   }
 }
 
 /** Returns the starting documents followed by all documents reachable from them. */
-function reached(
+function reachableFrom(
   first: readonly DocumentName[],
   next: (name: DocumentName) => readonly DocumentName[],
 ): DocumentName[] {
@@ -111,8 +112,8 @@ function reached(
 }
 
 function cycle(document: string, between: readonly string[]): QuorateError {
-  const circle = [...between, document].join(', which depends on ');
-  return new QuorateError('LAYER_CYCLE', `layer cycle: ${document} depends on ${circle}; remove one of these layers`, {
+  const chain = [...between, document].join(', which depends on ');
+  return new QuorateError('LAYER_CYCLE', `layer cycle: ${document} depends on ${chain}; remove one of these layers`, {
     document,
   });
 }

@@ -8,11 +8,11 @@ import { present } from '../../base/assert.js';
 import { QuorateError } from '../../base/errors.js';
 import { since } from '../../base/levels.js';
 import type { MergeRules } from '../../base/merge-rules.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import { type ConfigVersion, type DocumentName, fullName } from '../../core/model/config-keys.js';
 import { need } from '../../core/model/grant.js';
 import type { Layer } from '../../core/model/layers.js';
-import { levelNotKnown } from '../call/level.js';
+import { featureLevelError } from '../call/level.js';
 import { ContentJob, checkMayValidate, type Preparer } from './content-job.js';
 import { LayerGraph } from './layer-graph.js';
 import { checkSize, type RequestedChange, type RequestedContent } from './publish-request.js';
@@ -33,7 +33,7 @@ export interface Checked {
 /** All state is read before the first `await`, and therefore at a single revision. */
 export async function mergeAndCheck(call: Preparer, requested: readonly RequestedChange[]): Promise<Checked> {
   const { machine } = call;
-  for (const change of requested) checkRights(call, change);
+  for (const change of requested) checkPermissions(call, change);
   const graph = new LayerGraph(machine.rules, requested);
   const all = [...requested, ...graph.derived().map((name) => derivedChange(machine, name))];
   const plan = new Plan(call, graph, all);
@@ -50,7 +50,7 @@ export async function mergeAndCheck(call: Preparer, requested: readonly Requeste
  * Checks the permissions needed besides write. Adding a layer requires reading it, because the result reveals its
  * content.
  */
-function checkRights(call: Preparer, change: RequestedChange): void {
+function checkPermissions(call: Preparer, change: RequestedChange): void {
   const { content } = change;
   const { rules } = call.machine;
   if (content === 'delete') return;
@@ -60,13 +60,13 @@ function checkRights(call: Preparer, change: RequestedChange): void {
   if (denial) throw denial;
 }
 
-function derivedChange(machine: Machine, { namespace, key }: DocumentName): RequestedChange {
+function derivedChange(machine: StateMachine, { namespace, key }: DocumentName): RequestedChange {
   const { contentType, sha256, source } = stored(machine, { namespace, key });
   const content = { value: Buffer.from(source?.own ?? ''), contentType, sha256, part: 'own' } as const;
   return { namespace, key, content, ifVersion: undefined, derived: true };
 }
 
-function stored(machine: Machine, { namespace, key }: DocumentName): ConfigVersion {
+function stored(machine: StateMachine, { namespace, key }: DocumentName): ConfigVersion {
   const found = machine.config(namespace, key);
   if (!found)
     throw new QuorateError('CONFIG_NOT_FOUND', `layer ${namespace}/${key} not found`, {
@@ -78,13 +78,13 @@ function stored(machine: Machine, { namespace, key }: DocumentName): ConfigVersi
 
 /** Returns the merge rules to use, or undefined for the default, `patch`. */
 function rulesOf(
-  machine: Machine,
+  machine: StateMachine,
   { namespace, key }: DocumentName,
   content: RequestedContent,
 ): MergeRules | undefined {
   const { merge } = machine.config(namespace, key)?.source ?? machine.rules.settingsOf(namespace);
   if ((content.merge ?? merge) !== 'spring') return undefined;
-  if (machine.level < since.springMerge) throw levelNotKnown();
+  if (machine.level < since.springMerge) throw featureLevelError();
   return 'spring';
 }
 
@@ -93,7 +93,7 @@ class Plan {
   readonly job: ContentJob;
   /** In dependency order: each document comes after its layers. */
   readonly candidates = new Map<string, Candidate>();
-  private readonly machine: Machine;
+  private readonly machine: StateMachine;
   /** The version that each candidate will have once the changes are published. */
   private readonly versions = new Map<string, number>();
   private readonly layers = new Map<string, Layer[]>();

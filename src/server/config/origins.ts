@@ -18,13 +18,13 @@ export async function originsOf(call: Access, document: ConfigVersion): Promise<
     return {
       ...job.document(found, found),
       version,
-      source: source && { own: source.own, layers: source.layers.map(ofLayer) },
+      source: source && { own: source.own, layers: source.layers.map(layerLineage) },
     };
   }
 
-  function ofLayer(layer: Layer): Lineage {
+  function layerLineage(layer: Layer): Lineage {
     const id = `${fullName(layer)}@${layer.version}`;
-    const lineage = known.get(id) ?? lineageOf(kept(call, layer));
+    const lineage = known.get(id) ?? lineageOf(requireLayerVersion(call, layer));
     known.set(id, lineage);
     return lineage;
   }
@@ -32,9 +32,9 @@ export async function originsOf(call: Access, document: ConfigVersion): Promise<
   return job.run('origins', lineageOf(document));
 }
 
-function kept({ machine }: Access, { namespace, key, version }: Layer): ConfigVersion {
+function requireLayerVersion({ machine }: Access, { namespace, key, version }: Layer): ConfigVersion {
   const found = machine.configVersion(namespace, key, version);
   if (found) return found;
-  const sentence = `version ${version} of layer ${namespace}/${key} is no longer retained`;
-  throw new QuorateError('VERSION_NOT_FOUND', sentence, { namespace, key, version: String(version) });
+  const message = `version ${version} of layer ${namespace}/${key} is no longer retained`;
+  throw new QuorateError('VERSION_NOT_FOUND', message, { namespace, key, version: String(version) });
 }

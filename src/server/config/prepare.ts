@@ -1,11 +1,11 @@
 /** Converts requested changes to the form stored in the Raft log: merged, validated and encrypted. */
 import type { Revision } from '../../base/ids.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import { type ConfigChange, withKeptType } from '../../core/model/publication.js';
 import type { Access } from '../call/access.js';
+import { encryptSecrets, markSecrets, mayBeSecret } from './encrypt.js';
 import { type Merged, mergeAndCheck } from './merge-and-check.js';
 import type { RequestedChange } from './publish-request.js';
-import { markSecrets, mayBeSecret, seal } from './seal.js';
 
 export interface Prepared {
   readonly changes: readonly ConfigChange[];
@@ -19,7 +19,7 @@ export interface Prepared {
  * Returns false if the change can be logged as is. If a lagging member gets this wrong, the command is rejected as
  * stale.
  */
-export function needsPreparing(machine: Machine, change: RequestedChange): boolean {
+export function needsPreparing(machine: StateMachine, change: RequestedChange): boolean {
   if (mayBeSecret(machine, change)) return true;
   const { rules } = machine;
   if (change.content !== 'delete' && change.content.part === 'own') return true;
@@ -31,5 +31,5 @@ export async function prepare(call: Access, requested: readonly RequestedChange[
   const preparedAt = call.revision;
   const typed = requested.map((change) => withKeptType(change, call.machine));
   const { changes, merged } = await mergeAndCheck(call, markSecrets(call, typed));
-  return { changes: await seal(call, changes), preparedAt, merged };
+  return { changes: await encryptSecrets(call, changes), preparedAt, merged };
 }

@@ -16,7 +16,7 @@ import type { Alarms } from '../../replica/monitor/alarms.js';
 import type { Replica } from '../../replica/types.js';
 import { actionsOf } from '../audit/actions.js';
 import type { Audit } from '../audit/audit.js';
-import { type AskClocks, majorityTime } from './majority-time.js';
+import { majorityTime, type QueryClocks } from './majority-time.js';
 import type { mergeAndCheck } from './merge-and-check.js';
 import { remerge } from './remerge.js';
 
@@ -24,7 +24,7 @@ export interface ProposalScheduleOptions {
   readonly replica: Pick<Replica, 'machine' | 'memberId' | 'members' | 'submit' | 'leadsSinceMs' | 'faults'>;
   readonly audit: Pick<Audit, 'note'>;
   readonly log: Log;
-  readonly askClocks: AskClocks;
+  readonly queryClocks: QueryClocks;
   readonly alarms?: Pick<Alarms, 'set'>;
   /** The simulator replaces the monotonic clock and the merge function, which normally runs in a worker thread. */
   readonly now?: () => number;
@@ -33,7 +33,7 @@ export interface ProposalScheduleOptions {
 
 const pauseMs = 250;
 /** Interval between clock queries while nothing is due, in case the clocks are adjusted. */
-const askEveryMs = 10_000;
+const clockQueryIntervalMs = 10_000;
 const duePerRound = 100;
 /** Delay between attempts at a blocked revert. Each attempt costs a merge and a log entry. */
 const retryMs = 2_000;
@@ -43,7 +43,7 @@ export class ProposalSchedule {
   private dueAt = 0;
   /** The retry time of each proposal whose revert is blocked, by proposal ID. */
   private readonly blocked = new Map<number, number>();
-  private alarmed = '';
+  private alarmMessage = '';
   private readonly boundary: Boundary;
   private readonly now: () => number;
 
@@ -75,7 +75,7 @@ export class ProposalSchedule {
 
   private needsClocks(): boolean {
     const ageMs = this.now() - this.reading.takenAt;
-    return ageMs >= askEveryMs || this.dueIds(this.reading.wallMs + ageMs).length > 0;
+    return ageMs >= clockQueryIntervalMs || this.dueIds(this.reading.wallMs + ageMs).length > 0;
   }
 
   private dueIds(wallMs: number): number[] {
@@ -88,7 +88,7 @@ export class ProposalSchedule {
 
   private async announceAll(): Promise<void> {
     const takenAt = this.now();
-    const wallMs = await majorityTime(this.options.replica, this.options.askClocks);
+    const wallMs = await majorityTime(this.options.replica, this.options.queryClocks);
     if (wallMs === undefined) return;
     this.reading = { wallMs, takenAt };
     // Sequentially, because each proposal may write as much as a full publication.
@@ -154,8 +154,8 @@ export class ProposalSchedule {
         ? ''
         : `the revert of temporary proposal ${id}${others} is overdue; ` +
           `run "quorate config proposal ${id}" to see what blocks it`;
-    if (message === this.alarmed) return;
-    this.alarmed = message;
+    if (message === this.alarmMessage) return;
+    this.alarmMessage = message;
     alarms?.set(
       'undo',
       message ? [{ kind: 'undo', member: replica.memberId, since: this.reading.wallMs, message }] : [],

@@ -11,7 +11,7 @@ import type { ConfigRollbackCommand } from '../../core/machine/commands/config-r
 import type { ProposeCommand } from '../../core/machine/commands/propose.js';
 import type { ReleaseBeginCommand } from '../../core/machine/commands/release-begin.js';
 import { asError } from '../../core/machine/failure.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import { type ConfigChange, withKeptType } from '../../core/model/publication.js';
 import { execute, readBarrier, waitForLevel } from '../call/async-call.js';
 import { type Call, resultOf } from '../call/call.js';
@@ -38,11 +38,7 @@ export interface Published extends Applied {
  * A command that needs no preparation is queued before this returns, which preserves the order of writes on a
  * connection.
  */
-export async function publish<Answer>(
-  call: Call<Answer>,
-  command: PublishCommand,
-  requestId: string,
-): Promise<Published> {
+export async function publish<Res>(call: Call<Res>, command: PublishCommand, requestId: string): Promise<Published> {
   const requested = changesOf(command, call.machine);
   const isPlain = !requested.some((change) => needsPreparing(call.machine, change));
   if (!isPlain) await waitForLevel(call, levelToMerge(requested));
@@ -54,7 +50,7 @@ export async function publish<Answer>(
       // Without the barrier, a schema that was just deleted could reject the request.
       await readBarrier(call);
       // A duplicate request gets the original response, even if it would now be rejected.
-      prepared = call.machine.remembers(requestId, call.caller.principal)
+      prepared = call.machine.hasCachedOutcome(requestId, call.caller.principal)
         ? { changes: [], preparedAt: call.revision }
         : await prepare(call, changesOf(command, call.machine));
     }
@@ -68,8 +64,8 @@ export async function publish<Answer>(
  * should be rebuilt.
  * @throws QuorateError if the state machine rejects the command; PUBLICATION_STALE after the last attempt
  */
-export async function tryApply<Answer>(
-  call: Call<Answer>,
+export async function tryApply<Res>(
+  call: Call<Res>,
   command: Command,
   requestId: string,
   attempt: number,
@@ -77,11 +73,11 @@ export async function tryApply<Answer>(
   const outcome = await execute(call, command, requestId);
   const { result, revision } = outcome;
   if (result.kind !== 'error') return { revision, versions: resultOf(outcome, 'configPublish').versions };
-  if (result.reason === 'PUBLICATION_STALE' && attempt < limits.preparations) return undefined;
+  if (result.reason === 'PUBLICATION_STALE' && attempt < limits.prepareAttempts) return undefined;
   throw asError(result);
 }
 
-function changesOf(command: PublishCommand, machine: Machine): readonly RequestedChange[] {
+function changesOf(command: PublishCommand, machine: StateMachine): readonly RequestedChange[] {
   if (command.kind !== 'configRollback') return command.changes;
   const { namespace, key, toVersion, ifVersion } = command;
   const target = machine.configVersion(namespace, key, toVersion);

@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { limits } from '../../base/limits.js';
 import { type ConfigPurgeCommand, isDeleted } from '../../core/machine/commands/config-purge.js';
 import { asError } from '../../core/machine/failure.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { DocumentName } from '../../core/model/config-keys.js';
 import type { OutcomeCallback } from '../../replica/types.js';
 
@@ -17,7 +17,7 @@ export interface PurgeRequest {
 
 export interface PurgeHost {
   /** Call again after each `await`: installing a Raft snapshot replaces the state machine. */
-  machine(): Machine;
+  machine(): StateMachine;
   submit(command: ConfigPurgeCommand, done: OutcomeCallback): void;
   isCancelled(): boolean;
 }
@@ -74,7 +74,7 @@ async function findDeleted(host: PurgeHost, { selects, deletedByMs, dryRun }: Pu
 }
 
 /** A deletion in a release takes effect when the release ends. */
-function lastChangeMs(machine: Machine, { namespace, key }: DocumentName): number {
+function lastChangeMs(machine: StateMachine, { namespace, key }: DocumentName): number {
   const last = machine.documents.lastVersion(namespace, key);
   const release = machine.releases.ofVersion(namespace, key, last);
   return release?.movedAtMs ?? machine.configVersion(namespace, key, last)?.publishedAtMs ?? 0;

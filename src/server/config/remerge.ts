@@ -2,7 +2,7 @@
 import { Code, QuorateError } from '../../base/errors.js';
 import { mayPublish, type ProposalMove } from '../../core/machine/commands/proposal-move.js';
 import { changesToMerge, type Remerged } from '../../core/machine/config/remerging.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Proposal } from '../../core/model/proposal.js';
 import { Rights } from '../../core/model/rights.js';
 import { mergeAndCheck } from './merge-and-check.js';
@@ -13,7 +13,7 @@ import { asRequested } from './publish-request.js';
  * @throws QuorateError only for transient errors, such as OVERLOADED
  */
 export async function remerge(
-  machine: Machine,
+  machine: StateMachine,
   proposal: Proposal,
   move: ProposalMove,
   waitUntil: number,

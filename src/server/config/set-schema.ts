@@ -25,7 +25,7 @@ export interface NewSchema extends SchemaName {
 
 interface Covered extends DocumentName, ConfigContent {
   /** For content that is not the stable version yet, where it is pending, such as "release 41207". */
-  readonly waitsIn?: string;
+  readonly pendingIn?: string;
 }
 
 /**
@@ -35,14 +35,14 @@ const documentsPerJob = 100;
 const bytesPerJob = 128 * 1024;
 
 /** Resolves to the revision of the write, or of the check in a dry run. */
-export async function setSchema<Answer>(call: Call<Answer>, schema: NewSchema): Promise<Revision> {
+export async function setSchema<Res>(call: Call<Res>, schema: NewSchema): Promise<Revision> {
   const { namespace, pattern, text, fromNowOn, dryRun, requestId } = schema;
   let checkedUpTo = revisionOf(0);
   await readBarrier(call);
   for (let attempt = 1; ; attempt++) {
     const { revision } = call;
     // A duplicate request gets the original response, even if it would now be rejected.
-    const checksAll = !fromNowOn && !call.machine.remembers(requestId, call.caller.principal);
+    const checksAll = !fromNowOn && !call.machine.hasCachedOutcome(requestId, call.caller.principal);
     await checkAll(call, schema, checksAll ? coveredContents(call, schema, checkedUpTo) : []);
     if (dryRun) return revision;
     if (checksAll) checkedUpTo = revision;
@@ -57,25 +57,25 @@ export async function setSchema<Answer>(call: Call<Answer>, schema: NewSchema): 
   }
 }
 
-async function checkAll<Answer>(
-  call: Call<Answer>,
+async function checkAll<Res>(
+  call: Call<Res>,
   { namespace, pattern, text }: NewSchema,
   contents: Iterable<Covered>,
 ): Promise<void> {
   const schema = { name: `${namespace}/${pattern}`, text };
-  const misfits: string[] = [];
+  const violations: string[] = [];
   for (const { job, documents } of inJobs(call, contents)) {
-    misfits.push(...(await job.run('misfits', { schema, documents })));
-    if (misfits.length > limits.misfitsListed || call.over) break;
+    violations.push(...(await job.run('misfits', { schema, documents })));
+    if (violations.length > limits.violationsListed || call.over) break;
   }
-  if (misfits.length === 0) return;
-  const listed = misfits
-    .slice(0, limits.misfitsListed)
+  if (violations.length === 0) return;
+  const listed = violations
+    .slice(0, limits.violationsListed)
     .map((each) => (each.length > 300 ? `${each.slice(0, 300)}…` : each));
-  if (misfits.length > listed.length) listed.push('and more');
+  if (violations.length > listed.length) listed.push('and more');
   const advice = 'fix them or use --skip-existing';
-  const sentence = `existing documents do not match schema ${schema.name}; ${advice}: ${listed.join('; ')}`;
-  throw new QuorateError('SCHEMA_MISMATCH', sentence, { schema: schema.name });
+  const message = `existing documents do not match schema ${schema.name}; ${advice}: ${listed.join('; ')}`;
+  throw new QuorateError('SCHEMA_MISMATCH', message, { schema: schema.name });
 }
 
 /** Always yields at least one job, so that the schema itself is validated. */
@@ -85,7 +85,7 @@ function* inJobs(call: Access, contents: Iterable<Covered>): Generator<{ job: Co
   for (const content of contents) {
     checkMayValidate(call, content, content);
     const document = job.document(content, { ...content, value: call.keyring.open(content) });
-    documents.push(content.waitsIn ? { ...document, name: `${document.name} in ${content.waitsIn}` } : document);
+    documents.push(content.pendingIn ? { ...document, name: `${document.name} in ${content.pendingIn}` } : document);
     if (documents.length < documentsPerJob && job.bytes < bytesPerJob) continue;
     yield { job, documents };
     [job, documents] = [new ContentJob(call), []];
@@ -122,7 +122,7 @@ function* coveredInReleases(call: Access, { namespace, pattern }: SchemaName, af
   for (const { id, versions } of call.machine.releases.open(namespace)) {
     for (const { key, version } of versions) {
       const found = id > after && covers(pattern, key) && call.machine.configVersion(namespace, key, version);
-      if (found && !found.deleted) yield { ...found, waitsIn: `release ${id}` };
+      if (found && !found.deleted) yield { ...found, pendingIn: `release ${id}` };
     }
   }
 }
@@ -133,13 +133,13 @@ function* coveredInReleases(call: Access, { namespace, pattern }: SchemaName, af
 function* coveredInProposals(call: Access, name: SchemaName, after: Revision): Generator<Covered> {
   for (const { id, isOpen, changedAt } of call.machine.proposals.heads()) {
     const proposal = isOpen && changedAt > after && call.machine.proposals.get(id);
-    if (!proposal || call.machine.proposals.overtaken(proposal)) continue;
+    if (!proposal || call.machine.proposals.findConflict(proposal)) continue;
     for (const [position, { namespace, key, base, version }] of proposal.changes.entries()) {
       // Skip outdated content: it is merged and validated again when the proposal is due.
-      if (call.machine.documents.versionForAll(namespace, key) !== (version || base)) continue;
+      if (call.machine.documents.stableVersion(namespace, key) !== (version || base)) continue;
       const content =
         namespace === name.namespace && covers(name.pattern, key) && call.machine.proposals.pending(proposal, position);
-      if (content && content !== 'delete') yield { namespace, key, ...content, waitsIn: `proposal ${id}` };
+      if (content && content !== 'delete') yield { namespace, key, ...content, pendingIn: `proposal ${id}` };
     }
   }
 }

@@ -9,7 +9,7 @@ export function grpcMemory({ requests, responses, streams, calls }: Budgets, soc
   return {
     reserveInput: (onEvicted) => requests.reserve(onEvicted),
     reserveOutput: (isStream, onEvicted) => (isStream ? streams : responses).reserve(onEvicted),
-    take: (bytes, isStream) => account.tryTake(bytes, isStream),
+    reserve: (bytes, isStream) => account.tryReserve(bytes, isStream),
     release: (bytes) => account.release(bytes),
     statusOf(full) {
       const { code, message } =

@@ -1,12 +1,12 @@
 /** Binds typed handlers to the methods of a gRPC server. */
 
-import type { Need } from '../../core/model/grant.js';
-import type { Requests, StreamCall } from '../../net/grpc/call.js';
+import type { RequiredPermission } from '../../core/model/grant.js';
+import type { RequestStreamHandler, StreamCall } from '../../net/grpc/call.js';
 import type { GrpcServer } from '../../net/grpc/server.js';
 import type { Method } from '../../wire/proto/schema.js';
 import type { Calls } from '../call/calls.js';
 import { type Dialect, nativeDialect } from '../call/dialect.js';
-import { type Conversation, GrpcMessageStream, type Running } from '../call/message-stream.js';
+import { type BidiHandler, GrpcMessageStream, type Running } from '../call/message-stream.js';
 import { StreamingCall } from '../call/streaming-call.js';
 import { UnaryCall } from '../call/unary-call.js';
 
@@ -24,13 +24,13 @@ export interface Handlers {
 
   bidi<Req extends object, ReqOut extends object, Res extends object, ResOut extends object>(
     method: Method<Req, ReqOut, Res, ResOut>,
-    onCall: (call: StreamingCall) => Conversation<ReqOut>,
+    onCall: (call: StreamingCall) => BidiHandler<ReqOut>,
   ): void;
 }
 
 /** Wraps a handler in a permission check. See Call.ifAllowed. */
-export function needing<Req, Res extends object>(
-  need: Need,
+export function withPermission<Req, Res extends object>(
+  need: RequiredPermission,
   onCall: (request: Req, call: UnaryCall<Res>) => void,
 ): typeof onCall {
   return (request, call) => call.ifAllowed(need, () => onCall(request, call));
@@ -76,22 +76,22 @@ export class HandlerTable implements Handlers {
 
   bidi<Req extends object, ReqOut extends object, Res extends object, ResOut extends object>(
     method: Method<Req, ReqOut, Res, ResOut>,
-    onCall: (call: StreamingCall) => Conversation<ReqOut>,
+    onCall: (call: StreamingCall) => BidiHandler<ReqOut>,
   ): void {
     const { path, request } = method;
     this.server.register(path, {
       kind: 'bidi',
       onCall: (grpcCall) => {
         const call = this.open(grpcCall, method);
-        let conversation: Conversation<ReqOut> | undefined;
+        let handler: BidiHandler<ReqOut> | undefined;
         call.run(() => {
-          conversation = onCall(call);
-          return conversation;
+          handler = onCall(call);
+          return handler;
         });
         return requestsOf(
           call,
           (bytes) => request.decode(bytes, this.calls.limits.requestElements),
-          () => conversation,
+          () => handler,
         );
       },
     });
@@ -108,10 +108,10 @@ export class HandlerTable implements Handlers {
 function requestsOf<ReqOut extends object>(
   call: StreamingCall,
   decode: (bytes: Buffer) => ReqOut,
-  conversation: () => Conversation<ReqOut> | undefined,
-): Requests {
+  handler: () => BidiHandler<ReqOut> | undefined,
+): RequestStreamHandler {
   return {
-    onMessage: (bytes) => call.attempt(() => conversation()?.onMessage(decode(bytes))),
-    onEnd: () => call.attempt(() => conversation()?.onHalfClose()),
+    onMessage: (bytes) => call.attempt(() => handler()?.onMessage(decode(bytes))),
+    onEnd: () => call.attempt(() => handler()?.onHalfClose()),
   };
 }

@@ -2,7 +2,7 @@ import type { HealthImplementation } from 'grpc-health-check';
 import type { Boundary } from '../../base/faults.js';
 import { load } from '../../base/load.js';
 import type { GrpcServer } from '../../net/grpc/server.js';
-import { addLater } from './later-services.js';
+import { addLazily } from './lazy-services.js';
 
 /** Interval at which the health service polls the member's state. */
 const checkEveryMs = 200;
@@ -24,7 +24,7 @@ export class HealthService {
   /** @param poll called periodically; must be cheap */
   constructor(
     private readonly services: readonly string[],
-    private readonly look: () => Serving,
+    private readonly poll: () => Serving,
     private readonly boundary: Boundary,
   ) {}
 
@@ -34,10 +34,10 @@ export class HealthService {
       '/grpc.health.v1.Health/List': 'unary',
       '/grpc.health.v1.Health/Watch': 'serverStream',
     } as const;
-    addLater(server, methods, (library) => {
+    addLazily(server, methods, (library) => {
       const health = load('grpc-health-check') as typeof import('grpc-health-check');
       this.implementation = new health.HealthImplementation();
-      this.tell();
+      this.publishStatus();
       this.implementation.addToServer(library);
     });
   }
@@ -50,13 +50,13 @@ export class HealthService {
 
   /** Polls the member's state now and notifies health watchers if it has changed. */
   check(): void {
-    const serving = this.look();
+    const serving = this.poll();
     if (serving === this.serving) return;
     this.serving = serving;
-    this.tell();
+    this.publishStatus();
   }
 
-  private tell(): void {
+  private publishStatus(): void {
     const { implementation, serving } = this;
     implementation?.setStatus('', serving === 'nothing' ? 'NOT_SERVING' : 'SERVING');
     for (const name of this.services)
@@ -66,6 +66,6 @@ export class HealthService {
   stop(): void {
     clearInterval(this.timer);
     this.serving = 'nothing';
-    this.tell();
+    this.publishStatus();
   }
 }

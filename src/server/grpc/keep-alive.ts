@@ -9,14 +9,14 @@ import type { OutcomeCallback, Replica } from '../../replica/types.js';
 import { CommandQueue } from '../../replica/writes/command-queue.js';
 import type { CallAudit } from '../call/call-audit.js';
 import { mustRejectLease } from '../call/foreign-leases.js';
-import type { Conversation, Input, MessageStream, Running } from '../call/message-stream.js';
+import type { BidiHandler, Input, MessageStream, Running } from '../call/message-stream.js';
 
 /** An API family's keep-alive message format. */
 export interface KeepAliveMessages<Req> {
   /** @throws QuorateError if the request has no valid lease ID */
   leaseOf(request: Req): LeaseId;
   /** Encodes the response. `ttlMs` is 0 if the lease does not exist or the caller may not renew it. */
-  answer(lease: LeaseId, ttlMs: number, revision: Revision, request: Req): Buffer;
+  encodeResponse(lease: LeaseId, ttlMs: number, revision: Revision, request: Req): Buffer;
   /**
    * The error that ends a stream whose caller may not renew a lease. If undefined, the stream continues for its other
    * leases.
@@ -28,13 +28,13 @@ export interface KeepAliveMessages<Req> {
 interface Renewal<Req = unknown> {
   readonly lease: LeaseId;
   readonly request: Req;
-  readonly owner: Renewing<Req>;
+  readonly owner: RenewalOwner<Req>;
   /** The encoded response, or undefined while the command is in flight. */
   answer: Buffer | undefined;
 }
 
 /** The stream or request that waits for a renewal. */
-interface Renewing<Req = unknown> {
+interface RenewalOwner<Req = unknown> {
   readonly principal: Principal;
   onRenewed(renewal: Renewal<Req>, ttlMs: number, revision: Revision): void;
   fail(error: QuorateError): void;
@@ -77,13 +77,13 @@ export class KeepAliveBatcher {
    */
   renew(lease: LeaseId, principal: Principal): Promise<boolean> {
     return new Promise((resolve, fail) => {
-      const owner: Renewing = { principal, onRenewed: (_renewal, ttlMs) => resolve(ttlMs > 0), fail };
+      const owner: RenewalOwner = { principal, onRenewed: (_renewal, ttlMs) => resolve(ttlMs > 0), fail };
       this.add({ lease, request: undefined, owner, answer: undefined });
     });
   }
 
   private schedule(): void {
-    const waitMs = this.flushedAt + limits.keepAliveGatherMs - performance.now();
+    const waitMs = this.flushedAt + limits.keepAliveBatchMs - performance.now();
     if (waitMs <= 0) setImmediate(() => this.flush());
     else setTimeout(() => this.flush(), waitMs);
   }
@@ -94,32 +94,32 @@ export class KeepAliveBatcher {
     this.waiting = [];
     this.flushedAt = performance.now();
     const ids = batch.map(({ lease }) => lease);
-    const isNamed =
+    const hasPrincipals =
       this.replica.machine.level >= since.users && batch.some(({ owner }) => owner.principal !== ANONYMOUS);
-    const principals = isNamed ? batch.map(({ owner }) => owner.principal) : undefined;
+    const principals = hasPrincipals ? batch.map(({ owner }) => owner.principal) : undefined;
     const deadline = performance.now() + limits.keepAliveDeadlineMs;
     // Not canceled when a stream closes, because other streams share the batch.
     const onOutcome: OutcomeCallback = (error, outcome) => {
       this.pending -= batch.length;
-      if (outcome?.result.kind === 'leaseKeepAlive') this.answer(batch, outcome, outcome.result.ttlsMs);
-      else for (const { owner } of batch) owner.fail(error ?? refusal(outcome));
+      if (outcome?.result.kind === 'leaseKeepAlive') this.complete(batch, outcome, outcome.result.ttlsMs);
+      else for (const { owner } of batch) owner.fail(error ?? errorOf(outcome));
     };
     this.replica.submit({ kind: 'leaseKeepAlive', ids, principals }, '', deadline, onOutcome, this.queue);
   }
 
-  private answer(batch: readonly Renewal[], { revision }: Outcome, ttlsMs: readonly number[]): void {
+  private complete(batch: readonly Renewal[], { revision }: Outcome, ttlsMs: readonly number[]): void {
     for (const [i, renewal] of batch.entries()) renewal.owner.onRenewed(renewal, ttlsMs[i] ?? 0, revision);
   }
 }
 
 /** One KeepAlive stream. Responses are sent in request order, regardless of batching. */
-export class KeepAliveConversation<Req> implements Conversation<Req>, Renewing<Req> {
-  private unanswered: Renewal<Req>[] = [];
+export class KeepAliveStream<Req> implements BidiHandler<Req>, RenewalOwner<Req> {
+  private pending: Renewal<Req>[] = [];
   private halfClosed = false;
-  private over = false;
+  private closed = false;
   private paused = false;
   /** False while the client is not reading responses (backpressure). */
-  private room = true;
+  private writable = true;
 
   constructor(
     private readonly messages: KeepAliveMessages<Req>,
@@ -130,7 +130,7 @@ export class KeepAliveConversation<Req> implements Conversation<Req>, Renewing<R
     private readonly companion?: Running,
   ) {
     call.onDrain(() => {
-      this.room = true;
+      this.writable = true;
       this.flush();
     });
   }
@@ -140,11 +140,11 @@ export class KeepAliveConversation<Req> implements Conversation<Req>, Renewing<R
   }
 
   onMessage(request: Req): void {
-    if (this.over) return;
+    if (this.closed) return;
     const renewal: Renewal<Req> = { lease: this.messages.leaseOf(request), request, owner: this, answer: undefined };
-    this.unanswered.push(renewal);
+    this.pending.push(renewal);
     this.batcher.add(renewal);
-    this.holdInput();
+    this.applyBackpressure();
   }
 
   onHalfClose(): void {
@@ -154,24 +154,24 @@ export class KeepAliveConversation<Req> implements Conversation<Req>, Renewing<R
 
   onRenewed(renewal: Renewal<Req>, ttlMs: number, revision: Revision): void {
     if (ttlMs === NOT_ALLOWED)
-      this.call.caller.audit?.onRefusedRenewal(renewal.lease, this.messages.denial !== undefined);
+      this.call.caller.audit?.onDeniedRenewal(renewal.lease, this.messages.denial !== undefined);
     if (ttlMs === NOT_ALLOWED && this.messages.denial) this.end(this.messages.denial);
-    renewal.answer = this.messages.answer(renewal.lease, Math.max(0, ttlMs), revision, renewal.request);
+    renewal.answer = this.messages.encodeResponse(renewal.lease, Math.max(0, ttlMs), revision, renewal.request);
     this.flush();
   }
 
   /** Sends the responses that are ready, in order. */
   private flush(): void {
-    if (this.over) return;
+    if (this.closed) return;
     let sent = 0;
-    for (const { answer } of this.unanswered) {
-      if (!answer || !this.room) break;
-      this.room = this.call.write(answer);
+    for (const { answer } of this.pending) {
+      if (!answer || !this.writable) break;
+      this.writable = this.call.write(answer);
       sent++;
     }
-    if (sent > 0) this.unanswered.splice(0, sent);
-    if (this.halfClosed && this.unanswered.length === 0) this.end();
-    else this.holdInput();
+    if (sent > 0) this.pending.splice(0, sent);
+    if (this.halfClosed && this.pending.length === 0) this.end();
+    else this.applyBackpressure();
   }
 
   fail(error: QuorateError): void {
@@ -179,28 +179,29 @@ export class KeepAliveConversation<Req> implements Conversation<Req>, Renewing<R
   }
 
   cancel(): void {
-    this.over = true;
-    this.unanswered = [];
+    this.closed = true;
+    this.pending = [];
     this.companion?.cancel();
   }
 
   private end(error?: QuorateError): void {
-    if (this.over) return;
+    if (this.closed) return;
     this.cancel();
     this.call.end(error);
   }
 
   /** Backpressure: pauses input while too many renewals are pending or the client is not reading responses. */
-  private holdInput(): void {
-    const hold = !this.room || this.unanswered.length >= (this.batcher.isBacklogged ? 1 : limits.keepAlivesPerStream);
-    if (hold === this.paused) return;
-    this.paused = hold;
-    if (hold) this.call.pause();
+  private applyBackpressure(): void {
+    const shouldPause =
+      !this.writable || this.pending.length >= (this.batcher.isBacklogged ? 1 : limits.keepAlivesPerStream);
+    if (shouldPause === this.paused) return;
+    this.paused = shouldPause;
+    if (shouldPause) this.call.pause();
     else this.call.resume();
   }
 }
 
-function refusal(outcome: Outcome | undefined): QuorateError {
+function errorOf(outcome: Outcome | undefined): QuorateError {
   const result = present(outcome, 'a command has either an error or an outcome').result;
   assert(result.kind === 'error', `unexpected ${result.kind} result for a keep-alive command`);
   return new QuorateError(result.reason, result.message, result.metadata);

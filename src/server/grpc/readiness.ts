@@ -1,4 +1,4 @@
-import { type Calls, differsError } from '../call/calls.js';
+import { type Calls, divergedError } from '../call/calls.js';
 import type { Serving } from './health-service.js';
 
 /** Determines whether this member should receive requests, for its health endpoints. */
@@ -17,7 +17,7 @@ export class Readiness {
    * Called periodically. Also ends the streams of a diverged member, so that their clients fail over to another member.
    */
   readonly poll = (): Serving => {
-    if (this.calls.replica.differsFromMajority) this.calls.stopStreams(differsError());
+    if (this.calls.replica.differsFromMajority) this.calls.stopStreams(divergedError());
     const isReady = this.isReady();
     this.wasReady ||= isReady;
     if (isReady) return 'everything';

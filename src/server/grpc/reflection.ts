@@ -2,7 +2,7 @@
 
 import path from 'node:path';
 import { load } from '../../base/load.js';
-import type { Requests, StreamCall } from '../../net/grpc/call.js';
+import type { RequestStreamHandler, StreamCall } from '../../net/grpc/call.js';
 import type { GrpcServer } from '../../net/grpc/server.js';
 import { INVALID_ARGUMENT, NOT_FOUND, OK } from '../../net/grpc/status.js';
 import { DecodeError } from '../../wire/proto/decode-error.js';
@@ -34,7 +34,7 @@ export const publicFiles = [
   'grpc/reflection/v1alpha/reflection.proto',
 ];
 
-interface Question {
+interface ReflectionRequest {
   readonly fileByFilename: string | undefined;
   readonly fileContainingSymbol: string | undefined;
   readonly fileContainingExtension: { readonly containingType: string; readonly extensionNumber: number } | undefined;
@@ -42,7 +42,7 @@ interface Question {
   readonly listServices: string | undefined;
 }
 
-type Answer =
+type ReflectionResponse =
   | { readonly fileDescriptorResponse: { readonly fileDescriptorProto: readonly Buffer[] } }
   | { readonly allExtensionNumbersResponse: { readonly baseTypeName: string } }
   | { readonly listServicesResponse: { readonly service: readonly { readonly name: string }[] } }
@@ -50,8 +50,8 @@ type Answer =
 
 /** Created on first use: most members never receive a reflection request. */
 class Reflection {
-  readonly request: Message<Question, Question>;
-  readonly response: Message<Answer & { readonly originalRequest: Question }, object>;
+  readonly request: Message<ReflectionRequest, ReflectionRequest>;
+  readonly response: Message<ReflectionResponse & { readonly originalRequest: ReflectionRequest }, object>;
   private readonly set = new DescriptorSet(publicFiles, pathOf);
 
   constructor() {
@@ -61,9 +61,9 @@ class Reflection {
     this.response = schema.message('grpc.reflection.v1.ServerReflectionResponse');
   }
 
-  answer(question: Question): Answer {
-    const { fileByFilename, fileContainingSymbol, fileContainingExtension, allExtensionNumbersOfType } = question;
-    if (question.listServices !== undefined)
+  handle(query: ReflectionRequest): ReflectionResponse {
+    const { fileByFilename, fileContainingSymbol, fileContainingExtension, allExtensionNumbersOfType } = query;
+    if (query.listServices !== undefined)
       return { listServicesResponse: { service: this.set.services.map((name) => ({ name })) } };
     if (fileByFilename !== undefined) return this.file(fileByFilename, `file ${fileByFilename}`);
     if (fileContainingSymbol !== undefined)
@@ -79,13 +79,13 @@ class Reflection {
       : notFound(`message ${allExtensionNumbersOfType}`);
   }
 
-  private file(name: string | undefined, what: string): Answer {
+  private file(name: string | undefined, what: string): ReflectionResponse {
     const found = name === undefined ? undefined : this.set.withImports(name);
     return found ? { fileDescriptorResponse: { fileDescriptorProto: found } } : notFound(what);
   }
 }
 
-function notFound(what: string): Answer {
+function notFound(what: string): ReflectionResponse {
   return { errorResponse: { errorCode: NOT_FOUND, errorMessage: `${what} not found` } };
 }
 
@@ -96,20 +96,20 @@ export function pathOf(name: string): string {
 }
 
 export function addReflection(server: GrpcServer): void {
-  let made: Reflection | undefined;
-  const onCall = (call: StreamCall): Requests => {
+  let reflection: Reflection | undefined;
+  const onCall = (call: StreamCall): RequestStreamHandler => {
     // Backpressure: a small request gets a large response, so the next request is read only after the client has read
     // it.
     call.onSent(() => {
-      if (call.waitingBytes === 0) call.resume();
+      if (call.queuedBytes === 0) call.resume();
     });
     return {
       onMessage(bytes) {
-        made ??= new Reflection();
+        reflection ??= new Reflection();
         try {
-          const question = made.request.decode(bytes);
-          call.send(made.response.encode({ ...made.answer(question), originalRequest: question }));
-          if (call.waitingBytes > 0) call.pause();
+          const query = reflection.request.decode(bytes);
+          call.send(reflection.response.encode({ ...reflection.handle(query), originalRequest: query }));
+          if (call.queuedBytes > 0) call.pause();
         } catch (thrown) {
           if (!(thrown instanceof DecodeError)) throw thrown;
           call.end({ code: INVALID_ARGUMENT, details: thrown.message });

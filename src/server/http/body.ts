@@ -37,23 +37,23 @@ export function readBody(
     if (tail.length >= minPartBytes) parts.push(tail.take());
   };
   const onEnd = (): void => {
-    const whole = Buffer.concat([...parts, tail.take()], bytes);
-    leave();
-    done(undefined, whole);
+    const body = Buffer.concat([...parts, tail.take()], bytes);
+    cleanUp();
+    done(undefined, body);
   };
   const fail = (problem: BodyProblem): void => {
-    leave();
+    cleanUp();
     // Discard the rest of the body, so that the client can finish sending and read the response.
     request.resume();
     done(problem, Buffer.alloc(0));
   };
-  const leave = (): void => {
+  const cleanUp = (): void => {
     clearTimeout(timer);
     parts.length = 0;
     tail.skip();
     reservation.release();
-    request.off('data', onData).off('end', onEnd).off('close', leave);
+    request.off('data', onData).off('end', onEnd).off('close', cleanUp);
   };
   const timer = setTimeout(() => fail('too slow'), limits.httpBodyMs);
-  request.on('data', onData).on('end', onEnd).on('close', leave);
+  request.on('data', onData).on('end', onEnd).on('close', cleanUp);
 }

@@ -18,11 +18,11 @@ export class Cors {
 }
 
 /** Sets the CORS headers that let an allowed origin read the response. */
-export function shareAnswer({ headers }: IncomingMessage, response: ServerResponse): void {
+export function setCorsHeaders({ headers }: IncomingMessage, response: ServerResponse): void {
   response.setHeader('access-control-allow-origin', headers.origin ?? '').setHeader('vary', 'origin');
 }
 
-export function answerPreflight({ headers }: IncomingMessage, response: ServerResponse): void {
+export function respondToPreflight({ headers }: IncomingMessage, response: ServerResponse): void {
   response.writeHead(200, {
     'access-control-allow-methods': 'GET, POST',
     'access-control-allow-headers': headers['access-control-request-headers'] ?? '',

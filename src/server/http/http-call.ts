@@ -6,25 +6,25 @@ import { Call } from '../call/call.js';
 import type { Calls } from '../call/calls.js';
 import type { Failure } from '../call/status.js';
 import { readBody } from './body.js';
-import type { HttpSide } from './http-side.js';
+import type { HttpServer } from './http-server.js';
 import { HttpTransport } from './http-transport.js';
 import { offHeap } from './responses.js';
-import type { Values } from './routes.js';
+import type { PathParams } from './routes.js';
 import { queryOf } from './target.js';
-import { chargeResponse, isCharged } from './unread.js';
+import { chargeResponse, isCharged } from './unread-responses.js';
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string | Uint8Array | readonly Uint8Array[];
 }
 
 /** Converts a failure to a protocol's error response. */
-export type FailureAnswer = (failure: Failure) => HttpAnswer;
+export type ErrorResponder = (failure: Failure) => HttpResponse;
 
 /** The behavior that differs between HTTP/1.1 protocols. */
 export interface HttpDialect {
-  readonly failureAnswer: FailureAnswer;
+  readonly errorResponse: ErrorResponder;
   /** Maximum time to wait for the cluster. */
   readonly waitMs?: number;
   /**
@@ -36,7 +36,7 @@ export interface HttpDialect {
 }
 
 /** An HTTP/1.1 request whose response has a status, headers and a body. */
-export class HttpCall extends Call<HttpAnswer> {
+export class HttpCall extends Call<HttpResponse> {
   readonly query: URLSearchParams;
   /** Called after the response has been passed to Node. */
   onSent: ((status: number) => void) | undefined;
@@ -47,7 +47,7 @@ export class HttpCall extends Call<HttpAnswer> {
     private readonly response: ServerResponse,
     path: string,
     /** The path parameters. */
-    readonly values: Values,
+    readonly values: PathParams,
     private readonly dialect: HttpDialect,
   ) {
     const query = queryOf(request);
@@ -71,10 +71,10 @@ export class HttpCall extends Call<HttpAnswer> {
     readBody(this.request, requests, onBody, maxBytes);
   }
 
-  protected send({ status, headers, body = '' }: HttpAnswer): void {
+  protected send({ status, headers, body = '' }: HttpResponse): void {
     const length = lengthOf(body);
     const shared = typeof body === 'string' ? undefined : body;
-    if (!shared || !isCharged(shared)) this.reserveAnswer(length);
+    if (!shared || !isCharged(shared)) this.reserveResponse(length);
     this.finish();
     const { response } = this;
     if (response.headersSent || response.destroyed) return;
@@ -91,36 +91,36 @@ export class HttpCall extends Call<HttpAnswer> {
   }
 
   protected sendFailure(failure: Failure): void {
-    const answer = this.dialect.failureAnswer(failure);
+    const response = this.dialect.errorResponse(failure);
     // Some clients send their password only after a challenge (RFC 9110 §11.6.1).
-    const asked = answer.status === 401 &&
+    const challenge = response.status === 401 &&
       !this.dialect.omitsChallenge && { 'www-authenticate': 'Basic realm="quorate", charset="UTF-8"' };
-    this.send({ ...answer, headers: { ...answer.headers, ...asked } });
+    this.send({ ...response, headers: { ...response.headers, ...challenge } });
   }
 }
 
-function lengthOf(body: NonNullable<HttpAnswer['body']>): number {
+function lengthOf(body: NonNullable<HttpResponse['body']>): number {
   if (typeof body === 'string' || body instanceof Uint8Array) return Buffer.byteLength(body);
   return body.reduce((sum, part) => sum + part.length, 0);
 }
 
-function headersOf(status: number, headers: HttpAnswer['headers'], length: number): Record<string, string | number> {
+function headersOf(status: number, headers: HttpResponse['headers'], length: number): Record<string, string | number> {
   return status === 304 ? { ...headers } : { ...headers, 'content-length': length };
 }
 
 /** Registers one protocol's handlers on HTTP/1.1 paths. */
 export class HttpHandlers {
   constructor(
-    private readonly side: HttpSide,
+    private readonly side: HttpServer,
     private readonly calls: Calls,
-    private readonly failureAnswer: FailureAnswer,
+    private readonly errorResponse: ErrorResponder,
   ) {}
 
   /** Registers a read handler, by default for both GET and HEAD. */
   get(path: string, onCall: (call: HttpCall) => void, methods: readonly ('GET' | 'HEAD')[] = ['GET', 'HEAD']): void {
     for (const method of methods)
       this.side.route(method, path, (request, response, values) => {
-        const call = new HttpCall(this.calls, request, response, path, values, { failureAnswer: this.failureAnswer });
+        const call = new HttpCall(this.calls, request, response, path, values, { errorResponse: this.errorResponse });
         call.serve(() => onCall(call));
       });
   }

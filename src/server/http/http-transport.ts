@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import type { Metadata, OverListener, ServerCall } from '../../net/grpc/call.js';
+import type { CloseListener, Metadata, ServerCall } from '../../net/grpc/call.js';
 import { headBytesOf } from './request-queue.js';
 
 /** Adapts an HTTP/1.1 request to the ServerCall interface. */
@@ -24,9 +24,9 @@ export class HttpTransport implements ServerCall {
     return headBytesOf(this.response.req);
   }
 
-  onOver(listener: OverListener): void {
-    const tell = () => listener.onOver();
-    if (this.response.destroyed) setImmediate(tell);
-    else this.response.on('close', tell);
+  onClose(listener: CloseListener): void {
+    const notify = () => listener.onClose();
+    if (this.response.destroyed) setImmediate(notify);
+    else this.response.on('close', notify);
   }
 }

@@ -39,9 +39,9 @@ export class MetricsPage {
     this.head(name, help, 'histogram');
     for (const [labels, histogram] of histograms) {
       let below = 0;
-      const { inBuckets } = histogram;
+      const { bucketCounts } = histogram;
       for (const [i, boundMs] of Histogram.boundsMs.entries()) {
-        below += inBuckets[i] ?? 0;
+        below += bucketCounts[i] ?? 0;
         this.sample(`${name}_bucket`, { ...labels, le: String(seconds(boundMs)) }, below);
       }
       this.sample(`${name}_bucket`, { ...labels, le: '+Inf' }, histogram.count);

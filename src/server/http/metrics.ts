@@ -10,7 +10,7 @@ import type { ReplicaLoad } from '../../replica/types.js';
 import type { Calls } from '../call/calls.js';
 import { addGrpcCalls } from './grpc-metrics.js';
 import { type HttpCall, HttpHandlers } from './http-call.js';
-import type { HttpSide } from './http-side.js';
+import type { HttpServer } from './http-server.js';
 import { MetricsPage, metricsContentType, seconds } from './metrics-page.js';
 import { textFailure } from './text-failure.js';
 
@@ -27,7 +27,7 @@ export interface MetricSources {
   readonly addOthers: (page: MetricsPage) => void;
 }
 
-export function serveMetrics(side: HttpSide, calls: Calls, sources: MetricSources): void {
+export function serveMetrics(side: HttpServer, calls: Calls, sources: MetricSources): void {
   const onScrape = (call: HttpCall): void => {
     call.require(need.metrics);
     call.after(Promise.all([calls.replica.diskBytes(), countOpenFiles()]), ([diskBytes, openFiles]) => {
@@ -141,8 +141,8 @@ function addBudgets(page: MetricsPage, { budgets: { requests, responses, streams
   );
 }
 
-function addConnections(page: MetricsPage, { room, size, closed }: Connections): void {
-  page.gauge('quorate_connections_room', 'Maximum number of connections across all ports.', room);
+function addConnections(page: MetricsPage, { capacity, size, closed }: Connections): void {
+  page.gauge('quorate_connections_room', 'Maximum number of connections across all ports.', capacity);
   page.gauge('quorate_connections_room_used', 'Number of open connections across all ports.', size);
   const causes = Object.entries(closed).map(([cause, count]) => [{ cause }, count] as const);
   page.counter(
@@ -152,8 +152,8 @@ function addConnections(page: MetricsPage, { room, size, closed }: Connections):
   );
 }
 
-function addCertificates(page: MetricsPage, { ends }: Credentials): void {
-  const times = Object.entries(ends).map(([certificate, end]) => [{ certificate }, seconds(end)] as const);
+function addCertificates(page: MetricsPage, { expiresAt }: Credentials): void {
+  const times = Object.entries(expiresAt).map(([certificate, end]) => [{ certificate }, seconds(end)] as const);
   page.gauges(
     'quorate_certificate_expiry_timestamp_seconds',
     'Certificate expiry time as a Unix timestamp in seconds.',
@@ -227,7 +227,7 @@ function addLoad(page: MetricsPage, load: ReplicaLoad): void {
   page.gauge(
     'quorate_proposals_under_way',
     'Number of writes in flight: sent to the leader but not yet applied.',
-    load.writesUnderWay,
+    load.writesInFlight,
   );
   const applied = [[{}, load.writesApplied] as const];
   page.counter(

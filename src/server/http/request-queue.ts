@@ -33,7 +33,7 @@ export class RequestQueue {
     // Node buffers part of a body before any handler reads it.
     const bytes = headBytesOf(request) + (hasBody(request) ? request.readableHighWaterMark : 0);
     // Over budget, close the connection: an error response cannot be sent ahead of the earlier responses.
-    if (this.account.tryTake(bytes, false)) this.waiting.push({ request, response, bytes });
+    if (this.account.tryReserve(bytes, false)) this.waiting.push({ request, response, bytes });
     else request.socket.destroy();
   }
 

@@ -1,9 +1,9 @@
 /** Routes HTTP requests by method and path. */
 
-export type Values = Readonly<Record<string, string>>;
+export type PathParams = Readonly<Record<string, string>>;
 
 export type Found<Handler> =
-  | { readonly kind: 'handler'; readonly handler: Handler; readonly values: Values }
+  | { readonly kind: 'handler'; readonly handler: Handler; readonly values: PathParams }
   /** The path exists, but only for these methods. */
   | { readonly kind: 'otherMethods'; readonly methods: readonly string[] }
   | { readonly kind: 'nothing' };
@@ -16,12 +16,12 @@ interface Route<Handler> {
   readonly handlers: Map<string, Handler>;
 }
 
-const noValues: Values = {};
+const noParams: PathParams = {};
 
 export class Routes<Handler> {
   /** Routes without path parameters, which are the majority. */
   private readonly fixed = new Map<string, Map<string, Handler>>();
-  private readonly open: Route<Handler>[] = [];
+  private readonly patterns: Route<Handler>[] = [];
 
   /**
    * @param path a literal path or a pattern: `/a/{one}` matches one segment, and a trailing `/a/{rest...}` matches one
@@ -34,25 +34,25 @@ export class Routes<Handler> {
       return;
     }
     const segments = path.split('/').map(segmentOf);
-    const known = this.open.find((route) => route.path === path);
+    const known = this.patterns.find((route) => route.path === path);
     if (known) known.handlers.set(method, handler);
-    else this.open.push({ path, segments, handlers: new Map([[method, handler]]) });
+    else this.patterns.push({ path, segments, handlers: new Map([[method, handler]]) });
   }
 
   /** @param path the request path, still percent-encoded */
   find(method: string, path: string): Found<Handler> {
     const fixed = this.fixed.get(path);
-    if (fixed) return choose(fixed, method, noValues);
-    const asked = path.split('/');
-    for (const { segments, handlers } of this.open) {
-      const values = valuesIn(segments, asked);
+    if (fixed) return choose(fixed, method, noParams);
+    const requested = path.split('/');
+    for (const { segments, handlers } of this.patterns) {
+      const values = matchParams(segments, requested);
       if (values) return choose(handlers, method, values);
     }
     return { kind: 'nothing' };
   }
 }
 
-function choose<Handler>(handlers: ReadonlyMap<string, Handler>, method: string, values: Values): Found<Handler> {
+function choose<Handler>(handlers: ReadonlyMap<string, Handler>, method: string, values: PathParams): Found<Handler> {
   const handler = handlers.get(method);
   return handler ? { kind: 'handler', handler, values } : { kind: 'otherMethods', methods: [...handlers.keys()] };
 }
@@ -63,21 +63,21 @@ function segmentOf(text: string): Segment {
 }
 
 /** Returns the path parameters, or undefined if the path does not match. */
-function valuesIn(segments: readonly Segment[], asked: readonly string[]): Values | undefined {
+function matchParams(segments: readonly Segment[], requested: readonly string[]): PathParams | undefined {
   const values: Record<string, string> = {};
   for (let at = 0; at < segments.length; at++) {
     const segment = segments[at];
     if (typeof segment !== 'object') {
-      if (asked[at] !== segment) return undefined;
+      if (requested[at] !== segment) return undefined;
       continue;
     }
-    const text = segment.isRest ? asked.slice(at).join('/') : asked[at];
+    const text = segment.isRest ? requested.slice(at).join('/') : requested[at];
     const value = text?.includes('%') ? decoded(text) : text;
     if (!value) return undefined;
     values[segment.name] = value;
     if (segment.isRest) return values;
   }
-  return segments.length === asked.length ? values : undefined;
+  return segments.length === requested.length ? values : undefined;
 }
 
 /** Returns undefined if the percent-encoding is invalid. */

@@ -1,10 +1,10 @@
 import { isDenial, type Reason, reasons } from '../../base/errors.js';
 import type { Failure } from '../call/status.js';
-import type { HttpAnswer } from './http-call.js';
+import type { HttpResponse } from './http-call.js';
 import { httpStatusOf } from './http-status.js';
 
 /** Formats a failure as one line of plain text, for Prometheus. */
-export function textFailure({ reason, message }: Failure): HttpAnswer {
+export function textFailure({ reason, message }: Failure): HttpResponse {
   return { status: statusOf(reason), headers: { 'content-type': 'text/plain; charset=utf-8' }, body: `${message}\n` };
 }
 

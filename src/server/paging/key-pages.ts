@@ -1,7 +1,7 @@
 import { present } from '../../base/assert.js';
 import type { Key, Revision } from '../../base/ids.js';
 import { rangeQuery } from '../../core/machine/kv/range-query.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 
 /** A half-open key range. */
@@ -29,7 +29,7 @@ export class KeyPages {
   }
 
   /** @throws QuorateError REVISION_COMPACTED */
-  next(machine: Machine): readonly KeyVersion[] {
+  next(machine: StateMachine): readonly KeyVersion[] {
     const span = this.spans[this.span];
     if (!span) return [];
     const { keysOnly, pageKeys, pageBytes } = this.options;

@@ -1,14 +1,14 @@
 import type { Key, Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { prefixEnd } from '../../base/ranges.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { KeyPages } from './key-pages.js';
 
 /** The part of a request that a scan needs. */
 interface Reader {
   readonly revision: Revision;
-  inTurns(step: (machine: Machine) => boolean): void;
+  inTurns(step: (machine: StateMachine) => boolean): void;
 }
 
 /** The batch read per step. A request runs as many steps per event loop turn as its time slice allows. */

@@ -2,12 +2,12 @@
 import { type Key, revision } from '../../base/ids.js';
 import { RangeSet } from '../../base/range-set.js';
 import { prefixEnd, upperBound } from '../../base/ranges.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import { need } from '../../core/model/grant.js';
 import type { Rights } from '../../core/model/rights.js';
 
 export interface InTurns {
-  inTurns(step: (machine: Machine) => boolean): void;
+  inTurns(step: (machine: StateMachine) => boolean): void;
 }
 
 const keysPerStep = 1_000;
@@ -24,18 +24,18 @@ export function keysBelow(prefix: string, start = ''): RangeSet {
 export function walkKeys(
   call: InTurns,
   set: RangeSet,
-  visit: (key: Key, machine: Machine) => boolean,
+  visit: (key: Key, machine: StateMachine) => boolean,
   done: (isComplete: boolean) => void,
 ): void {
-  const left = set.intervals.toReversed();
+  const remaining = set.intervals.toReversed();
   call.inTurns((machine) => {
-    const [from, bound] = left.pop() ?? ['', ''];
+    const [from, bound] = remaining.pop() ?? ['', ''];
     const query = { key: from as Key, end: bound as Key, revision: revision(0), limit: keysPerStep };
     const { keys, more } = machine.keysAt(query);
-    if (more) left.push([`${keys.at(-1)}\0`, bound]);
-    const goesOn = keys.every((key) => visit(key, machine));
-    if (goesOn && left.length > 0) return false;
-    done(goesOn);
+    if (more) remaining.push([`${keys.at(-1)}\0`, bound]);
+    const shouldContinue = keys.every((key) => visit(key, machine));
+    if (shouldContinue && remaining.length > 0) return false;
+    done(shouldContinue);
     return true;
   });
 }
@@ -44,17 +44,17 @@ export function walkKeys(
 export function readEach<Item, Found>(
   call: InTurns,
   items: readonly Item[],
-  read: (item: Item, machine: Machine) => Found | undefined,
+  read: (item: Item, machine: StateMachine) => Found | undefined,
   done: (found: Found[]) => void,
 ): void {
-  const left = items.toReversed();
+  const remaining = items.toReversed();
   const all: Found[] = [];
   call.inTurns((machine) => {
-    const item = left.pop();
+    const item = remaining.pop();
     const found = item === undefined ? undefined : read(item, machine);
     if (found !== undefined) all.push(found);
-    if (left.length === 0) done(all);
-    return left.length === 0;
+    if (remaining.length === 0) done(all);
+    return remaining.length === 0;
   });
 }
 
@@ -62,7 +62,7 @@ export function readEach<Item, Found>(
 export function readEachKey<Found>(
   call: InTurns & { readonly rights: Rights },
   keys: readonly Key[],
-  read: (key: Key, machine: Machine) => Found | undefined,
+  read: (key: Key, machine: StateMachine) => Found | undefined,
   done: (found: Found[]) => void,
 ): void {
   readEach(
@@ -77,13 +77,13 @@ export function readEachKey<Found>(
 export function readBack<Item>(
   call: InTurns,
   newest: Item,
-  most: number,
-  before: (item: Item, machine: Machine) => Item | undefined,
+  maxItems: number,
+  before: (item: Item, machine: StateMachine) => Item | undefined,
   done: (items: Item[]) => void,
 ): void {
   const items = [newest];
   call.inTurns((machine) => {
-    const found = items.length < most ? before(items.at(-1) ?? newest, machine) : undefined;
+    const found = items.length < maxItems ? before(items.at(-1) ?? newest, machine) : undefined;
     if (found === undefined) done(items);
     else items.push(found);
     return found === undefined;

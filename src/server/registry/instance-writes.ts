@@ -2,29 +2,32 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Key } from '../../base/ids.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import type { Machine } from '../../core/machine/machine.js';
 import { registered, withResults } from '../../core/machine/registry/instance-json.js';
-import { parseMark } from '../../core/machine/registry/instance-status-json.js';
+import { parseOverride } from '../../core/machine/registry/instance-status-json.js';
 import { type JsonObject, objectBytes, parseObject } from '../../core/machine/registry/json-object.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { InstanceWrite } from '../../core/machine/types.js';
-import { markKey, parseInstanceKey } from '../../core/model/registry-keys.js';
+import { overrideKey, parseInstanceKey } from '../../core/model/registry-keys.js';
 
 /**
  * Returns the record that the state machine would store for this write, computed with the state machine's own
  * functions. Returns undefined for a deregistration.
  */
-export function resultOfWrite(machine: Machine, { action, key, json, atMs }: InstanceWrite): Uint8Array | undefined {
+export function resultOfWrite(
+  machine: StateMachine,
+  { action, key, json, atMs }: InstanceWrite,
+): Uint8Array | undefined {
   if (action === 'deregister') return undefined;
   const known = storedInstance(machine, key);
   const { namespace = '', service = '' } = parseInstanceKey(key) ?? {};
   const serviceChecks = machine.service(namespace, service)?.settings.checked ?? false;
   if (action === 'update') return withResults(parseObject(json) ?? {}, known, serviceChecks, atMs);
-  const mark = current(machine, markKey(key));
-  return registered(json, known, { serviceChecks, mark: mark && parseMark(mark.value), formerLeases: [] });
+  const mark = current(machine, overrideKey(key));
+  return registered(json, known, { serviceChecks, mark: mark && parseOverride(mark.value), formerLeases: [] });
 }
 
 /** Returns true if the write would change only the registration time. Skipping it avoids waking watchers. */
-export function isRedundant(machine: Machine, write: InstanceWrite): boolean {
+export function isRedundant(machine: StateMachine, write: InstanceWrite): boolean {
   const known = storedInstance(machine, write.key);
   const given = parseObject(write.json);
   if (!known || !given) return false;
@@ -35,7 +38,7 @@ export function isRedundant(machine: Machine, write: InstanceWrite): boolean {
   return result !== undefined && isDeepStrictEqual(parseObject(result), known);
 }
 
-function storedInstance(machine: Machine, key: Key): JsonObject | undefined {
+function storedInstance(machine: StateMachine, key: Key): JsonObject | undefined {
   const version = current(machine, key);
   return version && parseObject(version.value);
 }

@@ -5,7 +5,7 @@
 import type { Boundary, Faults, TaskName } from '../../base/faults.js';
 import type { Key, Revision } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Change } from '../../core/machine/types.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { registrySpan, SERVICE_ROOT } from '../../core/model/registry-keys.js';
@@ -48,7 +48,7 @@ interface Known {
 }
 
 /** One time-sliced scan of part of the key space. */
-interface Reading {
+interface Scan {
   readonly pages: KeyPages;
   readonly subscribers: readonly InstanceSubscriber[];
   readonly done: () => void;
@@ -60,13 +60,13 @@ export class InstanceMirror implements WatchSink {
   private readonly subscribers = new Map<InstanceSubscriber, Boundary>();
   private readonly boundary: Boundary;
   private readonly known = new Map<Key, Known>();
-  private readings: Reading[] = [];
-  private reads = false;
+  private scans: Scan[] = [];
+  private isScanning = false;
   private round = 0;
 
   /** @param defer runs the callback in a later turn of the event loop */
   constructor(
-    private readonly replica: { readonly machine: Machine; readonly hub: WatchHub; readonly faults: Faults },
+    private readonly replica: { readonly machine: StateMachine; readonly hub: WatchHub; readonly faults: Faults },
     private readonly defer: (callback: () => void) => void = setImmediate,
   ) {
     this.boundary = replica.faults.boundary('instance-mirror');
@@ -74,7 +74,7 @@ export class InstanceMirror implements WatchSink {
 
   /** All subscribers have received every change up to this revision. */
   get revision(): number {
-    return this.readings.length > 0 ? 0 : (this.watcher?.deliveredRevision ?? 0);
+    return this.scans.length > 0 ? 0 : (this.watcher?.deliveredRevision ?? 0);
   }
 
   /** Adds a subscriber, which receives all existing records asynchronously. Returns a function that unsubscribes it. */
@@ -94,11 +94,11 @@ export class InstanceMirror implements WatchSink {
 
   /** Returns true if the subscriber has received everything that this member has applied. */
   isCurrent(subscriber: InstanceSubscriber): boolean {
-    return this.watcher?.live === true && !this.readings.some(({ subscribers }) => subscribers.includes(subscriber));
+    return this.watcher?.live === true && !this.scans.some(({ subscribers }) => subscribers.includes(subscriber));
   }
 
   /** Redelivers the instances with this key prefix to a subscriber. */
-  tellAgain(subscriber: InstanceSubscriber, prefix: Key): void {
+  redeliver(subscriber: InstanceSubscriber, prefix: Key): void {
     this.read([prefixRange(prefix)], subscriber);
   }
 
@@ -113,7 +113,7 @@ export class InstanceMirror implements WatchSink {
    */
   onCompacted(): void {
     this.watch();
-    this.readings = [];
+    this.scans = [];
     this.round++;
     const all = [...this.subscribers.keys()];
     this.begin([settings, registrySpan], all, () => {
@@ -176,27 +176,27 @@ export class InstanceMirror implements WatchSink {
 
   private begin(spans: readonly Span[], subscribers: readonly InstanceSubscriber[], done: () => void): void {
     const pages = new KeyPages(spans, currentRevision, page);
-    this.readings.push({ pages, subscribers, done });
-    if (this.reads) return;
-    this.reads = true;
-    this.defer(this.readOn);
+    this.scans.push({ pages, subscribers, done });
+    if (this.isScanning) return;
+    this.isScanning = true;
+    this.defer(this.continueScan);
   }
 
-  private readonly readOn = (): void => this.boundary.retry('reading instances', () => this.readPage());
+  private readonly continueScan = (): void => this.boundary.retry('reading instances', () => this.readPage());
 
   private readPage(): void {
-    const [reading] = this.readings;
-    if (!reading || !this.watcher) {
-      this.reads = false;
-      this.readings = [];
+    const [scan] = this.scans;
+    if (!scan || !this.watcher) {
+      this.isScanning = false;
+      this.scans = [];
       return;
     }
     // Look up the state machine each time: installing a Raft snapshot replaces it.
-    for (const version of reading.pages.next(this.replica.machine)) this.onVersion(version, reading.subscribers);
-    if (reading.pages.done) {
-      this.readings.splice(this.readings.indexOf(reading), 1);
-      reading.done();
+    for (const version of scan.pages.next(this.replica.machine)) this.onVersion(version, scan.subscribers);
+    if (scan.pages.done) {
+      this.scans.splice(this.scans.indexOf(scan), 1);
+      scan.done();
     }
-    this.defer(this.readOn);
+    this.defer(this.continueScan);
   }
 }

@@ -6,13 +6,13 @@ import { MEMBER, type Principal } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import type { Command } from '../../core/machine/commands/all.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { TxnCommand } from '../../core/machine/types.js';
 import type { Replica } from '../../replica/types.js';
 import type { CommandQueue } from '../../replica/writes/command-queue.js';
 
 export interface LeaseCommands {
-  readonly machine: () => Machine;
+  readonly machine: () => StateMachine;
   /** Queues a command after those already submitted. `done` is called whatever the outcome. */
   readonly submit: (command: Command, by: 'caller' | 'member', done?: () => void) => void;
 }

@@ -3,10 +3,10 @@ import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } f
 import { asBuffer } from '../../base/bytes.js';
 import {
   type DataKeyName,
+  ENCRYPTED_PREFIX,
   KEYED_HASH,
-  looksSealed,
+  looksEncrypted,
   type MasterKeyId,
-  SEALED_MARK,
   type WrappedKey,
 } from '../../core/model/secret.js';
 
@@ -14,7 +14,7 @@ export const keyBytes = 32;
 const nonceBytes = 12;
 const authTagLength = 16;
 /** Size of the ciphertext header: the magic prefix and the data key number. */
-const headBytes = SEALED_MARK.length + 4;
+const headBytes = ENCRYPTED_PREFIX.length + 4;
 /** Values are padded to a multiple of this size, so that the ciphertext does not reveal a password's length. */
 const blockBytes = 32;
 
@@ -43,20 +43,20 @@ export class MasterKey {
 }
 
 export class DataKey {
-  private readonly head = Buffer.concat([SEALED_MARK], headBytes);
+  private readonly head = Buffer.concat([ENCRYPTED_PREFIX], headBytes);
   readonly #sealing: Buffer;
   readonly #hashing: Buffer;
 
   constructor(number: number, key: Buffer) {
-    this.head.writeUInt32BE(number, SEALED_MARK.length);
+    this.head.writeUInt32BE(number, ENCRYPTED_PREFIX.length);
     this.#sealing = derive(key, 'seal');
     this.#hashing = derive(key, 'hash');
   }
 
   /** @param document `namespace/key`; the ciphertext and the hash are bound to this name */
   seal(document: string, value: Uint8Array): { value: Buffer; sha256: string } {
-    const filling = blockBytes - (value.length % blockBytes);
-    const padded = Buffer.concat([value, Buffer.alloc(filling, filling)]);
+    const padding = blockBytes - (value.length % blockBytes);
+    const padded = Buffer.concat([value, Buffer.alloc(padding, padding)]);
     return {
       value: Buffer.concat([this.head, encrypt(this.#sealing, document, padded)]),
       sha256: KEYED_HASH + createHmac('sha256', this.#hashing).update(`${document}\0`).update(value).digest('hex'),
@@ -72,7 +72,9 @@ export class DataKey {
 
 /** Returns the number of the data key that encrypted these bytes, or 0 if they are not encrypted. */
 export function keyNumberOf(sealed: Uint8Array): number {
-  return looksSealed(sealed) && sealed.length >= headBytes ? asBuffer(sealed).readUInt32BE(SEALED_MARK.length) : 0;
+  return looksEncrypted(sealed) && sealed.length >= headBytes
+    ? asBuffer(sealed).readUInt32BE(ENCRYPTED_PREFIX.length)
+    : 0;
 }
 
 function derive(key: Buffer, purpose: string): Buffer {

@@ -3,7 +3,7 @@
  */
 import { readFileSync, statSync } from 'node:fs';
 import { limits } from '../../base/limits.js';
-import { readPeopleText } from '../../base/people-text.js';
+import { decodeTextFile } from '../../base/text-file.js';
 import { MasterKey, newKey } from './cipher.js';
 
 /** Names are displayed, so they are limited to a length that a misplaced key cannot have. */
@@ -43,7 +43,7 @@ function textOf(file: string): string {
   if (stats.size > limits.keyFileBytes) throw new Error(`exceeds ${limits.keyFileBytes} bytes`);
   if (process.platform !== 'win32' && stats.mode & forbiddenModes)
     throw new Error('is accessible to other users; run "chmod 600" on it');
-  const { text, problem } = readPeopleText(readFileSync(file));
+  const { text, problem } = decodeTextFile(readFileSync(file));
   if (problem !== undefined) throw new Error(problem);
   return text;
 }

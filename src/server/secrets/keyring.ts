@@ -1,5 +1,5 @@
 import { QuorateError } from '../../base/errors.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { ConfigVersion } from '../../core/model/config-keys.js';
 import { dataKeyRecord, isSameMaster, isSecret, type MasterKeyId, type WrappedKey } from '../../core/model/secret.js';
 import { DataKey, keyNumberOf, type MasterKey } from './cipher.js';
@@ -16,7 +16,7 @@ export class Keyring {
   private readonly unwrapped = new Map<string, DataKey>();
 
   constructor(
-    private readonly replica: { readonly machine: Machine },
+    private readonly replica: { readonly machine: StateMachine },
     private readonly file?: string,
   ) {}
 
@@ -57,7 +57,7 @@ export class Keyring {
     const record = this.replica.machine.secrets.dataKey({ namespace, number: keyNumberOf(value) });
     const opened = record && this.dataKey(record).open(`${namespace}/${key}`, value);
     if (opened) return opened;
-    const sentence = `secret ${namespace}/${key} is corrupt or its data key is lost; publish it again`;
-    throw new QuorateError('SECRET_DAMAGED', sentence, { namespace, key });
+    const message = `secret ${namespace}/${key} is corrupt or its data key is lost; publish it again`;
+    throw new QuorateError('SECRET_DAMAGED', message, { namespace, key });
   }
 }

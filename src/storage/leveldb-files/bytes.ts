@@ -1,7 +1,7 @@
 /** Reads LevelDB's varints and length-prefixed strings from a buffer. */
 import { UnreadableFile } from './unreadable.js';
 
-export class Bytes {
+export class ByteReader {
   private at = 0;
 
   constructor(private readonly data: Buffer) {}

@@ -7,9 +7,9 @@ import path from 'node:path';
 import { present } from '../../base/assert.js';
 import { withLock } from './lock.js';
 import { currentManifest } from './manifest.js';
-import { forgetAside, forgetLoss, mend, readLoss } from './mend.js';
 import { CURRENT } from './names.js';
 import { type Files, type Verified, VerifiedFiles } from './open-files.js';
+import { deleteLossMarker, deleteQuarantined, readLoss, repair } from './repair.js';
 import { RunningFiles } from './running-files.js';
 import { hasCode, UnreadableFile } from './unreadable.js';
 
@@ -17,13 +17,13 @@ export class DataFiles {
   private running: RunningFiles | undefined;
   /** True while a data loss marker is on disk and the store has not yet persisted the loss itself. */
   private lost = false;
-  private mended = false;
+  private repaired = false;
   private checking = false;
 
   /** @param flushMemtable makes LevelDB write its memtable to a table file */
   constructor(
     private readonly directory: string,
-    private readonly writeOut: () => Promise<void>,
+    private readonly flushMemtable: () => Promise<void>,
   ) {}
 
   /**
@@ -43,8 +43,8 @@ export class DataFiles {
     } catch (error) {
       if (!(error instanceof UnreadableFile)) throw error;
     }
-    await withLock(this.directory, () => mend(this.directory));
-    this.mended = true;
+    await withLock(this.directory, () => repair(this.directory));
+    this.repaired = true;
     return (await VerifiedFiles.open(this.directory)).take();
   }
 
@@ -86,10 +86,10 @@ export class DataFiles {
   }
 
   private async checkNow(running: RunningFiles): Promise<string | undefined> {
-    const { restored, cut } = await running.look();
+    const { restored, cut } = await running.check();
     if (cut !== undefined) {
-      await this.writeOut();
-      if ((await running.look()).cut === cut) throw new UnreadableFile(`database file ${cut} was truncated`);
+      await this.flushMemtable();
+      if ((await running.check()).cut === cut) throw new UnreadableFile(`database file ${cut} was truncated`);
     }
     const names = [...restored, ...(cut === undefined ? [] : [cut])].join(', ');
     if (names === '') return undefined;
@@ -97,8 +97,8 @@ export class DataFiles {
   }
 
   /** Deletes the corrupt files that an earlier start set aside. Call this once the member has fully recovered. */
-  async forgetAside(): Promise<void> {
-    if (!this.mended) await forgetAside(this.directory);
+  async deleteQuarantined(): Promise<void> {
+    if (!this.repaired) await deleteQuarantined(this.directory);
   }
 
   async close(): Promise<void> {
@@ -109,11 +109,11 @@ export class DataFiles {
     const { note } = present(this.running, 'the database must be open');
     if (!isFollowed && !(await note.follow(synced))) {
       // The new write-ahead log was unlinked before it could be opened.
-      await this.writeOut();
+      await this.flushMemtable();
       if (!(await note.follow(synced))) throw new UnreadableFile("the database's newest write-ahead log was deleted");
     }
     if (!synced || !this.lost) return;
     this.lost = false;
-    await forgetLoss(this.directory);
+    await deleteLossMarker(this.directory);
   }
 }

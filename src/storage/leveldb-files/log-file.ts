@@ -50,7 +50,7 @@ export interface ReadOptions {
    * Only detect truncation, and skip the checksum of fragments with a nonzero last byte. Truncating a file that is
    * still being written leaves a hole of zeros.
    */
-  readonly cutsOnly?: boolean;
+  readonly truncationOnly?: boolean;
 }
 
 /** Reads records up to the first corruption. */
@@ -83,18 +83,18 @@ class BlockReader {
   private last: number;
   private fault: LogFault | undefined;
   private readonly keep: number;
-  private readonly cutsOnly: boolean;
+  private readonly truncationOnly: boolean;
   /** The fragments of the current record. They are concatenated only once, because a batch may have hundreds. */
   private parts: Buffer[] | undefined;
   private bytes = 0;
 
   constructor(
-    { keep, from = 0, cutsOnly = false }: ReadOptions,
+    { keep, from = 0, truncationOnly = false }: ReadOptions,
     private readonly visit: RecordVisitor,
   ) {
     this.end = this.last = from;
     this.keep = keep;
-    this.cutsOnly = cutsOnly;
+    this.truncationOnly = truncationOnly;
   }
 
   extent(size: number): LogExtent {
@@ -110,9 +110,9 @@ class BlockReader {
     while (block.length - at >= HEADER_BYTES) {
       const end = at + HEADER_BYTES + block.readUInt16LE(at + 4);
       const checksum = unmask(block.readUInt32LE(at));
-      const trusted = this.cutsOnly && block[end - 1] !== 0;
+      const trusted = this.truncationOnly && block[end - 1] !== 0;
       if (end > block.length || (!trusted && crc32c(block, at + 6, end) !== checksum)) {
-        this.fault = { at: position + at, ...tear(block, at, end, checksum) };
+        this.fault = { at: position + at, ...classifyFault(block, at, end, checksum) };
         return;
       }
       if (!this.fragment(block.readUInt8(at + 6), block.subarray(at + HEADER_BYTES, end))) {
@@ -151,8 +151,8 @@ class BlockReader {
  * rest of one) that is still zero. Any other checksum mismatch is corruption. So is a fragment that overruns the file
  * but whose checksum matches at a shorter length, because then its length field is corrupt.
  */
-function tear(block: Buffer, at: number, end: number, checksum: number): Omit<LogFault, 'at'> {
-  if (block.length < BLOCK_BYTES && end > block.length && !fitsShorter(block, at + 6, checksum))
+function classifyFault(block: Buffer, at: number, end: number, checksum: number): Omit<LogFault, 'at'> {
+  if (block.length < BLOCK_BYTES && end > block.length && !matchesShorter(block, at + 6, checksum))
     return { torn: true, followed: false };
   // Blocks are sector-aligned.
   for (let from = at; from < block.length; ) {
@@ -164,7 +164,7 @@ function tear(block: Buffer, at: number, end: number, checksum: number): Omit<Lo
 }
 
 /** Returns true if the checksum matches a fragment that starts at `from` and ends anywhere in the block. */
-function fitsShorter(block: Buffer, from: number, checksum: number): boolean {
+function matchesShorter(block: Buffer, from: number, checksum: number): boolean {
   let found = 0;
   for (let at = from; at < block.length; at++) {
     found = crc32c(block, at, at + 1, found);

@@ -1,7 +1,7 @@
 /**
  * The records of the write-ahead logs, each up to its first corruption, sorted in memory. The logs are only a few MiB.
  */
-import { Bytes } from './bytes.js';
+import { ByteReader } from './bytes.js';
 import { readLogFile } from './log-file.js';
 import { compareKeys, type Run } from './run.js';
 import { UnreadableFile } from './unreadable.js';
@@ -60,7 +60,7 @@ export class LogRun implements Run {
 export function* recordsOf(batch: Buffer): Generator<LogRecord> {
   if (batch.length < BATCH_HEADER_BYTES) return;
   let sequence = Number(batch.readBigUInt64LE(0));
-  const operations = new Bytes(batch.subarray(BATCH_HEADER_BYTES));
+  const operations = new ByteReader(batch.subarray(BATCH_HEADER_BYTES));
   while (!operations.ended) {
     const type = operations.varint();
     if (type !== PUT && type !== DELETED)

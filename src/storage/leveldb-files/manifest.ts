@@ -1,7 +1,7 @@
 /** Parses LevelDB's manifest, a log of version edits that determines the live tables and write-ahead logs. */
 import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { Bytes } from './bytes.js';
+import { ByteReader } from './bytes.js';
 import { type LogExtent, readLogFile } from './log-file.js';
 import { CURRENT, numberOf } from './names.js';
 import { isMissing, UnreadableFile } from './unreadable.js';
@@ -83,7 +83,7 @@ export class ManifestReader {
    */
   async read(): Promise<Manifest> {
     if (this.size === (await sizeOf(this.file))) return this.state;
-    const { end, size, fault } = await this.readOn();
+    const { end, size, fault } = await this.readAppended();
     if (size < this.end) throw new UnreadableFile(`database file ${this.name} was truncated to ${size} bytes`);
     this.end = end;
     if (fault && (!fault.torn || fault.followed))
@@ -93,9 +93,9 @@ export class ManifestReader {
     return this.state;
   }
 
-  private async readOn(): Promise<LogExtent> {
+  private async readAppended(): Promise<LogExtent> {
     const visit = (record: Buffer): boolean => {
-      this.state.change(new Bytes(record));
+      this.state.applyEdit(new ByteReader(record));
       return true;
     };
     try {
@@ -130,41 +130,41 @@ class State implements Manifest {
     return log >= this.firstLog || log === this.previousLog;
   }
 
-  change(change: Bytes): void {
+  applyEdit(applyEdit: ByteReader): void {
     const added: [number, TableEntry][] = [];
-    while (!change.ended) {
-      const tag = change.varint();
+    while (!applyEdit.ended) {
+      const tag = applyEdit.varint();
       this.missing.delete(tag);
       switch (tag) {
         case Tag.comparator:
-          change.text();
+          applyEdit.text();
           break;
         case Tag.log:
-          this.firstLog = change.varint();
+          this.firstLog = applyEdit.varint();
           break;
         case Tag.previousLog:
-          this.previousLog = change.varint();
+          this.previousLog = applyEdit.varint();
           break;
         case Tag.sequence:
-          this.lastSequence = change.varint();
+          this.lastSequence = applyEdit.varint();
           break;
         case Tag.nextFile:
-          change.varint();
+          applyEdit.varint();
           break;
         case Tag.compaction:
-          change.varint();
-          change.text();
+          applyEdit.varint();
+          applyEdit.text();
           break;
         case Tag.deleted:
-          change.varint();
-          this.tables.delete(change.varint());
+          applyEdit.varint();
+          this.tables.delete(applyEdit.varint());
           break;
         case Tag.added: {
-          change.varint();
-          const number = change.varint();
-          const bytes = change.varint();
-          const first = change.text();
-          added.push([number, { bytes, first, smallest: userKey(first), largest: userKey(change.text()) }]);
+          applyEdit.varint();
+          const number = applyEdit.varint();
+          const bytes = applyEdit.varint();
+          const first = applyEdit.text();
+          added.push([number, { bytes, first, smallest: userKey(first), largest: userKey(applyEdit.text()) }]);
           break;
         }
         default:

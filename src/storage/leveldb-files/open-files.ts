@@ -3,9 +3,9 @@
  */
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
-import type { FoundPage, Scan } from '../disk.js';
+import type { Scan, StartupPage } from '../disk.js';
 import { machineRange } from '../schema.js';
-import { FoundFiles } from './found-records.js';
+import { DirectFiles } from './direct-reader.js';
 import { hasThreads, ThreadReader } from './thread-reader.js';
 import { UnreadableFile } from './unreadable.js';
 import { verifyFiles } from './verify.js';
@@ -17,7 +17,7 @@ const TRIES = 5;
 
 /** Open database files. They can be scanned only once. */
 export interface Files {
-  scan(from: Buffer, to: Buffer): Scan<FoundPage>;
+  scan(from: Buffer, to: Buffer): Scan<StartupPage>;
   close(): Promise<void>;
 }
 
@@ -82,7 +82,7 @@ async function openFiles(directory: string): Promise<Files | undefined> {
       if (error instanceof UnreadableFile) throw error;
     }
   }
-  return FoundFiles.open(await verifyFiles(directory), ...machineRange);
+  return DirectFiles.open(await verifyFiles(directory), ...machineRange);
 }
 
 function namesIn(directory: string): Promise<string[]> {

@@ -5,7 +5,7 @@ import { RESERVED_ROOT } from '../../base/ranges.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { DecodeError } from '../../wire/proto/decode-error.js';
 import { intactValue } from '../checksum.js';
-import type { DiskRecord, FoundPage, FoundVersions } from '../disk.js';
+import type { DecodedVersions, DiskRecord, StartupPage } from '../disk.js';
 import { GENERATION_BYTES, isOf, Kind, Prefix, versionRefOf } from '../schema.js';
 import { VersionFields, versionOf } from '../version-record.js';
 import type { PackedPage, PackedRecords, PackedVersions } from './reading.js';
@@ -19,7 +19,7 @@ export function pack(page: readonly DiskRecord[]): PackedPage {
   return packVersions(page) ?? packRecords(page);
 }
 
-export function unpack(page: PackedPage): FoundPage {
+export function unpack(page: PackedPage): StartupPage {
   return 'numbers' in page ? unpackVersions(page) : unpackRecords(page);
 }
 
@@ -83,9 +83,9 @@ let scratch = new Uint8Array(0);
 function packVersions(page: readonly DiskRecord[]): PackedVersions | undefined {
   const generation = page[0]?.[0].readUInt32BE(1);
   if (generation === undefined) return undefined;
-  let room = 0;
-  for (const [, stored] of page) room += stored.length;
-  if (scratch.length < room) scratch = new Uint8Array(room);
+  let capacity = 0;
+  for (const [, stored] of page) capacity += stored.length;
+  if (scratch.length < capacity) scratch = new Uint8Array(capacity);
   const numbers = new Float64Array(FIELDS * page.length);
   let end = 0;
   let at = 0;
@@ -105,7 +105,7 @@ function packVersions(page: readonly DiskRecord[]): PackedVersions | undefined {
     numbers[at + Field.deleted] = fields.deleted ? 1 : 0;
     keep(value, fields.keyFrom, fields.keyTo, Field.keyFrom);
     keep(value, fields.leaseFrom, fields.leaseTo, Field.leaseFrom);
-    if (isLookedInto(value, fields.keyFrom)) keep(value, fields.valueFrom, fields.valueTo, Field.valueFrom);
+    if (hasReservedKey(value, fields.keyFrom)) keep(value, fields.valueFrom, fields.valueTo, Field.valueFrom);
     at += FIELDS;
   }
   return { generation, bytes: scratch.slice(0, end), numbers };
@@ -113,7 +113,7 @@ function packVersions(page: readonly DiskRecord[]): PackedVersions | undefined {
 
 const reservedRoot = keyBytes(RESERVED_ROOT);
 
-function isLookedInto(value: Uint8Array, keyFrom: number): boolean {
+function hasReservedKey(value: Uint8Array, keyFrom: number): boolean {
   for (let i = 0; i < reservedRoot.length; i++) if (value[keyFrom + i] !== reservedRoot[i]) return false;
   return true;
 }
@@ -129,7 +129,7 @@ function isReadable(value: Uint8Array): boolean {
   }
 }
 
-function unpackVersions({ generation, bytes, numbers }: PackedVersions): FoundVersions {
+function unpackVersions({ generation, bytes, numbers }: PackedVersions): DecodedVersions {
   const all = asBuffer(bytes);
   const versions: KeyVersion[] = [];
   for (let at = 0; at < numbers.length; at += FIELDS) {

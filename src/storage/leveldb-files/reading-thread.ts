@@ -2,9 +2,9 @@
 import { once } from 'node:events';
 import { parentPort, workerData } from 'node:worker_threads';
 import { present } from '../../base/assert.js';
-import { FoundFiles, type FoundRecords } from './found-records.js';
+import { DirectFiles, type MergingReader } from './direct-reader.js';
 import { pack, partsOf, sizeOf } from './packing.js';
-import { AHEAD_BYTES, type Failure, type Taken, type Task, type Verdict } from './reading.js';
+import { AHEAD_BYTES, type ConsumedBytes, type Failure, type Task, type Verdict } from './reading.js';
 import { UnreadableFile } from './unreadable.js';
 import { verifyFiles } from './verify.js';
 
@@ -18,17 +18,17 @@ try {
   port.postMessage(failureOf(error));
 }
 
-async function open({ directory, share, range }: Task): Promise<FoundRecords | undefined> {
+async function open({ directory, share, range }: Task): Promise<MergingReader | undefined> {
   const live = await verifyFiles(directory, share);
   const [from, to] = range?.map((key) => Buffer.from(key)) ?? [];
-  const files = from && to && (await FoundFiles.open(live, from, to));
+  const files = from && to && (await DirectFiles.open(live, from, to));
   const verdict: Verdict = { readable: range ? files !== undefined : live.plain };
   port.postMessage(verdict);
   return from && to && files?.scan(from, to);
 }
 
-async function read(records: FoundRecords): Promise<void> {
-  port.on('message', (taken: Taken) => {
+async function read(records: MergingReader): Promise<void> {
+  port.on('message', (taken: ConsumedBytes) => {
     ahead -= taken;
   });
   for (;;) {

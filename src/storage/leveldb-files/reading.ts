@@ -18,7 +18,7 @@ export interface Verdict {
  * Flow control: the number of bytes that the main thread has consumed. The worker sends pages in order, ending with an
  * empty one, and stays at most AHEAD_BYTES ahead.
  */
-export type Taken = number;
+export type ConsumedBytes = number;
 export const AHEAD_BYTES = 32 * 1024 * 1024;
 
 /** A worker's final message if it fails. */

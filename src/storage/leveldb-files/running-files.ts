@@ -2,16 +2,16 @@
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { replaceFile } from '../../base/replace-file.js';
+import { HardLinks } from './hard-links.js';
 import { readLogFile } from './log-file.js';
 import { currentManifest, type Manifest, ManifestReader } from './manifest.js';
 import { ManifestCopy } from './manifest-copy.js';
 import { CURRENT, nameOf, numbered } from './names.js';
-import { SecondNames } from './second-names.js';
-import { SyncNote } from './sync-note.js';
+import { SyncMarker } from './sync-marker.js';
 import { isMissing, UnreadableFile } from './unreadable.js';
 
 /** The result of one check. */
-export interface FilesFound {
+export interface CheckResult {
   /** The files that were missing or replaced and have been restored. */
   readonly restored: readonly string[];
   /** The write-ahead log that was truncated, if any. Its data is only in the memtable, which must be flushed. */
@@ -24,8 +24,8 @@ export class RunningFiles {
 
   private constructor(
     private readonly directory: string,
-    private readonly links: SecondNames,
-    readonly note: SyncNote,
+    private readonly links: HardLinks,
+    readonly note: SyncMarker,
     private readonly manifestName: string,
     private readonly manifest: ManifestReader,
     private readonly manifestCopy: ManifestCopy,
@@ -33,40 +33,40 @@ export class RunningFiles {
 
   /** Call this right after LevelDB has opened, when it has just created a new log and a new manifest. */
   static async open(directory: string): Promise<RunningFiles> {
-    const links = new SecondNames(directory);
+    const links = new HardLinks(directory);
     const name = await currentManifest(path.join(directory, CURRENT));
     if (name === undefined) throw new UnreadableFile(`database file ${CURRENT} is missing`);
-    await links.give(name);
+    await links.create(name);
     await links.copyCurrent(name);
-    const note = await SyncNote.open(directory, links);
+    const note = await SyncMarker.open(directory, links);
     const file = path.join(directory, name);
     const manifest = new ManifestReader(file);
     const copy = new ManifestCopy(file, links.copyOf(name));
     await copy.follow();
     const running = new RunningFiles(directory, links, note, name, manifest, copy);
     // Remove stale hard links, which could otherwise restore an earlier state.
-    await running.forgetOld(await manifest.read());
+    await running.removeStaleLinks(await manifest.read());
     return running;
   }
 
   /** @throws UnreadableFile if data has been lost */
-  async look(): Promise<FilesFound> {
+  async check(): Promise<CheckResult> {
     const names = await readdir(this.directory);
     const restored: string[] = [];
-    const isBack = await this.restore(this.manifestName);
-    if ((await this.manifestCopy.follow()) || isBack) restored.push(this.manifestName);
+    const wasRestored = await this.restore(this.manifestName);
+    if ((await this.manifestCopy.follow()) || wasRestored) restored.push(this.manifestName);
     if ((await currentManifest(path.join(this.directory, CURRENT))) !== this.manifestName) {
       await replaceFile(path.join(this.directory, CURRENT), `${this.manifestName}\n`);
       restored.push(CURRENT);
     }
-    await this.lookAtTables(names);
+    await this.checkTables(names);
     const log = nameOf('log', this.note.current.number);
-    const state = await this.lookAtLog(log);
+    const state = await this.checkLog(log);
     if (state === 'restored') restored.push(log);
-    await this.note.keepNote();
+    await this.note.ensureMarker();
     const manifest = await this.manifest.read();
     // Remove a log's hard link only once the manifest copy also shows that the log is obsolete.
-    if (this.manifestCopy.length >= this.manifest.end) await this.forgetOld(manifest);
+    if (this.manifestCopy.length >= this.manifest.end) await this.removeStaleLinks(manifest);
     return { restored, cut: state === 'cut' ? log : undefined };
   }
 
@@ -90,7 +90,7 @@ export class RunningFiles {
    * @param names the directory listing from before the manifest is read, so obsolete tables are no longer in the
    * manifest
    */
-  private async lookAtTables(names: readonly string[]): Promise<void> {
+  private async checkTables(names: readonly string[]): Promise<void> {
     const there = numbered('table', names);
     for (const table of [...(await this.manifest.read()).tables.keys()]) {
       if (there.has(table)) continue;
@@ -102,32 +102,32 @@ export class RunningFiles {
     }
   }
 
-  private async lookAtLog(name: string): Promise<'intact' | 'restored' | 'cut'> {
+  private async checkLog(name: string): Promise<'intact' | 'restored' | 'cut'> {
     const { number, length } = this.note.current;
     const isLive = async (): Promise<boolean> => (await this.manifest.read()).isLive(number);
     if (!(await isLive())) return 'intact';
-    const isThere = await this.links.isIntact(name);
-    if (isThere && !(await this.isCut(number, length))) return 'intact';
+    const isPresent = await this.links.isIntact(name);
+    if (isPresent && !(await this.isTruncated(number, length))) return 'intact';
     // LevelDB itself may have deleted the log after flushing it to a table.
     if (!(await isLive())) return 'intact';
-    return !isThere && (await this.links.restore(name)) ? 'restored' : 'cut';
+    return !isPresent && (await this.links.restore(name)) ? 'restored' : 'cut';
   }
 
-  private async isCut(log: number, length: number): Promise<boolean> {
+  private async isTruncated(log: number, length: number): Promise<boolean> {
     const file = path.join(this.directory, nameOf('log', log));
     const from = this.seen.log === log ? this.seen.last : 0;
-    const found = await readLogFile(file, { keep: 0, from, cutsOnly: true }, () => true).catch(asMissing);
+    const found = await readLogFile(file, { keep: 0, from, truncationOnly: true }, () => true).catch(asMissing);
     if (!found) return true;
     const { last, size, fault } = found;
     this.seen = { log, last };
     return size < length || (fault !== undefined && (!fault.torn || fault.followed));
   }
 
-  private async forgetOld(manifest: Manifest): Promise<void> {
+  private async removeStaleLinks(manifest: Manifest): Promise<void> {
     const names = await this.links.list();
-    for (const [log, name] of numbered('log', names)) if (!manifest.isLive(log)) await this.links.forget(name);
+    for (const [log, name] of numbered('log', names)) if (!manifest.isLive(log)) await this.links.remove(name);
     for (const name of numbered('manifest', names).values())
-      if (name !== this.manifestName) await this.links.forget(name);
+      if (name !== this.manifestName) await this.links.remove(name);
   }
 }
 

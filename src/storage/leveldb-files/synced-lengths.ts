@@ -7,11 +7,11 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { crc32c } from './crc32c.js';
 
-export const NOTE = 'synced';
-export const NOTE_BYTES = 40;
+export const SYNC_MARKER = 'synced';
+export const MARKER_BYTES = 40;
 /** "Qsy1" */
 const MAGIC = 0x51737931;
-const CHECKSUM_AT = NOTE_BYTES - 4;
+const CHECKSUM_AT = MARKER_BYTES - 4;
 /** At most two logs are live: the active one, and the previous one while it is flushed to a table. */
 const LOGS = 2;
 const LOG_BYTES = 16;
@@ -25,7 +25,7 @@ export interface SyncedLog {
 }
 
 /** @param into a buffer of MARKER_BYTES bytes */
-export function writeNote(into: Buffer, current: SyncedLog, previous: SyncedLog): void {
+export function writeMarker(into: Buffer, current: SyncedLog, previous: SyncedLog): void {
   into.writeUInt32BE(MAGIC, 0);
   writeLog(into, 4, previous);
   writeLog(into, 4 + LOG_BYTES, current);
@@ -33,9 +33,9 @@ export function writeNote(into: Buffer, current: SyncedLog, previous: SyncedLog)
 }
 
 /** Returns undefined if the marker is missing or invalid, as in a directory written by an older version. */
-export async function readNote(directory: string): Promise<SyncedLengths | undefined> {
-  const mark = await readFile(path.join(directory, NOTE)).catch(() => undefined);
-  if (mark?.length !== NOTE_BYTES || mark.readUInt32BE(0) !== MAGIC) return undefined;
+export async function readMarker(directory: string): Promise<SyncedLengths | undefined> {
+  const mark = await readFile(path.join(directory, SYNC_MARKER)).catch(() => undefined);
+  if (mark?.length !== MARKER_BYTES || mark.readUInt32BE(0) !== MAGIC) return undefined;
   if (crc32c(mark, 0, CHECKSUM_AT) !== mark.readUInt32BE(CHECKSUM_AT)) return undefined;
   const lengths = new Map<number, number>();
   for (let log = 0; log < LOGS; log++) {

@@ -15,7 +15,7 @@ export class TableRun implements Run {
   private at = 0;
   private end = 0;
   /** The current internal key. Keys are prefix-compressed, so the next key is decoded from this one. */
-  private whole: Buffer = Buffer.alloc(64);
+  private internalKey: Buffer = Buffer.alloc(64);
 
   /**
    * @param table the whole file. Keys are copied, and values are views of it.
@@ -35,27 +35,28 @@ export class TableRun implements Run {
       this.end = recordsEnd(this.table, block);
     }
     const shared = this.varint();
-    const own = this.varint();
+    const unshared = this.varint();
     const valueBytes = this.varint();
-    const valueAt = this.at + own;
-    const keyBytes = shared + own - KEY_TRAILER_BYTES;
+    const valueAt = this.at + unshared;
+    const keyBytes = shared + unshared - KEY_TRAILER_BYTES;
     if (keyBytes < 0 || valueAt + valueBytes > this.end) throw new UnreadableFile('a table has a truncated record');
-    this.readKey(shared, own, keyBytes);
+    this.readKey(shared, unshared, keyBytes);
     this.value = this.table.subarray(valueAt, valueAt + valueBytes);
     this.at = valueAt + valueBytes;
     return true;
   }
 
-  private readKey(shared: number, own: number, keyBytes: number): void {
+  private readKey(shared: number, unshared: number, keyBytes: number): void {
     const { table, at } = this;
-    if (shared + own > this.whole.length) this.whole = Buffer.concat([this.whole], 2 * (shared + own));
-    const { whole } = this;
-    for (let i = 0; i < own; i++) whole[shared + i] = table[at + i] as number;
+    if (shared + unshared > this.internalKey.length)
+      this.internalKey = Buffer.concat([this.internalKey], 2 * (shared + unshared));
+    const { internalKey } = this;
+    for (let i = 0; i < unshared; i++) internalKey[shared + i] = table[at + i] as number;
     const key = Buffer.allocUnsafe(keyBytes);
-    for (let i = 0; i < keyBytes; i++) key[i] = whole[i] as number;
+    for (let i = 0; i < keyBytes; i++) key[i] = internalKey[i] as number;
     this.key = key;
-    this.deleted = whole[keyBytes] === DELETED;
-    this.sequence = whole.readUInt32LE(keyBytes + 4) * 2 ** 24 + whole.readUIntLE(keyBytes + 1, 3);
+    this.deleted = internalKey[keyBytes] === DELETED;
+    this.sequence = internalKey.readUInt32LE(keyBytes + 4) * 2 ** 24 + internalKey.readUIntLE(keyBytes + 1, 3);
   }
 
   private varint(): number {

@@ -4,7 +4,7 @@
  */
 import { type FileHandle, open } from 'node:fs/promises';
 import path from 'node:path';
-import { Bytes } from './bytes.js';
+import { ByteReader } from './bytes.js';
 import { crc32c, unmask } from './crc32c.js';
 import type { TableEntry } from './manifest.js';
 import { UnreadableFile } from './unreadable.js';
@@ -48,7 +48,7 @@ async function verifyBlocks(handle: FileHandle, table: Listed): Promise<boolean>
   if (size !== table.bytes) throw new UnreadableFile(`it has ${size} bytes, not ${table.bytes}`);
   if (!footer.subarray(FOOTER_BYTES - MAGIC.length).equals(MAGIC))
     throw new UnreadableFile('it has no valid table footer');
-  const handles = new Bytes(footer);
+  const handles = new ByteReader(footer);
   const filters = await readBlock(handle, readHandle(handles), size);
   const index = await readBlock(handle, readHandle(handles), size);
   const blocks = [...blockHandles(filters), ...blockHandles(index)];
@@ -75,7 +75,7 @@ async function verifyBlocks(handle: FileHandle, table: Listed): Promise<boolean>
 
 /** Returns the first key of an uncompressed block. It follows three varints: the shared, unshared and value lengths. */
 function firstKey(block: Buffer): Buffer {
-  const record = new Bytes(block);
+  const record = new ByteReader(block);
   record.varint();
   const length = record.varint();
   record.varint();
@@ -84,7 +84,7 @@ function firstKey(block: Buffer): Buffer {
 
 /** Returns the data blocks of a verified table, in order. */
 export function recordBlocks(table: Buffer): BlockHandle[] {
-  const footer = new Bytes(table.subarray(-FOOTER_BYTES));
+  const footer = new ByteReader(table.subarray(-FOOTER_BYTES));
   readHandle(footer);
   const { offset, size } = readHandle(footer);
   return blockHandles(table.subarray(offset, offset + size));
@@ -96,7 +96,7 @@ export function recordsEnd(table: Buffer, { offset, size }: BlockHandle): number
   return end - 4 * table.readUInt32LE(end);
 }
 
-function readHandle(bytes: Bytes): BlockHandle {
+function readHandle(bytes: ByteReader): BlockHandle {
   return { offset: bytes.varint(), size: bytes.varint() };
 }
 
@@ -135,14 +135,14 @@ function verify(bytes: Buffer, at: number, block: BlockHandle): void {
 function blockHandles(block: Buffer): BlockHandle[] {
   if (block.length < 4) throw new UnreadableFile('an index block is truncated');
   const restarts = block.readUInt32LE(block.length - 4);
-  const entries = new Bytes(block.subarray(0, Math.max(0, block.length - 4 - 4 * restarts)));
+  const entries = new ByteReader(block.subarray(0, Math.max(0, block.length - 4 - 4 * restarts)));
   const handles: BlockHandle[] = [];
   while (!entries.ended) {
     entries.varint();
     const unshared = entries.varint();
     const valueLength = entries.varint();
     entries.skip(unshared);
-    handles.push(readHandle(new Bytes(entries.take(valueLength))));
+    handles.push(readHandle(new ByteReader(entries.take(valueLength))));
   }
   return handles;
 }

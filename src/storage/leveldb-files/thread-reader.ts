@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
-import type { FoundPage, Scan } from '../disk.js';
+import type { Scan, StartupPage } from '../disk.js';
 import { sizeOf, unpack } from './packing.js';
-import type { Failure, PackedPage, Taken, Task, Verdict } from './reading.js';
+import type { ConsumedBytes, Failure, PackedPage, Task, Verdict } from './reading.js';
 import { compareKeys } from './run.js';
 import { UnreadableFile } from './unreadable.js';
 
@@ -28,7 +28,7 @@ export class ThreadReader {
     try {
       for (let first = 0; first < THREADS; first++)
         threads.push(new Thread({ directory, share: { first, of: THREADS }, range: first === 0 ? range : undefined }));
-      const verdicts = await Promise.all(threads.map((thread) => thread.answer() as Promise<Verdict>));
+      const verdicts = await Promise.all(threads.map((thread) => thread.receive() as Promise<Verdict>));
       if (verdicts.every(({ readable }) => readable)) reader = new ThreadReader(threads.shift() as Thread);
       return reader;
     } finally {
@@ -37,14 +37,14 @@ export class ThreadReader {
   }
 
   /** Scans from `from`, which must be the start of a generation, to the end of the opened range. Call it only once. */
-  scan(from: Buffer): Scan<FoundPage> {
+  scan(from: Buffer): Scan<StartupPage> {
     return { next: () => this.next(from), close: () => this.close() };
   }
 
-  private async next(from: Buffer): Promise<FoundPage> {
+  private async next(from: Buffer): Promise<StartupPage> {
     for (;;) {
-      const packed = (await this.thread.answer()) as PackedPage;
-      this.thread.took(sizeOf(packed));
+      const packed = (await this.thread.receive()) as PackedPage;
+      this.thread.acknowledge(sizeOf(packed));
       // Yield to the event loop, since many pages may already be queued.
       await setImmediate();
       const page = unpack(packed);
@@ -60,22 +60,22 @@ export class ThreadReader {
 }
 
 /** Drops records of older generations, which a crash may have left behind. */
-function since(from: Buffer, page: FoundPage): FoundPage {
+function since(from: Buffer, page: StartupPage): StartupPage {
   if ('versions' in page) return page.generation < from.readUInt32BE(1) ? [] : page;
   return page.filter(([key]) => compareKeys(key, from) >= 0);
 }
 
 class Thread {
   private readonly worker: Worker;
-  private readonly answers: (Verdict | PackedPage)[] = [];
+  private readonly messages: (Verdict | PackedPage)[] = [];
   private failure: Error | undefined;
   private wake: () => void = () => {};
 
   constructor(task: Task) {
     this.worker = new Worker(program, { workerData: task });
-    this.worker.on('message', (answer: Verdict | PackedPage | Failure) => {
-      if ('failed' in answer) this.fail(errorOf(answer));
-      else this.answers.push(answer);
+    this.worker.on('message', (receive: Verdict | PackedPage | Failure) => {
+      if ('failed' in receive) this.fail(errorOf(receive));
+      else this.messages.push(receive);
       this.wake();
     });
     this.worker.on('error', (error) => this.fail(error));
@@ -85,15 +85,15 @@ class Thread {
     );
   }
 
-  took(bytes: Taken): void {
+  acknowledge(bytes: ConsumedBytes): void {
     this.worker.postMessage(bytes);
   }
 
   /** Returns the next message. Calls must not overlap. */
-  async answer(): Promise<Verdict | PackedPage> {
+  async receive(): Promise<Verdict | PackedPage> {
     for (;;) {
-      const answer = this.answers.shift();
-      if (answer) return answer;
+      const receive = this.messages.shift();
+      if (receive) return receive;
       if (this.failure) throw this.failure;
       await new Promise<void>((resolve) => {
         this.wake = resolve;

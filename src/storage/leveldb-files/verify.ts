@@ -6,10 +6,10 @@
  */
 import { readdir } from 'node:fs/promises';
 import path from 'node:path';
+import { HardLinks } from './hard-links.js';
 import { type Manifest, readManifest, type TableEntry } from './manifest.js';
 import { CURRENT, type FileKind, nameOf, numbered } from './names.js';
-import { SecondNames } from './second-names.js';
-import { readNote } from './synced-lengths.js';
+import { readMarker } from './synced-lengths.js';
 import { verifyTable } from './table.js';
 import { UnreadableFile } from './unreadable.js';
 import { readPrefix } from './write-ahead.js';
@@ -42,7 +42,7 @@ const TABLES_AT_ONCE = 4;
  */
 export async function verifyFiles(directory: string, share: Share = { first: 0, of: 1 }): Promise<LiveFiles> {
   // Read the marker before the logs, since the logs can only grow in between.
-  const synced = await readNote(directory);
+  const synced = await readMarker(directory);
   const manifest = await readManifest(directory);
   const names = await readdir(directory).catch(() => []);
   if (!manifest) {
@@ -67,7 +67,7 @@ export function holdsDatabase(names: readonly string[]): boolean {
   const ofKind = (kind: FileKind): number[] => [...numbered(kind, names).keys()];
   const some =
     ofKind('log').length > 0 || ofKind('table').length > 0 || ofKind('manifest').some((number) => number > 1);
-  return some || names.includes(CURRENT) || names.includes(SecondNames.folder);
+  return some || names.includes(CURRENT) || names.includes(HardLinks.folder);
 }
 
 /** Returns the paths of one kind of file, keyed by file number in ascending order. */

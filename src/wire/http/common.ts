@@ -28,16 +28,16 @@ export const Failure = z
   .meta({ id: 'Failure' });
 export type Failure = z.infer<typeof Failure>;
 
-export const reading = {
+export const readParams = {
   stale: z.boolean().optional().describe('Allow a stale read from this member, which works without a quorum.'),
 };
 
-export const paging = {
+export const pageParams = {
   limit: z.int().min(1).max(1000).optional().describe('Page size. Default: 100.'),
   pageToken: z.string().optional(),
 };
 
-export const writing = {
+export const writeParams = {
   requestId: z
     .string()
     .optional()

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { count, time } from './common.js';
 import { Document, DocumentChange } from './documents.js';
-import { insisting, Rollout } from './releases.js';
+import { forceParams, Rollout } from './releases.js';
 
 const users = z.array(z.string()).readonly();
 const instant = z.string().min(1).optional();
@@ -24,7 +24,7 @@ export const proposing = {
   override: z.string().optional().describe('The reason for bypassing approvals.'),
   rollout: Rollout.partial().strict().optional().describe('Publish the changes as a canary release.'),
   replaces: count.optional().describe('The ID of a proposal that this one replaces. That proposal is withdrawn.'),
-  again: insisting.again,
+  again: forceParams.again,
 };
 
 const ProposedChange = z.object({

@@ -34,7 +34,7 @@ export const Rollout = z.object({
   acceptRefusals: z.int32(),
 });
 
-export const insisting = {
+export const forceParams = {
   replace: z.boolean().optional().describe('Abort any release in progress that includes the document.'),
   again: z.boolean().optional().describe('Allow content that canary analysis has rolled back before.'),
 };

@@ -14,20 +14,20 @@ import {
   Merged,
   nextPageToken,
   Published,
-  paging,
-  reading,
+  pageParams,
+  readParams,
   revision,
   silent,
   time,
   Written,
-  writing,
+  writeParams,
 } from './common.js';
 import { layering, NamespaceSettings, SchemaSummary, Source } from './config-rules.js';
 import { Document, DocumentChange, DocumentSummary } from './documents.js';
 import { KeyDetails, KeyValue } from './keys.js';
 import { Change, Hit, Namespace } from './overview.js';
 import { Proposal, proposing } from './proposals.js';
-import { insisting, OpenRelease, Release, ReleasePreview, Rollout } from './releases.js';
+import { forceParams, OpenRelease, Release, ReleasePreview, Rollout } from './releases.js';
 import { SecretsStatus } from './secrets.js';
 import {
   Check,
@@ -62,8 +62,8 @@ function route<Input extends z.ZodRawShape, Output extends Route['output']>(
 const text = z.string().optional();
 const flag = z.boolean().optional();
 const wait = text.describe('Long polling: wait up to this long, such as `30s`, for a change from `If-None-Match`.');
-const publishing = { ifVersion, comment: text, author, ...insisting, ...writing };
-const marking = { reason: text, author, ...writing };
+const publishing = { ifVersion, comment: text, author, ...forceParams, ...writeParams };
+const statusOverrideParams = { reason: text, author, ...writeParams };
 const hex = flag.describe('The key or prefix is hex-encoded.');
 
 const releasing = {
@@ -71,8 +71,8 @@ const releasing = {
   ...Rollout.partial().shape,
   comment: text,
   author,
-  ...insisting,
-  ...writing,
+  ...forceParams,
+  ...writeParams,
 };
 
 export const routes = {
@@ -83,15 +83,15 @@ export const routes = {
     z.object({ leader: z.string() }),
   ),
 
-  'GET /namespaces': route('List namespaces', reading, z.object({ revision, namespaces: z.array(Namespace) })),
+  'GET /namespaces': route('List namespaces', readParams, z.object({ revision, namespaces: z.array(Namespace) })),
   'GET /changes': route(
     'List the 20 most recently changed services and documents',
-    reading,
+    readParams,
     z.object({ revision, changes: z.array(Change) }),
   ),
   'GET /search': route(
     'Search for up to 20 names that contain a string',
-    { q: z.string().min(1).max(512), ...reading },
+    { q: z.string().min(1).max(512), ...readParams },
     z.object({ hits: z.array(Hit), more: z.boolean().describe('There may be more matches.') }),
   ),
   'GET /events': route(
@@ -102,15 +102,15 @@ export const routes = {
 
   'GET /services': route(
     'List summaries of the services that have instances or settings',
-    { namespace: text, ...reading },
+    { namespace: text, ...readParams },
     z.object({ revision, services: z.array(ServiceSummary) }),
   ),
   'GET /services/{namespace}/{service}': route(
     'Discover the endpoints of a service',
-    { usable: flag, wait, ...reading },
+    { usable: flag, wait, ...readParams },
     ServiceName.extend({ instances: z.array(Endpoint.extend({ usable: z.boolean() })) }),
   ),
-  'GET /services/{namespace}/{service}/settings': route('Get the settings of a service', reading, Settings),
+  'GET /services/{namespace}/{service}/settings': route('Get the settings of a service', readParams, Settings),
   'PUT /services/{namespace}/{service}/settings': route(
     'Replace the settings of a service; omitted fields get their defaults',
     {
@@ -118,24 +118,24 @@ export const routes = {
       guard: Guard.partial().optional(),
       checks: z.array(Check.partial().required({ kind: true })).optional(),
       ifVersion,
-      ...writing,
+      ...writeParams,
     },
     Published,
   ),
   'GET /services/{namespace}/{service}/instances': route(
     'List the instances of a service and whether they receive traffic',
-    reading,
+    readParams,
     z.object({ revision, summary: ServiceSummary, instances: z.array(Instance) }),
   ),
   'GET /services/{namespace}/{service}/instances/{id}': route(
     'Get an instance with its lease, latest health checks and history',
-    reading,
+    readParams,
     InstanceDetails,
   ),
-  'DELETE /services/{namespace}/{service}/instances/{id}': route('Deregister an instance', writing, Written),
+  'DELETE /services/{namespace}/{service}/instances/{id}': route('Deregister an instance', writeParams, Written),
   'PUT /services/{namespace}/{service}/instances/{id}/status': route(
     'Put an instance into maintenance (DOWN), or end its maintenance or drain (UP)',
-    { status: Status, ...marking },
+    { status: Status, ...statusOverrideParams },
     Written.extend({
       status: Status.optional().describe(
         'The effective status, which is worse if the instance itself reports a worse one.',
@@ -144,38 +144,42 @@ export const routes = {
   ),
   'POST /services/{namespace}/{service}/instances/{id}/drain': route(
     'Drain an instance and wait for its subscribers to acknowledge',
-    { waitMs: count.optional().describe('Maximum time to wait. Default: 30,000.'), ...marking },
+    { waitMs: count.optional().describe('Maximum time to wait. Default: 30,000.'), ...statusOverrideParams },
     Drain,
   ),
   'GET /services/{namespace}/{service}/instances/{id}/drain': route(
     'Get the progress of a drain; waits up to half a second for it to finish',
-    reading,
+    readParams,
     Drain,
   ),
 
-  'GET /namespaces/{namespace}/settings': route('Get the settings of a namespace', reading, NamespaceSettings),
+  'GET /namespaces/{namespace}/settings': route('Get the settings of a namespace', readParams, NamespaceSettings),
   'PUT /namespaces/{namespace}/settings': route(
     'Update the settings of a namespace; omitted fields are unchanged',
-    { ...NamespaceSettings.partial().shape, ...writing },
+    { ...NamespaceSettings.partial().shape, ...writeParams },
     NamespaceSettings,
   ),
   'GET /schemas/{namespace}': route(
     'List the schemas of a namespace',
-    { key: text.describe('List only the schemas that apply to this document.'), ...reading },
+    { key: text.describe('List only the schemas that apply to this document.'), ...readParams },
     z.object({ schemas: z.array(SchemaSummary) }),
   ),
-  'GET /schemas/{namespace}/{pattern...}': route('Get a schema', reading, SchemaSummary.extend({ text: z.string() })),
+  'GET /schemas/{namespace}/{pattern...}': route(
+    'Get a schema',
+    readParams,
+    SchemaSummary.extend({ text: z.string() }),
+  ),
   'PUT /schemas/{namespace}/{pattern...}': route(
     'Set a schema',
     {
       text: z.string(),
       fromNowOn: flag.describe('Skip validation of existing documents.'),
       dryRun: flag,
-      ...writing,
+      ...writeParams,
     },
     Written,
   ),
-  'DELETE /schemas/{namespace}/{pattern...}': route('Delete a schema', writing, Written),
+  'DELETE /schemas/{namespace}/{pattern...}': route('Delete a schema', writeParams, Written),
   'POST /check/{namespace}/{key...}': route(
     'Merge and validate a document without publishing it',
     { value: Bytes, contentType: text, ...layering },
@@ -183,14 +187,14 @@ export const routes = {
   ),
   'GET /source/{namespace}/{key...}': route(
     'Get the layers, overrides and dependents of a document',
-    { version: count.optional(), origins: flag.describe('Include the origin of each value.'), ...reading },
+    { version: count.optional(), origins: flag.describe('Include the origin of each value.'), ...readParams },
     Source,
   ),
 
-  'GET /config/{namespace}/{key...}': route('Get the raw content of a document', { wait, ...reading }, '*/*'),
+  'GET /config/{namespace}/{key...}': route('Get the raw content of a document', { wait, ...readParams }, '*/*'),
   'GET /documents': route(
     'List documents by name, without their values',
-    { namespace: text, ...paging, ...reading },
+    { namespace: text, ...pageParams, ...readParams },
     z.object({ revision, documents: z.array(DocumentSummary), nextPageToken }),
   ),
   'GET /documents/{namespace}/{key...}': route(
@@ -198,7 +202,7 @@ export const routes = {
     {
       version: count.optional().describe('Defaults to the latest version.'),
       reveal: flag.describe('Include the value of a secret. Requires the `config secrets` permission.'),
-      ...reading,
+      ...readParams,
     },
     Document,
   ),
@@ -216,7 +220,7 @@ export const routes = {
   'DELETE /documents/{namespace}/{key...}': route('Delete a document; its history is kept', publishing, Published),
   'GET /history/{namespace}/{key...}': route(
     'List the retained versions of a document, newest first',
-    reading,
+    readParams,
     z.object({ revision, versions: z.array(DocumentSummary) }),
   ),
   'POST /forget/{namespace}/{key...}': route('Permanently redact an older version', { version: count }, Published),
@@ -242,7 +246,7 @@ export const routes = {
 
   'GET /releases': route(
     'List the canary releases in progress in all namespaces, newest first',
-    reading,
+    readParams,
     z.object({ revision, releases: z.array(OpenRelease) }),
   ),
   'GET /releases/{namespace}': route(
@@ -252,7 +256,7 @@ export const routes = {
       open: flag.describe('Only releases in progress.'),
       limit: z.int().min(1).max(100).optional(),
       beforeId: count.optional(),
-      ...reading,
+      ...readParams,
     },
     z.object({
       revision,
@@ -273,7 +277,7 @@ export const routes = {
     },
     ReleasePreview,
   ),
-  'GET /releases/{namespace}/{id}': route('Get a release with its latest analysis result', reading, Release),
+  'GET /releases/{namespace}/{id}': route('Get a release with its latest analysis result', readParams, Release),
   'POST /releases/{namespace}/{id}/move': route(
     'Advance (NEXT), promote (FINISH), abort (BACK) or pause (HOLD) a release',
     {
@@ -281,24 +285,28 @@ export const routes = {
       ifStep: z.int32().optional(),
       comment: text,
       author,
-      ...writing,
+      ...writeParams,
     },
     Release,
   ),
 
   'GET /proposals': route(
     'List the proposals that are waiting for approval or a scheduled time, newest first',
-    { namespace: text, all: flag.describe('Include proposals that have ended.'), ...paging, ...reading },
+    { namespace: text, all: flag.describe('Include proposals that have ended.'), ...pageParams, ...readParams },
     z.object({ revision, proposals: z.array(Proposal), nextPageToken: text.describe('Absent on the last page.') }),
   ),
-  'POST /proposals': route('Propose changes', { ...proposing, comment: text, author, ...writing }, Proposal),
+  'POST /proposals': route('Propose changes', { ...proposing, comment: text, author, ...writeParams }, Proposal),
   'GET /proposals/{id}': route(
     'Get a proposal with its contents',
-    { reveal: flag.describe('Include the values of secrets.'), ...reading },
+    { reveal: flag.describe('Include the values of secrets.'), ...readParams },
     Proposal,
   ),
-  'POST /proposals/{id}/approve': route('Approve a proposal', writing, Proposal),
-  'POST /proposals/{id}/withdraw': route('Withdraw a proposal, or revert a temporary change now', marking, Proposal),
+  'POST /proposals/{id}/approve': route('Approve a proposal', writeParams, Proposal),
+  'POST /proposals/{id}/withdraw': route(
+    'Withdraw a proposal, or revert a temporary change now',
+    statusOverrideParams,
+    Proposal,
+  ),
 
   'GET /subscribers/services': route(
     'Count the subscribers of each service, including services without instances',
@@ -331,8 +339,8 @@ export const routes = {
       prefix: text,
       hex,
       leased: flag.describe('Only keys with a lease (true) or without one (false).'),
-      ...paging,
-      ...reading,
+      ...pageParams,
+      ...readParams,
     },
     z.object({
       revision,
@@ -345,7 +353,7 @@ export const routes = {
   ),
   'GET /key': route(
     'Get a key with its lease, earlier values and writers',
-    { key: z.string().min(1), hex, ...reading },
+    { key: z.string().min(1), hex, ...readParams },
     KeyDetails,
   ),
 
@@ -359,17 +367,17 @@ export const routes = {
   'GET /users': route('List users', { pageToken: text }, z.object({ users: z.array(User), nextPageToken })),
   'POST /users': route(
     'Add a user',
-    { user: z.string(), password: text, roles: z.array(z.string()).optional(), ...writing },
+    { user: z.string(), password: text, roles: z.array(z.string()).optional(), ...writeParams },
     Written,
   ),
-  'DELETE /users/{user}': route('Delete a user', writing, Written),
+  'DELETE /users/{user}': route('Delete a user', writeParams, Written),
   'PUT /users/{user}/password': route(
     'Set a password and end the sessions of that user',
-    { password: z.string(), ...writing },
+    { password: z.string(), ...writeParams },
     Written,
   ),
-  'PUT /users/{user}/roles/{role}': route('Assign a role to a user', writing, Written),
-  'DELETE /users/{user}/roles/{role}': route('Remove a role from a user', writing, Written),
+  'PUT /users/{user}/roles/{role}': route('Assign a role to a user', writeParams, Written),
+  'DELETE /users/{user}/roles/{role}': route('Remove a role from a user', writeParams, Written),
   'GET /roles': route('List roles', { pageToken: text }, z.object({ roles: z.array(Role), nextPageToken })),
   'GET /secrets': route('List the master keys that the members have and need', {}, SecretsStatus),
   'GET /audit': route(
@@ -380,7 +388,7 @@ export const routes = {
       sinceMs: time.optional(),
       refused: flag,
       logins: flag.describe('Include successful logins.'),
-      ...paging,
+      ...pageParams,
     },
     z.object({ entries: z.array(AuditEntry), recording: z.boolean(), silent, nextPageToken }),
   ),

@@ -33,7 +33,7 @@ export const ServiceSummary = ServiceName.extend({
 export type ServiceSummary = z.infer<typeof ServiceSummary>;
 
 /** A field that is a uint32 in the native API. */
-const small = count.max(2 ** 32 - 1);
+const uint32 = count.max(2 ** 32 - 1);
 
 export const Check = z
   .strictObject({
@@ -47,19 +47,19 @@ export const Check = z
     headers: z.record(z.string(), z.string()).optional().describe('For `http`. Values may be shown as `[hidden]`.'),
     body: z.string().optional().describe('For `http`. May be shown as `[hidden]`.'),
     followRedirects: z.boolean().optional().describe('For `http`: whether to follow redirects.'),
-    port: small.describe('The port to check. 0 means the port of the instance.'),
+    port: uint32.describe('The port to check. 0 means the port of the instance.'),
     intervalMs: count,
     timeoutMs: count,
-    rise: small,
-    fall: small,
+    rise: uint32,
+    fall: uint32,
   })
   .meta({ id: 'Check' });
 export type Check = z.infer<typeof Check>;
 
 export const Guard = z.strictObject({
   off: z.boolean(),
-  percent: small,
-  atLeast: small,
+  percent: uint32,
+  atLeast: uint32,
   windowMs: count,
   holdMs: count,
 });

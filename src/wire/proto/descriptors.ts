@@ -69,7 +69,7 @@ function enumsOf(nested: readonly protobuf.ReflectionObject[]): protobuf.Enum[] 
 function messageDescriptor(type: protobuf.Type, resolve: Resolve): object {
   const { fieldsArray: fields, oneofsArray, nestedArray, reserved = [] } = type;
   // Each `optional` field has a synthetic oneof, which must come after the declared ones.
-  const oneofs = [...oneofsArray.filter((each) => !isMade(each)), ...oneofsArray.filter(isMade)];
+  const oneofs = [...oneofsArray.filter((each) => !isSynthetic(each)), ...oneofsArray.filter(isSynthetic)];
   const maps = fields.filter((field) => field instanceof protobuf.MapField);
   return {
     name: type.name,
@@ -87,7 +87,7 @@ function messageDescriptor(type: protobuf.Type, resolve: Resolve): object {
   };
 }
 
-function isMade(oneof: protobuf.OneOf): boolean {
+function isSynthetic(oneof: protobuf.OneOf): boolean {
   return oneof.fieldsArray.some(isOptional);
 }
 

@@ -13,7 +13,7 @@ export const BYTES = 2;
 const shortText = 32;
 const two32 = 2 ** 32;
 /** The maximum varint size of a safe integer. */
-const longestVarint = 8;
+const maxVarintBytes = 8;
 
 export class WireWriter {
   protected memory: Buffer;
@@ -44,7 +44,7 @@ export class WireWriter {
 
   varint(value: number): void {
     // The exact length matters only near the end of the buffer.
-    if (this.length + longestVarint > this.capacity) this.reserve(varintLength(value));
+    if (this.length + maxVarintBytes > this.capacity) this.reserve(varintLength(value));
     this.length = writeVarint(this.memory, this.length, value);
   }
 
@@ -111,7 +111,7 @@ export class WireWriter {
   /** Writes a tag and a varint with one bounds check if possible, because this pair is the most common write. */
   private tagged(tag: number, value: number): void {
     const { memory, length } = this;
-    if (tag < 0x80 && length + 1 + longestVarint <= this.capacity) {
+    if (tag < 0x80 && length + 1 + maxVarintBytes <= this.capacity) {
       memory[length] = tag;
       this.length = writeVarint(memory, length + 1, value);
       return;

@@ -41,7 +41,7 @@ const failing = instance('w2', {
 
 function boardOf(...items: Instance[]): Board {
   const board = new Board();
-  board.take({ kind: 'snapshot', revision: 7, resync: false, items }, 0);
+  board.apply({ kind: 'snapshot', revision: 7, resync: false, items }, 0);
   return board;
 }
 
@@ -97,7 +97,7 @@ describe('a picture of instances', () => {
     expect(shown(board, { now: 4_000 }).join()).not.toContain('no response');
     const silent = shown(board, { now: 8_000 });
     expect(silent[1]).toContain('no response from the cluster for 8s');
-    board.take({ kind: 'progress', revision: 9, leaderContactAgeMs: 0 }, 8_500);
+    board.apply({ kind: 'progress', revision: 9, leaderContactAgeMs: 0 }, 8_500);
     expect(shown(board, { now: 9_000 })[0]).toContain('revision 9');
     expect(shown(board, { now: 9_000 }).join()).not.toContain('no response');
   });
@@ -108,7 +108,7 @@ describe('a picture of instances', () => {
     expect(row('w1', 1_000)).toContain('\u001b[32mw1');
     expect(row('w2', 1_000)).toContain('\u001b[31mw2');
     expect(row('w3', 1_000)).toContain('\u001b[33mw3');
-    board.take(
+    board.apply(
       { kind: 'changes', revision: 8, updated: [instance('w1', { revision: 8 })], removed: [], conflated: false },
       2_000,
     );
@@ -118,8 +118,8 @@ describe('a picture of instances', () => {
 
   test('lets what is gone stay for a moment, also when it was missed', () => {
     const board = boardOf(instance('w1'), instance('w2'));
-    board.take({ kind: 'changes', revision: 8, updated: [], removed: [instance('w1')], conflated: false }, 2_000);
-    board.take({ kind: 'snapshot', revision: 9, resync: true, items: [] }, 3_000);
+    board.apply({ kind: 'changes', revision: 8, updated: [], removed: [instance('w1')], conflated: false }, 2_000);
+    board.apply({ kind: 'snapshot', revision: 9, resync: true, items: [] }, 3_000);
     expect(shown(board, { now: 3_000 }).filter((line) => / gone /.test(line))).toHaveLength(2);
     expect(shown(board, { now: 3_000 })[0]).toContain('0 instances');
     expect(shown(board, { now: 6_500 }).filter((line) => / gone /.test(line))).toHaveLength(1);

@@ -14,7 +14,7 @@ let folder: CertificateFolder;
 beforeEach(async () => {
   directory = await mkdtemp(path.join(tmpdir(), 'certs-'));
   folder = new CertificateFolder(path.join(directory, 'certs'));
-  await folder.found('shop');
+  await folder.createAuthority('shop');
 });
 afterEach(() => rm(directory, { recursive: true }));
 
@@ -57,16 +57,16 @@ test('only its owner may read what signs', async () => {
 
 test('while the CA changes, members with old and with new certificates trust each other', async () => {
   const old = await member('n1');
-  await folder.beginChange();
-  expect(folder.isChanging).toBe(true);
+  await folder.startRotation();
+  expect(folder.isRotating).toBe(true);
   const between = await member('n2');
   expect([await trust(old, between), await trust(between, old), await trust(between, between)]).toEqual([
     true,
     true,
     true,
   ]);
-  await folder.endChange();
-  expect(folder.isChanging).toBe(false);
+  await folder.finishRotation();
+  expect(folder.isRotating).toBe(false);
   const after = await member('n3');
   expect([await trust(after, between), await trust(between, after), await trust(after, after)]).toEqual([
     true,
@@ -89,8 +89,8 @@ test('what is wrong with a certificate is said', async () => {
   ]);
   expect(await problemsOf(-1)).toEqual([expect.stringMatching(/^expired on/)]);
   const other = new CertificateFolder(path.join(directory, 'other'));
-  await other.found('shop');
-  await other.beginChange();
+  await other.createAuthority('shop');
+  await other.startRotation();
   expect(await problemsOf(undefined, other.authority)).toEqual([
     'is not signed by a CA in ca.crt: issue a new certificate',
   ]);

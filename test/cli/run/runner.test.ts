@@ -25,15 +25,15 @@ function begin() {
   const said: string[] = [];
   const done = runRegistered(
     program,
-    { ended: ended.signal, hurried: hurried.signal, ending: 'SIGTERM', handOver: () => exit(3) },
+    { ended: ended.signal, forced: hurried.signal, terminationSignal: 'SIGTERM', handOver: () => exit(3) },
     {
       client: cluster.client(),
       instance,
       startChecks: [],
       ttlMs: 10_000,
-      startWithinMs: undefined,
+      startupTimeoutMs: undefined,
       drainMs: 1_000,
-      say: (event) => said.push(event),
+      report: (event) => said.push(event),
     },
   );
   return { done, said, end: () => ended.abort(), hurry: () => hurried.abort() };

@@ -21,7 +21,7 @@ const clientPort = 23_400;
 const dnsPort = 23_480;
 /** Of a text that is no JSON, and of bytes. */
 const mostText = 300;
-const mostBytes = 100;
+const maxBytes = 100;
 
 /** A member of this version with answers to everything; `more` is asked before it stops. */
 export async function playProtocol(
@@ -98,7 +98,7 @@ function refusalOf(error: unknown): unknown {
 function readable(message: unknown): unknown {
   const replacer = (_key: string, value: unknown) =>
     isRecord(value) && value.type === 'Buffer' && Array.isArray(value.data)
-      ? Buffer.from(value.data).toString('latin1').slice(0, mostBytes)
+      ? Buffer.from(value.data).toString('latin1').slice(0, maxBytes)
       : value;
   return JSON.parse(JSON.stringify(message, replacer));
 }

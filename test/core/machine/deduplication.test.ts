@@ -93,7 +93,7 @@ test('the bytes of results are bounded', () => {
 });
 
 test('a bounded number is forgotten with one entry', () => {
-  const driver = new Driver(0, { ...limits, requestRetentionMs: 10, requestsForgottenPerEntry: 2 });
+  const driver = new Driver(0, { ...limits, requestRetentionMs: 10, requestsEvictedPerEntry: 2 });
   for (const id of ['1', '2', '3']) driver.run(put('a', '1'), id);
   driver.advance(100);
   expect([...driver.image.requests.keys()]).toEqual(['3']);

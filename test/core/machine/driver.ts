@@ -5,7 +5,7 @@ import { limits } from '../../../src/base/limits.js';
 import type { Batch, Request } from '../../../src/core/machine/batch.js';
 import type { Bounds } from '../../../src/core/machine/bounds.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
-import { Machine } from '../../../src/core/machine/machine.js';
+import { StateMachine } from '../../../src/core/machine/state-machine.js';
 import type { Applied, ErrorResult, Outcome, Result } from '../../../src/core/machine/types.js';
 import { MemoryReader } from './memory-reader.js';
 
@@ -14,7 +14,7 @@ export const WALL = 1_700_000_000_000;
 export const SELF = 7 as MemberId;
 
 /** A batch of one run of another member, for the entry that `machine` expects next. */
-export function batchFor(machine: Machine, requests: readonly Request[], member = 3 as MemberId): Batch {
+export function batchFor(machine: StateMachine, requests: readonly Request[], member = 3 as MemberId): Batch {
   const firstSequence = (machine.originState(member)?.lastSequence ?? 0) + 1;
   const run = { member, incarnation: 1, firstSequence, requests };
   return { index: index(machine.appliedIndex + 1), term: term(1), clock: machine.clock, wallMs: 0, runs: [run] };
@@ -22,7 +22,7 @@ export function batchFor(machine: Machine, requests: readonly Request[], member 
 
 export class Driver {
   readonly image: MemoryReader;
-  readonly machine: Machine;
+  readonly machine: StateMachine;
   clock = 0;
   /** Of the cluster, from the next batch on. */
   level: number | undefined;
@@ -36,7 +36,7 @@ export class Driver {
     private readonly bounds: Bounds = limits,
   ) {
     this.image = new MemoryReader();
-    this.machine = new Machine({ reader: this.image, cacheBytes, boundsAt: () => bounds });
+    this.machine = new StateMachine({ reader: this.image, cacheBytes, boundsAt: () => bounds });
     this.machine.finishLoad(undefined);
   }
 
@@ -93,8 +93,8 @@ export class Driver {
   }
 
   /** A new machine from the image as it is now. */
-  rebuilt(cacheBytes = 1_000_000): Machine {
-    const machine = new Machine({ reader: this.image, cacheBytes, boundsAt: () => this.bounds });
+  rebuilt(cacheBytes = 1_000_000): StateMachine {
+    const machine = new StateMachine({ reader: this.image, cacheBytes, boundsAt: () => this.bounds });
     for (const record of this.image.records()) machine.load(record);
     machine.finishLoad(this.last?.meta);
     return machine;

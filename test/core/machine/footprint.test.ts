@@ -6,7 +6,7 @@ import { assert } from '../../../src/base/assert.js';
 import { clusterTime, index, type MemberId, NO_LEASE, term } from '../../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
-import { Machine } from '../../../src/core/machine/machine.js';
+import { StateMachine } from '../../../src/core/machine/state-machine.js';
 import { type Acl, OPEN_ACL } from '../../../src/core/model/znode-acl.js';
 import { decodeCommand, encodeCommand } from '../../../src/replica/codec/command-codec.js';
 import { Driver, WALL } from './driver.js';
@@ -86,7 +86,7 @@ const workloads: Record<string, (i: number) => readonly Command[]> = {
 };
 
 /** V8 may hold on to one a while after its test; freed during the next, it would be taken off that one's bytes. */
-const measured: Machine[] = [];
+const measured: StateMachine[] = [];
 
 test.each(Object.entries(workloads))('%s', (_name, commandsOf) => {
   const reader = {
@@ -94,7 +94,7 @@ test.each(Object.entries(workloads))('%s', (_name, commandsOf) => {
       throw new Error('nothing is read');
     },
   };
-  const machine = new Machine({ reader, cacheBytes: 0 });
+  const machine = new StateMachine({ reader, cacheBytes: 0 });
   machine.finishLoad(undefined);
   measured.push(machine);
   const before = heapBytes();

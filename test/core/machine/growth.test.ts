@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import type { SingleCommand } from '../../../src/core/machine/commands/all.js';
 import type { AuthChange } from '../../../src/core/machine/commands/change-auth.js';
-import { Machine } from '../../../src/core/machine/machine.js';
+import { StateMachine } from '../../../src/core/machine/state-machine.js';
 import type { Operation } from '../../../src/core/machine/types.js';
 import type { ZnodeOperation } from '../../../src/core/model/znode.js';
 import { type Acl, OPEN_ACL } from '../../../src/core/model/znode-acl.js';
@@ -48,7 +48,7 @@ function driverAfter(commands: readonly SingleCommand[]): Driver {
   return driver;
 }
 
-const usageOf = (machine: Machine): number => machine.memoryBytes - machine.historyBytes + machine.surchargeBytes;
+const usageOf = (machine: StateMachine): number => machine.memoryBytes - machine.historyBytes + machine.surchargeBytes;
 
 /** The last command is measured; those before it set the state up. */
 const cases: Record<string, readonly SingleCommand[]> = {
@@ -132,7 +132,7 @@ describe('surcharges', () => {
       records(node({ checks: checks(100) })),
       auth({ action: 'addRole', role: 'r', grants: grants(0) }),
     ]);
-    const restarted = new Machine({ reader: driver.image, cacheBytes: 0 });
+    const restarted = new StateMachine({ reader: driver.image, cacheBytes: 0 });
     for (const record of driver.image.records()) restarted.load(record);
     expect(restarted.surchargeBytes).toBe(driver.machine.surchargeBytes);
     driver.run(deregister('a'));

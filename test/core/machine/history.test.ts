@@ -3,7 +3,7 @@ import { since } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import { seededRandom } from '../../../src/base/random.js';
 import type { ConfigPurgeCommand } from '../../../src/core/machine/commands/config-purge.js';
-import type { Machine } from '../../../src/core/machine/machine.js';
+import type { StateMachine } from '../../../src/core/machine/state-machine.js';
 import { begin, changes, move, ReleaseDriver } from './release-words.js';
 import { at, compact, publish, rollback, text } from './words.js';
 
@@ -33,7 +33,7 @@ class HistoryDriver extends ReleaseDriver {
   }
 }
 
-const versionsOf = (machine: Machine, key = 'a') =>
+const versionsOf = (machine: StateMachine, key = 'a') =>
   machine.configHistory('prod', key, 0, 1_000).map(({ version }) => version);
 
 describe('aborted versions', () => {
@@ -107,10 +107,10 @@ describe('a purge', () => {
     const driver = new HistoryDriver();
     const keys = ['a', 'a/0000000002', 'b'];
     const pick = () => keys[Math.floor(random() * keys.length)] ?? '';
-    const stateOf = ({ documents, releases }: Machine) =>
+    const stateOf = ({ documents, releases }: StateMachine) =>
       keys.map((key) => [
         documents.nextVersion('prod', key),
-        documents.versionForAll('prod', key),
+        documents.stableVersion('prod', key),
         documents.keptVersions('prod', key),
         documents.unstableVersions('prod', key),
         releases.idsOf('prod', key),

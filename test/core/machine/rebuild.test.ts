@@ -8,7 +8,7 @@ import { limits } from '../../../src/base/limits.js';
 import { seededRandom } from '../../../src/base/random.js';
 import type { Batch, Request, Run } from '../../../src/core/machine/batch.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
-import { Machine } from '../../../src/core/machine/machine.js';
+import { StateMachine } from '../../../src/core/machine/state-machine.js';
 import type { Applied, Write } from '../../../src/core/machine/types.js';
 import type { KeyVersion } from '../../../src/core/model/key-version.js';
 import { MemoryReader } from './memory-reader.js';
@@ -23,7 +23,7 @@ const bounds = {
   keptVersions: 4,
   requestsKept: 12,
   requestResultBytes: 5_000,
-  requestsForgottenPerEntry: 2,
+  requestsEvictedPerEntry: 2,
   requestRetentionMs: 4_000,
 };
 
@@ -35,14 +35,14 @@ class Traffic {
 
   constructor(private readonly commands: RandomCommands) {}
 
-  batch(machine: Machine): Batch {
+  batch(machine: StateMachine): Batch {
     const { commands } = this;
     if (commands.chance(0.5)) this.clock += commands.below(1500);
     const runs = Array.from({ length: commands.below(4) }, () => this.run(machine));
     return { index: index(++this.position), term: term(1), clock: clusterTime(this.clock), wallMs: 0, runs };
   }
 
-  private run(machine: Machine): Run {
+  private run(machine: StateMachine): Run {
     const { commands } = this;
     const member = (1 + commands.below(3)) as MemberId;
     const origin = this.sent.get(member) ?? { incarnation: 1, sequence: 0, last: [] };
@@ -64,7 +64,7 @@ class Traffic {
     return { member, incarnation: origin.incarnation, firstSequence, requests };
   }
 
-  private request(machine: Machine): Request {
+  private request(machine: StateMachine): Request {
     const { commands } = this;
     const ids = machine.leaseIds();
     let command: Command = commands.any(machine.revision);
@@ -77,7 +77,7 @@ class Traffic {
 const whole = range('\0', '\0');
 
 /** Everything that can be asked. */
-function visible(machine: Machine): unknown {
+function visible(machine: StateMachine): unknown {
   return {
     items: machine.range(whole),
     old: machine.range({ ...whole, revision: machine.compactedRevision }),
@@ -100,9 +100,9 @@ function play(seed: number, batches: number): Set<string> {
   const commands = new RandomCommands(random);
   const traffic = new Traffic(commands);
   const image = new MemoryReader();
-  const lived = new Machine({ reader: image, cacheBytes: 2_000, boundsAt: () => bounds });
+  const lived = new StateMachine({ reader: image, cacheBytes: 2_000, boundsAt: () => bounds });
   lived.finishLoad(undefined);
-  let rebuilt: Machine | undefined;
+  let rebuilt: StateMachine | undefined;
   let unwritten: { writes: readonly Write[]; upTo: Batch['index'] }[] = [];
   const happened = new Set<string>();
   for (let i = 0; i < batches; i++) {
@@ -125,7 +125,11 @@ function play(seed: number, batches: number): Set<string> {
       unwritten = [];
     }
     if (wanted) {
-      rebuilt = new Machine({ reader: image, cacheBytes: commands.chance(0.5) ? 0 : 100_000, boundsAt: () => bounds });
+      rebuilt = new StateMachine({
+        reader: image,
+        cacheBytes: commands.chance(0.5) ? 0 : 100_000,
+        boundsAt: () => bounds,
+      });
       for (const record of image.records()) rebuilt.load(record);
       rebuilt.finishLoad(applied.meta);
       happened.add(applied.meta.compactionCursor === undefined ? 'rebuilt' : 'rebuilt while compacting');
@@ -186,7 +190,7 @@ test('members that serve nobody reach the same state as those that do', () => {
     const commands = new RandomCommands(seededRandom(99));
     const traffic = new Traffic(commands);
     const image = new MemoryReader();
-    const machine = new Machine({ reader: image, cacheBytes: 100_000, boundsAt: () => bounds });
+    const machine = new StateMachine({ reader: image, cacheBytes: 100_000, boundsAt: () => bounds });
     const all: unknown[] = [];
     for (let i = 0; i < 300; i++) {
       const batch = traffic.batch(machine);

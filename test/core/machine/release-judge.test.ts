@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from 'vitest';
-import { weigh } from '../../../src/core/model/canary-analysis.js';
+import { evaluate } from '../../../src/core/model/canary-analysis.js';
 import { currentLimit, currentStep, LAST_PLACE, NO_PLACE } from '../../../src/core/model/release.js';
 import { limitFor } from '../../../src/core/model/rollout.js';
 import { evidence, move, ReleaseDriver, step } from './release-words.js';
@@ -29,7 +29,7 @@ it.each([
   ['BAD', 'z = 3.04', evidence({ calls: 1_000, errors: 84 }, { calls: 1_000, errors: 50 })],
   ['GOOD', 'under a point of very many', evidence({ calls: 1e9, errors: 9e6 }, { calls: 1e9 })],
 ])('finds %s: %s', (verdict, _what, found) => {
-  expect(weigh(found, { acceptRefusals: 1 }).verdict).toBe(verdict);
+  expect(evaluate(found, { acceptRefusals: 1 }).verdict).toBe(verdict);
 });
 
 it.each([
@@ -47,7 +47,7 @@ it('takes back after two bad judgements without a good one between them', () => 
   for (const found of [bad, good, bad, unsure]) expect(driver.judge(id, found).state).toBe('RUNNING');
   const why = '1 of 1 that had it FAILING, 0 of 3 others (NOT_SERVING)';
   expect(driver.judge(id, bad)).toMatchObject({ state: 'TAKEN_BACK', byGuard: true, why });
-  expect(driver.machine.releases.areTimed).toBe(false);
+  expect(driver.machine.releases.hasTimed).toBe(false);
 });
 
 it('counts no judgement that another one, or a move, has overtaken', () => {

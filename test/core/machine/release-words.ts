@@ -72,7 +72,7 @@ export class ReleaseDriver extends Driver {
   /** Five seconds after the last command. */
   judge(id: number, found: Evidence, other: Partial<ReleaseJudgeCommand> = {}): Release {
     const release = this.release(id);
-    const round = this.machine.releases.judgementOf(release)?.round ?? 0;
+    const round = this.machine.releases.analysisResultOf(release)?.round ?? 0;
     const seen = { namespace: 'prod', id, movedAt: release.movedAt, round, evidence: found, nextLimit: 300 };
     this.clock += 5_000;
     this.requests([{ command: { kind: 'releaseJudge', ...seen, ...other }, requestId: '', principal: MEMBER }]);

@@ -2,14 +2,14 @@ import { beforeEach, expect, it } from 'vitest';
 import { revision } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
 import { seededRandom } from '../../../src/base/random.js';
-import type { Machine } from '../../../src/core/machine/machine.js';
-import { mended } from '../../../src/member/repair/documents.js';
+import type { StateMachine } from '../../../src/core/machine/state-machine.js';
+import { repairChange } from '../../../src/member/repair/documents.js';
 import { begin, changes, evidence, move, ReleaseDriver } from './release-words.js';
 import { publish, rollback } from './words.js';
 
 let driver: ReleaseDriver;
 const put = (texts: Parameters<typeof changes>[0]) => publish(changes(texts));
-const forAll = (key: string, at = 0, machine: Machine = driver.machine) => {
+const forAll = (key: string, at = 0, machine: StateMachine = driver.machine) => {
   const found = machine.config('prod', key, revision(at));
   return found && `${found.version}: ${Buffer.from(found.value)}`;
 };
@@ -36,7 +36,7 @@ it('publishes nothing when it is taken back, and its number stays taken', () => 
   expect(driver.refused(move(id, 'BACK', 2)).reason).toBe('RELEASE_MOVED');
   driver.run(move(id, 'BACK', 1));
   expect(driver.last?.changes.flatMap((each) => each.changes)).toHaveLength(1);
-  expect(mended(driver.machine, { namespace: 'prod', key: 'a' })).toBeUndefined();
+  expect(repairChange(driver.machine, { namespace: 'prod', key: 'a' })).toBeUndefined();
   driver.run(publish(changes({ a: 'new' }).map((change) => ({ ...change, ifVersion: 1 }))));
   expect([forAll('a', id + 1), forAll('a')]).toEqual(['1: old', '3: new']);
 });
@@ -91,11 +91,11 @@ it('is of one namespace, which has a limited number', () => {
 it('answers for every kept revision what it answered then, also from an image', () => {
   const random = seededRandom(21);
   const one = <T>(first: T, ...others: T[]): T => others[Math.floor(random() * (others.length + 1))] ?? first;
-  const view = (machine: Machine, at: number) => ({
+  const view = (machine: StateMachine, at: number) => ({
     open: machine.releases.openAt('prod', revision(at)),
     documents: ['a', 'b'].map((key) => [
       forAll(key, at, machine),
-      machine.releases.standing('prod', key, revision(at)),
+      machine.releases.canaryState('prod', key, revision(at)),
     ]),
   });
   const seen = new Map<number, string>();

@@ -4,7 +4,7 @@ import { clusterTime, type Key } from '../../../src/base/ids.js';
 import { since } from '../../../src/base/levels.js';
 import { seededRandom } from '../../../src/base/random.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
-import type { Machine } from '../../../src/core/machine/machine.js';
+import type { StateMachine } from '../../../src/core/machine/state-machine.js';
 import { EventType, type ZnodeOperation } from '../../../src/core/model/znode.js';
 import { OPEN_ACL } from '../../../src/core/model/znode-acl.js';
 import { ROOT } from '../../../src/core/model/znode-path.js';
@@ -55,11 +55,11 @@ function commandBy(dice: RandomCalls): Command {
   ]);
 }
 
-function pathsOf(machine: Machine, path = ROOT): Key[] {
+function pathsOf(machine: StateMachine, path = ROOT): Key[] {
   return [path, ...[...machine.znodes.children.of(path)].flatMap((child) => pathsOf(machine, child))].sort();
 }
 
-const stateOf = (machine: Machine) => [
+const stateOf = (machine: StateMachine) => [
   machine.memoryBytes,
   machine.status(),
   pathsOf(machine).map((path) => [path, machine.znodes.get(path)]),

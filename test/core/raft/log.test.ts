@@ -60,17 +60,17 @@ describe('log', () => {
       const limit = Math.floor(random() * 10);
       let expected = Math.min(from, 12);
       while (expected > 0 && (terms[expected - 1] ?? 0) > limit) expected--;
-      expect(log.lastIndexWithin(at(from), inTerm(limit))).toBe(expected);
+      expect(log.findConflictByTerm(at(from), inTerm(limit))).toBe(expected);
     }
   });
 
   it('does not go below its start, unless asked there, nor guess unknown terms', () => {
     const entries = [entry(6, 4), entry(7, 4), entry(8, 5)];
     const log = make(entries, meta(5, 4));
-    expect(log.lastIndexWithin(at(8), inTerm(1))).toBe(5);
-    expect(log.lastIndexWithin(at(3), inTerm(1))).toBe(3);
+    expect(log.findConflictByTerm(at(8), inTerm(1))).toBe(5);
+    expect(log.findConflictByTerm(at(3), inTerm(1))).toBe(3);
     const short = make(entries, meta(5, 4), entries.slice(2));
-    expect(short.lastIndexWithin(at(8), inTerm(4))).toBe(7);
+    expect(short.findConflictByTerm(at(8), inTerm(4))).toBe(7);
     expect(short.termAt(at(7))).toBeUndefined();
   });
 
@@ -85,11 +85,11 @@ describe('log', () => {
 
   it('tells where given entries begin to be new', () => {
     const log = make(logOf(1, 1, 2));
-    expect(log.firstNew([entry(2, 1), entry(3, 2)])).toBe(2);
-    expect(log.firstNew([entry(3, 2), entry(4, 2)])).toBe(1);
-    expect(log.firstNew([entry(2, 1), entry(3, 3)])).toBe(1);
-    expect(log.firstNew([entry(4, 2)])).toBe(0);
-    expect(log.firstNew([])).toBe(0);
+    expect(log.findConflict([entry(2, 1), entry(3, 2)])).toBe(2);
+    expect(log.findConflict([entry(3, 2), entry(4, 2)])).toBe(1);
+    expect(log.findConflict([entry(2, 1), entry(3, 3)])).toBe(1);
+    expect(log.findConflict([entry(4, 2)])).toBe(0);
+    expect(log.findConflict([])).toBe(0);
   });
 
   it('slices by bytes, at least one, and gives equal slices as one array', () => {

@@ -1,7 +1,7 @@
 /** Changes of the membership: dissertation ch. 4; joint consensus §4.3, catching up §4.2.1, leaders that are removed §4.2.2, disturbance §4.2.3. */
 import { describe, expect, it } from 'vitest';
 import { Raft } from '../../../src/core/raft/raft.js';
-import type { ChangeAnswer, Entry, MemberRecord, Membership } from '../../../src/core/raft/types.js';
+import type { ChangeResult, Entry, MemberRecord, Membership } from '../../../src/core/raft/types.js';
 import { checkState } from '../../support/raft-invariants.js';
 import { at, entry, id, inTerm, jsonCodec, Lone, logOf, membershipEntry, meta, one, only, voters } from './harness.js';
 
@@ -41,7 +41,7 @@ function acknowledge(lone: Lone, ...members: number[]): void {
   }
 }
 
-const refused = (answer: ChangeAnswer) => answer.refused;
+const refused = (answer: ChangeResult) => answer.refused;
 const shape = ({ voters: group, outgoing, learners }: Membership) => ({ group, outgoing, learners });
 
 describe('the membership in the log', () => {

@@ -68,7 +68,7 @@ describe('progress', () => {
     progress.acknowledged(at(9));
     progress.becomeReplicate();
     progress.sent(at(12), 3, 10, at(0));
-    progress.forget();
+    progress.reset();
     expect([progress.state, progress.match, progress.next, progress.inflights.count]).toEqual(['probe', 0, 10, 0]);
   });
 

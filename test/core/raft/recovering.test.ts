@@ -1,6 +1,6 @@
 /** A member that lost its data takes part in elections only when it cannot do harm any more. */
 import { describe, expect, it } from 'vitest';
-import { OtherHistory, termAfterLoss } from '../../../src/core/raft/accepted-loss.js';
+import { DivergedLog, termAfterLoss } from '../../../src/core/raft/accepted-loss.js';
 import type { RaftMessage } from '../../../src/core/raft/types.js';
 import { at, entry, id, inTerm, Lone, membershipEntry, meta, one, only, type Setup, voters } from './harness.js';
 
@@ -243,7 +243,7 @@ describe('after a loss was accepted', () => {
     lone.step(message(lone));
     lone.tick(1_000);
     lone.flush();
-    expect(lone.status).toMatchObject({ role: 'preCandidate', lacksVoters: true });
+    expect(lone.status).toMatchObject({ role: 'preCandidate', hasUnknownVoters: true });
     const { term } = lone.status;
     const wishes = { term: inTerm(term + 1), lastIndex: at(3), lastTerm: inTerm(1) };
     expect(one(lone.step(lone.from('preVoteRequest', 2, wishes)), 'preVoteReply').granted).toBe(true);
@@ -257,7 +257,7 @@ describe('after a loss was accepted', () => {
         prevTerm: inTerm(1),
       }),
     );
-    expect(lone.status.lacksVoters).toBe(false);
+    expect(lone.status.hasUnknownVoters).toBe(false);
   });
 
   it('who campaigns with less than an only voter holds does not keep it from leading', () => {
@@ -275,7 +275,7 @@ describe('after a loss was accepted', () => {
     expect(one(lone.step(shared), 'appendReply').index).toBe(1);
     const other = entry(3, term);
     const differing = lone.append({ term, prevIndex: at(2), prevTerm: inTerm(1), entries: [other] });
-    expect(() => lone.raft.step(differing)).toThrow(OtherHistory);
+    expect(() => lone.raft.step(differing)).toThrow(DivergedLog);
   });
 
   describe('a member that comes late, and has trimmed what the others lost', () => {
@@ -287,11 +287,11 @@ describe('after a loss was accepted', () => {
       const shared = lone.append({ term, prevIndex: at(19), prevTerm: inTerm(1), entries: [entry(20, 1)] });
       expect(one(lone.step(shared), 'appendReply').index).toBe(20);
       const other = lone.append({ term, prevIndex: at(20), prevTerm: inTerm(1), entries: [entry(21, term)] });
-      expect(() => lone.raft.step(other)).toThrow(OtherHistory);
+      expect(() => lone.raft.step(other)).toThrow(DivergedLog);
     });
 
     it('stops at an image of the new leader that ends before its own log', () => {
-      expect(() => late().raft.snapshotReceived(id(2), term, meta(30, term))).toThrow(OtherHistory);
+      expect(() => late().raft.snapshotReceived(id(2), term, meta(30, term))).toThrow(DivergedLog);
     });
   });
 });

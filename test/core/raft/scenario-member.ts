@@ -182,7 +182,7 @@ export class ScenarioMember {
     this.around.sendImage({ from: this.id, to, term: raft.status().term, meta, machine });
   }
 
-  receiveImage(image: SentImage): void {
+  receiveSnapshot(image: SentImage): void {
     this.staged = image;
     let wanted = false;
     this.input((raft) => {

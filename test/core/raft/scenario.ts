@@ -237,7 +237,7 @@ class Scenario {
   private arriveImage(image: SentImage, how: string | undefined): void {
     if (how === 'untold') this.untold.add(image);
     if (how === 'lost') this.report(image, false);
-    else this.member(String(image.to)).receiveImage(image);
+    else this.member(String(image.to)).receiveSnapshot(image);
   }
 
   private report(image: SentImage, ok: boolean): void {

@@ -18,7 +18,7 @@ async function save(file: string): Promise<void> {
   const store = new MemoryStore(new MemoryDisk(), { onFatal: (error) => expect.fail(String(error)) });
   await store.open(identity);
   await write(store, { applied: [onePut(1), onePut(2)] });
-  const image = await store.openImage();
+  const image = await store.openSnapshot();
   async function* chunks(): AsyncGenerator<Uint8Array, string> {
     yield* image.chunks();
     return image.hash();
@@ -33,8 +33,7 @@ test('a snapshot that the members have no memory for is refused, and nothing is 
   await save(file);
   const members = 'members: [{ name: n1, client: 127.0.0.1:7101, peer: 127.0.0.1:7201 }]';
   const settings = parseSettings(`cluster: fresh\n${members}\n`, path.join(directory, 'cluster.yml'));
-  const restore = (mostBytes: number) =>
-    restoreSnapshot({ file, settings, name: undefined, data: undefined, mostBytes });
+  const restore = (maxBytes: number) => restoreSnapshot({ file, settings, name: undefined, data: undefined, maxBytes });
   await expect(restore(300)).rejects.toThrow(
     /needs about 1 MiB of memory per member, but only \d+ MiB is available on this host/,
   );

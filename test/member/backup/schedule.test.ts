@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { expect, it, onTestFinished } from 'vitest';
 import { QuorateError } from '../../../src/base/errors.js';
 import { silentLog } from '../../../src/base/log.js';
-import { SnapshotFolder } from '../../../src/member/backup/folder.js';
+import { BackupDirectory } from '../../../src/member/backup/backup-directory.js';
 import { inspectSnapshot } from '../../../src/member/backup/inspect.js';
 import { SnapshotSchedule } from '../../../src/member/backup/schedule.js';
 import { Alarms } from '../../../src/replica/monitor/alarms.js';
@@ -29,7 +29,7 @@ async function member() {
   const replica = {
     ...identity,
     differsFromMajority: false,
-    openImage: () => store.openImage(),
+    openSnapshot: () => store.openSnapshot(),
     readBarrier(_deadline: number, done: (error: QuorateError | undefined) => void) {
       done(undefined);
       return { cancel() {} };
@@ -37,7 +37,7 @@ async function member() {
   };
   const own = path.join(directory, 'n1');
   await mkdir(own);
-  const folder = new SnapshotFolder(own, identity.clusterId);
+  const folder = new BackupDirectory(own, identity.clusterId);
   const old = [3, 2].map((hours) => folder.fileAt(Date.now() - hours * hour));
   for (const file of old) await writeFile(file, '');
   const alarms = new Alarms(silentLog, () => 'n1');
@@ -48,36 +48,36 @@ async function member() {
 
 it('saves one when it is due, keeps the newest, and leaves alone what is not its own', async () => {
   const { own, folder, old, start, files } = await member();
-  const foreign = [new SnapshotFolder(own, 5).fileAt(0), folder.fileAt(Date.now() + hour), path.join(own, 'mine')];
+  const foreign = [new BackupDirectory(own, 5).fileAt(0), folder.fileAt(Date.now() + hour), path.join(own, 'mine')];
   const leftOver = path.join(own, `.${path.basename(folder.fileAt(0))}.partial-1`);
   for (const file of [...foreign, leftOver]) await writeFile(file, '');
   const schedule = start();
-  await schedule.turn();
+  await schedule.runOnce();
   const newest = folder.fileAt(schedule.report.lastAtMs);
   expect(await files()).toEqual([...foreign, old[1], newest].sort());
   expect(await inspectSnapshot(newest)).toMatchObject({ keys: 1, metadata: { clusterId: identity.clusterId } });
   expect((await stat(newest)).mode & 0o777).toBe(0o600);
 
   const restarted = start();
-  expect(await restarted.turn()).toBeGreaterThan(0.9 * hour);
+  expect(await restarted.runOnce()).toBeGreaterThan(0.9 * hour);
   expect(restarted.report).toMatchObject({ saved: 0, lastBytes: schedule.report.lastBytes });
 });
 
 it('removes nothing for a file that cannot be read back, and has an alarm until one can', async () => {
   const { replica, old, alarms, start, files } = await member();
-  const { openImage } = replica;
+  const { openSnapshot } = replica;
   const nonsense = Buffer.from('no image');
-  replica.openImage = async () =>
-    Object.assign(await openImage(), {
+  replica.openSnapshot = async () =>
+    Object.assign(await openSnapshot(), {
       chunks: () => Readable.from([nonsense]),
       hash: async () => createHash('sha256').update(nonsense).digest('hex'),
     });
   const schedule = start();
-  expect(await schedule.turn()).toBe(60_000);
+  expect(await schedule.runOnce()).toBe(60_000);
   expect(await files()).toEqual(old);
   expect(alarms.list).toMatchObject([{ kind: 'snapshot', message: expect.stringContaining('cannot be decoded') }]);
-  replica.openImage = openImage;
-  await schedule.turn();
+  replica.openSnapshot = openSnapshot;
+  await schedule.runOnce();
   expect(alarms.list).toEqual([]);
   expect(schedule.report).toMatchObject({ saved: 1, failed: 1 });
 });
@@ -86,7 +86,7 @@ it('saves nothing of a member that differs or is cut off, and stops at once', as
   const { replica, old, alarms, start, files } = await member();
   replica.differsFromMajority = true;
   const schedule = start();
-  await schedule.turn();
+  await schedule.runOnce();
   expect(alarms.list[0]?.message).toContain('data has diverged');
   replica.differsFromMajority = false;
   let barriers = 0;

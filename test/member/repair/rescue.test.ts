@@ -4,7 +4,7 @@ import { mkdir, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
-import type { Machine } from '../../../src/core/machine/machine.js';
+import type { StateMachine } from '../../../src/core/machine/state-machine.js';
 import { restoreSnapshot } from '../../../src/member/backup/restore.js';
 import { type Rescued, rescue, SKIPPED_REVISIONS } from '../../../src/member/repair/rescue.js';
 import { loadSettings } from '../../../src/member/settings/settings.js';
@@ -60,7 +60,7 @@ beforeAll(async () => {
 afterAll(() => directories.remove());
 
 /** What a new cluster has that is made from the directory. */
-async function restored(directory: string): Promise<{ rescued: Rescued; machine: Machine; state: State }> {
+async function restored(directory: string): Promise<{ rescued: Rescued; machine: StateMachine; state: State }> {
   const before = await everything(directory);
   const place = path.dirname(directory);
   const file = path.join(place, 'rescued.snapshot');

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { type ClusterId, clusterTime, index, type Key, type MemberId, term } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
-import type { Machine } from '../../../src/core/machine/machine.js';
+import type { StateMachine } from '../../../src/core/machine/state-machine.js';
 import type { Entry, Membership } from '../../../src/core/raft/types.js';
 import { decodeBatch, encodeBatch } from '../../../src/replica/codec/batch-codec.js';
 import { encodeCommand } from '../../../src/replica/codec/command-codec.js';
@@ -34,7 +34,7 @@ const membership: Membership = {
 /** Every key that lives, with its value and the revision that wrote it. */
 export type State = ReadonlyMap<string, { readonly value: string; readonly revision: number }>;
 
-export function stateOf(machine: Machine): State {
+export function stateOf(machine: StateMachine): State {
   const { items } = machine.range(range('\0', '\0'));
   return new Map(items.map(({ key, value, modRevision }) => [key, { value: text(value), revision: modRevision }]));
 }
@@ -47,7 +47,7 @@ export class Solo {
   private constructor(
     readonly directory: string,
     private readonly store: Store,
-    readonly machine: Machine,
+    readonly machine: StateMachine,
     private readonly incarnation: number,
   ) {
     this.clock = Math.max(1_000, machine.clock);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { boundAddress, listeningOn } from '../../../src/member/settings/listening.js';
+import { boundAddress, withListenHost } from '../../../src/member/settings/listening.js';
 import { parseSettings } from '../../../src/member/settings/settings.js';
 
 const settingsWith = (line: string) =>
@@ -11,9 +11,9 @@ test.each([
   ['0.0.0.0', 'tls: {}', '0.0.0.0:1'],
   ['::', 'insecure: true', '[::]:1'],
 ])('--listen %s with "%s" binds %s', (host, line, bound) => {
-  expect(boundAddress('localhost:1', listeningOn(host, settingsWith(line)))).toBe(bound);
+  expect(boundAddress('localhost:1', withListenHost(host, settingsWith(line)))).toBe(bound);
 });
 
 test('--listen does not open a member without certificates to other machines', () => {
-  expect(() => listeningOn('0.0.0.0', settingsWith(''))).toThrow('TLS is not configured');
+  expect(() => withListenHost('0.0.0.0', settingsWith(''))).toThrow('TLS is not configured');
 });

@@ -52,7 +52,8 @@ describe('with files', () => {
     const { tls } = read(`${before}tls: { ${files}${more} }`);
     if (!tls) throw new Error('there is TLS');
     const opened = openMemberTls(tls, 'test', 'n1', silentLog);
-    for (const [caller, may] of Object.entries(callers)) expect(opened.clientPort.takesPlain(caller), caller).toBe(may);
+    for (const [caller, may] of Object.entries(callers))
+      expect(opened.clientPort.allowsPlaintext(caller), caller).toBe(may);
     opened.clientPort.credentials.close();
   });
 

@@ -2,7 +2,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
 import { type ActiveConnection, Connections, type Slot } from '../../../src/net/connections/connections.js';
-import { sharesOf } from '../../../src/net/connections/files.js';
+import { sharesOf } from '../../../src/net/connections/file-descriptors.js';
 import { Warnings } from '../../replica/transport/fixture.js';
 import { until } from '../../support/until.js';
 
@@ -21,7 +21,7 @@ const callers: Socket[] = [];
 
 beforeEach(async () => {
   log = new Warnings();
-  connections = new Connections({ room, perAddress: room, log });
+  connections = new Connections({ capacity: room, perAddress: room, log });
   server = createServer((socket) => onCame({ socket, slot: connections.enter(socket) }));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
 });
@@ -49,17 +49,17 @@ const comeTimes = async (count: number): Promise<Came[]> => {
 
 /** One that has rested for so long; undefined: it works. */
 const active = ({ socket }: Came, restedMs: number | undefined): ActiveConnection => ({
-  restingSince: () => (restedMs === undefined ? undefined : performance.now() - restedMs),
-  leave: () => socket.end(),
+  idleSince: () => (restedMs === undefined ? undefined : performance.now() - restedMs),
+  evict: () => socket.end(),
 });
 
-const long = limits.connectionRestMs * 2;
+const long = limits.connectionIdleMs * 2;
 
 it('closes the first of those that say nothing, and none that works', async () => {
   const working = await comeTimes(4);
-  for (const each of working) expect(each.slot.ask(active(each, undefined))).toBe(true);
+  for (const each of working) expect(each.slot.activate(active(each, undefined))).toBe(true);
   const resting = await come();
-  expect(resting.slot.ask(active(resting, long))).toBe(true);
+  expect(resting.slot.activate(active(resting, long))).toBe(true);
 
   const silent = await comeTimes(20);
   expect(connections.size).toBe(room);
@@ -72,33 +72,33 @@ it('closes the first of those that say nothing, and none that works', async () =
 
 it('gives the place of the one that has rested longest to one that asks for something', async () => {
   const [busy, rested, longest, between, ...others] = (await comeTimes(6)) as [Came, Came, Came, Came, ...Came[]];
-  busy.slot.ask(active(busy, undefined));
-  rested.slot.ask(active(rested, long));
-  longest.slot.ask(active(longest, long + 1_000));
-  between.slot.ask(active(between, 10));
-  for (const each of others) each.slot.ask(active(each, undefined));
+  busy.slot.activate(active(busy, undefined));
+  rested.slot.activate(active(rested, long));
+  longest.slot.activate(active(longest, long + 1_000));
+  between.slot.activate(active(between, 10));
+  for (const each of others) each.slot.activate(active(each, undefined));
 
   const newcomer = await come();
   expect(longest.socket.writableEnded).toBe(false);
-  expect(newcomer.slot.ask(active(newcomer, undefined))).toBe(true);
+  expect(newcomer.slot.activate(active(newcomer, undefined))).toBe(true);
   expect(longest.socket.writableEnded).toBe(true);
   expect([busy, rested, between, ...others].some(({ socket }) => socket.writableEnded)).toBe(false);
   expect(connections.closed).toEqual({ silent: 0, resting: 1, refused: 0 });
 });
 
 it('refuses one that asks when all others work, unless files are kept for it', async () => {
-  for (const each of await comeTimes(6)) each.slot.ask(active(each, undefined));
+  for (const each of await comeTimes(6)) each.slot.activate(active(each, undefined));
   const newcomer = await come();
-  expect(newcomer.slot.ask(active(newcomer, undefined))).toBe(false);
+  expect(newcomer.slot.activate(active(newcomer, undefined))).toBe(false);
   expect(connections.closed.refused).toBe(1);
   const member = await come();
   const slot = connections.enter(member.socket, true);
-  expect(slot.ask(active(member, undefined))).toBe(true);
+  expect(slot.activate(active(member, undefined))).toBe(true);
 });
 
 it('forgets those that are closed', async () => {
   const [silent, asking] = (await comeTimes(2)) as [Came, Came];
-  asking.slot.ask(active(asking, undefined));
+  asking.slot.activate(active(asking, undefined));
   expect(connections.size).toBe(2);
   for (const { caller } of [silent, asking]) caller.destroy();
   await until('both are gone', () => connections.size === 0);
@@ -112,14 +112,17 @@ it('keeps files for the member itself, however few there are', () => {
 });
 
 it('gives one address only its share, and closes its idle connections first', async () => {
-  connections = new Connections({ room, perAddress: 2, log });
+  connections = new Connections({ capacity: room, perAddress: 2, log });
   const [working, resting] = [await come(), await come()];
-  expect([working.slot.ask(active(working, undefined)), resting.slot.ask(active(resting, long))]).toEqual([true, true]);
+  expect([working.slot.activate(active(working, undefined)), resting.slot.activate(active(resting, long))]).toEqual([
+    true,
+    true,
+  ]);
   const [third, fourth] = [await come(), await come()];
-  expect(third.slot.ask(active(third, undefined))).toBe(true);
+  expect(third.slot.activate(active(third, undefined))).toBe(true);
   expect(resting.socket.writableEnded).toBe(true);
-  expect(fourth.slot.ask(active(fourth, undefined))).toBe(false);
+  expect(fourth.slot.activate(active(fourth, undefined))).toBe(false);
   expect(fourth.slot.rejection()).toContain('at most 2 connections (limits.connectionsPerAddress)');
   const member = await come();
-  expect(connections.enter(member.socket, true).ask(active(member, undefined))).toBe(true);
+  expect(connections.enter(member.socket, true).activate(active(member, undefined))).toBe(true);
 });

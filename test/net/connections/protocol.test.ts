@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { type Protocol, tellProtocol } from '../../../src/net/connections/protocol.js';
+import { detectProtocol, type Protocol } from '../../../src/net/connections/protocol.js';
 import { until } from '../../support/until.js';
 
 let server: Server;
@@ -39,7 +39,7 @@ describe.each([
   test.each([[text.length], [5], [1]])('is told in pieces of %i bytes, and none is lost', async (size) => {
     const told: Protocol[] = [];
     let read = '';
-    tellProtocol(served, (what) => {
+    detectProtocol(served, (what) => {
       told.push(what);
       served.on('data', (bytes) => {
         read += bytes.toString('latin1');
@@ -62,28 +62,28 @@ describe('a connection', () => {
   };
 
   test.each(['', 'PRI * HTTP/'])('that goes no further than %j is dropped in time', async (text) => {
-    tellProtocol(served, never, 50);
+    detectProtocol(served, never, 50);
     client.write(text);
     await once(client.resume(), 'close');
     expect(served.destroyed).toBe(true);
   });
 
   test('that ends before it has begun is dropped at once', async () => {
-    tellProtocol(served, never, 60_000);
+    detectProtocol(served, never, 60_000);
     client.end('PR');
     await once(client.resume(), 'close');
     expect(served.destroyed).toBe(true);
   });
 
   test('that has begun in time may be quiet', async () => {
-    const told = new Promise<Protocol>((resolve) => tellProtocol(served, resolve, 50));
+    const told = new Promise<Protocol>((resolve) => detectProtocol(served, resolve, 50));
     client.write('GET');
     await told;
     const accepted = once(server, 'connection') as Promise<[Socket]>;
     const other = connect((server.address() as AddressInfo).port, '127.0.0.1').resume();
     const [quiet] = await accepted;
     // Its time is over after that of the first would have been.
-    tellProtocol(quiet, never, 100);
+    detectProtocol(quiet, never, 100);
     await once(other, 'close');
     expect(served.destroyed).toBe(false);
   });

@@ -118,7 +118,7 @@ describe('a server of grpc-js', () => {
     stream.flush();
     expect(await ended()).toMatchObject({ code: 0 });
     expect(heard.map((message, n) => message.equals(messages[n] ?? Buffer.alloc(0)))).toEqual(messages.map(() => true));
-    expect([word, told.accepted, stream.waitingBytes]).toEqual(['hello', ['yes'], 0]);
+    expect([word, told.accepted, stream.queuedBytes]).toEqual(['hello', ['yes'], 0]);
     expect(told.sent).toBeGreaterThan(0);
   });
 
@@ -166,8 +166,8 @@ test('our own server hears everything, also what was written just before the cal
     kind: 'bidi',
     onCall: (incoming) => {
       incoming.accept({ 'an-answer': String(incoming.metadata.get('a-word')[0]) });
-      incoming.onOver({
-        onOver() {
+      incoming.onClose({
+        onClose() {
           over = true;
         },
       });
@@ -201,7 +201,7 @@ describe('a server that', () => {
     ] as const) {
       if (more > 0) server.send(frame(FrameType.WINDOW_UPDATE, 0, 1, word(more)));
       await server.settled();
-      expect([came(), stream.waitingBytes]).toEqual([expected, 160 - expected]);
+      expect([came(), stream.queuedBytes]).toEqual([expected, 160 - expected]);
     }
     expect(server.messages(1)).toEqual([Buffer.alloc(100, 1), Buffer.alloc(50, 2)]);
   });
@@ -297,10 +297,10 @@ describe('a server that', () => {
     server.socket.pause();
     for (let n = 0; n < 40; n++) stream.write(Buffer.alloc(1 << 20));
     stream.flush();
-    expect(stream.waitingBytes).toBeGreaterThan(8 << 20);
+    expect(stream.queuedBytes).toBeGreaterThan(8 << 20);
     expect(socket.writableLength).toBeLessThan(1 << 20);
     expect(await ended()).toMatchObject({ code: UNAVAILABLE });
-    expect(stream.waitingBytes).toBeLessThan(1 << 20);
+    expect(stream.queuedBytes).toBeLessThan(1 << 20);
   });
 
   test('answers pings is not given up, however little it says', async () => {

@@ -124,7 +124,7 @@ describe('answers', () => {
     let left = 400;
     // As a queue that is filled up when it runs empty: with the last byte that goes there is more to go.
     call.onSent(() => {
-      for (; call.waitingBytes < 10_000 && left > 0; left--) call.send(Buffer.alloc(10_000));
+      for (; call.queuedBytes < 10_000 && left > 0; left--) call.send(Buffer.alloc(10_000));
       if (left === 0) call.end(ok);
     });
     for (let n = 0; n < 10; n++) call.send(Buffer.alloc(10_000));
@@ -148,11 +148,11 @@ describe('answers', () => {
     const call = await until('the call is there', () => methods.streams[0]);
     const count = 100_000;
     for (let n = 0; n < count; n++) call.send(Buffer.of(n));
-    expect(call.waitingBytes).toBe(6 * count);
+    expect(call.queuedBytes).toBe(6 * count);
     call.end(ok);
     const started = process.cpuUsage();
     client.send(update(1, 1 << 30));
-    await until('all is sent', () => call.waitingBytes === 0);
+    await until('all is sent', () => call.queuedBytes === 0);
     expect(process.cpuUsage(started).user / 1_000).toBeLessThan(3_000);
     expect(await client.trailers(1)).toMatchObject({ status: '0' });
     expect(client.messages(1)).toHaveLength(count);

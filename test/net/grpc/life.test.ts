@@ -156,7 +156,7 @@ describe('a cancel', () => {
     await until('both are told', () => methods.over === 2);
     methods.waiting[0]?.call.respond(null, Buffer.alloc(1 << 20));
     methods.streams[0]?.send(hello);
-    expect(methods.streams[0]?.waitingBytes).toBe(0);
+    expect(methods.streams[0]?.queuedBytes).toBe(0);
     expect(server.bugs).toEqual([]);
   });
 
@@ -203,7 +203,7 @@ describe('a deadline', () => {
     call.send(hello);
     await until('the handler is told', () => methods.over === 1);
     expect(await client.reset(1)).toBe(ErrorCode.CANCEL);
-    expect(call.waitingBytes).toBe(0);
+    expect(call.queuedBytes).toBe(0);
   });
 
   test('is told to handlers in milliseconds of the clock', async () => {
@@ -319,11 +319,11 @@ describe('a handler that throws', () => {
   test('when it is told of the end does not keep the others from being told', async () => {
     client.send(headers(1, '/test/Stream'), headers(3, '/test/Stream'), headers(5, '/test/Stream'));
     await until('the calls are there', () => methods.streams.length === 3);
-    methods.streams[0]?.onOver({ onOver: slip });
+    methods.streams[0]?.onClose({ onClose: slip });
     client.send(cancel(1));
     await client.settled();
     expect(methods.over).toBe(1);
-    methods.streams[1]?.onOver({ onOver: slip });
+    methods.streams[1]?.onClose({ onClose: slip });
     client.close();
     await until('all are told', () => methods.over === 3);
     expect(server.bugs).toHaveLength(2);

@@ -42,8 +42,8 @@ describe('a dead peer is given up', () => {
   test('as soon as others, when what it was sent long ago has arrived', () => {
     const liveness = new Liveness(client);
     expect(liveness.check(0, 5_000 * MiB, 0)).toBe('ask');
-    liveness.onHeard();
-    liveness.onAnswer();
+    liveness.onData();
+    liveness.onPingAck();
     expect(givenUp(liveness, () => [5_000 * MiB, 0])).toBe(40);
   });
 
@@ -51,7 +51,7 @@ describe('a dead peer is given up', () => {
     const liveness = new Liveness(client);
     liveness.check(0, 100, 0);
     const gone = [1, 5, 10, 11].map((second) => {
-      liveness.onHeard();
+      liveness.onData();
       return liveness.isGoneAfterEnd(second * 1_000, 100, 0);
     });
     expect(gone).toEqual([false, false, false, true]);

@@ -24,7 +24,7 @@ export class TestMethods {
     server.register('/test/Wait', {
       kind: 'unary',
       onCall: (request, call) => {
-        call.onOver(this);
+        call.onClose(this);
         this.waiting.push({ request, call });
       },
     });
@@ -41,14 +41,14 @@ export class TestMethods {
     server.register('/test/Open', {
       kind: 'serverStream',
       onCall: (_request, call) => {
-        call.onOver(this);
+        call.onClose(this);
         this.streams.push(call);
       },
     });
     server.register('/test/Stream', {
       kind: 'bidi',
       onCall: (call) => {
-        call.onOver(this);
+        call.onClose(this);
         this.streams.push(call);
         return {
           onMessage: (message) => void this.heard.push(message.toString()),
@@ -66,7 +66,7 @@ export class TestMethods {
     });
   }
 
-  onOver(): void {
+  onClose(): void {
     this.over++;
   }
 }

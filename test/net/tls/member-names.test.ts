@@ -23,5 +23,5 @@ test('a DNS name may stand for a member', () => {
   expect(names.in('DNS:n1.quorate.svc, DNS:localhost')).toEqual(['n1']);
   expect(names.in('DNS:*.quorate.svc')).toEqual([]);
   expect(names.in('URI:spiffe://shop/member/n1')).toEqual([]);
-  expect(names.wanted('n1')).toBe('DNS n1.quorate.svc');
+  expect(names.expected('n1')).toBe('DNS n1.quorate.svc');
 });

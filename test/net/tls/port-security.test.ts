@@ -24,11 +24,11 @@ afterEach(() => server.close());
 /** A port that answers "served" to whoever comes in. */
 async function open(tls: Partial<PortTls> | undefined): Promise<number> {
   const credentials = credentialsOf(await memberTexts(ca, 'n1'), log);
-  const usual: PortTls = { credentials, minVersion: 'TLSv1.2', certificates: 'none', takesPlain: isLoopback };
+  const usual: PortTls = { credentials, minVersion: 'TLSv1.2', certificates: 'none', allowsPlaintext: isLoopback };
   const security = new PortSecurity({ port: 'client', tls: tls && { ...usual, ...tls }, log });
   server = createServer((socket) => {
     socket.on('error', () => undefined);
-    security.take(socket, (secure) => secure.resume().end('served'));
+    security.accept(socket, (secure) => secure.resume().end('served'));
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
@@ -59,7 +59,7 @@ describe('a port with TLS', () => {
   });
 
   test('says to callers without it what to do, where it takes none', async () => {
-    const port = await open({ takesPlain: () => false });
+    const port = await open({ allowsPlaintext: () => false });
     const text = await answer(connect(port, '127.0.0.1'));
     expect(text).toMatch(/^HTTP\/1.1 403 .*does not use TLS.*use https:\/\/\n$/s);
 
@@ -119,14 +119,14 @@ describe('a port with TLS', () => {
     const renewed = await memberTexts(ca, 'n1');
     // The first half of a change: the files do not fit together.
     Object.assign(texts, { cert: renewed.cert });
-    credentials.look();
+    credentials.reload();
     expect(await nameOf()).toBe(before);
     expect(log.lines).toEqual([expect.stringMatching(/still using the previously loaded certificate$/)]);
     Object.assign(texts, { key: renewed.key, cert: `${renewed.cert}-----BEGIN CERTIFICATE-----\nMII` });
-    credentials.look();
+    credentials.reload();
     expect(await nameOf()).toBe(before);
     Object.assign(texts, { cert: renewed.cert });
-    credentials.look();
+    credentials.reload();
     expect(await nameOf()).not.toBe(before);
   });
 });

@@ -4,7 +4,7 @@ import { present } from '../../../src/base/assert.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import { grantText } from '../../../src/core/model/grant-text.js';
 import { claimKey, sessionKey, ttlKey } from '../../../src/protocols/consul/names.js';
-import { takenName } from '../../../src/server/registry/taken-name.js';
+import { sanitizeName } from '../../../src/server/registry/sanitize-name.js';
 import type { FakeReplica } from '../../support/fake-replica.js';
 import { until } from '../../support/until.js';
 import { Users } from '../../support/users.js';
@@ -167,7 +167,7 @@ describe('a service with the right to register itself', () => {
 
   it('is granted by the name that Quorate has for it', async () => {
     await denied(add(granted('service register default/my*'), 'my app'));
-    await ok(add(granted(`service register default/${takenName('my app')}`), 'my app'));
+    await ok(add(granted(`service register default/${sanitizeName('my app')}`), 'my app'));
   });
 });
 
@@ -310,7 +310,7 @@ describe('a session', () => {
     const other = present(machine.auth.users.get(users.with(keys, 'session').name), 'it was made');
     for (const key of [sessionKey(id), claimKey(id), ttlKey('localhost', 'service:db')]) {
       const revoke: Command = { kind: 'leaseRevoke', id: present(machine.leaseOf(key), 'it is there') };
-      expect(machine.denialOf(revoke, other.id, Date.now())?.reason).toBe('PERMISSION_DENIED');
+      expect(machine.authorize(revoke, other.id, Date.now())?.reason).toBe('PERMISSION_DENIED');
     }
   });
 });

@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type Revision, revision } from '../../../src/base/ids.js';
 import { Rights } from '../../../src/core/model/rights.js';
-import type { Look } from '../../../src/protocols/consul/blocking.js';
+import type { Query } from '../../../src/protocols/consul/blocking.js';
 import { keyNamed } from '../../../src/protocols/consul/names.js';
-import { type Asker, maxCachedBytes, SharedAnswers } from '../../../src/protocols/consul/shared-answers.js';
-import { SharedWatches, wokenInTurn } from '../../../src/protocols/consul/shared-watches.js';
+import { maxCachedBytes, type Requester, SharedResponses } from '../../../src/protocols/consul/shared-responses.js';
+import { maxWokenPerTurn, SharedWatches } from '../../../src/protocols/consul/shared-watches.js';
 import type { Waiting } from '../../../src/replica/types.js';
 import { until } from '../../support/until.js';
 import { ConsulApi } from './consul-api.js';
@@ -95,7 +95,7 @@ describe('reads that wait for the same', () => {
 describe('a shared watch', () => {
   const sleeper = (wake: () => void) => ({
     call: consul.api.replica.hub,
-    question: 'k',
+    queryKey: 'k',
     ranges: [{ key: keyNamed('k'), end: undefined }],
     wake,
   });
@@ -110,49 +110,56 @@ describe('a shared watch', () => {
 
   it('wakes more than one turn takes', async () => {
     const [shared, wake] = [new SharedWatches(), vi.fn()];
-    for (let n = 0; n <= wokenInTurn; n++) shared.add(sleeper(wake), index);
+    for (let n = 0; n <= maxWokenPerTurn; n++) shared.add(sleeper(wake), index);
     await consul.put('kv/k', '2');
-    await until('all are woken', () => wake.mock.calls.length === wokenInTurn + 1);
+    await until('all are woken', () => wake.mock.calls.length === maxWokenPerTurn + 1);
   });
 });
 
-describe('a look that takes some turns', () => {
+describe('a runQuery that takes some turns', () => {
   function three() {
-    const answers = new SharedAnswers();
-    const look = vi.fn<Look>();
+    const answers = new SharedResponses();
+    const runQuery = vi.fn<Query>();
     const ask = () => {
       const call = { over: false, wait: vi.fn<(waiting: Waiting) => void>(), fail: vi.fn() };
       const wake = (): void => answers.find(asker, consul.api.replica.machine);
-      const asker = { call, rights: Rights.all, question: 'k', look, onAnswer: vi.fn<Asker['onAnswer']>(), wake };
+      const asker = {
+        call,
+        rights: Rights.all,
+        queryKey: 'k',
+        runQuery,
+        onResponse: vi.fn<Requester['onResponse']>(),
+        wake,
+      };
       wake();
       return asker;
     };
     const askers = [ask(), ask(), ask()] as const;
-    /** Ends the newest look, and says how many answers each has. */
+    /** Ends the newest runQuery, and says how many answers each has. */
     const end = () => {
-      look.mock.lastCall?.[1]({ index: 1, body: '[]' });
-      return askers.map(({ onAnswer }) => onAnswer.mock.calls.length);
+      runQuery.mock.lastCall?.[1]({ index: 1, body: '[]' });
+      return askers.map(({ onResponse }) => onResponse.mock.calls.length);
     };
-    return { look, askers, end };
+    return { runQuery, askers, end };
   }
 
   it('is made once, for all that are still there', () => {
-    const { look, askers, end } = three();
+    const { runQuery, askers, end } = three();
     askers[1].call.wait.mock.lastCall?.[0].cancel();
     expect(end()).toEqual([1, 0, 1]);
-    expect(look).toHaveBeenCalledOnce();
+    expect(runQuery).toHaveBeenCalledOnce();
   });
 
   it('is taken over when its call is over', async () => {
-    const { look, askers, end } = three();
+    const { runQuery, askers, end } = three();
     askers[0].call.over = true;
-    await until('another looks', () => look.mock.calls.length === 2);
+    await until('another looks', () => runQuery.mock.calls.length === 2);
     expect(end()).toEqual([0, 1, 1]);
   });
 
   it('fails only for whom the answer fails', () => {
     const { askers, end } = three();
-    askers[1].onAnswer.mockImplementation(() => {
+    askers[1].onResponse.mockImplementation(() => {
       throw new Error('its own');
     });
     expect(end()).toEqual([1, 1, 1]);
@@ -161,18 +168,18 @@ describe('a look that takes some turns', () => {
 });
 
 it('shared answers are forgotten when too many questions are asked at one revision', () => {
-  const answers = new SharedAnswers();
+  const answers = new SharedResponses();
   const body = 'x'.repeat(maxCachedBytes / 4);
-  const look = vi.fn<Look>((_machine, found) => found({ index: 1, body }));
-  const askers = Array.from({ length: 20 }, (_, n): Asker => {
+  const runQuery = vi.fn<Query>((_machine, found) => found({ index: 1, body }));
+  const askers = Array.from({ length: 20 }, (_, n): Requester => {
     const call = { over: false, wait() {}, fail() {} };
-    return { call, rights: Rights.all, question: `k?${n}`, look, onAnswer() {}, wake() {} };
+    return { call, rights: Rights.all, queryKey: `k?${n}`, runQuery, onResponse() {}, wake() {} };
   });
   for (const asker of askers) answers.find(asker, consul.api.replica.machine);
   const looksFor = (n: number) => {
-    look.mockClear();
-    answers.find(askers[n] as Asker, consul.api.replica.machine);
-    return look.mock.calls.length;
+    runQuery.mockClear();
+    answers.find(askers[n] as Requester, consul.api.replica.machine);
+    return runQuery.mock.calls.length;
   };
   expect([looksFor(19), looksFor(15)]).toEqual([0, 1]);
 });

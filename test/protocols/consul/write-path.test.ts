@@ -6,10 +6,10 @@ import { KNOWN_LEVEL, since } from '../../../src/base/levels.js';
 import { prefixRange } from '../../../src/base/ranges.js';
 import { instanceFromVersion } from '../../../src/core/model/instance.js';
 import { healthName } from '../../../src/core/model/instance-status.js';
-import { replaceCheck, reported } from '../../../src/protocols/consul/check-writes.js';
+import { replaceCheck, withResult } from '../../../src/protocols/consul/check-writes.js';
 import { recordsIn } from '../../../src/protocols/consul/index-records.js';
 import { dependentsOn, ttlKey } from '../../../src/protocols/consul/names.js';
-import { placeOn } from '../../../src/protocols/consul/registrations.js';
+import { findCheck } from '../../../src/protocols/consul/registrations.js';
 import { registerService } from '../../../src/protocols/consul/service-writes.js';
 import { endSession, sessionIn } from '../../../src/protocols/consul/sessions.js';
 import { RecordTxn } from '../../../src/server/call/record-txn.js';
@@ -373,8 +373,8 @@ describe('a write to a node with 600 services', () => {
 
   const result = () =>
     write((txn) => {
-      const place = placeOn(txn, 'localhost', 'service:web7') ?? expect.unreachable();
-      replaceCheck(txn, place, reported(place, { status: 'critical', output: '' }, 2), 2);
+      const place = findCheck(txn, 'localhost', 'service:web7') ?? expect.unreachable();
+      replaceCheck(txn, place, withResult(place, { status: 'critical', output: '' }, 2), 2);
     });
 
   it.each<[string, unknown, string[]]>([

@@ -6,19 +6,19 @@ import { ReadFilter } from '../../../src/core/model/read-filter.js';
 import { Rights } from '../../../src/core/model/rights.js';
 import { Directory } from '../../../src/protocols/dns/directory.js';
 import { endpointOf } from '../../../src/protocols/dns/endpoints.js';
-import { answerTo, type Way } from '../../../src/protocols/dns/message.js';
-import type { Knowledge } from '../../../src/protocols/dns/reply.js';
+import { respondTo, type Transport } from '../../../src/protocols/dns/message.js';
+import type { ZoneContext } from '../../../src/protocols/dns/reply.js';
 import { Instance, type InstanceIn } from '../../../src/wire/proto/gen/quorate.js';
 
 export const unfiltered = new ReadFilter(Rights.all);
 
 /** A directory with these instances, of default/compute, UP and PASSING unless told. */
-export function knowledgeOf(...instances: readonly InstanceIn[]): Knowledge {
+export function knowledgeOf(...instances: readonly InstanceIn[]): ZoneContext {
   return knowledgeIn('default', instances);
 }
 
 /** @param namespace of names that have none */
-export function knowledgeIn(namespace: string, instances: readonly InstanceIn[]): Knowledge {
+export function knowledgeIn(namespace: string, instances: readonly InstanceIn[]): ZoneContext {
   const directory = new Directory(namespace);
   for (const [i, each] of instances.entries()) {
     const given = { namespace: 'default', service: 'compute', status: 1, health: 1, weight: 100, port: 80, ...each };
@@ -45,8 +45,14 @@ export function read(answer: Buffer | undefined): Answered {
   return { ...(decode(answer) as DecodedPacket & { rcode: string }), bytes: answer.length };
 }
 
-export function ask(knowledge: Knowledge, name: string, type: string, way: Way = 'udp', more: Packet = {}): Answered {
-  return read(answerTo(queryFor(name, type, more), way, knowledge));
+export function ask(
+  knowledge: ZoneContext,
+  name: string,
+  type: string,
+  way: Transport = 'udp',
+  more: Packet = {},
+): Answered {
+  return read(respondTo(queryFor(name, type, more), way, knowledge));
 }
 
 /** `A 10.0.0.1`, `SRV 100 80 target`: the data of the records in order of the text. */

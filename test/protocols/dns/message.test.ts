@@ -1,7 +1,7 @@
 import type { Answer, Packet } from 'dns-packet';
 import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../../src/base/random.js';
-import { answerTo } from '../../../src/protocols/dns/message.js';
+import { respondTo } from '../../../src/protocols/dns/message.js';
 import { ask, dataOf, knowledgeOf, queryFor, read } from './knowledge.js';
 
 const name = 'compute.service.quorate';
@@ -113,10 +113,10 @@ describe('EDNS (RFC 6891)', () => {
       const option = Buffer.from([0, 10, 0, 4, 1, 2, 3, 4]).subarray(0, bytes);
       const asked = Buffer.concat([query, option]);
       asked.writeUInt16BE(length, lengthAt);
-      expect(read(answerTo(asked, 'udp', hundred)), `${length} ${bytes}`).toMatchObject({ rcode });
+      expect(read(respondTo(asked, 'udp', hundred)), `${length} ${bytes}`).toMatchObject({ rcode });
     }
     const named = Buffer.concat([query.subarray(0, -11), Buffer.from([1, 0x61]), query.subarray(-11)]);
-    expect(read(answerTo(named, 'udp', hundred))).toMatchObject({ rcode: 'FORMERR' });
+    expect(read(respondTo(named, 'udp', hundred))).toMatchObject({ rcode: 'FORMERR' });
   });
 
   test('may be there once', () => {
@@ -132,15 +132,15 @@ describe('what is no query', () => {
   test('gets no answer when it is an answer, or shorter than a header', () => {
     const query = queryFor(name, 'A');
     query[2] = 0x80;
-    expect(answerTo(query, 'udp', known)).toBeUndefined();
-    expect(answerTo(Buffer.alloc(11), 'udp', known)).toBeUndefined();
+    expect(respondTo(query, 'udp', known)).toBeUndefined();
+    expect(respondTo(Buffer.alloc(11), 'udp', known)).toBeUndefined();
   });
 
   test('is FORMERR with no question, with two, and with half a one', () => {
     expect(ask(known, name, 'A', 'udp', { questions: [] })).toMatchObject({ rcode: 'FORMERR', id: 4_711 });
     expect(ask(known, name, 'A', 'udp', { questions: [question, question] })).toMatchObject({ rcode: 'FORMERR' });
     const half = queryFor(name, 'A').subarray(0, 20);
-    expect(read(answerTo(half, 'udp', known))).toMatchObject({ rcode: 'FORMERR', id: 4_711, questions: [] });
+    expect(read(respondTo(half, 'udp', known))).toMatchObject({ rcode: 'FORMERR', id: 4_711, questions: [] });
   });
 
   test('is FORMERR with more records than a query has, which are not even read', () => {
@@ -154,21 +154,21 @@ describe('what is no query', () => {
   test('is answered at once when it is made of pointers to pointers', () => {
     const query = pointers();
     const begin = performance.now();
-    expect(read(answerTo(query, 'tcp', known))).toMatchObject({ rcode: 'FORMERR' });
+    expect(read(respondTo(query, 'tcp', known))).toMatchObject({ rcode: 'FORMERR' });
     expect(performance.now() - begin).toBeLessThan(500);
   });
 
   test('is NOTIMP when it wants something else than an answer', () => {
     const update = queryFor(name, 'A');
     update.writeUInt16BE(5 << 11, 2);
-    expect(read(answerTo(update, 'udp', known))).toMatchObject({ rcode: 'NOTIMP', opcode: 'UPDATE' });
+    expect(read(respondTo(update, 'udp', known))).toMatchObject({ rcode: 'NOTIMP', opcode: 'UPDATE' });
   });
 
   test('comes back as it came, whatever bytes its name has, and there is no such name', () => {
     const query = queryFor(name, 'A');
     for (const byte of [0x00, 0x20, 0x2e, 0x5c, 0xff]) {
       query[13] = byte;
-      const answer = answerTo(query, 'udp', known);
+      const answer = respondTo(query, 'udp', known);
       expect(read(answer)).toMatchObject({ rcode: 'NXDOMAIN', authorities: [{ type: 'SOA', name: 'quorate' }] });
       expect(answer?.subarray(12, query.length)).toEqual(query.subarray(12));
     }
@@ -176,11 +176,11 @@ describe('what is no query', () => {
 
   test('with a dot inside a label does not mean another name', () => {
     const query = queryFor('compute.default.service.quorate', 'A');
-    expect(read(answerTo(query, 'udp', known))).toMatchObject({ rcode: 'NOERROR' });
+    expect(read(respondTo(query, 'udp', known))).toMatchObject({ rcode: 'NOERROR' });
     // One label "compute.default" instead of two.
     query[12] = 15;
     query[20] = 0x2e;
-    expect(read(answerTo(query, 'udp', known))).toMatchObject({ rcode: 'NXDOMAIN' });
+    expect(read(respondTo(query, 'udp', known))).toMatchObject({ rcode: 'NXDOMAIN' });
   });
 
   test('of whatever bytes is survived, and never answered with more than may be sent', () => {
@@ -190,7 +190,7 @@ describe('what is no query', () => {
       const bytes = Buffer.from(query.subarray(0, 12 + Math.floor(random() * (query.length - 11))));
       for (let flips = Math.floor(random() * 6); flips >= 0; flips--)
         bytes[Math.floor(random() * bytes.length)] = Math.floor(random() * 256);
-      const answer = answerTo(bytes, 'udp', hundred);
+      const answer = respondTo(bytes, 'udp', hundred);
       if (!answer) continue;
       const { id, bytes: length } = read(answer);
       if (length > 1_232 || id !== bytes.readUInt16BE(0)) throw new Error(`wrong for ${bytes.toString('hex')}`);
@@ -216,7 +216,7 @@ describe('classes (RFC 1035 §3.2.4)', () => {
     [255, 'NOERROR', false, 1],
   ])('%i is given back, with %s', (type, rcode, authoritative, answers) => {
     const query = asked(type);
-    const answer = answerTo(query, 'udp', known);
+    const answer = respondTo(query, 'udp', known);
     expect(answer?.subarray(12, query.length - 11)).toEqual(query.subarray(12, -11));
     const found = read(answer);
     expect(found).toMatchObject({ rcode, flag_aa: authoritative });
@@ -226,7 +226,7 @@ describe('classes (RFC 1035 §3.2.4)', () => {
 
 test('the wish for recursion is given back, and not fulfilled (RFC 1035 §4.1.1)', () => {
   const query = queryFor(name, 'A', { flags: 0x100 });
-  expect(read(answerTo(query, 'udp', hundred))).toMatchObject({ flag_rd: true, flag_ra: false });
+  expect(read(respondTo(query, 'udp', hundred))).toMatchObject({ flag_rd: true, flag_ra: false });
 });
 
 /** The longest chain of compression pointers (RFC 1035 §4.1.4), and as many records as there is room for whose names begin at its end. */

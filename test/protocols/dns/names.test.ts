@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { meaningOf, nameOfAddress } from '../../../src/protocols/dns/names.js';
+import { nameOfAddress, parseName } from '../../../src/protocols/dns/names.js';
 
 describe('a name', () => {
   test.each([
@@ -28,7 +28,7 @@ describe('a name', () => {
     ['7f000001.addr.quorate', { kind: 'address', family: 4, text: '127.0.0.1' }],
     ['20010db8000000000000000000000001.addr.quorate', { kind: 'address', family: 6, text: '2001:db8::1' }],
   ])('%s means something', (name, meaning) => {
-    expect(meaningOf(name)).toEqual(meaning);
+    expect(parseName(name)).toEqual(meaning);
   });
 
   test.each([
@@ -44,11 +44,11 @@ describe('a name', () => {
     '_a._b._tcp.compute.service.quorate',
     '_metrics.compute.service.quorate',
   ])('%s is not there', (name) => {
-    expect(meaningOf(name)).toEqual({ kind: 'nothing' });
+    expect(parseName(name)).toEqual({ kind: 'nothing' });
   });
 
   test.each(['.', '', 'example.com', 'quorate.example.com', 'xquorate'])('"%s" is of another zone', (name) => {
-    expect(meaningOf(name)).toEqual({ kind: 'foreign' });
+    expect(parseName(name)).toEqual({ kind: 'foreign' });
   });
 });
 
@@ -63,6 +63,6 @@ describe('the name of an address', () => {
     ['ipv6', '::ffff:10.1.2.3', '::ffff:a01:203'],
   ] as const)('%s %s leads back to it', (kind, text, shown) => {
     const name = nameOfAddress({ kind, text });
-    expect(meaningOf(name ?? '')).toMatchObject({ kind: 'address', text: shown });
+    expect(parseName(name ?? '')).toMatchObject({ kind: 'address', text: shown });
   });
 });

@@ -130,7 +130,7 @@ test('the service consul has the members, if it may be read', async () => {
 
 test('the service consul leaves out a member whose connection was lost', async () => {
   users.grant('dns', 'service read default/consul');
-  for (const { id } of replica.members.slice(1)) replica.inquiries.onDisconnected(id, true);
+  for (const { id } of replica.members.slice(1)) replica.peerQueries.onDisconnected(id, true);
   expect(await ask('consul.service.consul', 'SRV')).toMatchObject([{ name: 'n1.node.dc1.consul' }]);
 });
 

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { TcpConversation } from '../../../src/protocols/dns/tcp.js';
+import { DnsTcpConnection } from '../../../src/protocols/dns/tcp.js';
 import { until } from '../../support/until.js';
 
 let server: Server;
@@ -27,7 +27,7 @@ test('questions that take long are answered over several turns of the event loop
   let now = 0;
   let turn = 0;
   const turns: number[] = [];
-  new TcpConversation(
+  new DnsTcpConnection(
     socket,
     (query) => {
       now += 2;

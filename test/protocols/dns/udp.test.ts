@@ -1,7 +1,7 @@
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { answerDatagrams } from '../../../src/protocols/dns/udp.js';
+import { serveDatagrams } from '../../../src/protocols/dns/udp.js';
 
 let socket: Socket;
 
@@ -19,7 +19,7 @@ test('a datagram is answered to where it came from', async () => {
   try {
     caller.bind(0, '127.0.0.1');
     await once(caller, 'listening');
-    answerDatagrams(socket, (query) => Buffer.concat([query, query]));
+    serveDatagrams(socket, (query) => Buffer.concat([query, query]));
     socket.emit('message', Buffer.from('ab'), from(caller.address().port));
     const [bytes]: Buffer[] = await once(caller, 'message');
     expect(String(bytes)).toBe('abab');
@@ -30,7 +30,7 @@ test('a datagram is answered to where it came from', async () => {
 
 test('one from port 0, whose sender can get no answer (RFC 768), does no harm', () => {
   let asked = 0;
-  answerDatagrams(socket, (query) => {
+  serveDatagrams(socket, (query) => {
     asked++;
     return query;
   });

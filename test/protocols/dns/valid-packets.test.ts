@@ -4,8 +4,8 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Key, LeaseId, Revision } from '../../../src/base/ids.js';
 import { ConsulDirectory } from '../../../src/protocols/dns/consul/directory.js';
-import { answerTo } from '../../../src/protocols/dns/message.js';
-import type { Knowledge } from '../../../src/protocols/dns/reply.js';
+import { respondTo } from '../../../src/protocols/dns/message.js';
+import type { ZoneContext } from '../../../src/protocols/dns/reply.js';
 import { MessageWriter, type Resource } from '../../../src/protocols/dns/writer.js';
 import { ask, dataOf, knowledgeOf, queryFor } from './knowledge.js';
 
@@ -19,7 +19,7 @@ interface Registered {
 }
 
 /** One instance, in both zones. */
-function knowing(registered: Registered): Knowledge {
+function knowing(registered: Registered): ZoneContext {
   const { node = 'n1', name = 'web', address = '10.0.0.1', port = 80, weight = 1, meta = {} } = registered;
   const agent = { node, id: 'web', name, weights: { passing: weight, warning: 1 } };
   const stored = { namespace: 'default', service: 'web', id: 'web', address, port, health: 'PASSING', agent };
@@ -125,7 +125,7 @@ test('every response parses to its last byte, for any names, addresses and numbe
   const property = fc.property(instances, fc.constantFrom('udp', 'tcp'), (instance, way) => {
     const known = knowing(instance);
     for (const query of queries) {
-      const response = answerTo(query, way, known) ?? Buffer.alloc(0);
+      const response = respondTo(query, way, known) ?? Buffer.alloc(0);
       decode(response);
       expect(decode.bytes).toBe(response.length);
     }

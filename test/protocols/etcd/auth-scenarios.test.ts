@@ -13,7 +13,7 @@ const ca = await authority();
 const credentials = credentialsOf(await memberTexts(ca, 'n1'));
 
 test.each(scenarios)('$name', async (scenario) => {
-  const tls = { credentials, minVersion: 'TLSv1.2', certificates: 'optional', takesPlain: () => true } as const;
+  const tls = { credentials, minVersion: 'TLSv1.2', certificates: 'optional', allowsPlaintext: () => true } as const;
   const { replica, server, stop } = await startApi(silentLog, { tls });
   onTestFinished(stop);
   replica.level = KNOWN_LEVEL;

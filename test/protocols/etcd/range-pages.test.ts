@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { type Key, NO_LEASE, revision } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
-import type { Machine } from '../../../src/core/machine/machine.js';
+import type { StateMachine } from '../../../src/core/machine/state-machine.js';
 import type { RangeQuery, RangeResult } from '../../../src/core/machine/types.js';
 import { readRange } from '../../../src/protocols/etcd/range-pages.js';
 import { FakeReplica } from '../../support/fake-replica.js';
@@ -53,10 +53,10 @@ function read(
     at: undefined,
     pages: 0,
   };
-  const inTurns = (step: (machine: Machine) => boolean): void => {
+  const inTurns = (step: (machine: StateMachine) => boolean): void => {
     for (seen.pages = 1; !step(replica.machine); seen.pages++) between();
   };
-  readRange({ inTurns, reserveAnswer() {} }, replica.machine, query, (result, at) => {
+  readRange({ inTurns, reserveResponse() {} }, replica.machine, query, (result, at) => {
     Object.assign(seen, { result, at });
     return () => true;
   });
@@ -108,7 +108,7 @@ test.each<[string, Partial<RangeQuery>]>([
 ])('an answer that is too long is refused while it is read: %s', (_name, options) => {
   const replica = new FakeReplica();
   const value = Buffer.alloc(limits.pageBytes);
-  const most = limits.etcdAnswerBytes / value.length;
+  const most = limits.etcdResponseBytes / value.length;
   for (let i = 0; i < most + 10; i++) put(replica, keyAt(i), value);
   let pages = 1;
   expect(() => read(replica, { ...everything, ...options }, () => pages++)).toThrow(

@@ -107,7 +107,7 @@ test('only a serializable one is answered without a quorum; the other waits unti
   const waiting = new SlowReader();
   await new SlowReader({ serializable: true }).begun();
   expect([waiting.parts, replica.waiting]).toEqual([[], 1]);
-  waiting.call.onOver();
+  waiting.call.onClose();
   expect(replica.waiting).toBe(0);
 });
 
@@ -115,7 +115,7 @@ test('reserved keys are left out for who may not see them, and one that began wi
   put(['/quorate/hidden'], 'x');
   const earlier = await new SlowReader().begun();
   new Users(replica).enable().change({ action: 'addRole', role: 'anonymous', grants: [parseGrant('key read *')] });
-  earlier.call.checkRights();
+  earlier.call.checkPermissions();
   expect(await earlier.readRest()).toBe('PERMISSION_DENIED');
   const later = await new SlowReader().begun();
   await later.readRest();

@@ -1,7 +1,7 @@
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
-import { Pace } from '../../../src/protocols/eureka/pace.js';
+import { BatchWindow } from '../../../src/protocols/eureka/batch-window.js';
 import { limit, ref, startMember } from './member.js';
 import { instance } from './rest.js';
 
@@ -156,7 +156,7 @@ describe('a heartbeat', () => {
   it('that a cancel overtakes does not make the client register again', async () => {
     const { rest } = await startMember();
     await rest.register('WEB', 'a');
-    const wait = vi.spyOn(Pace.prototype, 'next');
+    const wait = vi.spyOn(BatchWindow.prototype, 'next');
     onTestFinished(() => wait.mockRestore());
     wait.mockImplementationOnce(async () => void (await rest.must('DELETE apps/WEB/a')));
     expect(await rest.status('PUT apps/WEB/a')).toBe(200);

@@ -17,7 +17,7 @@ export function limit(name: keyof typeof limits, value: number): void {
 
 /** A client port that goes with the test. Two on one replica are like two members. */
 export async function startMember(options: Partial<ApiOptions> = {}, replica = new FakeReplica()) {
-  limit('eurekaLullMs', 1);
+  limit('eurekaBatchIdleMs', 1);
   replica.level = KNOWN_LEVEL;
   replica.advance(0);
   const api = await startApi(undefined, options, replica);

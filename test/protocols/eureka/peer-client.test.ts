@@ -80,8 +80,8 @@ it.each<[string, Reply, string]>([
   ['HTML', plain('<html>'), 'not a JSON object'],
   ['a list of the wrong type', plain('{"applications":5}'), 'applications has the wrong type'],
 ])('fails on %s, and then recovers', async (_what, reply, message) => {
-  limit('eurekaPeerAnswerBytes', 2_000_000);
-  limit('eurekaPeerAnswerValues', 200_000);
+  limit('eurekaPeerResponseBytes', 2_000_000);
+  limit('eurekaPeerResponseValues', 200_000);
   const replies = [reply, plain('{"applications":{}}')];
   const { peer } = await clientOf((_request, response) => replies.shift()?.(response));
   await expect(peer.instances()).rejects.toThrow(message);

@@ -149,11 +149,11 @@ describe('snapshot', () => {
   });
 
   test('is made when the member is up to date', async () => {
-    const openImage = vi.spyOn(api.replica, 'openImage');
+    const openSnapshot = vi.spyOn(api.replica, 'openSnapshot');
     api.replica.quorum = false;
     const saved = collect(api.client.serverStream(snapshot, {}));
     await until('it waits for the cluster', () => api.replica.waiting === 1);
-    expect(openImage).not.toHaveBeenCalled();
+    expect(openSnapshot).not.toHaveBeenCalled();
     api.replica.quorum = true;
     expect((await saved).messages).toHaveLength(3);
   });
@@ -167,9 +167,9 @@ describe('snapshot', () => {
       },
     };
     api.replica.imageChunks = [];
-    const openImage = api.replica.openImage.bind(api.replica);
-    api.replica.openImage = async () => ({
-      ...(await openImage()),
+    const openSnapshot = api.replica.openSnapshot.bind(api.replica);
+    api.replica.openSnapshot = async () => ({
+      ...(await openSnapshot()),
       async *chunks() {
         yield* chunks;
       },
@@ -193,9 +193,9 @@ describe('snapshot', () => {
   });
 
   test('whose image cannot be read is an error, not a short image', async () => {
-    const openImage = api.replica.openImage.bind(api.replica);
-    api.replica.openImage = async () => ({
-      ...(await openImage()),
+    const openSnapshot = api.replica.openSnapshot.bind(api.replica);
+    api.replica.openSnapshot = async () => ({
+      ...(await openSnapshot()),
       async *chunks() {
         yield Buffer.from('first ');
         throw new Error('gone');

@@ -8,7 +8,7 @@ import { limits } from '../../../src/base/limits.js';
 import type { LeaseKeepAliveCommand } from '../../../src/core/machine/commands/lease-keep-alive.js';
 import { Rights } from '../../../src/core/model/rights.js';
 import { nativeKeepAlive } from '../../../src/protocols/quorate/keep-alive-messages.js';
-import { KeepAliveBatcher, KeepAliveConversation } from '../../../src/server/grpc/keep-alive.js';
+import { KeepAliveBatcher, KeepAliveStream } from '../../../src/server/grpc/keep-alive.js';
 import {
   type KeepAliveRequest,
   type KeepAliveRequestIn,
@@ -66,7 +66,7 @@ describe('over gRPC', () => {
   });
 
   test('tell an owner whose instance has a newer registration, or is gone', async () => {
-    api.replica.level = since.succession;
+    api.replica.level = since.instanceTakeover;
     const instance = { namespace: 'prod', service: 'compute', id: 'c-1' };
     const join = () =>
       api.client.call(registryService.register, { instance: { ...instance, address: '10.0.0.1' }, ttlMs: 5_000 });
@@ -146,11 +146,11 @@ describe('batches', () => {
   });
   afterEach(() => replica.hub.close());
 
-  function open(): { recorder: Recorder; conversation: KeepAliveConversation<KeepAliveRequest> } {
+  function open(): { recorder: Recorder; conversation: KeepAliveStream<KeepAliveRequest> } {
     const recorder = new Recorder();
     return {
       recorder,
-      conversation: new KeepAliveConversation(
+      conversation: new KeepAliveStream(
         nativeKeepAlive({ machine: replica.machine, replica, rights: Rights.all }),
         batcher,
         recorder,

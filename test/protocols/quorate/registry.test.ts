@@ -88,7 +88,7 @@ describe('status', () => {
   });
 
   test('that an operator has set stays through new registrations, until an operator ends it', async () => {
-    api.replica.level = since.marks;
+    api.replica.level = since.statusOverrides;
     const { lease } = await registerIt();
     const set = { ...name, reason: 'new kernel', operatorName: 'ann' };
     expect((await api.client.call(setStatus, { ...set, status: 3 })).status).toBe(3);
@@ -113,7 +113,7 @@ describe('status', () => {
   });
 
   test('of an owner asks for the lease that the instance hangs on', async () => {
-    api.replica.level = since.marks;
+    api.replica.level = since.statusOverrides;
     const { lease } = await registerIt();
     await registerIt();
     const both = { ...name, lease, operatorName: 'ann' };

@@ -2,7 +2,7 @@ import { connect, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { assert } from '../../../src/base/assert.js';
 import { keyBytes } from '../../../src/base/ids.js';
-import { JuteClient, type SessionTerms } from '../../../src/cli/import/zookeeper/jute-client.js';
+import { JuteClient, type SessionParams } from '../../../src/cli/import/zookeeper/jute-client.js';
 import { Op } from '../../../src/protocols/zookeeper/jute/records.js';
 import { until } from '../../support/until.js';
 import { type Answer, type Call, readAnswer, writeCall } from './calls.js';
@@ -29,7 +29,7 @@ export class Client {
 
   private constructor(
     readonly wire: JuteClient,
-    readonly terms: SessionTerms,
+    readonly terms: SessionParams,
     public zxid: number,
   ) {
     wire.onEvent = (type, path) => this.events.push(`${eventNames[type]} ${keyBytes(path)}`);
@@ -37,7 +37,7 @@ export class Client {
     this.closed = new Promise((resolve) => wire.socket.on('close', resolve));
   }
 
-  static async open(address: string, terms: Partial<SessionTerms> = {}, zxid = 0): Promise<Client> {
+  static async open(address: string, terms: Partial<SessionParams> = {}, zxid = 0): Promise<Client> {
     const wire = new JuteClient(dial(address));
     return new Client(wire, await wire.handshake(terms, zxid), zxid);
   }

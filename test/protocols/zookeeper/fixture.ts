@@ -1,6 +1,6 @@
 import { onTestFinished } from 'vitest';
 import { silentLog } from '../../../src/base/log.js';
-import type { SessionTerms } from '../../../src/cli/import/zookeeper/jute-client.js';
+import type { SessionParams } from '../../../src/cli/import/zookeeper/jute-client.js';
 import type { ApiOptions } from '../../../src/member/api.js';
 import { startApi } from '../../server/api-client.js';
 import { FakeReplica } from '../../support/fake-replica.js';
@@ -15,6 +15,6 @@ export async function startMember(options: Partial<ApiOptions> = {}, replica = n
   const api = await startApi(log, options, replica);
   onTestFinished(() => api.stop());
   const address = `127.0.0.1:${api.server.port}`;
-  const open = (terms: Partial<SessionTerms> = {}, zxid = 0) => Client.open(address, terms, zxid);
+  const open = (terms: Partial<SessionParams> = {}, zxid = 0) => Client.open(address, terms, zxid);
   return { api, replica, users, warnings, address, open };
 }

@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import type { Index, MemberId } from '../../../src/base/ids.js';
-import { type Difference, judge } from '../../../src/replica/integrity/differences.js';
+import { type Difference, findDifferences } from '../../../src/replica/integrity/differences.js';
 
 const ids = (...members: number[]): MemberId[] => members as MemberId[];
 
 /** Judges what was said, as in `1a 2a 3b`: a member and what it holds. */
 function found(index: number, said: string, known: readonly Difference[] = [], voters = 3): readonly Difference[] {
-  const held = new Map(
+  const hashes = new Map(
     said.split(' ').map((one) => [Number(one[0]) as MemberId, { hash: one.slice(1), agreedIndex: 7 as Index }]),
   );
   const membership = { voters: ids(1, 2, 3, 4, 5, 6, 7).slice(0, voters), outgoing: [] };
-  return judge({ index: index as Index, held, membership, wall: index * 100 }, known).differences;
+  return findDifferences({ index: index as Index, hashes, membership, wall: index * 100 }, known).differences;
 }
 /** Who differs, and on which side. */
 const sides = (differences: readonly Difference[]): string =>
@@ -39,9 +39,9 @@ describe('who differs', () => {
   });
 
   test('needs a majority of both groups while the voters change', () => {
-    const held = new Map(ids(1, 2, 3).map((id) => [id, { hash: id === 3 ? 'b' : 'a', agreedIndex: 0 as Index }]));
+    const hashes = new Map(ids(1, 2, 3).map((id) => [id, { hash: id === 3 ? 'b' : 'a', agreedIndex: 0 as Index }]));
     const membership = { voters: ids(1, 2, 3), outgoing: ids(3, 4, 5) };
-    const { differences } = judge({ index: 9 as Index, held, membership, wall: 0 }, []);
+    const { differences } = findDifferences({ index: 9 as Index, hashes, membership, wall: 0 }, []);
     expect(sides(differences)).toBe('1:1 2:1 3:2');
   });
 });

@@ -122,7 +122,7 @@ describe('what is on disk', () => {
       await cluster.tick();
     }
     expect(alarms()).toEqual(['', '', '']);
-    const passed = cluster.leader?.running['contents']['pass']['from'];
+    const passed = cluster.leader?.running['consistencyCheck']['pass']['from'];
     expect(passed?.length).toBeGreaterThan(0);
   });
 });

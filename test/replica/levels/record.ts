@@ -11,7 +11,7 @@ import { present } from '../../../src/base/assert.js';
 import { clusterTime, index, type MemberId, term } from '../../../src/base/ids.js';
 import { since } from '../../../src/base/levels.js';
 import { seededRandom } from '../../../src/base/random.js';
-import type { Machine } from '../../../src/core/machine/machine.js';
+import type { StateMachine } from '../../../src/core/machine/state-machine.js';
 import type { Entry } from '../../../src/core/raft/types.js';
 import { encodeBatch } from '../../../src/replica/codec/batch-codec.js';
 import { encodeCommand } from '../../../src/replica/codec/command-codec.js';
@@ -28,7 +28,7 @@ const first: readonly Entry['kind'][] = ['noop', 'membership'];
 const members = [1, 2, 3] as MemberId[];
 
 const log: Entry[] = [];
-let machine: Machine | undefined;
+let machine: StateMachine | undefined;
 
 function* made(): Generator<Entry> {
   const commands = new RandomCommands(seededRandom(level));

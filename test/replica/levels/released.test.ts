@@ -44,7 +44,7 @@ test.each(levels)('the bounds of level %i stay', (level) => {
     requestRetentionMs: 600_000,
     requestsKept: 100_000,
     requestResultBytes: 64 * 1024 * 1024,
-    requestsForgottenPerEntry: 1_000,
+    requestsEvictedPerEntry: 1_000,
     bulkPackets: 20,
     bulkStreamsKept: 10_000,
     bulkResultBytes: 16 * 1024 * 1024,

@@ -1,6 +1,6 @@
 /** Applies a log as a member does, and tells what came of it: bytes on disk and in images. */
 import type { ClusterId, MemberId } from '../../../src/base/ids.js';
-import { Machine } from '../../../src/core/machine/machine.js';
+import { StateMachine } from '../../../src/core/machine/state-machine.js';
 import type { Entry } from '../../../src/core/raft/types.js';
 import { decodeBatch } from '../../../src/replica/codec/batch-codec.js';
 import { membershipCodec, noMembers } from '../../../src/wire/proto/membership.js';
@@ -21,11 +21,11 @@ export function fail(error: unknown): never {
 
 export async function replay(
   log: AsyncIterable<Entry> | Iterable<Entry>,
-  onMachine?: (machine: Machine) => void,
+  onMachine?: (machine: StateMachine) => void,
 ): Promise<Replayed> {
   const store = new MemoryStore(new MemoryDisk(), { onFatal: fail, now: () => 1 });
   await store.open({ clusterId: 1 as ClusterId, memberId: 1 as MemberId, memberName: 'n1' });
-  const machine = new Machine({ reader: store, cacheBytes: 0 });
+  const machine = new StateMachine({ reader: store, cacheBytes: 0 });
   machine.finishLoad(undefined);
   onMachine?.(machine);
   const hashes: [number, string][] = [];
@@ -38,7 +38,7 @@ export async function replay(
     machine.persisted(entry.index);
     if (entry.index % hashEvery === 0) hashes.push([entry.index, store.chainHash]);
   }
-  const image = await store.openImage();
+  const image = await store.openSnapshot();
   const hash = await image.hash();
   await image.close();
   await store.close();

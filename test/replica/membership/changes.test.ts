@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { type Index, index, type MemberId } from '../../../src/base/ids.js';
-import type { Answer } from '../../../src/replica/membership/change-request.js';
+import type { ChangeResponse } from '../../../src/replica/membership/change-request.js';
 import { Changes } from '../../../src/replica/membership/changes.js';
 
 const patienceMs = 1_000;
 const id = 4 as MemberId;
 const promote = { kind: 'promote' as const, id };
-const notReady: Answer = { index: 0, refused: 'notCaughtUp', why: 'it lacks 5 entries' };
+const notReady: ChangeResponse = { index: 0, refused: 'notCaughtUp', why: 'it lacks 5 entries' };
 const membership = { voters: [id], outgoing: [], learners: [] };
 
 function waiting() {
@@ -26,8 +26,8 @@ test('a refusal is final after an election timeout, and only if it answers the n
   const first = ask(0);
   expect(changes.due(patienceMs - 1)).toEqual([]);
   const second = ask(patienceMs);
-  changes.onAnswer(first, notReady, patienceMs + 1);
-  changes.onAnswer(second, { index: 7 as Index, refused: undefined, why: '' }, patienceMs + 2);
+  changes.onResponse(first, notReady, patienceMs + 1);
+  changes.onResponse(second, { index: 7 as Index, refused: undefined, why: '' }, patienceMs + 2);
   changes.onApplied({ index: index(7), membership, level: 1 });
   expect(await promoted).toBe(id);
 });
@@ -36,16 +36,16 @@ test('an acceptance counts whichever question it answers', async () => {
   const { changes, promoted, ask } = waiting();
   const first = ask(0);
   const second = ask(patienceMs);
-  changes.onAnswer(first, { index: 7, refused: undefined, why: '' }, patienceMs + 1);
+  changes.onResponse(first, { index: 7, refused: undefined, why: '' }, patienceMs + 1);
   changes.onApplied({ index: index(7), membership, level: 1 });
-  changes.onAnswer(second, notReady, patienceMs + 2);
+  changes.onResponse(second, notReady, patienceMs + 2);
   expect(await promoted).toBe(id);
 });
 
 test('one that was refused for a moment is asked for again soon', async () => {
   const { changes, promoted, ask } = waiting();
-  changes.onAnswer(ask(0), notReady, 1);
+  changes.onResponse(ask(0), notReady, 1);
   expect(changes.due(patienceMs / 4 - 1)).toEqual([]);
-  changes.onAnswer(ask(patienceMs / 4), notReady, patienceMs);
+  changes.onResponse(ask(patienceMs / 4), notReady, patienceMs);
   await expect(promoted).rejects.toMatchObject({ reason: 'MEMBER_NOT_READY', message: notReady.why });
 });

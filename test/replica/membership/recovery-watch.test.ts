@@ -11,11 +11,11 @@ function onlyVoter(membership = voters(1)) {
   const refusals: (readonly string[])[] = [];
   const watch = new RecoveryWatch({
     log: silentLog,
-    patienceMs,
+    giveUpMs: patienceMs,
     silenceTicks: 20,
     nameOf: (id) => `n${id}`,
     isConnected: () => false,
-    onHopeless: (others) => refusals.push(others),
+    onUnrecoverable: (others) => refusals.push(others),
   });
   const { status } = new Lone({ recovering: true, membership });
   return { watch, refusals, status };
@@ -31,7 +31,7 @@ it('an only voter refuses when it has listened for others in vain', () => {
 });
 
 it.each([
-  ['campaign', { lacksVoters: true }],
+  ['campaign', { hasUnknownVoters: true }],
   ['lead', { leader: 2 as MemberId, leaderSilenceTicks: 0 }],
 ])('an only voter by its own log does not refuse while others %s', (_do, heard) => {
   const { watch, refusals, status } = onlyVoter();
@@ -41,7 +41,7 @@ it.each([
 
 it('others that had lost data count again once they campaign', () => {
   const { watch, refusals, status } = onlyVoter(voters(1, 2, 3));
-  const standing = { founded: true, recovering: true, knows: 1, format: 1 };
+  const standing = { bootstrapped: true, recovering: true, knows: 1, format: 1 };
   for (const peer of [2, 3]) watch.onConnected(peer as MemberId, standing);
   watch.tick(0, status);
   const lone = new Lone();

@@ -16,8 +16,8 @@ function cluster(minutes: number[], knows = 2) {
   const members = list.map(({ id }) => {
     const alarms = new Alarms(silentLog, String);
     const scheduler = { now: () => now, wall: () => 1.8e12 + now + 60_000 * (minutes[id] ?? 0) };
-    const standingOf = (peer: MemberId) => (peer === id ? undefined : { ...newcomer, knows });
-    const around = { transport: { ...transport, standingOf }, scheduler };
+    const statusOf = (peer: MemberId) => (peer === id ? undefined : { ...newcomer, knows });
+    const around = { transport: { ...transport, statusOf }, scheduler };
     return { alarms, clocks: new WallClocks(id, around, { list }, alarms) };
   });
   return (backMs = 1) => {

@@ -5,7 +5,7 @@ import { TestCluster, type TestMember } from '../harness.js';
 
 const value = Buffer.alloc(1_000);
 const keptEntries = 40;
-const bounds = { trimBytes: 2 * value.length, trimPoints: 4, wholeLogBytes: 20 * value.length };
+const bounds = { trimBytes: 2 * value.length, trimPoints: 4, untruncatedLogBytes: 20 * value.length };
 let cluster: TestCluster;
 
 afterEach(() => {
@@ -50,7 +50,7 @@ describe('the log', () => {
     await write(leader, keptEntries - 15);
     await leader.crash();
     await away.start();
-    const staged = vi.spyOn(present(away.store, 'it runs'), 'stageImage');
+    const staged = vi.spyOn(present(away.store, 'it runs'), 'stageSnapshot');
     await cluster.until('it has caught up', () => away.versionOf('key') === 3 * keptEntries - 15);
     expect(cluster.leader).toBe(other);
     expect(staged).not.toHaveBeenCalled();

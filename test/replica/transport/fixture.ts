@@ -7,7 +7,7 @@ import type { Heartbeat, SnapshotMeta } from '../../../src/core/raft/types.js';
 import type {
   IncomingSnapshot,
   PeerMessage,
-  Standing,
+  PeerStatus,
   TransportHandlers,
 } from '../../../src/replica/transport/transport.js';
 
@@ -27,7 +27,7 @@ export function heartbeat(from: MemberId, to: MemberId, readRound: number): Hear
 }
 
 /** Of a member that was never in a cluster. */
-export const newcomer: Standing = { founded: false, recovering: false, knows: KNOWN_LEVEL, format: 2 };
+export const newcomer: PeerStatus = { bootstrapped: false, recovering: false, knows: KNOWN_LEVEL, format: 2 };
 
 /** Keeps everything that a transport reports, in order. */
 export class Recorder implements TransportHandlers {
@@ -48,8 +48,10 @@ export class Recorder implements TransportHandlers {
   onSending(peer: MemberId): void {
     this.sending.add(peer);
   }
-  onConnected(peer: MemberId, { founded, recovering }: Standing): void {
-    this.events.push(`connected ${peer.toString(16)}${founded ? ' founded' : ''}${recovering ? ' recovering' : ''}`);
+  onConnected(peer: MemberId, { bootstrapped, recovering }: PeerStatus): void {
+    this.events.push(
+      `connected ${peer.toString(16)}${bootstrapped ? ' founded' : ''}${recovering ? ' recovering' : ''}`,
+    );
   }
   onDisconnected(peer: MemberId, refused: boolean): void {
     this.events.push(`disconnected ${peer.toString(16)}${refused ? ' refused' : ''}`);

@@ -33,7 +33,7 @@ async function cluster() {
       peers: [...names].filter(([id]) => id !== self).map(([id, name]) => ({ id, name, address: addressOf(id) })),
       clusterId,
       incarnation: 1,
-      standing: () => newcomer,
+      peerStatus: () => newcomer,
       log: silentLog,
       ...options,
     });
@@ -43,7 +43,7 @@ async function cluster() {
 
 transportSuite('grpc', async () => {
   const { create, addressOf, move } = await cluster();
-  return { create: (self, standing) => create(self, { standing }), addressOf, move };
+  return { create: (self, peerStatus) => create(self, { peerStatus }), addressOf, move };
 });
 
 describe('GrpcTransport', () => {
@@ -97,13 +97,13 @@ describe('GrpcTransport', () => {
   it('lets the current directory back in after an old copy has told it the time, but not that copy', async () => {
     const { create } = await cluster();
     const a = await start(create(A));
-    const standing = () => ({ ...newcomer, founded: true });
+    const peerStatus = () => ({ ...newcomer, founded: true });
 
     /** Whether A lets B go on from the directory of run `from`. */
     async function accepts(incarnation: number, from: number): Promise<boolean> {
       let outdated = false;
       const lastRun = { incarnation: from, term: 1, index: 10 };
-      const b = create(B, { incarnation, standing, lastRun, onOutdated: () => (outdated = true) });
+      const b = create(B, { incarnation, peerStatus, lastRun, onOutdated: () => (outdated = true) });
       await start(b);
       await until('A has answered', () => outdated || b.isConnected(A));
       const heard = a.messages.length;

@@ -13,13 +13,13 @@ function streamOf(count: number) {
     socket: new Socket(),
     isEncrypted: false,
     caller: '',
-    waitingBytes: 0,
+    queuedBytes: 0,
     accept() {},
     send() {},
     onSent() {},
     end() {},
-    onOver(listener) {
-      state.over = () => listener.onOver();
+    onClose(listener) {
+      state.over = () => listener.onClose();
     },
     pause() {
       paused = true;

@@ -58,7 +58,7 @@ describe('the memory network under a scheduler', () => {
     const [late] = pending.splice(0);
     await transportB.stop();
     const again = new Recorder();
-    await network.create({ self: B, peers: [A], standing: () => ({ ...newcomer, founded: true }) }).start(again);
+    await network.create({ self: B, peers: [A], standing: () => ({ ...newcomer, bootstrapped: true }) }).start(again);
     runAll();
     late?.run();
     expect(again.messages).toEqual([]);

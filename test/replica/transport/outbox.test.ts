@@ -30,7 +30,7 @@ async function sent(messages: readonly PeerMessage[]): Promise<string[]> {
     for (const message of decodeEnvelope(envelope, from, to))
       kinds.push(message.kind === 'forward' ? `forward ${message.firstSequence}` : message.kind);
   };
-  const outbox = new Outbox({ waitingBytes: 0, write, flush() {} }, () => {});
+  const outbox = new Outbox({ queuedBytes: 0, write, flush() {} }, () => {});
   for (const message of messages) outbox.send(message);
   await new Promise((resolve) => setImmediate(resolve));
   outbox.close();

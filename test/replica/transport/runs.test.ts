@@ -28,19 +28,19 @@ it('a peer tells of the last run that took part, never of the one that asks', ()
     rejected: false,
     ...hints,
   };
-  runs.onMessage(reply, { incarnation: 5, founded: true, recovering: false });
+  runs.onMessage(reply, { incarnation: 5, bootstrapped: true, recovering: false });
   expect(runs.before(B, 5)).toBeUndefined();
-  runs.onMessage({ ...reply, rejected: true }, { incarnation: 6, founded: false, recovering: true });
-  runs.onMessage(reply, { incarnation: 7, founded: true, recovering: false });
+  runs.onMessage({ ...reply, rejected: true }, { incarnation: 6, bootstrapped: false, recovering: true });
+  runs.onMessage(reply, { incarnation: 7, bootstrapped: true, recovering: false });
   expect(runs.before(B, 7)).toEqual({ incarnation: 5, term: 3, index: 9 });
 });
 
 it('a clock that was set back makes no old copy of a new directory, and hides none', () => {
   const runs = new PeerRuns();
-  runs.onMessage(heartbeat(B, A, 0), { incarnation: 9, founded: true, recovering: false });
-  runs.onCall(B, { incarnation: 3, founded: true, recovering: false });
+  runs.onMessage(heartbeat(B, A, 0), { incarnation: 9, bootstrapped: true, recovering: false });
+  runs.onCall(B, { incarnation: 3, bootstrapped: true, recovering: false });
   expect(runs.before(B, 3)).toMatchObject({ incarnation: 9 });
-  runs.onCall(B, { incarnation: 4, founded: false, recovering: false });
+  runs.onCall(B, { incarnation: 4, bootstrapped: false, recovering: false });
   expect(runs.before(B, 5)).toBeUndefined();
 });
 
@@ -55,7 +55,7 @@ describe('a run from an old copy, at a peer that knows no better', () => {
 
   function refusesAfter(message: PeerMessage): (stored: Run) => boolean {
     const runs = new PeerRuns();
-    runs.onMessage(message, { incarnation: 7, founded: true, recovering: false, lastRun: copy });
+    runs.onMessage(message, { incarnation: 7, bootstrapped: true, recovering: false, lastRun: copy });
     const seen = runs.before(B, 8);
     return (stored) => seen !== undefined && isOutdated(stored, seen);
   }

@@ -44,7 +44,7 @@ async function cluster() {
       peers: [...names].filter(([id]) => id !== self).map(([id, name]) => ({ id, name, address: addressOf(id) })),
       clusterId,
       incarnation: 1,
-      standing: () => newcomer,
+      peerStatus: () => newcomer,
       log: silentLog,
       tls: tlsOf(textsOf(self)),
       ...options,
@@ -55,7 +55,7 @@ async function cluster() {
 
 transportSuite('grpc over TLS', async () => {
   const { create, addressOf, move } = await cluster();
-  return { create: (self, standing) => create(self, { standing }), addressOf, move };
+  return { create: (self, peerStatus) => create(self, { peerStatus }), addressOf, move };
 });
 
 describe('members with certificates', () => {
@@ -142,7 +142,7 @@ describe('members with certificates', () => {
 
   it('let in one that they have not heard of, with all its streams, and take no commands from it', async () => {
     const b = known.create(B, { peers: [] });
-    const [a, heard] = [known.create(A, { standing: () => ({ ...newcomer, founded: true }) }), await start(b)];
+    const [a, heard] = [known.create(A, { peerStatus: () => ({ ...newcomer, bootstrapped: true }) }), await start(b)];
     await start(a);
     await until('both are connected', () => a.isConnected(B) && b.isConnected(A));
     expect(await a.sendSnapshot(B, term(1), meta, chunksOf(3, 1), async () => 'hash')).toBe(true);

@@ -3,14 +3,14 @@ import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { index, type MemberId, term } from '../../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
-import type { PeerMessage, Standing, Transport } from '../../../src/replica/transport/transport.js';
+import type { PeerMessage, PeerStatus, Transport } from '../../../src/replica/transport/transport.js';
 import { Level } from '../../../src/wire/proto/gen/internal.js';
 import { until } from '../../support/until.js';
 import { A, B, C, chunksOf, heartbeat, meta, newcomer, Recorder } from './fixture.js';
 
 /** Makes transports that know each other as A, B and C. */
 export interface TransportFactory {
-  create(self: MemberId, standing: () => Standing): Transport;
+  create(self: MemberId, standing: () => PeerStatus): Transport;
   addressOf(id: MemberId): string;
   /** From now on a new address is the member's. */
   move(id: MemberId): Promise<void>;
@@ -31,7 +31,7 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
       started = [];
     });
 
-    async function start(self: MemberId, said: Partial<Standing> = {}) {
+    async function start(self: MemberId, said: Partial<PeerStatus> = {}) {
       const transport = factory.create(self, () => ({ ...newcomer, ...said }));
       const recorder = new Recorder();
       started.push(transport);
@@ -58,7 +58,7 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
 
     it('tells whether the peer has taken part in a cluster, and whether it recovers', async () => {
       const a = await start(A, { recovering: true });
-      const b = await start(B, { founded: true });
+      const b = await start(B, { bootstrapped: true });
       await until('both are told', () => a.recorder.events.length + b.recorder.events.length === 2);
       expect(a.recorder.events).toEqual(['connected b founded']);
       expect(b.recorder.events).toEqual(['connected a00000000001 recovering']);
@@ -69,8 +69,8 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
       const b = await start(B, { knows: 2 });
       const connected = () => a.transport.isConnected(B) && b.transport.isConnected(A);
       await until('A and B are connected', connected);
-      expect(b.transport.standingOf(A)).toEqual({ ...newcomer, knows: 3, format: 1 });
-      expect([a.transport.standingOf(B)?.knows, a.transport.standingOf(C)]).toEqual([2, undefined]);
+      expect(b.transport.statusOf(A)).toEqual({ ...newcomer, knows: 3, format: 1 });
+      expect([a.transport.statusOf(B)?.knows, a.transport.statusOf(C)]).toEqual([2, undefined]);
       a.transport.setLevel(2);
       expect(connected()).toBe(true);
       a.transport.setLevel(3);
@@ -171,7 +171,7 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
       await b.transport.stop();
       await until('A has noticed', () => a.recorder.events.at(-1) === 'disconnected b refused');
       expect(a.transport.isConnected(B)).toBe(false);
-      const again = await start(B, { founded: true });
+      const again = await start(B, { bootstrapped: true });
       await until('A has noticed', () => a.recorder.events.at(-1) === 'connected b founded');
       a.transport.send(heartbeat(A, B, 3));
       await until('a message has come', () => again.recorder.rounds.length > 0);
@@ -363,7 +363,7 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
       const a = await start(A);
       a.transport.setPeers([], []);
       const b = await start(B);
-      const c = await start(C, { founded: true });
+      const c = await start(C, { bootstrapped: true });
       await until('A and C are connected', () => a.transport.isConnected(C) && c.transport.isConnected(A));
       expect([a.transport.isConnected(B), b.transport.isConnected(A)]).toEqual([false, false]);
       // News of the members that are older than C change nothing.

@@ -14,9 +14,9 @@ beforeEach(() => {
 
 const web: Followed = { namespace: 'ns', services: ['web'] };
 
-/** A watch that was told everything up to `told`, the last of it with `news`. */
-function watch(name: string, told: number, news: number, followed = web) {
-  const position = { told, news };
+/** A watch that was told everything up to `told`, the last of it with `lastChange`. */
+function watch(name: string, told: number, lastChange: number, followed = web) {
+  const position = { told, lastChange };
   return { position, end: subscribers.add(name, followed, position) };
 }
 
@@ -43,7 +43,7 @@ test('who was told that nothing changed for it need not say anything', () => {
   expect(at(7), 'not told yet').toMatchObject({ acknowledged: 0 });
   position.told = 7;
   expect(at(7)).toMatchObject({ acknowledged: 1 });
-  position.news = 7;
+  position.lastChange = 7;
   expect(at(7)).toMatchObject({ acknowledged: 0, missing: ['a'] });
 });
 
@@ -112,11 +112,11 @@ test('those sought are found only when they are live here', () => {
 });
 
 test('names are bounded, numbers are not', () => {
-  const count = limits.subscribersNamed + 50;
+  const count = limits.drainSubscribersListed + 50;
   const ends = Array.from({ length: count }, (_, i) => watch(`s${i}`, 9, 9).end);
   expect(at(9)).toMatchObject({ subscribers: count, acknowledged: 0 });
-  expect(at(9).missing).toHaveLength(limits.subscribersNamed);
+  expect(at(9).missing).toHaveLength(limits.drainSubscribersListed);
   for (const end of ends) end();
-  expect(at(9).vanished).toHaveLength(limits.subscribersNamed);
+  expect(at(9).vanished).toHaveLength(limits.drainSubscribersListed);
   expect(at(9).unnamed).toBe(50);
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { QuorateError } from '../../../src/base/errors.js';
-import { CommandQueue, Pending } from '../../../src/replica/writes/command-queue.js';
+import { CommandQueue, PendingWrite } from '../../../src/replica/writes/command-queue.js';
 import { FairQueue, type QueueBounds } from '../../../src/replica/writes/fair-queue.js';
 
 const bounds: QueueBounds = {
@@ -9,7 +9,7 @@ const bounds: QueueBounds = {
   queueCommands: 1_000,
   queueBytes: 2e6,
   slowWaitMs: 100,
-  slowPatienceMs: 50,
+  slowGraceMs: 50,
 };
 
 /** A queue whose commands are named by their bytes: queue and number. */
@@ -17,25 +17,27 @@ class Queue {
   readonly queue: FairQueue;
   readonly errors: QuorateError[] = [];
   private readonly numbers = new Map<CommandQueue, number>();
-  private readonly keeper = { forget: (pending: Pending) => this.queue.remove(pending, pending.queue as CommandQueue) };
+  private readonly keeper = {
+    forget: (pending: PendingWrite) => this.queue.remove(pending, pending.queue as CommandQueue),
+  };
 
   constructor(changed: Partial<QueueBounds> = {}) {
     this.queue = new FairQueue({ ...bounds, ...changed });
   }
 
-  add(queue: CommandQueue, { count = 1, size = 0, at = 0, name = '' } = {}): Pending[] {
-    const added: Pending[] = [];
+  add(queue: CommandQueue, { count = 1, size = 0, at = 0, name = '' } = {}): PendingWrite[] {
+    const added: PendingWrite[] = [];
     for (let i = 0; i < count; i++) {
       const number = (this.numbers.get(queue) ?? 0) + 1;
       const text = Buffer.from(`${name}${number}`.padEnd(size));
-      const refusal = this.queue.refuse(queue, text.length);
+      const refusal = this.queue.checkAdmission(queue, text.length);
       if (refusal) {
         this.errors.push(refusal);
         continue;
       }
       this.numbers.set(queue, number);
       const done = (error: QuorateError | undefined): void => void (error && this.errors.push(error));
-      const pending = new Pending(this.keeper, text, 1e9, at, done, queue);
+      const pending = new PendingWrite(this.keeper, text, 1e9, at, done, queue);
       this.queue.push(queue, pending);
       added.push(pending);
     }
@@ -166,7 +168,7 @@ describe('FairQueue', () => {
   });
 
   it('keeps a queue short at twice its capacity, works all the time, and leaves a quiet connection alone', () => {
-    const queue = new Queue({ slowWaitMs: 200, slowPatienceMs: 100, queueCommands: 900 });
+    const queue = new Queue({ slowWaitMs: 200, slowGraceMs: 100, queueCommands: 900 });
     const [greedy, quiet] = [new CommandQueue(), new CommandQueue()];
     let done = 0;
     let longest = 0;

@@ -110,7 +110,7 @@ test('a command that waits at the gate times out or is canceled without being ap
   const canceled = leader.submit(large('b'));
   const late = leader.submit(large('c'), 100);
   await cluster.settle();
-  expect(leader.running.load().writesUnderWay).toBe(1);
+  expect(leader.running.load().writesInFlight).toBe(1);
   canceled.waiting?.cancel();
   await cluster.until('it times out', () => late.said === 'NO_QUORUM');
   cluster.heal();

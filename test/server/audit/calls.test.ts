@@ -263,7 +263,7 @@ it("tells of each of etcd's watches that is refused or taken away", async () => 
 it('names a caller by its certificate, if that is of a user', async () => {
   const [member, ca] = [new Audited(), await authority()];
   const credentials = credentialsOf(await memberTexts(ca, 'n1'));
-  const tls = { credentials, minVersion: 'TLSv1.2', certificates: 'required', takesPlain: () => false } as const;
+  const tls = { credentials, minVersion: 'TLSv1.2', certificates: 'required', allowsPlaintext: () => false } as const;
   const api = await startApi(silentLog, { audit: member.audit, tls }, member.replica);
   onTestFinished(() => api.stop());
   for (const name of [member.users.enable().with('config write prod').name, 'stranger']) {

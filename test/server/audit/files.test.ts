@@ -8,9 +8,9 @@ import { limits } from '../../../src/base/limits.js';
 import { silentLog } from '../../../src/base/log.js';
 import { emptyHead } from '../../../src/core/model/audit-head.js';
 import { blockHash, blocksOf, chunkBytes, sealLine } from '../../../src/server/audit/chain.js';
+import { DeniedRequests } from '../../../src/server/audit/denied-requests.js';
 import { Actor, entryText, TimeField } from '../../../src/server/audit/entry.js';
 import { LineBuffer } from '../../../src/server/audit/line-buffer.js';
-import { Refusals } from '../../../src/server/audit/refusals.js';
 import { until } from '../../support/until.js';
 import { Audited, everything } from './fixture.js';
 
@@ -121,7 +121,7 @@ it('reads a seal wherever a chunk ends', async () => {
   for (const before of [-1, 0, 1, 40, 75, 76, 77]) {
     edit(file, () => resealed([`${'x'.repeat(chunkBytes - before - 1)}\n`, '{"seal"', 'y\n', '{"seal"']));
     const seen = [];
-    for await (const { fits, lines } of blocksOf(file)) seen.push(fits && lines);
+    for await (const { isValid, lines } of blocksOf(file)) seen.push(isValid && lines);
     expect(seen).toEqual([2, 4]);
   }
 });
@@ -216,7 +216,7 @@ it('holds a bounded amount for a disk that is stuck, and warns once', async () =
 
 it('folds a flood into few lines that count all of it, and still tells of users', () => {
   const lines: { count?: number }[] = [];
-  const refusals = new Refusals((text) => lines.push(JSON.parse(`{${text}`)));
+  const refusals = new DeniedRequests((text) => lines.push(JSON.parse(`{${text}`)));
   const flood = (): void => {
     lines.length = 0;
     for (let at = 0; at < 3_000; at++)

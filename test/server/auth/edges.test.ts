@@ -3,7 +3,7 @@ import { Metadata } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { ANONYMOUS, type Key } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
-import { denied } from '../../../src/core/machine/auth/refusals.js';
+import { denied } from '../../../src/core/machine/auth/errors.js';
 import { need } from '../../../src/core/model/grant.js';
 import { pageToken } from '../../../src/protocols/quorate/page-token.js';
 import { authService, configService, registryService } from '../../../src/wire/proto/gen/quorate.js';

@@ -59,7 +59,7 @@ describe('the wait after wrong passwords', () => {
   it('doubles up to half a minute, and is forgotten', () => {
     const throttle = new LoginThrottle();
     const waitAfterWrong = (now: number) => {
-      throttle.onWrong('a', 'ann', now);
+      throttle.onFailure('a', 'ann', now);
       return throttle.waitMs('a', 'ann', now) / 1_000;
     };
     expect(Array.from({ length: 11 }, () => waitAfterWrong(0))).toEqual([0, 0, 0, 0, 1, 2, 4, 8, 16, 30, 30]);
@@ -68,8 +68,8 @@ describe('the wait after wrong passwords', () => {
 
   it('holds a name that is guessed from everywhere, but not where it has logged in', () => {
     const throttle = new LoginThrottle();
-    throttle.onRight('home', 'ann');
-    for (let n = 0; n < 20; n++) throttle.onWrong(`address ${n}`, 'ann', 0);
+    throttle.onSuccess('home', 'ann');
+    for (let n = 0; n < 20; n++) throttle.onFailure(`address ${n}`, 'ann', 0);
     expect([
       throttle.waitMs('new', 'ann', 0),
       throttle.waitMs('home', 'ann', 0),

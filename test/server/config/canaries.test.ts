@@ -5,8 +5,8 @@ import { since } from '../../../src/base/levels.js';
 import type { ConnectOptions, QuorateClient } from '../../../src/client/index.js';
 import { instanceKey } from '../../../src/core/model/registry-keys.js';
 import { NO_PLACE } from '../../../src/core/model/release.js';
-import { isOfDocuments } from '../../../src/replica/watch/subscriptions.js';
-import { placeOf } from '../../../src/server/config/canary/place.js';
+import { isDocumentSubscription } from '../../../src/replica/watch/subscriptions.js';
+import { rankOf } from '../../../src/server/config/canary/rank.js';
 import { move } from '../../core/machine/release-words.js';
 import { setHealth } from '../../core/machine/words.js';
 import { HttpApi } from '../../support/http-api.js';
@@ -22,7 +22,7 @@ async function fleet(level?: number) {
   const api = await guardedApi(level);
   const { config } = api.client();
   await config.put(name, '1');
-  const watches = () => [...api.replica.subscribers.all].filter(isOfDocuments);
+  const watches = () => [...api.replica.subscribers.all].filter(isDocumentSubscription);
   const setHealthOf = (id: string, health: 'PASSING' | 'FAILING') =>
     api.replica.apply(setHealth(id, health, api.replica.machine.leaseOf(instanceKey('prod', 'web', id)) ?? '', 'down'));
   const register = async ({ registry }: QuorateClient, id: string) => {
@@ -55,7 +55,9 @@ async function fleet(level?: number) {
     },
     async stop(client: QuorateClient) {
       const goodbyes = () =>
-        [...api.replica.subscribers.all.ended].filter(isOfDocuments).filter(({ subject }) => subject.reports?.leaving);
+        [...api.replica.subscribers.all.ended]
+          .filter(isDocumentSubscription)
+          .filter(({ subject }) => subject.reports?.leaving);
       const before = goodbyes().length;
       await client.close();
       await until('the member has its goodbye', () => goodbyes().length > before);
@@ -145,7 +147,7 @@ it('takes the release from a replaced canary that is still running', async () =>
   const values = () => all.map(({ bound }) => bound.current);
   const swapped = values().reverse();
   const { salt = '', admissions = [] } = replica.machine.releases.get(namespace, id) ?? {};
-  const added = [...names(2), 'w9'].map((each) => placeOf(salt, { ...anonymous, name: each }) ?? 0);
+  const added = [...names(2), 'w9'].map((each) => rankOf(salt, { ...anonymous, name: each }) ?? 0);
   const removed = admissions[0]?.pins?.added ?? [];
   const pins = { added: added.filter((place) => !removed.includes(place)), removed };
   replica.apply({ ...move(id, 'NEXT'), limit: NO_PLACE, pins });

@@ -2,9 +2,9 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import { limits } from '../../../src/base/limits.js';
-import { followersOf, ownPlaces, ownWatches } from '../../../src/server/config/canary/census.js';
-import { placeOf } from '../../../src/server/config/canary/place.js';
-import { ownUptake } from '../../../src/server/config/uptake.js';
+import { localAdoption } from '../../../src/server/config/adoption.js';
+import { localRanks, localWatches, mergeWatches } from '../../../src/server/config/canary/consumer-list.js';
+import { rankOf } from '../../../src/server/config/canary/rank.js';
 import { ReportRequest, type ReportRequestIn, type WatchConfigRequestIn } from '../../../src/wire/proto/gen/quorate.js';
 import { compact, failures, holdClock, openConfig, turns } from '../../protocols/quorate/watch-fixture.js';
 import { FakeReplica } from '../../support/fake-replica.js';
@@ -122,13 +122,15 @@ describe('the census', () => {
   const report = (fields: ReportRequestIn, user?: string) =>
     replica.subscribers.all.report(ReportRequest.decode(ReportRequest.encode(fields)), user);
   const followers = (id: number) =>
-    followersOf(ownWatches(replica.subscribers.all, present(replica.machine.releases.get('prod', id), 'it is kept')));
+    mergeWatches(
+      localWatches(replica.subscribers.all, present(replica.machine.releases.get('prod', id), 'it is kept')),
+    );
 
   it('has one place for each consumer in the audience that follows a document', async () => {
     await Promise.all([watch('east'), watch('east'), watch('west'), watch('', { consumer: null })]);
     await watch('', { key: 'b', consumer: { name: 'other', zone: 'east' } });
     // printf 's\0east' | sha256sum
-    expect(ownPlaces(replica.subscribers.all, { namespace: 'prod', keys: ['a'], salt: 's', step: east })).toEqual({
+    expect(localRanks(replica.subscribers.all, { namespace: 'prod', keys: ['a'], salt: 's', step: east })).toEqual({
       places: [0xfaf77f1358f8],
       samples: [],
     });
@@ -141,7 +143,7 @@ describe('the census', () => {
       labels: { host: 'east' },
       holds: [],
     };
-    expect(['host', 'constructor'].map((by) => placeOf('s', labelled, by))).toEqual([0xfaf77f1358f8, undefined]);
+    expect(['host', 'constructor'].map((by) => rankOf('s', labelled, by))).toEqual([0xfaf77f1358f8, undefined]);
   });
 
   it('tells a move and a goodbye from a crash', async () => {
@@ -180,7 +182,7 @@ describe('the census', () => {
     const revision = release({ a: '2' });
     put({ b: '2' });
     compact(replica);
-    const { versions } = ownUptake(replica, { documents: [{ namespace: 'prod', key: 'a' }], revision });
+    const { versions } = localAdoption(replica, { documents: [{ namespace: 'prod', key: 'a' }], revision });
     expect(versions).toEqual([
       { version: 2, consumers: 1 },
       { version: 1, consumers: 1 },

@@ -7,7 +7,7 @@ import { LocalFile } from '../../../src/client/binding/local-file.js';
 import { connectWith, type QuorateClient } from '../../../src/client/client.js';
 import { consumerOf } from '../../../src/client/consumer.js';
 import type { ConnectOptions } from '../../../src/client/options.js';
-import { censusOf } from '../../../src/server/inquiry/census.js';
+import { clusterConsumers } from '../../../src/server/peer-query/cluster-consumers.js';
 import { workplace } from '../../cli/workplace.js';
 import { HttpApi } from '../../support/http-api.js';
 import { zoneReleases } from './zone-releases.js';
@@ -138,7 +138,7 @@ describe('a binding', () => {
     const id = release({ a: null, b: 'x' });
     const binding = await bound(chosen, 'kept.json');
     expect(binding.current).toEqual({ a: '1', b: '1' });
-    await soon(() => censusOf(api().replica).followers('prod', id)).toMatchObject({
+    await soon(() => clusterConsumers(api().replica).followers('prod', id)).toMatchObject({
       followers: [{ refusal: 'no number' }],
     });
     go(id, 'BACK');
@@ -151,7 +151,7 @@ describe('a binding', () => {
     binding.count({ calls: 100, errors: 100 });
     expect(() => binding.count({ calls: 1, errors: 2 })).toThrow('errors must be between 0 and 1');
     const id = release({ a: '2' });
-    const followers = async () => (await censusOf(api().replica).followers('prod', id)).followers;
+    const followers = async () => (await clusterConsumers(api().replica).followers('prod', id)).followers;
     await config.consumers('prod/a', { waitMs });
     binding.count({ calls: 20, errors: 3 });
     await config.put('prod/b', '2', { waitMs });

@@ -4,9 +4,9 @@ import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { silentLog } from '../../../src/base/log.js';
 import { run } from '../../../src/cli/program.js';
 import { type ConnectOptions, connect } from '../../../src/client/index.js';
-import { ReleaseGuard } from '../../../src/server/config/canary/guard.js';
+import { CanaryAnalyzer } from '../../../src/server/config/canary/analyzer.js';
 import { noteMove } from '../../../src/server/config/canary/notice.js';
-import { censusOf } from '../../../src/server/inquiry/census.js';
+import { clusterConsumers } from '../../../src/server/peer-query/cluster-consumers.js';
 import { FakeTerminal } from '../../cli/fake-terminal.js';
 import { startApi } from '../api-client.js';
 
@@ -18,9 +18,9 @@ export async function guardedApi(level: number = KNOWN_LEVEL) {
   replica.advance(0);
   const endpoint = `127.0.0.1:${api.server.port}`;
   const audited: string[] = [];
-  const guard = new ReleaseGuard({
+  const guard = new CanaryAnalyzer({
     replica,
-    census: censusOf(replica),
+    consumers: clusterConsumers(replica),
     clock: { now: () => performance.now(), wall: Date.now },
     onMoved: (release) => noteMove(release, silentLog, { note: (_caller, { action }) => void audited.push(action) }),
   });

@@ -29,7 +29,7 @@ beforeEach(async () => {
     replica: Object.assign(replica, { leadsSinceMs: 0 }),
     audit: { note: vi.fn() },
     log: { ...silentLog, error: logError },
-    askClocks: async () => new Map(replica.members.map(({ name }) => [name, Date.now() + aheadMs])),
+    queryClocks: async () => new Map(replica.members.map(({ name }) => [name, Date.now() + aheadMs])),
     now: () => performance.now() + aheadMs,
     alarms: {
       set(_kind, raised) {

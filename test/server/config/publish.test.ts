@@ -79,7 +79,7 @@ it('gives up if every attempt is stale, and the request ID can be used again', a
     return submit(...submitted);
   });
   expect(await client.failure(configService.put, request)).toMatchObject({ reason: 'PUBLICATION_STALE' });
-  expect(attempts).toBe(limits.preparations);
+  expect(attempts).toBe(limits.prepareAttempts);
   overtaken.mockRestore();
   expect(await client.call(configService.put, request)).toMatchObject({ version: 1 });
 });

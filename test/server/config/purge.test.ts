@@ -62,8 +62,8 @@ it('the retention purges when most clocks say so, and is audited', async () => {
   const note = vi.fn();
   const clocksSay = (...hours: number[]) => {
     const clocks = new Map(members.map(({ name }, i) => [name, Date.now() + (hours[i] ?? 0) * hourMs]));
-    const askClocks = async () => clocks;
-    return new HistoryRetention({ replica, audit: { note }, log: silentLog, askClocks, retentionMs: hourMs }).round();
+    const queryClocks = async () => clocks;
+    return new HistoryRetention({ replica, audit: { note }, log: silentLog, queryClocks, retentionMs: hourMs }).round();
   };
   await clocksSay(2, 0, 0);
   expect(withHistory()).toHaveLength(5);

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import type { ReleaseOptions } from '../../../src/client/index.js';
 import { instanceKey } from '../../../src/core/model/registry-keys.js';
 import { KEYED_HASH } from '../../../src/core/model/secret.js';
-import { Tally } from '../../../src/server/config/canary/evidence.js';
+import { EvidenceCollector } from '../../../src/server/config/canary/evidence.js';
 import { ReleaseDriver } from '../../core/machine/release-words.js';
 import { deregister, register, setHealth } from '../../core/machine/words.js';
 import { HttpApi } from '../../support/http-api.js';
@@ -62,7 +62,7 @@ it('does not advance while its analysis throws, and goes on afterwards', async (
   const { config, replica, having, judgeFor, audited } = await fleet(4);
   await config.release(name, { limit: 2 }, { steps: [{ count: 1, forMs: 60_000 }] });
   await having(1);
-  const add = vi.spyOn(Tally.prototype, 'add').mockImplementation(() => {
+  const add = vi.spyOn(EvidenceCollector.prototype, 'add').mockImplementation(() => {
     throw new TypeError('a bug');
   });
   onTestFinished(() => add.mockRestore());
@@ -108,7 +108,7 @@ it.each([
     const release = await config.release(name, { limit: 2 });
     await having(1);
     Object.assign(replica, { members: [...replica.members, { ...replica.members[0], id: 9, name: 'n9' }] });
-    vi.spyOn(replica.inquiries, 'linkTo').mockImplementation(() => ({ connection, lostAtMs: Date.now() - agoMs }));
+    vi.spyOn(replica.peerQueries, 'linkTo').mockImplementation(() => ({ connection, lostAtMs: Date.now() - agoMs }));
     say('w0', 'FAILING');
     await judgeFor(10_000);
     const why = expect.stringContaining(state === 'RUNNING' ? 'no response from n9' : '1 of 1 that had it FAILING');
@@ -220,7 +220,7 @@ it.each([
   ['has no instance and stays away', [], false, 15_000, { failing: 1 }],
 ])('counts a consumer without a goodbye that %s', (_what, commands, live, brokenMs, counts) => {
   const driver = new ReleaseDriver();
-  const tally = new Tally(driver.release(driver.begin({ a: '1' })), '');
+  const tally = new EvidenceCollector(driver.release(driver.begin({ a: '1' })), '');
   for (const command of commands) driver.run(command);
   tally.add(driver.machine, {
     name: 'w',
@@ -240,7 +240,7 @@ it('keeps the reason for which a secret is refused out of the log', () => {
   const release = driver.release(driver.begin({ a: '1' }));
   const version = driver.machine.configVersion('prod', 'a', 1);
   vi.spyOn(driver.machine, 'configVersion').mockReturnValue(version && { ...version, sha256: `${KEYED_HASH}00` });
-  const tally = new Tally(release, '');
+  const tally = new EvidenceCollector(release, '');
   tally.add(driver.machine, {
     name: 'w',
     service: '',

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
-import { looksSealed } from '../../../src/core/model/secret.js';
+import { looksEncrypted } from '../../../src/core/model/secret.js';
 import { password, startMember } from '../secrets/fixture.js';
 import { said } from './ruled-member.js';
 
@@ -126,5 +126,9 @@ it('the release of a secret under a schema stays sealed while it is proposed, am
   await ann.command(`config finish ${password}`);
   expect((await root.config.get(password))?.json()).toEqual(put);
   const logged = root.replica.submitted.flatMap((command) => (command.kind === 'propose' ? command.changes : []));
-  expect(logged.map(({ content }) => content !== 'delete' && looksSealed(content.value))).toEqual([true, true, true]);
+  expect(logged.map(({ content }) => content !== 'delete' && looksEncrypted(content.value))).toEqual([
+    true,
+    true,
+    true,
+  ]);
 });

@@ -26,7 +26,7 @@ function clocksSay(...hours: number[]): Promise<void> {
     replica,
     audit: { note: vi.fn() },
     log: silentLog,
-    askClocks: async () => clocks,
+    queryClocks: async () => clocks,
   }).round();
 }
 

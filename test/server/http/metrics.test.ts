@@ -69,7 +69,7 @@ test('docs/operations/monitoring.md lists exactly the metrics that a member expo
   );
   await api.stop();
   const credentials = credentialsOf(await memberTexts(await authority(), 'n1'));
-  const tls = { credentials, minVersion: 'TLSv1.2', certificates: 'none', takesPlain: () => true } as const;
+  const tls = { credentials, minVersion: 'TLSv1.2', certificates: 'none', allowsPlaintext: () => true } as const;
   api = await startApi(undefined, {
     tls,
     etcd: { timesCalls: true },

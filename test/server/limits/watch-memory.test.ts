@@ -131,7 +131,12 @@ test('pipelined requests wait their turn, and too many close their connection', 
 test('one address gets three quarters, and short requests get what watches cannot', () => {
   const memory = new CallMemory(3_200);
   const from = (remoteAddress: string) => memory.accountOf({ remoteAddress } as Socket);
-  expect([1_401, 1_400, 701, 700].map((bytes) => from('a').tryTake(bytes, true))).toEqual([false, true, false, true]);
-  expect(from('b').tryTake(700, true)).toBe(true);
-  expect([true, false].map((isLongLived) => from('a').tryTake(300, isLongLived))).toEqual([false, true]);
+  expect([1_401, 1_400, 701, 700].map((bytes) => from('a').tryReserve(bytes, true))).toEqual([
+    false,
+    true,
+    false,
+    true,
+  ]);
+  expect(from('b').tryReserve(700, true)).toBe(true);
+  expect([true, false].map((isLongLived) => from('a').tryReserve(300, isLongLived))).toEqual([false, true]);
 });

@@ -15,6 +15,8 @@ export class Alarms {
   /** Whether the leader has compared all of them after this entry, or a later one. */
   haveCompared(members: readonly SimMember[], index: Index): boolean {
     const leader = members.find(({ replica }) => replica?.status().role === 'leader')?.replica;
-    return leader !== undefined && members.every(({ id }) => (leader['contents']['agreed'].get(id) ?? 0) >= index);
+    return (
+      leader !== undefined && members.every(({ id }) => (leader['consistencyCheck']['agreed'].get(id) ?? 0) >= index)
+    );
   }
 }

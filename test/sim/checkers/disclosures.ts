@@ -60,7 +60,7 @@ export class Disclosures {
   private checkCaughtUp(visit: Visit): void {
     const { port, credential, demand, floor, index, words } = visit;
     // A member that recovers from a loss waits for an election timeout at most.
-    if (port.member.clock.now() - visit.begunAt >= Math.min(limits.rightsCatchUpMs, this.electionMs)) return;
+    if (port.member.clock.now() - visit.begunAt >= Math.min(limits.permissionsCatchUpMs, this.electionMs)) return;
     if (index < floor) this.world.violated('refusals', `${words} is refused without waiting for entry ${floor}`);
     const { policy } = visit;
     const who = policy.identify(credential);

@@ -11,7 +11,7 @@ import {
   decodeEntry,
   decodeHardState,
   decodeLogStart,
-  decodeMachineState,
+  decodeStoredMeta,
 } from '../../../src/storage/records.js';
 import { generationKey, keys, logKey, Prefix, stateKey } from '../../../src/storage/schema.js';
 import * as wire from '../../../src/wire/proto/gen/internal.js';
@@ -36,7 +36,7 @@ class Cut {
     return this.hardState?.term ?? term(0);
   }
   get applied(): Index {
-    return this.read(stateKey(this.generation), decodeMachineState)?.appliedIndex ?? index(0);
+    return this.read(stateKey(this.generation), decodeStoredMeta)?.appliedIndex ?? index(0);
   }
 
   /** Undefined: not in the log. */

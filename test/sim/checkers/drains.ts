@@ -1,7 +1,7 @@
 /** A drain that says that nobody is missing is over only when all who follow the service act by it. */
 import type { MemberId, Revision } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
-import type { SubscribersKnown } from '../../../src/replica/types.js';
+import type { SubscriberProgress } from '../../../src/replica/types.js';
 import type { Consumer } from '../consumers.js';
 import type { World } from '../world.js';
 
@@ -30,7 +30,7 @@ export class Drains {
     private readonly fastest: number | undefined,
   ) {}
 
-  onAnswered(drain: Answered, { subscribers, acknowledged, missing, silent }: SubscribersKnown): void {
+  onAnswered(drain: Answered, { subscribers, acknowledged, missing, silent }: SubscriberProgress): void {
     this.answered++;
     const { instance, revision, member, late } = drain;
     if (acknowledged !== subscribers || missing.length > 0) {
@@ -60,7 +60,7 @@ export class Drains {
     if (silent.length > 0 && (during.length > 0 || !member || silent.includes(member.id))) return true;
     // A member that has just started says so of itself: who was removed before that, and may serve on where nobody can tell it, it does not know.
     if (silent.includes(asked)) return true;
-    const promisedMs = limits.subscriberReturnMs - limits.drainAnswerMs;
+    const promisedMs = limits.subscriberReturnMs - limits.drainResponseMs;
     const longEnough = this.fastest === undefined ? 0 : promisedMs / this.fastest - 1;
     return during.some(({ from, until }) => Math.min(until, now) - from >= longEnough);
   }

@@ -4,14 +4,18 @@
  */
 import type { Key, LeaseId, Revision } from '../../../src/base/ids.js';
 import type { Batch } from '../../../src/core/machine/batch.js';
-import { type GuardSettings, NO_SETTINGS, parseSettings } from '../../../src/core/machine/registry/service-settings.js';
+import {
+  NO_SETTINGS,
+  parseSettings,
+  type SelfPreservationSettings,
+} from '../../../src/core/machine/registry/service-settings.js';
 import type { Applied, Change } from '../../../src/core/machine/types.js';
-import { guardKey } from '../../../src/core/model/registry-keys.js';
+import { selfPreservationKey } from '../../../src/core/model/registry-keys.js';
 import type { History } from '../history.js';
 import type { World } from '../world.js';
 
 class Service {
-  guard: GuardSettings = NO_SETTINGS.guard;
+  guard: SelfPreservationSettings = NO_SETTINGS.guard;
   /** Instances; those that the guard lists, with the clock by which it must have let go. */
   readonly listed = new Map<string, number | undefined>();
   readonly ended = new Set<string>();
@@ -37,7 +41,7 @@ class Before {
 }
 
 /** Whether so many of all are too many to have gone by themselves. */
-function isEmptied({ off, percent, atLeast }: GuardSettings, ended: number, all: number): boolean {
+function isEmptied({ off, percent, atLeast }: SelfPreservationSettings, ended: number, all: number): boolean {
   return !off && ended >= atLeast && ended * 100 > percent * all;
 }
 
@@ -59,7 +63,7 @@ export class Guards {
 
   /** An owner was told that its instance is deregistered: nothing holds that back. */
   onDeregistered(instance: Key, revision: Revision): void {
-    for (const key of [instance, guardKey(instance)])
+    for (const key of [instance, selfPreservationKey(instance)])
       if (this.history.at(key, revision))
         this.world.violated('guards', `${key} was deregistered and is there at ${revision}`);
   }

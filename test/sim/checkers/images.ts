@@ -1,6 +1,6 @@
 /** At the end all members hold the same: their images are equal byte for byte, and what a machine has in memory is what its disk gives back. */
 import type { Key, Revision } from '../../../src/base/ids.js';
-import { Machine } from '../../../src/core/machine/machine.js';
+import { StateMachine } from '../../../src/core/machine/state-machine.js';
 import { hashOf } from '../hash.js';
 import type { SimMember } from '../members.js';
 import type { World } from '../world.js';
@@ -31,7 +31,7 @@ export class Images {
     for (const member of members) {
       const { store, replica } = member;
       if (!store || !replica || replica.machine.appliedIndex === 0) continue;
-      const image = await store.openImage();
+      const image = await store.openSnapshot();
       const hash = await image.hash();
       await image.close();
       const asOnDisk = await isAsOnDisk(member);
@@ -56,7 +56,7 @@ function standOf(members: readonly SimMember[]): number | undefined {
 async function isAsOnDisk(member: SimMember): Promise<boolean> {
   const { store, replica } = member;
   if (!store || !replica) return true;
-  const loaded = new Machine({ reader: store, cacheBytes: 0 });
+  const loaded = new StateMachine({ reader: store, cacheBytes: 0 });
   await store.loadMachine((record) => loaded.load(record));
   const { machine } = replica;
   loaded.finishLoad({
@@ -72,7 +72,7 @@ async function isAsOnDisk(member: SimMember): Promise<boolean> {
 }
 
 /** What a machine shows of itself. */
-function contents(machine: Machine, member: SimMember): unknown {
+function contents(machine: StateMachine, member: SimMember): unknown {
   return [
     machine.range({ ...everything, key: '' as Key, end: '\0' as Key, revision: 0 as Revision }).items,
     machine.leaseIds().map((id) => [id, machine.lease(id)]),

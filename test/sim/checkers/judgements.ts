@@ -3,7 +3,7 @@
  * no bad judgement. A step lasts its good time, and the document changes only when the release is for all.
  */
 import type { Applied } from '../../../src/core/machine/types.js';
-import type { Judgement } from '../../../src/core/model/canary-analysis.js';
+import type { AnalysisResult } from '../../../src/core/model/canary-analysis.js';
 import type { Release } from '../../../src/core/model/release.js';
 import type { World } from '../world.js';
 
@@ -31,7 +31,7 @@ export class Judgements {
         const value = written(root)?.current.value;
         return value && JSON.parse(Buffer.from(value).toString());
       };
-      const [judgement, release] = [record<Judgement>('judgement'), record<Release>('release')];
+      const [judgement, release] = [record<AnalysisResult>('judgement'), record<Release>('release')];
       if (Boolean(written('config')) !== (release?.state === 'FOR_ALL'))
         this.wrong('the document changes at another time than that for all');
       if (judgement) this.onJudgement(judgement, meta);
@@ -41,7 +41,7 @@ export class Judgements {
     }
   }
 
-  private onJudgement({ verdict, chosen, rest }: Judgement, { clock, appliedTerm }: Applied['meta']): void {
+  private onJudgement({ verdict, chosen, rest }: AnalysisResult, { clock, appliedTerm }: Applied['meta']): void {
     if (!this.isRunning) this.wrong('a release is judged that has ended');
     const right = rest.failing > 0 ? 'UNSURE' : chosen.failing > 0 ? 'BAD' : 'GOOD';
     if (verdict !== 'UNSURE' && verdict !== right) this.wrong(`a judgement is ${verdict} instead of ${right}`);

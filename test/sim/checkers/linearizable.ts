@@ -4,7 +4,7 @@
  */
 import { QuorateError } from '../../../src/base/errors.js';
 import type { MemberId, Revision } from '../../../src/base/ids.js';
-import type { Machine } from '../../../src/core/machine/machine.js';
+import type { StateMachine } from '../../../src/core/machine/state-machine.js';
 import type { RangeQuery } from '../../../src/core/machine/types.js';
 import type { KeyRange } from '../../../src/replica/watch/types.js';
 import { type History, sameVersion } from '../history.js';
@@ -39,8 +39,8 @@ export class Linearizable {
   }
 
   /** Compares a range with the history. `at` 0: the machine's revision. */
-  checkRange(member: MemberId, machine: Machine, range: KeyRange, at: Revision): void {
-    let found: ReturnType<Machine['range']>;
+  checkRange(member: MemberId, machine: StateMachine, range: KeyRange, at: Revision): void {
+    let found: ReturnType<StateMachine['range']>;
     try {
       found = machine.range({ ...everything, ...range, revision: at });
     } catch (error) {
@@ -67,7 +67,7 @@ export class Linearizable {
       );
   }
 
-  checkDocument(member: MemberId, machine: Machine, namespace: string, key: string): void {
+  checkDocument(member: MemberId, machine: StateMachine, namespace: string, key: string): void {
     const found = machine.config(namespace, key);
     const expected = this.history.document(`${namespace}/${key}`, machine.revision);
     const version = expected?.deleted ? undefined : expected?.version;

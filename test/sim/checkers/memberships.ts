@@ -77,7 +77,7 @@ export class Memberships {
 
   private onElected(raft: Raft): void {
     const { id, term, memberships } = raft.state;
-    const committed = memberships['held'][0]?.membership;
+    const committed = memberships['configs'][0]?.membership;
     if (committed?.removed?.includes(id))
       this.wrong(`member ${id} leads in term ${term} and knows that it was removed`);
   }

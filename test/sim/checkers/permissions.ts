@@ -7,7 +7,7 @@ import { since } from '../../../src/base/levels.js';
 import type { Batch } from '../../../src/core/machine/batch.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import { NOT_ALLOWED } from '../../../src/core/machine/commands/lease-keep-alive.js';
-import type { Machine } from '../../../src/core/machine/machine.js';
+import type { StateMachine } from '../../../src/core/machine/state-machine.js';
 import type { Result } from '../../../src/core/machine/types.js';
 import { grantText } from '../../../src/core/model/grant-text.js';
 import { nobody } from '../users/policy.js';
@@ -47,7 +47,7 @@ export class Permissions {
   }
 
   /** Looks on at each command, since rights and leases change within an entry. */
-  observe(machine: Machine): void {
+  observe(machine: StateMachine): void {
     const apply = machine.apply.bind(machine);
     const applyOnce = machine['applyOnce'].bind(machine);
     const run = machine['run'].bind(machine);
@@ -87,7 +87,7 @@ export class Permissions {
         this.world.violated('levels', `entry ${index} speaks of users before their level`);
   }
 
-  private judge(machine: Machine, { index, wallMs }: Batch, command: Command, run: () => Result): Result {
+  private judge(machine: StateMachine, { index, wallMs }: Batch, command: Command, run: () => Result): Result {
     const policy = this.policies.newest;
     const { revision } = machine;
     const writes = this.writesOf(command).map((write) => write && { ...write, needs: needsOf(write.demand, machine) });

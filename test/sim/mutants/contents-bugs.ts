@@ -8,7 +8,7 @@ export const contentsBugs: readonly Mutant[] = [
     why: 'What a member held after one entry says nothing of what it holds after another: messages come late, and again.',
     edits: [
       {
-        file: 'src/replica/integrity/contents.ts',
+        file: 'src/replica/integrity/consistency-check.ts',
         find: 'if (!round || round.token !== token || round.term !== term || term !== this.raft().term) return;',
         replace: 'if (!round) return;',
       },
@@ -22,18 +22,18 @@ export const contentsBugs: readonly Mutant[] = [
     why: 'A disk that has gone on holds something else, rightly. Guarded by the index of the store and by that of the image; here by neither.',
     edits: [
       {
-        file: 'src/replica/integrity/contents.ts',
-        find: 'if (!slice || index !== store.chainIndex) this.say',
-        replace: 'if (!slice) this.say',
+        file: 'src/replica/integrity/consistency-check.ts',
+        find: 'if (!slice || index !== store.chainIndex) this.sendState',
+        replace: 'if (!slice) this.sendState',
       },
       {
-        file: 'src/replica/integrity/contents.ts',
-        find: 'if (image.start.index !== index) return undefined;',
+        file: 'src/replica/integrity/consistency-check.ts',
+        find: 'if (snapshot.start.index !== index) return undefined;',
         replace: '',
       },
       {
-        file: 'src/replica/integrity/contents.ts',
-        find: 'this.persister.endAt = asked.slice && asked.index;',
+        file: 'src/replica/integrity/consistency-check.ts',
+        find: 'this.persister.endAt = query.slice && query.index;',
         replace: '',
       },
     ],

@@ -79,9 +79,9 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'Raft §7: an image without what the guard remembers makes another member of whoever takes it.',
     edits: [
       {
-        file: 'src/storage/image-out.ts',
-        find: 'cutter.add(record);',
-        replace: "if (!record[1].includes('/quorate/guard/')) cutter.add(record);",
+        file: 'src/storage/snapshot-stream.ts',
+        find: 'chunker.add(record);',
+        replace: "if (!record[1].includes('/quorate/guard/')) chunker.add(record);",
       },
     ],
     seeds: 100,
@@ -93,8 +93,8 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/leases/expiry.ts',
-        find: 'const patient = level >= since.patientGuard;',
-        replace: 'const patient = level < since.patientGuard;',
+        find: 'const defersOverflow = level >= since.deferredSelfPreservation;',
+        replace: 'const defersOverflow = level < since.deferredSelfPreservation;',
       },
     ],
     seeds: 0,
@@ -110,8 +110,8 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/commands/register.ts',
-        find: 'older.includes(lease.id) && leases.ofClients(before))',
-        replace: 'older.includes(lease.id) && leases.ofClients(before) === undefined)',
+        find: 'older.includes(lease.id) && leases.getClientLease(before))',
+        replace: 'older.includes(lease.id) && leases.getClientLease(before) === undefined)',
       },
     ],
     seeds: 0,
@@ -127,8 +127,8 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/commands/register.ts',
-        find: 'mark: level >= since.marks && markOf(parts, key),',
-        replace: 'mark: level < since.marks && markOf(parts, key),',
+        find: 'mark: level >= since.statusOverrides && overrideOf(parts, key),',
+        replace: 'mark: level < since.statusOverrides && overrideOf(parts, key),',
       },
     ],
     seeds: 100,
@@ -173,7 +173,7 @@ export const discoveryBugs: readonly Mutant[] = [
     name: 'registered-again-and-still-remembered',
     plants: 'The guard still remembers an instance as vanished after it has registered again.',
     why: 'Who comes back in time is remembered as ended all the same: the guard counts it twice, and lists what was there before over it.',
-    edits: [{ file: 'src/core/machine/commands/register.ts', find: '  forget(parts, key);\n', replace: '' }],
+    edits: [{ file: 'src/core/machine/commands/register.ts', find: '  clearExpiryRecord(parts, key);\n', replace: '' }],
     seeds: 30,
     expect: ['guards'],
   },
@@ -240,8 +240,8 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/protocols/quorate/registry-view.ts',
-        find: '} else if (this.remembers ? this.hide(key) : existed) {',
-        replace: '} else if (this.remembers ? current.deleted && this.hide(key) : existed) {',
+        find: '} else if (this.tracksClientState ? this.hide(key) : existed) {',
+        replace: '} else if (this.tracksClientState ? current.deleted && this.hide(key) : existed) {',
       },
     ],
     seeds: 20,
@@ -254,8 +254,8 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/protocols/quorate/registry-view.ts',
-        find: 'return this.remembers ? this.stateAt(revision) : new NameReader(this.ranges, revision);',
-        replace: 'return this.remembers ? undefined : new NameReader(this.ranges, revision);',
+        find: 'return this.tracksClientState ? this.stateAt(revision) : new NameReader(this.ranges, revision);',
+        replace: 'return this.tracksClientState ? undefined : new NameReader(this.ranges, revision);',
       },
     ],
     seeds: 30,
@@ -296,7 +296,7 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/replica/watch/subscribers.ts',
-        find: 'acknowledged >= Math.min(revision, news);',
+        find: 'acknowledged >= Math.min(revision, lastChange);',
         replace: 'acknowledged > 0;',
       },
     ],

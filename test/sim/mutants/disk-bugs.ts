@@ -88,9 +88,9 @@ export const diskBugs: readonly Mutant[] = [
     why: 'Raft §8 and dissertation §6.3: what makes repeats harmless is part of the state, and so of the snapshot.',
     edits: [
       {
-        file: 'src/storage/image-out.ts',
-        find: 'cutter.add(record);',
-        replace: 'if (record[0][GENERATION_BYTES] !== 0x72) cutter.add(record);',
+        file: 'src/storage/snapshot-stream.ts',
+        find: 'chunker.add(record);',
+        replace: 'if (record[0][GENERATION_BYTES] !== 0x72) chunker.add(record);',
       },
     ],
     seeds: 500,
@@ -101,7 +101,7 @@ export const diskBugs: readonly Mutant[] = [
     why: 'Dissertation §6.3: the same for a restart from disk.',
     edits: [
       {
-        file: 'src/core/machine/machine.ts',
+        file: 'src/core/machine/state-machine.ts',
         find: 'if (record.record !== undefined) this.deduplication.load(record.id, record.record);',
         replace: '',
       },

@@ -100,7 +100,7 @@ export const electionBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/raft/voting.ts',
-        find: '    message.term === raft.term &&\n    isFree(raft, message.from) &&\n',
+        find: '    message.term === raft.term &&\n    canVoteFor(raft, message.from) &&\n',
         replace: '    message.term === raft.term &&\n',
       },
     ],
@@ -136,7 +136,9 @@ export const electionBugs: readonly Mutant[] = [
     name: 'check-quorum-missing',
     plants: 'A leader that no longer hears a majority goes on leading.',
     why: 'Dissertation §6.2: a leader that hears no quorum steps down. One that can send but not hear would hold its followers for ever.',
-    edits: [{ file: 'src/core/raft/leader.ts', find: 'if (!hearsQuorum(raft)) {', replace: 'if (!hearsQuorum) {' }],
+    edits: [
+      { file: 'src/core/raft/leader.ts', find: 'if (!isQuorumActive(raft)) {', replace: 'if (!isQuorumActive) {' },
+    ],
     seeds: 100,
   },
   {
@@ -172,8 +174,8 @@ export const electionBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/replica/replica.ts',
-        find: 'if (this.firstContact.onConnected(peer, standing.founded) && !this.raftStatus.recovering) {',
-        replace: 'if (this.firstContact.onConnected(peer, standing.founded) && this.stopped) {',
+        find: 'if (this.firstContact.onConnected(peer, standing.bootstrapped) && !this.raftStatus.recovering) {',
+        replace: 'if (this.firstContact.onConnected(peer, standing.bootstrapped) && this.stopped) {',
       },
     ],
     seeds: 300,
@@ -185,9 +187,9 @@ export const electionBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/replica/monitor/slow-disk.ts',
-        find: '    if (othersTook === undefined || raft.status().transferTarget !== undefined) return false;\n    return ms > this.electionMs + 2 * othersTook * this.options.tickMs;\n',
+        find: '    if (followerCommitTicks === undefined || raft.status().transferTarget !== undefined) return false;\n    return ms > this.electionMs + 2 * followerCommitTicks * this.options.tickMs;\n',
         replace:
-          '    return ms > this.electionMs && (othersTook ?? 0) >= 0 && raft.status().transferTarget === undefined;\n',
+          '    return ms > this.electionMs && (followerCommitTicks ?? 0) >= 0 && raft.status().transferTarget === undefined;\n',
       },
     ],
     seeds: 60,

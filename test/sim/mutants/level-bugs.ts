@@ -49,8 +49,8 @@ export const levelBugs: readonly Mutant[] = [
     why: 'The level is on disk, and the machine that is made of it goes by the first one again.',
     edits: [
       {
-        file: 'src/core/machine/machine.ts',
-        find: '    if (meta !== undefined) this.raise(meta.level);\n',
+        file: 'src/core/machine/state-machine.ts',
+        find: '    if (meta !== undefined) this.raiseLevel(meta.level);\n',
         replace: '',
       },
     ],
@@ -62,7 +62,7 @@ export const levelBugs: readonly Mutant[] = [
     why: 'The mistake that levels are there for: a version does what it can, and not what all can.',
     edits: [
       {
-        file: 'src/core/machine/machine.ts',
+        file: 'src/core/machine/state-machine.ts',
         find: '{ ...this.boundsAt(since.first) }',
         replace: '{ ...this.boundsAt(99) }',
       },

@@ -8,7 +8,7 @@ export const lockBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/protocols/consul/items.ts',
-        find: '    if (holder === undefined && this.txn.get(beside(delayRoot, key))) return false;\n',
+        find: '    if (holder === undefined && this.txn.get(companionKey(delayRoot, key))) return false;\n',
         replace: '',
       },
     ],
@@ -55,8 +55,8 @@ export const lockBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/protocols/consul/items.ts',
-        find: '      this.txn.put(beside(lockRoot, key), session.id, session.lease);\n',
-        replace: '      this.txn.put(beside(lockRoot, key), session.id);\n',
+        find: '      this.txn.put(companionKey(lockRoot, key), session.id, session.lease);\n',
+        replace: '      this.txn.put(companionKey(lockRoot, key), session.id);\n',
       },
     ],
     seeds: 0,

@@ -77,7 +77,9 @@ export const logBugs: readonly Mutant[] = [
     name: 'matching-suffix-truncated',
     plants: 'A follower cuts its log off at every append, also where the entries are the same.',
     why: 'Raft §5.3: only a conflicting entry takes those after it away. A late append would cut off entries that were acknowledged.',
-    edits: [{ file: 'src/core/raft/follower.ts', find: 'const at = log.firstNew(entries);', replace: 'const at = 0;' }],
+    edits: [
+      { file: 'src/core/raft/follower.ts', find: 'const at = log.findConflict(entries);', replace: 'const at = 0;' },
+    ],
     seeds: 50,
   },
   {
@@ -100,7 +102,7 @@ export const logBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/raft/follower.ts',
-        find: 'acknowledge(raft, agreed);',
+        find: 'acknowledge(raft, matchIndex);',
         replace: 'acknowledge(raft, log.last);',
       },
       {
@@ -118,7 +120,7 @@ export const logBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/raft/follower.ts',
-        find: 'raft.commitTo(Math.min(message.commit, agreed) as Index);',
+        find: 'raft.commitTo(Math.min(message.commit, matchIndex) as Index);',
         replace: 'raft.commitTo(Math.min(message.commit, log.last) as Index);',
       },
       {

@@ -9,8 +9,8 @@ export const lossBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/raft/voting.ts',
-        find: '    isFree(raft, message.from) &&\n    !raft.recovering &&\n',
-        replace: '    isFree(raft, message.from) &&\n',
+        find: '    canVoteFor(raft, message.from) &&\n    !raft.recovering &&\n',
+        replace: '    canVoteFor(raft, message.from) &&\n',
       },
       { file: 'src/core/raft/voting.ts', find: '    open &&\n    !raft.recovering &&\n', replace: '    open &&\n' },
     ],
@@ -23,8 +23,8 @@ export const lossBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/raft/follower.ts',
-        find: 'const index = raft.recovering && agreed > raft.commit ? raft.commit : agreed;',
-        replace: 'const index = agreed;',
+        find: 'const index = raft.recovering && matchIndex > raft.commit ? raft.commit : matchIndex;',
+        replace: 'const index = matchIndex;',
       },
     ],
     seeds: 200,
@@ -85,7 +85,9 @@ export const lossBugs: readonly Mutant[] = [
     name: 'second-history-after-accepted-loss',
     plants: 'A first member that has lost the log since it was alone leads by itself once the loss is accepted.',
     why: 'A founder whose log is lost back to when it was alone takes itself for a majority, and the others go on without it.',
-    edits: [{ file: 'src/core/raft/accepted-loss.ts', find: '  if (lacksVoters(raft)) return true;\n', replace: '' }],
+    edits: [
+      { file: 'src/core/raft/accepted-loss.ts', find: '  if (hasUnknownVoters(raft)) return true;\n', replace: '' },
+    ],
     seeds: 0,
     unit: { test: 'test/core/raft/recovering.test.ts', because: 'no loss is accepted there' },
   },
@@ -96,8 +98,8 @@ export const lossBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/replica/membership/recovery-watch.ts',
-        find: 'if (now - this.hopelessSince >= this.around.patienceMs) {',
-        replace: 'if (others.length === 0 || now - this.hopelessSince >= this.around.patienceMs) {',
+        find: 'if (now - this.unrecoverableSince >= this.options.giveUpMs) {',
+        replace: 'if (others.length === 0 || now - this.unrecoverableSince >= this.options.giveUpMs) {',
       },
     ],
     seeds: 0,

@@ -9,8 +9,8 @@ export const machineBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/origins.ts',
-        find: 'const repeats = Math.min(lastSequence + 1 - run.firstSequence, length);',
-        replace: 'const repeats = 0;',
+        find: 'const duplicates = Math.min(lastSequence + 1 - run.firstSequence, length);',
+        replace: 'const duplicates = 0;',
       },
       {
         file: 'src/replica/writes/intake.ts',
@@ -26,9 +26,9 @@ export const machineBugs: readonly Mutant[] = [
     why: 'A caller that was told OVERLOADED tries again with a new request: what was refused must not be done as well.',
     edits: [
       {
-        file: 'src/replica/writes/proposals.ts',
-        find: '    if (refusal) done(refusal, undefined);\n    else this.fairQueue.push(queue, pending);\n',
-        replace: '    if (refusal) done(refusal, undefined);\n    this.fairQueue.push(queue, pending);\n',
+        file: 'src/replica/writes/pending-writes.ts',
+        find: '    if (rejection) done(rejection, undefined);\n    else this.fairQueue.push(queue, pending);\n',
+        replace: '    if (rejection) done(rejection, undefined);\n    this.fairQueue.push(queue, pending);\n',
       },
     ],
     seeds: 60,
@@ -58,8 +58,8 @@ export const machineBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/origins.ts',
-        find: '    if (run.firstSequence > lastSequence + 1) return length;\n    const repeats = Math.min(lastSequence + 1 - run.firstSequence, length);\n',
-        replace: '    const repeats = Math.max(0, Math.min(lastSequence + 1 - run.firstSequence, length));\n',
+        find: '    if (run.firstSequence > lastSequence + 1) return length;\n    const duplicates = Math.min(lastSequence + 1 - run.firstSequence, length);\n',
+        replace: '    const duplicates = Math.max(0, Math.min(lastSequence + 1 - run.firstSequence, length));\n',
       },
       {
         file: 'src/replica/writes/intake.ts',
@@ -76,7 +76,7 @@ export const machineBugs: readonly Mutant[] = [
     why: 'Dissertation §6.3: a client that repeats a request at another member gets the remembered answer, and is not served twice.',
     edits: [
       {
-        file: 'src/core/machine/machine.ts',
+        file: 'src/core/machine/state-machine.ts',
         find: "if (request.requestId !== '' && request.command.kind !== 'leaseKeepAlive') {",
         replace: "if (request.requestId !== '' && request.requestId === request.command.kind) {",
       },
@@ -90,7 +90,7 @@ export const machineBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/bulk-streams.ts',
-        find: '    if (first <= last) return known?.packets.find(isOf(command))?.result ?? expired(stream, first);\n',
+        find: '    if (first <= last) return known?.packets.find(matchesPacket(command))?.result ?? expired(stream, first);\n',
         replace: '',
       },
     ],
@@ -122,7 +122,7 @@ export const machineBugs: readonly Mutant[] = [
     why: 'Dissertation §6.3: the remembered requests are replicated state. Kept only by the member that answers, they are gone with that member.',
     edits: [
       {
-        file: 'src/core/machine/machine.ts',
+        file: 'src/core/machine/state-machine.ts',
         find: "if (request.requestId !== '' && request.command.kind !== 'leaseKeepAlive') {",
         replace:
           "if (outcomes !== undefined && request.requestId !== '' && request.command.kind !== 'leaseKeepAlive') {",
@@ -136,7 +136,7 @@ export const machineBugs: readonly Mutant[] = [
     why: 'Dissertation §6.3 (time in the state machine): stamps of a new leader, or of an entry without one, must not take the clock back.',
     edits: [
       {
-        file: 'src/core/machine/machine.ts',
+        file: 'src/core/machine/state-machine.ts',
         find: 'if (batch.clock > parts.clock) parts.clock = batch.clock;',
         replace: 'parts.clock = batch.clock;',
       },
@@ -264,14 +264,8 @@ export const machineBugs: readonly Mutant[] = [
       {
         file: 'src/replica/serving.ts',
         find: '    const bytes = encodeCommand(command, requestId, named);',
-        replace: `    if (command.kind === 'leaseKeepAlive' && this.raftStatus.role === 'leader' && !this.stopped) {
-      const ttlsMs = command.ids.map((id) => this.machine.lease(id)?.ttlMs ?? 0);
-      const renewal = this.proposals.add(encodeCommand(command, requestId), deadlineMs, () => {}, queue);
-      this.schedule();
-      this.options.scheduler.defer(() => done(undefined, { result: { kind: 'leaseKeepAlive', ttlsMs }, revision: this.machine.revision }));
-      return renewal;
-    }
-    const bytes = encodeCommand(command, requestId, named);`,
+        replace:
+          "    if (command.kind === 'leaseKeepAlive' && this.raftStatus.role === 'leader' && !this.stopped) {\n      const ttlsMs = command.ids.map((id) => this.machine.lease(id)?.ttlMs ?? 0);\n      const renewal = this.pendingWrites.add(encodeCommand(command, requestId), deadlineMs, () => {}, queue);\n      this.schedule();\n      this.options.scheduler.defer(() => done(undefined, { result: { kind: 'leaseKeepAlive', ttlsMs }, revision: this.machine.revision }));\n      return renewal;\n    }\n    const bytes = encodeCommand(command, requestId, named);",
       },
     ],
     seeds: 300,
@@ -308,7 +302,7 @@ export const machineBugs: readonly Mutant[] = [
     why: 'A compaction whose progress is not part of the state: after a restart a member has forgotten more or less than the others.',
     edits: [
       {
-        file: 'src/core/machine/machine.ts',
+        file: 'src/core/machine/state-machine.ts',
         find: '    this.compaction.cursor = meta.compactionCursor;\n',
         replace: '',
       },
@@ -329,7 +323,7 @@ export const machineBugs: readonly Mutant[] = [
         find: 'return this.version === 0 && this.modRevision < revision && this.older === undefined;',
         replace: 'return this.version === 0 && this.modRevision <= revision && this.older === undefined;',
       },
-      { file: 'src/core/machine/machine.ts', find: '    this.keys.revision = meta.revision;\n', replace: '' },
+      { file: 'src/core/machine/state-machine.ts', find: '    this.keys.revision = meta.revision;\n', replace: '' },
       {
         file: 'src/core/machine/kv/key-space.ts',
         find: '    const known = this.index.loaded(version.key);\n',
@@ -345,7 +339,7 @@ export const machineBugs: readonly Mutant[] = [
     why: 'etcd #14571 and #11651: what was derived from the log (there: users and roles) is not there after an image or a restart, and the member decides by it otherwise than the others.',
     edits: [
       {
-        file: 'src/core/machine/machine.ts',
+        file: 'src/core/machine/state-machine.ts',
         find: '        this.parts.documents.load(record.version);\n',
         replace: '',
       },
@@ -359,9 +353,9 @@ export const machineBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/commands/txn.ts',
-        find: '  const refused = checkPath(parts, txn, path, checkWrite) ?? checkPath(parts, txn, path, checkRead);\n',
+        find: '  const error = checkPath(parts, txn, path, checkWrite) ?? checkPath(parts, txn, path, checkRead);\n',
         replace:
-          '  const refused = checkPath(parts, txn, path, checkWrite) ?? (detail ? checkPath(parts, txn, path, checkRead) : undefined);\n',
+          '  const error = checkPath(parts, txn, path, checkWrite) ?? (detail ? checkPath(parts, txn, path, checkRead) : undefined);\n',
       },
     ],
     seeds: 100,

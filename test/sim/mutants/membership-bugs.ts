@@ -30,15 +30,15 @@ export const membershipBugs: readonly Mutant[] = [
       },
       {
         file: 'src/core/raft/candidate.ts',
-        find: '  for (const to of allVoters(raft.membership)) askVote(raft, to);\n',
+        find: '  for (const to of allVoters(raft.membership)) sendVoteRequest(raft, to);\n',
         replace:
-          '  for (const to of [...allVoters(raft.membership), ...raft.membership.learners]) askVote(raft, to);\n',
+          '  for (const to of [...allVoters(raft.membership), ...raft.membership.learners]) sendVoteRequest(raft, to);\n',
       },
       {
         file: 'src/core/raft/candidate.ts',
-        find: '  for (const to of allVoters(raft.membership)) askPreVote(raft, to);\n',
+        find: '  for (const to of allVoters(raft.membership)) sendPreVoteRequest(raft, to);\n',
         replace:
-          '  for (const to of [...allVoters(raft.membership), ...raft.membership.learners]) askPreVote(raft, to);\n',
+          '  for (const to of [...allVoters(raft.membership), ...raft.membership.learners]) sendPreVoteRequest(raft, to);\n',
       },
     ],
     seeds: 100,
@@ -152,7 +152,7 @@ export const membershipBugs: readonly Mutant[] = [
       {
         file: 'src/core/raft/membership-log.ts',
         find: '    return this.newest.membership;\n',
-        replace: '    return (this.held[0] as Held).membership;\n',
+        replace: '    return (this.configs[0] as ConfigEntry).membership;\n',
       },
     ],
     seeds: 50,
@@ -178,7 +178,7 @@ export const membershipBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/raft/change.ts',
-        find: '({ id, promote }) => promote && membership.learners.includes(id) && keepsUp(raft, id),',
+        find: '({ id, promote }) => promote && membership.learners.includes(id) && isCaughtUp(raft, id),',
         replace: '({ id, promote }) => promote && membership.learners.includes(id),',
       },
     ],
@@ -220,8 +220,8 @@ export const membershipBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/replica/membership/change-request.ts',
-        find: "place}`, 'utf8')",
-        replace: "place.length}`, 'utf8')",
+        find: "position}`, 'utf8')",
+        replace: "position.length}`, 'utf8')",
       },
     ],
     seeds: 200,
@@ -260,7 +260,7 @@ export const membershipBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'test/support/memory-transport.ts',
-        find: 'return other.peers.has(this.self) || (this.options.standing().founded && !other.removed.has(this.self));',
+        find: 'return other.peers.has(this.self) || (this.options.standing().bootstrapped && !other.removed.has(this.self));',
         replace: 'return other.peers.has(this.self);',
       },
     ],

@@ -8,7 +8,7 @@ export const proposalBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/config/proposal-table.ts',
-        find: '      if (change.derived && this.mergesAgain) continue;\n',
+        find: '      if (change.derived && this.remergesLayers) continue;\n',
         replace: '',
       },
     ],

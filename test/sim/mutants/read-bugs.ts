@@ -57,7 +57,7 @@ export const readBugs: readonly Mutant[] = [
       {
         file: 'src/replica/reads.ts',
         find: '    this.arriving.push(reader);\n',
-        replace: '    (this.asked?.readers ?? this.arriving).push(reader);\n',
+        replace: '    (this.inFlight?.readers ?? this.arriving).push(reader);\n',
       },
     ],
     seeds: 100,

@@ -7,7 +7,7 @@ export const readerBugs: readonly Mutant[] = [
     why: 'Nobody leaves a running release.',
     edits: [
       {
-        file: 'src/server/config/canary/place.ts',
+        file: 'src/server/config/canary/rank.ts',
         find: '  if (!isSettled && consumer.holds.includes(release.id)) return { enteredAt: release.id };\n',
         replace: '',
       },
@@ -21,9 +21,9 @@ export const readerBugs: readonly Mutant[] = [
     why: 'Clients order by `since`, which never falls.',
     edits: [
       {
-        file: 'src/server/config/canary/given.ts',
-        find: 'Math.max(forAll.revision, takenBackAt,',
-        replace: 'Math.max(forAll.revision,',
+        file: 'src/server/config/canary/served-version.ts',
+        find: 'Math.max(stable.revision, takenBackAt,',
+        replace: 'Math.max(stable.revision,',
       },
     ],
     seeds: 40,
@@ -35,7 +35,7 @@ export const readerBugs: readonly Mutant[] = [
     why: 'No release is seen in part.',
     edits: [
       {
-        file: 'src/server/config/canary/given.ts',
+        file: 'src/server/config/canary/served-version.ts',
         find: 'if (releases.length === 0) return page.keys;',
         replace: 'if (releases.length >= 0) return page.keys;',
       },
@@ -72,8 +72,8 @@ export const readerBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/server/config/canary/changes.ts',
-        find: 'standing(namespace, key, record.modRevision)',
-        replace: 'standing(namespace, key)',
+        find: 'canaryState(namespace, key, record.modRevision)',
+        replace: 'canaryState(namespace, key)',
       },
     ],
     seeds: 40,

@@ -22,7 +22,7 @@ export const releaseGuardBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/commands/release-judge.ts',
-        find: 'badInRow >= BAD_JUDGEMENTS',
+        find: 'badInRow >= MAX_BAD_RESULTS',
         replace: 'badInRow >= 1',
       },
     ],
@@ -66,7 +66,11 @@ export const releaseGuardBugs: readonly Mutant[] = [
     plants: 'A machine that is loaded knows of no open release.',
     why: 'What is derived from records is derived again from an image.',
     edits: [
-      { file: 'src/core/machine/machine.ts', find: '        this.parts.releases.load(record.version);\n', replace: '' },
+      {
+        file: 'src/core/machine/state-machine.ts',
+        find: '        this.parts.releases.load(record.version);\n',
+        replace: '',
+      },
     ],
     seeds: 100,
   },

@@ -6,7 +6,7 @@ const bugs: readonly Mutant[] = [
     name: 'write-not-checked-when-applied',
     plants: 'A write is checked only by the member that takes it.',
     why: 'Rights may go while a command is on its way, and that member may lag.',
-    edits: [{ file: 'src/core/machine/machine.ts', find: '    if (denial) return denial;\n', replace: '' }],
+    edits: [{ file: 'src/core/machine/state-machine.ts', find: '    if (denial) return denial;\n', replace: '' }],
     seeds: 60,
     expect: ['permissions'],
   },
@@ -16,11 +16,15 @@ const bugs: readonly Mutant[] = [
     why: 'Each operation of a packet is a write of its own.',
     edits: [
       {
-        file: 'src/core/machine/machine.ts',
+        file: 'src/core/machine/state-machine.ts',
         find: '    return checkFreshPacket(',
         replace: '    parts.principal = MEMBER;\n    return checkFreshPacket(',
       },
-      { file: 'src/core/machine/machine.ts', find: '  type MemberId,\n', replace: '  MEMBER,\n  type MemberId,\n' },
+      {
+        file: 'src/core/machine/state-machine.ts',
+        find: '  type MemberId,\n',
+        replace: '  MEMBER,\n  type MemberId,\n',
+      },
     ],
     seeds: 60,
     expect: ['permissions'],
@@ -77,7 +81,7 @@ const bugs: readonly Mutant[] = [
     name: 'rights-cache-stale',
     plants: 'What a caller may do is remembered across changes.',
     why: 'A grant that is revoked is gone from the next command on.',
-    edits: [{ file: 'src/core/machine/auth/table.ts', find: '    this.known.clear();\n', replace: '' }],
+    edits: [{ file: 'src/core/machine/auth/table.ts', find: '    this.rightsCache.clear();\n', replace: '' }],
     seeds: 60,
   },
   {
@@ -133,8 +137,8 @@ const bugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/auth/table.ts',
-        find: 'ofUser.intersection(Rights.of(holder.token.grants, true))',
-        replace: 'ofUser',
+        find: 'userRights.intersection(Rights.of(holder.token.grants, true))',
+        replace: 'userRights',
       },
     ],
     seeds: 60,
@@ -172,7 +176,7 @@ const bugs: readonly Mutant[] = [
     name: 'stream-outlives-its-token',
     plants: 'Streams are not looked at when a token ends.',
     why: 'No entry of the log says that it has.',
-    edits: [{ file: 'src/server/call/calls.ts', find: 'if (ended.length > 0) this.checkRights();', replace: '' }],
+    edits: [{ file: 'src/server/call/calls.ts', find: 'if (ended.length > 0) this.checkPermissions();', replace: '' }],
     seeds: 100,
     expect: ['disclosures', 'streams'],
   },
@@ -182,8 +186,8 @@ const bugs: readonly Mutant[] = [
     why: "One user would get another's answer, and its own write would be dropped.",
     edits: [
       {
-        file: 'src/core/machine/machine.ts',
-        find: 'nameOfUser(this.auth, this.parts.principal, requestId)',
+        file: 'src/core/machine/state-machine.ts',
+        find: 'scopeToUser(this.auth, this.parts.principal, requestId)',
         replace: 'requestId',
       },
     ],
@@ -196,8 +200,8 @@ const bugs: readonly Mutant[] = [
     why: "One user's packet would be taken for a repeat of another's.",
     edits: [
       {
-        file: 'src/core/machine/machine.ts',
-        find: 'nameOfUser(this.auth, parts.principal, command.stream)',
+        file: 'src/core/machine/state-machine.ts',
+        find: 'scopeToUser(this.auth, parts.principal, command.stream)',
         replace: 'command.stream',
       },
     ],
@@ -224,9 +228,9 @@ const bugs: readonly Mutant[] = [
     why: 'Raft §7: a member that takes such an image lets everybody do everything.',
     edits: [
       {
-        file: 'src/storage/image-out.ts',
-        find: 'cutter.add(record);',
-        replace: 'if (record[0][GENERATION_BYTES] !== Kind.auth) cutter.add(record);',
+        file: 'src/storage/snapshot-stream.ts',
+        find: 'chunker.add(record);',
+        replace: 'if (record[0][GENERATION_BYTES] !== Kind.auth) chunker.add(record);',
       },
     ],
     seeds: 60,
@@ -251,7 +255,7 @@ const bugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/replica/applier.ts',
-        find: '    this.onRightsChanged();\n    this.hub.reset(',
+        find: '    this.onPermissionsChanged();\n    this.hub.reset(',
         replace: '    this.hub.reset(',
       },
     ],
@@ -265,13 +269,13 @@ const bugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/replica/applier.ts',
-        find: '    if (machine.auth.revision !== rights) this.onRightsChanged();\n',
+        find: '    if (machine.auth.revision !== authRevision) this.onPermissionsChanged();\n',
         replace: '',
       },
       {
         file: 'src/replica/applier.ts',
         find: '    const appliedAt =',
-        replace: '    if (machine.auth.revision !== rights) this.onRightsChanged();\n    const appliedAt =',
+        replace: '    if (machine.auth.revision !== authRevision) this.onPermissionsChanged();\n    const appliedAt =',
       },
     ],
     seeds: 60,
@@ -281,7 +285,7 @@ const bugs: readonly Mutant[] = [
     name: 'etcd-watch-keeps-its-rights',
     plants: "The watches of a stream of etcd's API are checked only when they are made.",
     why: 'Each of them has needs of its own, of which the stream knows nothing.',
-    edits: [{ file: 'src/server/call/streaming-call.ts', find: 'this.running?.checkRights?.();', replace: '' }],
+    edits: [{ file: 'src/server/call/streaming-call.ts', find: 'this.running?.checkPermissions?.();', replace: '' }],
     seeds: 60,
     expect: ['disclosures', 'streams'],
   },
@@ -289,7 +293,7 @@ const bugs: readonly Mutant[] = [
     name: 'etcd-watch-keeps-documents',
     plants: 'A watch of all keys goes on showing documents to who was an administrator.',
     why: '"All keys" opens no documents.',
-    edits: [{ file: 'src/protocols/etcd/watch-stream.ts', find: 'else watch.followRights();', replace: '' }],
+    edits: [{ file: 'src/protocols/etcd/watch-stream.ts', find: 'else watch.onPermissionsChanged();', replace: '' }],
     seeds: 100,
     expect: ['disclosures'],
   },

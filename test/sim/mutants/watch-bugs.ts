@@ -113,9 +113,9 @@ export const watchBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/replica/watch/hub.ts',
-        find: '      this.handOut(each, started);\n',
+        find: '      this.deliverLive(each, started);\n',
         replace:
-          '      this.handOut(each, started);\n      if (each.changes.length > 1) this.handOut(each, started);\n',
+          '      this.deliverLive(each, started);\n      if (each.changes.length > 1) this.deliverLive(each, started);\n',
       },
     ],
     seeds: 20,

@@ -1,6 +1,6 @@
 /** Programs that follow documents while those are released. They lag, stay away, move between members, change their facts, and restart with or without their file. */
 import { FatalError } from '../../../src/base/errors.js';
-import { Holds } from '../../../src/client/consumer.js';
+import { HeldReleases } from '../../../src/client/consumer.js';
 import { ConfigDocument } from '../../../src/client/document.js';
 import type { Running } from '../../../src/server/call/message-stream.js';
 import { WatchConfigResponse } from '../../../src/wire/proto/gen/quorate.js';
@@ -35,7 +35,7 @@ export class Reader {
   private checker: Readings;
   /** Undefined: it says nothing of itself. */
   private facts: Facts | undefined;
-  private holds = new Holds();
+  private holds = new HeldReleases();
   private needsSnapshot = true;
   private link: Link | undefined;
 
@@ -85,7 +85,7 @@ export class Reader {
     if (dice.chance(0.7)) return;
     this.needsSnapshot = true;
     if (dice.chance(0.7)) return;
-    this.holds = new Holds();
+    this.holds = new HeldReleases();
     this.checker = this.newChecker();
   }
 
@@ -118,7 +118,7 @@ export class Reader {
     const { snapshot, changes } = message;
     this.checker.onMessage(this.facts, message);
     this.needsSnapshot = false;
-    if (snapshot) this.holds = new Holds();
+    if (snapshot) this.holds = new HeldReleases();
     const documents = snapshot ? [...snapshot.documents, ...snapshot.deletions] : (changes?.documents ?? []);
     this.holds.note(documents.map((document) => new ConfigDocument(document)));
   }

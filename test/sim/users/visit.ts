@@ -1,7 +1,7 @@
 /** A call of a user as the checkers know it, and the policies that it is judged by. */
 import { present } from '../../../src/base/assert.js';
 import type { LeaseId } from '../../../src/base/ids.js';
-import type { Machine } from '../../../src/core/machine/machine.js';
+import type { StateMachine } from '../../../src/core/machine/state-machine.js';
 import { type Credential, type Identity, needOfKey, Policy, stranger } from './policy.js';
 import type { Port } from './port.js';
 
@@ -12,7 +12,7 @@ export interface Demand {
   readonly lease?: LeaseId | undefined;
 }
 
-export function needsOf({ needs, lease }: Demand, machine: Machine): readonly string[] {
+export function needsOf({ needs, lease }: Demand, machine: StateMachine): readonly string[] {
   const keys = (lease && machine.lease(lease)?.keys) || [];
   return [...needs, ...keys.map((key) => needOfKey('write', key))];
 }

@@ -1,7 +1,14 @@
 /** One call of gRPC without a connection. Its caller reads at once whatever is sent. */
 import type { Socket } from 'node:net';
 import type { Reason } from '../../../src/base/errors.js';
-import type { Metadata, Method, OverListener, Requests, SingleCall, StreamCall } from '../../../src/net/grpc/call.js';
+import type {
+  CloseListener,
+  Metadata,
+  Method,
+  RequestStreamHandler,
+  SingleCall,
+  StreamCall,
+} from '../../../src/net/grpc/call.js';
 import { type CallStatus, OK } from '../../../src/net/grpc/status.js';
 
 export interface Listener {
@@ -15,12 +22,12 @@ export class Wire implements SingleCall, StreamCall {
   readonly deadline = Number.POSITIVE_INFINITY;
   readonly isEncrypted = true;
   readonly caller = '';
-  readonly waitingBytes = 0;
+  readonly queuedBytes = 0;
   private over = false;
   private paused = false;
   private readonly unread: Buffer[] = [];
-  private requests: Requests | undefined;
-  private server: OverListener | undefined;
+  private requests: RequestStreamHandler | undefined;
+  private server: CloseListener | undefined;
 
   constructor(
     private readonly method: Method,
@@ -61,10 +68,10 @@ export class Wire implements SingleCall, StreamCall {
     if (this.over) return;
     this.over = true;
     this.listener.onEnd(code === OK ? undefined : (details as Reason));
-    queueMicrotask(() => this.server?.onOver());
+    queueMicrotask(() => this.server?.onClose());
   }
 
-  onOver(listener: OverListener): void {
+  onClose(listener: CloseListener): void {
     this.server = listener;
   }
 

@@ -9,7 +9,7 @@ import { causeIn } from '../../session.js';
 import { escapeControls } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 
-export interface Silent {
+export interface UnreachableMember {
   readonly member: string;
   readonly why: string;
 }
@@ -18,25 +18,25 @@ export interface Silent {
  * Queries every member, and reports on stderr any that is unreachable or has auditing disabled.
  * @throws QuorateError if the request is invalid or denied
  */
-export async function askAll<Answer extends { readonly recording: boolean }>(
+export async function queryAllMembers<Response extends { readonly recording: boolean }>(
   settings: CallSettings,
   terminal: Terminal,
-  ask: (client: QuorateClient, endpoint: string) => Promise<Answer>,
-): Promise<{ answers: (Answer & { member: string })[]; silent: Silent[] }> {
+  query: (client: QuorateClient, endpoint: string) => Promise<Response>,
+): Promise<{ answers: (Response & { member: string })[]; silent: UnreachableMember[] }> {
   const { timeoutMs } = settings;
   const servers = { ...(await loggedIn(settings, timeoutMs)), timeoutMs };
   const views = await memberViews(servers, timeoutMs, false);
   const members = views.filter(({ name }) => name !== undefined);
   // A member that is unreachable at its advertised address may have responded at one of the given endpoints.
-  const once = members.filter(
+  const unique = members.filter(
     (view) => view === (members.find(({ name, status }) => status && name === view.name) ?? view),
   );
   const results = await Promise.all(
-    (once.length > 0 ? once : views).map(
+    (unique.length > 0 ? unique : views).map(
       async ({ address, name: member = address, status, failure = 'no response' }) => {
         const result = status
-          ? await withConnection({ ...servers, endpoints: [address] }, (client) => ask(client, address)).catch(
-              whySilent,
+          ? await withConnection({ ...servers, endpoints: [address] }, (client) => query(client, address)).catch(
+              failureMessage,
             )
           : failure;
         return { member, result };
@@ -44,26 +44,28 @@ export async function askAll<Answer extends { readonly recording: boolean }>(
     ),
   );
   results.sort((a, b) => a.member.localeCompare(b.member));
-  const answers = results.flatMap(({ member, result }) => (typeof result === 'string' ? [] : [{ member, ...result }]));
+  const responses = results.flatMap(({ member, result }) =>
+    typeof result === 'string' ? [] : [{ member, ...result }],
+  );
   const silent = results.flatMap(({ member, result }) =>
     typeof result === 'string' ? [{ member, why: causeIn(result) }] : [],
   );
-  for (const { member, why } of silent) terminal.complain(escapeControls(`${member} did not respond: ${why}`));
-  const off = answers.filter(({ recording }) => !recording).map(({ member }) => member);
+  for (const { member, why } of silent) terminal.writeError(escapeControls(`${member} did not respond: ${why}`));
+  const off = responses.filter(({ recording }) => !recording).map(({ member }) => member);
   if (off.length > 0)
-    terminal.complain(
+    terminal.writeError(
       `audit logging is disabled on ${off.join(', ')}: it is enabled with authentication, unless audit.mode overrides that`,
     );
-  return { answers, silent };
+  return { answers: responses, silent };
 }
 
-export function failIfSilent(silent: readonly Silent[]): void {
+export function failIfUnreachable(silent: readonly UnreachableMember[]): void {
   if (silent.length === 0) return;
   const names = silent.map(({ member }) => member).join(', ');
   throw new CommandError(`the result is incomplete: the audit log of ${names} is missing`, CommandExit.UNAVAILABLE);
 }
 
-function whySilent(error: unknown): string {
+function failureMessage(error: unknown): string {
   if (!(error instanceof QuorateError) || isDenial(error.reason) || error.code === Code.INVALID_ARGUMENT) throw error;
   return error.message;
 }

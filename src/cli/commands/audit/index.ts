@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
 import type { AuditEntry, AuditQuery } from '../../../client/index.js';
-import { answer, callCommand, callSettings } from '../../call.js';
+import { callCommand, callSettings, printResult } from '../../call.js';
 import { positive } from '../../parse.js';
 import { RenamedOption } from '../../renamed-option.js';
 import { type Cell, table, time } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
-import { askAll, failIfSilent } from './all-members.js';
+import { failIfUnreachable, queryAllMembers } from './all-members.js';
 import { since } from './since.js';
 import { verifyCommand } from './verify.js';
 
@@ -35,16 +35,18 @@ Examples:
     .action(async ({ who, what, since, refused, logins, limit }: AuditQuery & { limit: number }, command: Command) => {
       const settings = callSettings(command, terminal);
       const query = { who, what, since, refused, logins, limit: limit + 1 };
-      const { answers, silent } = await askAll(settings, terminal, (client, at) => client.audit.list(at, query));
+      const { answers, silent } = await queryAllMembers(settings, terminal, (client, at) =>
+        client.audit.list(at, query),
+      );
       const all = answers.flatMap(({ entries }) => entries).sort((a, b) => a.time.getTime() - b.time.getTime());
       const entries = all.slice(-limit);
       const more = all.length > limit;
       if (answers.length > 0)
-        answer(terminal, settings.format, { entries, more, silent }, () =>
+        printResult(terminal, settings.format, { entries, more, silent }, () =>
           entries.length === 0 ? 'no entries' : table(header, entries.map(rowOf)),
         );
-      if (more && !settings.format) terminal.complain(`showing the newest ${limit} entries; use --limit to see more`);
-      failIfSilent(silent);
+      if (more && !settings.format) terminal.writeError(`showing the newest ${limit} entries; use --limit to see more`);
+      failIfUnreachable(silent);
     });
 }
 

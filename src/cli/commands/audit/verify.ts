@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
 import type { AuditFinding, AuditOptions, AuditVerification } from '../../../client/index.js';
-import { answer, callCommand, callSettings } from '../../call.js';
+import { callCommand, callSettings, printResult } from '../../call.js';
 import { CommandError } from '../../exit-codes.js';
 import { escapeControls, table, time } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
-import { askAll, failIfSilent } from './all-members.js';
+import { failIfUnreachable, queryAllMembers } from './all-members.js';
 import { since } from './since.js';
 
 export function verifyCommand(terminal: Terminal): Command {
@@ -22,12 +22,15 @@ Examples:
     .action(async (_options: object, command: Command) => {
       const settings = callSettings(command, terminal);
       const { since } = command.optsWithGlobals<AuditOptions>();
-      const { answers, silent } = await askAll(settings, terminal, (client, at) => client.audit.verify(at, { since }));
-      if (answers.length > 0) answer(terminal, settings.format, { members: answers, silent }, () => report(answers));
+      const { answers, silent } = await queryAllMembers(settings, terminal, (client, at) =>
+        client.audit.verify(at, { since }),
+      );
+      if (answers.length > 0)
+        printResult(terminal, settings.format, { members: answers, silent }, () => report(answers));
       const damaged = answers.filter(({ findings }) => findings.length > 0).map(({ member }) => member);
       if (damaged.length > 0)
         throw new CommandError(`the audit log of ${damaged.join(', ')} was modified after it was written`);
-      failIfSilent(silent);
+      failIfUnreachable(silent);
     });
 }
 

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import { usersOff } from '../../auth/names.js';
-import { confirmed } from '../../auth/questions.js';
+import { authDisabledText } from '../../auth/names.js';
+import { confirmed } from '../../auth/prompts.js';
 import { callCommand } from '../../call.js';
 import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
@@ -17,10 +17,10 @@ Example:
   quorate auth disable --user root`,
     )
     .action(({ yes }: { yes?: boolean }, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         if (!yes) await confirmed('Give full access to anyone who can connect to the cluster?', terminal);
         await client.auth.disable();
-        answer({ enabled: false }, () => usersOff);
+        printResult({ enabled: false }, () => authDisabledText);
       }),
     );
 }

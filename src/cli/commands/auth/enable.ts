@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { anonymousReport, reportText } from '../../auth/anonymous-report.js';
 import { authName, checkLoginName, lines } from '../../auth/names.js';
-import { confirmed, type NewPasswordOptions, newPassword, newPasswordOption } from '../../auth/questions.js';
+import { confirmed, type NewPasswordOptions, newPassword, newPasswordOption } from '../../auth/prompts.js';
 import { callCommand, callSettings } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { withClient } from '../../session.js';
@@ -33,7 +33,7 @@ Examples:
   quorate auth enable ann --yes --new-password-file ann.password`,
     )
     .action((user: string, options: Options, command: Command) =>
-      withClient(command, terminal, async ({ client, format, answer }) => {
+      withClient(command, terminal, async ({ client, format, printResult }) => {
         checkLoginName(user);
         const { enabled } = await client.auth.whoAmI();
         if (enabled && !options.dryRun)
@@ -42,13 +42,13 @@ Examples:
             CommandExit.PRECONDITION,
           );
         const report = await anonymousReport(client, callSettings(command, terminal));
-        if (options.dryRun) return answer({ enabled, ...report }, () => reportText(report));
+        if (options.dryRun) return printResult({ enabled, ...report }, () => reportText(report));
         if (!format) terminal.write(`${reportText(report)}\n\n`);
-        else if (!options.yes) terminal.complain(reportText(report));
+        else if (!options.yes) terminal.writeError(reportText(report));
         if (!options.yes && !(await confirmed('Enable authentication?', terminal)))
           throw new CommandError('cannot ask for confirmation without a terminal: use --yes', CommandExit.USAGE);
         await client.auth.enable(user, await newPassword(user, options, terminal));
-        answer(
+        printResult(
           { enabled: true, user, ...report },
           lines(`authentication is enabled; log in as the administrator with --user ${user}`),
         );

@@ -27,10 +27,10 @@ Examples:
   quorate grant anonymous metrics`,
     )
     .action((role: string, words: string[], _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const grant = grantOf(words);
         await client.auth.grant(role, grant);
-        answer({ role, grant }, lines(`role ${role}: granted ${grant}`));
+        printResult({ role, grant }, lines(`role ${role}: granted ${grant}`));
       }),
     );
 }
@@ -48,10 +48,10 @@ Example:
   quorate revoke web config write 'prod/web/*'`,
     )
     .action((role: string, words: string[], _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const grant = grantOf(words);
         await client.auth.revoke(role, grant);
-        answer({ role, grant }, lines(`role ${role}: revoked ${grant}`));
+        printResult({ role, grant }, lines(`role ${role}: revoked ${grant}`));
       }),
     );
 }

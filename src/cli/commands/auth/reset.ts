@@ -2,10 +2,10 @@ import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { type Command, Option } from 'commander';
 import { loadSettings } from '../../../member/settings/settings.js';
-import { askForReset, findListening } from '../../auth/local-member.js';
+import { findListening, requestReset } from '../../auth/local-member.js';
 import { authName, checkLoginName, lines } from '../../auth/names.js';
-import { type NewPasswordOptions, newPassword, newPasswordOption } from '../../auth/questions.js';
-import { answer, formatOf, localCommand } from '../../call.js';
+import { type NewPasswordOptions, newPassword, newPasswordOption } from '../../auth/prompts.js';
+import { formatOf, localCommand, printResult } from '../../call.js';
 import { CommandError } from '../../exit-codes.js';
 import { filePath } from '../../parse.js';
 import type { Terminal } from '../../terminal.js';
@@ -44,8 +44,8 @@ Examples:
       if (process.platform === 'win32')
         throw new CommandError('this command needs a Unix socket: run it on a member that is not on Windows');
       const directory = await runningMember(options);
-      const member = await askForReset(directory, user, await newPassword(user, options, terminal));
-      answer(
+      const member = await requestReset(directory, user, await newPassword(user, options, terminal));
+      printResult(
         terminal,
         formatOf(command),
         { user, member, directory },
@@ -62,10 +62,10 @@ function runningMember({ settings, data }: Options): Promise<string> {
       file,
     );
   const directory = path.resolve(data ?? 'data');
-  return findListening([directory, ...below(directory)], directory);
+  return findListening([directory, ...subdirectories(directory)], directory);
 }
 
-function below(directory: string): string[] {
+function subdirectories(directory: string): string[] {
   try {
     return readdirSync(directory).map((name) => path.join(directory, name));
   } catch {

@@ -27,9 +27,9 @@ Examples:
   quorate role add prometheus --grant metrics --grant 'service read *'`,
     )
     .action((role: string, { grant: grants = [] }: { grant?: string[] }, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         await client.auth.addRole(role, grants);
-        answer({ role, grants }, lines(`role ${role}: added`));
+        printResult({ role, grants }, lines(`role ${role}: added`));
       }),
     );
 }
@@ -44,9 +44,9 @@ Example:
   quorate role list`,
     )
     .action((_options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const roles = await allRoles(client);
-        answer({ roles }, () => roleTable(roles));
+        printResult({ roles }, () => roleTable(roles));
       }),
     );
 }
@@ -61,11 +61,11 @@ Example:
   quorate role show web`,
     )
     .action((role: string, _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const [found, all] = await Promise.all([roleNamed(client, role), client.auth.users()]);
         const users = all.filter(({ roles }) => roles.includes(role)).map(({ name }) => name);
         const holders = role === 'anonymous' ? 'everyone' : users.join(', ') || 'none';
-        answer({ ...found, users }, () => `${roleTable([found])}\nusers: ${escapeControls(holders)}`);
+        printResult({ ...found, users }, () => `${roleTable([found])}\nusers: ${escapeControls(holders)}`);
       }),
     );
 }
@@ -80,9 +80,9 @@ Example:
   quorate role delete web`,
     )
     .action((role: string, _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         await client.auth.deleteRole(role);
-        answer({ role }, lines(`role ${role}: deleted`));
+        printResult({ role }, lines(`role ${role}: deleted`));
       }),
     );
 }

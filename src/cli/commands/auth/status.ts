@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { Caller } from '../../../client/index.js';
-import { lines, usersOff } from '../../auth/names.js';
-import { allRoles, openGrantLines, openGrants } from '../../auth/roles.js';
+import { authDisabledText, lines } from '../../auth/names.js';
+import { allRoles, anonymousGrantLines, anonymousGrants } from '../../auth/roles.js';
 import { callCommand } from '../../call.js';
 import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
@@ -18,20 +18,24 @@ Example:
   quorate auth status --json | jq .enabled`,
     )
     .action((_options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const caller = await client.auth.whoAmI();
         const { enabled } = caller;
-        const state = enabled ? 'authentication is enabled' : usersOff;
-        if (enabled && !isAdministrator(caller)) return answer({ enabled }, () => state);
+        const state = enabled ? 'authentication is enabled' : authDisabledText;
+        if (enabled && !isAdministrator(caller)) return printResult({ enabled }, () => state);
         const [{ length: users }, { length: roles }, { length: tokens }, open] = await Promise.all([
           client.auth.users(),
           allRoles(client),
           client.auth.tokens(),
-          openGrants(client),
+          anonymousGrants(client),
         ]);
-        answer(
+        printResult(
           { enabled, users, roles, tokens, ...open },
-          lines(state, `users: ${users}, roles: ${roles}, tokens: ${tokens}`, ...(enabled ? openGrantLines(open) : [])),
+          lines(
+            state,
+            `users: ${users}, roles: ${roles}, tokens: ${tokens}`,
+            ...(enabled ? anonymousGrantLines(open) : []),
+          ),
         );
       }),
     );

@@ -45,26 +45,26 @@ Examples:
   quorate token create look --grant 'config read prod/*' --user ann`,
     )
     .action((name: string, options: CreateOptions, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const { out, grant: grants, ttl: ttlMs } = options;
         // The output file is replaced, which must not happen to a device or a symlink.
         if (out !== undefined && lstatSync(out, { throwIfNoEntry: false })?.isFile() === false)
           throw new CommandError(`${out} is not a regular file; omit --out to print the token`, CommandExit.USAGE);
         const user = await ownerOf(client, options.for);
         const { secret, ...token } = await client.auth.createToken(name, { user, grants, ttlMs });
-        const made = `token ${name} of ${user}: expires ${time(token.expiresAt.getTime())} UTC`;
+        const summary = `token ${name} of ${user}: expires ${time(token.expiresAt.getTime())} UTC`;
         if (out === undefined || out === '-') {
-          if (!formatOf(command)) terminal.complain(`${escapeControls(made)}; it will not be shown again`);
-          return answer({ ...token, secret }, () => secret);
+          if (!formatOf(command)) terminal.writeError(`${escapeControls(summary)}; it will not be shown again`);
+          return printResult({ ...token, secret }, () => secret);
         }
         await replaceFile(out, `${secret}\n`).catch(async (error: unknown) => {
-          const fate = await client.auth.revokeToken(name, { user }).then(
+          const outcome = await client.auth.revokeToken(name, { user }).then(
             () => 'the token was revoked',
             () => 'revoke the token with "quorate token revoke"',
           );
-          throw new CommandError(`cannot write ${out} (${messageOf(error)}); ${fate}`);
+          throw new CommandError(`cannot write ${out} (${messageOf(error)}); ${outcome}`);
         });
-        answer({ ...token, file: out }, lines(`${made}; saved to ${out}`));
+        printResult({ ...token, file: out }, lines(`${summary}; saved to ${out}`));
       }),
     );
 }
@@ -79,10 +79,10 @@ Example:
   quorate token list --for ci`,
     )
     .action((options: { for?: string }, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const tokens = await client.auth.tokens({ user: options.for });
         const end = (ms: number) => time(ms) + (ms <= Date.now() ? ' (expired)' : '');
-        answer({ tokens }, () =>
+        printResult({ tokens }, () =>
           table(
             ['USER', 'TOKEN', 'EXPIRES (UTC)', 'LIMITED TO'],
             tokens.map(({ user, name, expiresAt, grants }) => [
@@ -108,7 +108,7 @@ Example:
   quorate token revoke deploy --for ci`,
     )
     .action((name: string, options: { for?: string }, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         // The cluster would repeat the secret in its error message and in the audit log.
         if (isTokenSecret(name))
           throw new CommandError(
@@ -117,7 +117,7 @@ Example:
           );
         const user = await ownerOf(client, options.for);
         await client.auth.revokeToken(name, { user });
-        answer({ user, name }, lines(`token ${name} of ${user}: revoked`));
+        printResult({ user, name }, lines(`token ${name} of ${user}: revoked`));
       }),
     );
 }

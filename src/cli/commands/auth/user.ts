@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 import { authName, checkLoginName, lines, repeated } from '../../auth/names.js';
-import { type NewPasswordOptions, newPassword, newPasswordOption } from '../../auth/questions.js';
+import { type NewPasswordOptions, newPassword, newPasswordOption } from '../../auth/prompts.js';
 import { callCommand } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { withClient } from '../../session.js';
@@ -38,10 +38,10 @@ Examples:
   quorate user add ci --role deploy --no-password`,
     )
     .action((user: string, options: PasswordOptions & { role?: string[] }, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const { role: roles = [] } = options;
         await client.auth.addUser(user, { password: await passwordOf(user, options, terminal), roles });
-        answer(
+        printResult(
           { user, roles, hasPassword: options.password },
           lines(`user ${user}: added; roles: ${roles.join(', ') || 'none'}`),
         );
@@ -59,9 +59,9 @@ Example:
   quorate user list`,
     )
     .action((_options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const users = await client.auth.users();
-        answer({ users }, () =>
+        printResult({ users }, () =>
           table(
             ['USER', 'PASSWORD', 'ROLES', ...(users.some(({ person }) => person) ? ['PERSON'] : [])],
             users.map(({ name, hasPassword, roles, person }) => [
@@ -89,11 +89,11 @@ Examples:
   quorate user passwd ann --user root --new-password-file ann.password`,
     )
     .action((name: string | undefined, options: PasswordOptions, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const user = name ?? (await client.auth.whoAmI()).user;
         if (user === undefined) throw new CommandError('specify a user name, or log in with --user', CommandExit.USAGE);
         await client.auth.setPassword(await passwordOf(user, options, terminal), { user });
-        answer(
+        printResult(
           { user, hasPassword: options.password },
           lines(`user ${user}: has ${options.password ? 'a new' : 'no'} password`),
         );
@@ -112,9 +112,9 @@ Example:
   quorate user person ann "Ann Lee"`,
     )
     .action((user: string, person: string, _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         await client.auth.setPerson(user, person);
-        answer({ user, person }, lines(`user ${user}: linked to ${person}`));
+        printResult({ user, person }, lines(`user ${user}: linked to ${person}`));
       }),
     );
 }
@@ -129,9 +129,9 @@ Example:
   quorate user delete ann`,
     )
     .action((user: string, _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         await client.auth.deleteUser(user);
-        answer({ user }, lines(`user ${user}: deleted`));
+        printResult({ user }, lines(`user ${user}: deleted`));
       }),
     );
 }
@@ -147,9 +147,9 @@ Example:
   quorate user grant ann web`,
     )
     .action((user: string, role: string, _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         await client.auth.grantRole(user, role);
-        answer({ user, role }, lines(`user ${user}: has the role ${role}`));
+        printResult({ user, role }, lines(`user ${user}: has the role ${role}`));
       }),
     );
 }
@@ -165,9 +165,9 @@ Example:
   quorate user revoke ann web`,
     )
     .action((user: string, role: string, _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         await client.auth.revokeRole(user, role);
-        answer({ user, role }, lines(`user ${user}: no longer has the role ${role}`));
+        printResult({ user, role }, lines(`user ${user}: no longer has the role ${role}`));
       }),
     );
 }

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { Allowed } from '../../../client/index.js';
-import { grantOf, usersOff } from '../../auth/names.js';
+import { authDisabledText, grantOf } from '../../auth/names.js';
 import { callCommand } from '../../call.js';
 import { withClient } from '../../session.js';
 import { table } from '../../table.js';
@@ -29,11 +29,11 @@ Examples:
   quorate who-can snapshot`,
     )
     .action((words: string[], _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const kind = kindOfVerb.get(words[0]?.split(' ')[0] ?? '');
         const grant = grantOf(kind ? [kind, ...words] : words);
         const allowed = await client.auth.whoCan(grant);
-        answer({ grant, ...allowed }, () => allowedText(allowed));
+        printResult({ grant, ...allowed }, () => allowedText(allowed));
       }),
     );
 }
@@ -41,7 +41,7 @@ Examples:
 function allowedText({ enabled, anonymous, dns, users }: Allowed): string {
   const rows = users.map(({ name, roles, tokens }) => [name, roles.join(', '), tokens.join(', ')]);
   return [
-    ...(enabled ? [] : [`${usersOff}; with authentication enabled:`]),
+    ...(enabled ? [] : [`${authDisabledText}; with authentication enabled:`]),
     ...(anonymous ? ['anyone, even without authentication (role anonymous)'] : []),
     ...(dns ? ['anyone who queries DNS (role dns)'] : []),
     rows.length > 0 ? table(['USER', 'ROLES', 'TOKENS'], rows) : 'no users',

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { clusterNameIn } from '../../../member/settings/cluster-name.js';
-import { answer, formatOf, localCommand, settingsFileOf } from '../../call.js';
+import { formatOf, localCommand, printResult, settingsFileOf } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import type { Terminal } from '../../terminal.js';
 import { type FolderOptions, nodeName, openFolder, withFolder } from './folder.js';
@@ -28,9 +28,9 @@ Examples:
           CommandExit.PRECONDITION,
         );
       const cluster = options.cluster ?? clusterNameIn(settingsFileOf(command)) ?? 'quorate';
-      await folder.found(cluster);
+      await folder.createAuthority(cluster);
       const [key, cert] = [folder.file('ca.key'), folder.file('ca.crt')];
-      answer(terminal, formatOf(command), { cluster, cert, key }, () =>
+      printResult(terminal, formatOf(command), { cluster, cert, key }, () =>
         [
           `${cert}  CA certificate of ${cluster}; clients use it to verify members`,
           `${key}  CA private key; keep it secret`,

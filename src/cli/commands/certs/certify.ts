@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
-import { answer, formatOf, localCommand } from '../../call.js';
+import { formatOf, localCommand, printResult } from '../../call.js';
 import type { CertificatePaths } from '../../pki/folder.js';
 import type { Terminal } from '../../terminal.js';
-import { hosts, type LastingOptions, memberName, nodeName, openAuthority, withDays } from './folder.js';
+import { hosts, memberName, nodeName, openAuthority, type ValidityOptions, withDays } from './folder.js';
 
 export function memberCertificateCommand(terminal: Terminal): Command {
   return withDays(localCommand('member', 'issue a member certificate'))
@@ -18,9 +18,9 @@ Examples:
   quorate certs member n1 10.0.0.1
   quorate certs member n1 10.0.0.1 n1.internal`,
     )
-    .action(async (name: string, addresses: string[], options: LastingOptions, command: Command) => {
+    .action(async (name: string, addresses: string[], options: ValidityOptions, command: Command) => {
       const { folder } = await openAuthority(options);
-      tell(await folder.addMember(name, addresses, options.days), command, terminal);
+      printPaths(await folder.addMember(name, addresses, options.days), command, terminal);
     });
 }
 
@@ -34,12 +34,12 @@ Examples:
   quorate certs client billing
   quorate status --endpoints https://10.0.0.1:7101 --cacert certs/ca.crt --cert certs/client-billing.crt --key certs/client-billing.key`,
     )
-    .action(async (name: string, options: LastingOptions, command: Command) => {
+    .action(async (name: string, options: ValidityOptions, command: Command) => {
       const { folder } = await openAuthority(options);
-      tell(await folder.addClient(name, options.days), command, terminal);
+      printPaths(await folder.addClient(name, options.days), command, terminal);
     });
 }
 
-function tell(files: CertificatePaths, command: Command, terminal: Terminal): void {
-  answer(terminal, formatOf(command), files, () => `${files.cert}\n${files.key}`);
+function printPaths(files: CertificatePaths, command: Command, terminal: Terminal): void {
+  printResult(terminal, formatOf(command), files, () => `${files.cert}\n${files.key}`);
 }

@@ -13,7 +13,7 @@ export interface FolderOptions {
   readonly dir: string;
 }
 
-export interface LastingOptions extends FolderOptions {
+export interface ValidityOptions extends FolderOptions {
   readonly days: number | undefined;
 }
 

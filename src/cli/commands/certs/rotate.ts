@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { answer, formatOf, localCommand } from '../../call.js';
+import { formatOf, localCommand, printResult } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import type { Terminal } from '../../terminal.js';
 import { type FolderOptions, openAuthority, withFolder } from './folder.js';
@@ -20,20 +20,20 @@ Example:
     )
     .action(async (options: FolderOptions & { finish?: boolean }, command: Command) => {
       const { folder } = await openAuthority(options);
-      const { isChanging } = folder;
-      if (options.finish === true && !isChanging)
+      const { isRotating } = folder;
+      if (options.finish === true && !isRotating)
         throw new CommandError(
           'no CA rotation is in progress: run this command without --finish first',
           CommandExit.PRECONDITION,
         );
-      if (options.finish !== true && isChanging)
+      if (options.finish !== true && isRotating)
         throw new CommandError(
           'a CA rotation is already in progress: complete it with --finish once all members have new certificates',
           CommandExit.PRECONDITION,
         );
-      await (options.finish ? folder.endChange() : folder.beginChange());
+      await (options.finish ? folder.finishRotation() : folder.startRotation());
       const trusted = folder.file('ca.crt');
-      answer(terminal, formatOf(command), { ca: trusted, authorities: options.finish ? 1 : 2 }, () =>
+      printResult(terminal, formatOf(command), { ca: trusted, authorities: options.finish ? 1 : 2 }, () =>
         options.finish
           ? `${trusted} now contains only the new CA: distribute it to all members and clients`
           : `${trusted} now contains both CAs, and the new CA signs: issue new certificates for all members and for clients that use one, distribute this file to all clients, then run "quorate certs rotate-ca --finish"`,

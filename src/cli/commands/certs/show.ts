@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import type { Command } from 'commander';
-import { answer, formatOf, localCommand } from '../../call.js';
+import { formatOf, localCommand, printResult } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import type { Inspected } from '../../pki/inspect.js';
 import { table } from '../../table.js';
@@ -25,7 +25,7 @@ Examples:
       const { inspect } = await import('../../pki/inspect.js');
       const trusted = existsSync(folder.file('ca.crt')) ? folder.trusted : undefined;
       const found = (files.length > 0 ? files : certificatesOf(options.dir)).map((file) => inspect(file, trusted));
-      answer(terminal, formatOf(command), { certificates: found }, () => textOf(found));
+      printResult(terminal, formatOf(command), { certificates: found }, () => textOf(found));
       if (found.some(({ problems }) => problems.length > 0))
         throw new CommandError('some of these certificates have problems', CommandExit.PRECONDITION);
     });

@@ -27,10 +27,10 @@ Example:
   quorate cluster add n4 --client 127.0.0.1:7104 --peer 127.0.0.1:7204`,
     )
     .action((name: string, options: Addresses & { stayLearner?: boolean }, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const stayLearner = options.stayLearner ?? false;
-        const member = await client.cluster.addMember({ name, ...texts(options) }, { stayLearner });
-        answer(
+        const member = await client.cluster.addMember({ name, ...formatAddresses(options) }, { stayLearner });
+        printResult(
           { member },
           () => `${name} is a learner${stayLearner ? '' : ' and becomes a voter once it has caught up'}`,
         );
@@ -43,9 +43,9 @@ export function promoteCommand(terminal: Terminal): Command {
     .argument('<name>', 'name of the learner')
     .addHelpText('after', '\nExample:\n  quorate cluster promote n4')
     .action((name: string, _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         await client.cluster.promoteMember(name);
-        answer({ promoted: name }, () => `${name} is a voter`);
+        printResult({ promoted: name }, () => `${name} is a voter`);
       }),
     );
 }
@@ -55,9 +55,9 @@ export function removeCommand(terminal: Terminal): Command {
     .argument('<name>', 'name of the member, or its ID if it never started and so has no name')
     .addHelpText('after', '\nExample:\n  quorate cluster remove n3')
     .action((name: string, _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         await client.cluster.removeMember(name);
-        answer({ removed: name }, () => `${name} is removed`);
+        printResult({ removed: name }, () => `${name} is removed`);
       }),
     );
 }
@@ -75,9 +75,9 @@ Example:
   quorate cluster replace n3 n4 --client 127.0.0.1:7104 --peer 127.0.0.1:7204`,
     )
     .action((name: string, successor: string, options: Addresses, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
-        const member = await client.cluster.replaceMember(name, { name: successor, ...texts(options) });
-        answer({ member, replaces: name }, () => `${successor} will replace ${name} once it has caught up`);
+      withClient(command, terminal, async ({ client, printResult }) => {
+        const member = await client.cluster.replaceMember(name, { name: successor, ...formatAddresses(options) });
+        printResult({ member, replaces: name }, () => `${successor} will replace ${name} once it has caught up`);
       }),
     );
 }
@@ -88,6 +88,6 @@ function withAddresses(command: Command): Command {
     .requiredOption('--peer <address>', 'peer address of the new member (host:port)', address);
 }
 
-function texts({ client, peer }: Addresses): { clientAddress: string; peerAddress: string } {
+function formatAddresses({ client, peer }: Addresses): { clientAddress: string; peerAddress: string } {
   return { clientAddress: formatAddress(client), peerAddress: formatAddress(peer) };
 }

@@ -21,9 +21,9 @@ Examples:
   quorate cluster compact 120000`,
     )
     .action((revision: number | undefined, _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const { compactedRevision } = await client.cluster.compact(revision ?? 0);
-        answer({ compactedRevision }, () => `compacted up to revision ${compactedRevision}`);
+        printResult({ compactedRevision }, () => `compacted up to revision ${compactedRevision}`);
       }),
     );
 }

@@ -29,9 +29,9 @@ Examples:
     );
 }
 
-async function list({ client, answer }: Session): Promise<void> {
+async function list({ client, printResult }: Session): Promise<void> {
   const { records, total } = await client.cluster.invalidRecords();
-  answer({ records, total }, () => {
+  printResult({ records, total }, () => {
     if (total === 0) return 'no invalid records';
     const rows = table(
       ['KEY', 'STATE', 'PROBLEM'],
@@ -41,7 +41,7 @@ async function list({ client, answer }: Session): Promise<void> {
   });
 }
 
-async function remove({ client, answer }: Session, keys: true | readonly string[]): Promise<void> {
+async function remove({ client, printResult }: Session, keys: true | readonly string[]): Promise<void> {
   if (keys !== true) {
     const { records, total } = await client.cluster.invalidRecords();
     const unknown = keys.find((key) => !records.some((record) => record.key === key));
@@ -49,7 +49,7 @@ async function remove({ client, answer }: Session, keys: true | readonly string[
       throw new CommandError(`${unknown} is not an invalid record; nothing was deleted`, CommandExit.NOT_FOUND);
   }
   const deleted = keys === true ? await deleteUnusable(client) : await deleteEach(client, keys);
-  answer({ deleted }, () =>
+  printResult({ deleted }, () =>
     [...deleted.map(escapeControls), `deleted ${counted(deleted.length, 'invalid record')}`].join('\n'),
   );
 }

@@ -14,9 +14,9 @@ Example:
   quorate cluster members`,
     )
     .action((_options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const { members, leaderId } = await client.cluster.members();
-        answer({ members: members.map((member) => ({ ...member, leader: member.id === leaderId })) }, () =>
+        printResult({ members: members.map((member) => ({ ...member, leader: member.id === leaderId })) }, () =>
           table(
             ['NAME', 'ROLE', 'LEADER', 'CLIENT', 'PEER', 'ID'],
             members.map((member) => [

@@ -52,18 +52,18 @@ Examples:
         const { members } = await session.client.cluster.members();
         const chosen = chosenOf(members, options.only);
         checkLines(program, chosen);
-        await session.tellCluster();
+        await session.announceCluster();
         const needed = members.filter((member) => !member.learner || chosen.includes(member));
         await withObserver(settings, needed, async (observer) => {
           const { leader } = await observer.healthy(performance.now() + settings.timeoutMs);
           if (members.filter(({ learner }) => !learner).length < 3)
-            terminal.complain('warning: with fewer than three voters, requests block while a voter restarts');
+            terminal.writeError('warning: with fewer than three voters, requests block while a voter restarts');
           const order = inRestartOrder(chosen, leader?.memberId);
           if (options.dryRun) return showPlan(session, program, order);
           // A no-op transfer, so that a missing permission fails now rather than at the last member.
           await observer.cluster.transferLeadership(leader?.name);
           const restarted = await rollingRestart(observer, program, options, terminal).run(order);
-          session.answer({ restarted }, () => `restarted ${restarted.map(({ name }) => name).join(', ')}`);
+          session.printResult({ restarted }, () => `restarted ${restarted.map(({ name }) => name).join(', ')}`);
         });
       }),
     );
@@ -74,7 +74,7 @@ function rollingRestart(observer: Observer, program: readonly string[], options:
     waitMs: options.wait ?? 300_000,
     settleMs: options.settle ?? 2_000,
     restart: (member) => runLine(lineFor(program, member)),
-    say: (line) => terminal.complain(line),
+    report: (line) => terminal.writeError(line),
   });
 }
 
@@ -84,7 +84,7 @@ function chosenOf(members: readonly ClusterMember[], only: readonly string[] | u
   return members.filter(({ name }) => name !== '' && (only?.includes(name) ?? true));
 }
 
-function showPlan({ answer }: Session, program: readonly string[], order: readonly ClusterMember[]): void {
+function showPlan({ printResult }: Session, program: readonly string[], order: readonly ClusterMember[]): void {
   const plan = order.map((member) => ({ name: member.name, program: lineFor(program, member) }));
-  answer({ plan }, () => plan.map((step) => `${step.name}: ${step.program.join(' ')}`).join('\n'));
+  printResult({ plan }, () => plan.map((step) => `${step.name}: ${step.program.join(' ')}`).join('\n'));
 }

@@ -14,9 +14,9 @@ Examples:
   quorate cluster transfer-leader n2`,
     )
     .action((name: string | undefined, _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const { leaderId, leaderName } = await client.cluster.transferLeadership(name);
-        answer({ leader: leaderName, leaderId }, () => `the leader is ${leaderName}`);
+        printResult({ leader: leaderName, leaderId }, () => `the leader is ${leaderName}`);
       }),
     );
 }

@@ -16,9 +16,9 @@ Example:
   quorate cluster upgrade`,
     )
     .action((_options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const { level } = await client.cluster.upgrade();
-        answer({ level }, () => `the cluster is at feature level ${level}`);
+        printResult({ level }, () => `the cluster is at feature level ${level}`);
       }),
     );
 }

@@ -25,10 +25,13 @@ Example:
   quorate cluster wait --timeout 5m`,
     )
     .action((_options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const { leader, views } = await healthy(client, callSettings(command, terminal));
         const names = views.map(({ name }) => name).sort();
-        answer({ leader: leader?.name, members: names }, () => `healthy: ${names.join(', ')}; ${leader?.name} leads`);
+        printResult(
+          { leader: leader?.name, members: names },
+          () => `healthy: ${names.join(', ')}; ${leader?.name} leads`,
+        );
       }),
     );
 }

@@ -35,7 +35,7 @@ export function addAuthorOptions(command: Command): Command {
 }
 
 /** Builds the request options. The author defaults to the current user. */
-export async function changeOptions(options: ChangeOptions, ownName: Session['ownName']) {
+export async function changeOptions(options: ChangeOptions, ownName: Session['currentUser']) {
   return {
     author: options.author ?? (await ownName()),
     replace: options.replace,

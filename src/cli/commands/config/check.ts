@@ -20,9 +20,9 @@ Example:
     )
     .action(async (name: DocumentName, value: string | undefined, options: ContentOptions, self: Command) => {
       const content = await givenContent(name, value, options, terminal);
-      await withClient(self, terminal, async ({ client, answer }) => {
+      await withClient(self, terminal, async ({ client, printResult }) => {
         const { merged } = await client.config.check([await changeOf(client.config, name, content, terminal)]);
-        answer({ ...name, merged }, () => `${fullName(name)} would be accepted${mergedText(name, merged)}`);
+        printResult({ ...name, merged }, () => `${fullName(name)} would be accepted${mergedText(name, merged)}`);
         warnOfSpringDifferences(merged, terminal);
       });
     });

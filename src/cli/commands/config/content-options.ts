@@ -65,9 +65,9 @@ export async function givenContent(
   const given = typed ? Buffer.from(typed) : await bytesOf(value, file, terminal);
   const put = options.toUtf8 || encoding ? toUtf8(file ?? 'the value', given, encoding) : given;
   if (isAlsoUtf8(given, encoding))
-    terminal.complain(`warning: the value is also valid UTF-8; if it is not ${encoding}, omit --encoding`);
+    terminal.writeError(`warning: the value is also valid UTF-8; if it is not ${encoding}, omit --encoding`);
   if (secret && /^[^\n]+\n$/.test(Buffer.from(put).toString()))
-    terminal.complain('warning: the trailing newline is part of the secret; echo adds one, printf does not');
+    terminal.writeError('warning: the trailing newline is part of the secret; echo adds one, printf does not');
   return { put, secret, contentType, part, strict };
 }
 

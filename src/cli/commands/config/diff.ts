@@ -3,7 +3,7 @@ import type { ConfigDocument } from '../../../client/document.js';
 import type { QuorateClient } from '../../../client/index.js';
 import { callCommand } from '../../call.js';
 import { difference, diffText } from '../../diff-text.js';
-import { documentJson, standIn } from '../../document-shape.js';
+import { documentJson, placeholderFor } from '../../document-format.js';
 import { notFound } from '../../not-found.js';
 import { type DocumentName, documentName, positive } from '../../parse.js';
 import { writeContent } from '../../printable.js';
@@ -34,9 +34,9 @@ Examples:
   quorate config diff prod/app.json --from 3 --to 7`,
     )
     .action((name: DocumentName, options: DiffOptions, command: Command) =>
-      withClient(command, terminal, async ({ client, format, answer }) => {
+      withClient(command, terminal, async ({ client, format, printResult }) => {
         const [from, to] = await sides(client, name, options);
-        const hidden = standIn(to) ?? standIn(from);
+        const hidden = placeholderFor(to) ?? placeholderFor(from);
         const found = hidden
           ? { differ: !from?.sha256 || from.sha256 !== to?.sha256, binary: false, lines: [] }
           : difference(from?.value, to?.value);
@@ -44,7 +44,7 @@ Examples:
           const body = hidden ?? diffText(found, terminal);
           return writeContent(terminal, `--- ${title(name, from)}\n+++ ${title(name, to)}\n${body}\n`);
         }
-        answer(
+        printResult(
           {
             from: from ? documentJson(from) : null,
             to: to ? documentJson(to) : null,

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Command } from 'commander';
 import { contentTypeFor } from '../../../base/content-type.js';
-import { strangeEncoding } from '../../../base/people-text.js';
+import { strangeEncoding } from '../../../base/text-file.js';
 import { checkHasValue } from '../../../client/document.js';
 import type { ConfigDocument } from '../../../client/index.js';
 import { callCommand } from '../../call.js';
@@ -11,15 +11,15 @@ import { difference, diffText } from '../../diff-text.js';
 import { CommandError } from '../../exit-codes.js';
 import { type DocumentName, documentName } from '../../parse.js';
 import { runInForeground } from '../../run/foreground.js';
-import { asMeant } from '../../saved-text.js';
+import { withoutEditorArtifacts } from '../../saved-text.js';
 import { type Session, withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 import { addPublishOptions, type ChangeOptions, changeOptions } from './change-options.js';
-import { asWritten, mergedText, warnOfSpringDifferences } from './layering.js';
-import { addProposingOptions, hasTerms, propose, type TermOptions } from './proposals/terms.js';
+import { editableContent, mergedText, warnOfSpringDifferences } from './layering.js';
+import { addProposingOptions, isProposal, type ProposalOptions, propose } from './proposals/proposal-options.js';
 import { formatToCheck, syntaxProblem } from './syntax.js';
 
-interface EditOptions extends ChangeOptions, TermOptions {
+interface EditOptions extends ChangeOptions, ProposalOptions {
   readonly contentType?: string;
 }
 
@@ -51,13 +51,13 @@ Examples:
     .action((name: DocumentName, options: EditOptions, self: Command) =>
       withClient(self, terminal, async (session) => {
         const before = await session.client.config.get(name);
-        const draft = newDraft({ name, before, old: await asWritten(before, session) }, options);
+        const draft = newDraft({ name, before, old: await editableContent(before, session) }, options);
         const discard = () => rmSync(path.dirname(draft.file), { recursive: true, force: true });
         try {
           await publish(draft, await edit(draft, terminal), options, session, terminal);
           discard();
         } catch (error) {
-          if (changedValue(draft)) terminal.complain(`your edits are saved in ${draft.file}`);
+          if (changedValue(draft)) terminal.writeError(`your edits are saved in ${draft.file}`);
           else discard();
           throw error;
         }
@@ -70,8 +70,8 @@ function newDraft({ name, before, old }: Pick<Draft, 'name' | 'before' | 'old'>,
   if (before) checkHasValue(before);
   const contentType = options.contentType ?? before?.contentType ?? contentTypeFor(name.key);
   const syntax = /json|yaml/.exec(contentType)?.[0];
-  const ending = syntax && contentTypeFor(name.key) === '' ? `.${syntax}` : '';
-  const fileName = `${name.namespace}-${name.key}`.replace(/[^\w.]/g, '-').slice(-100) + ending;
+  const extension = syntax && contentTypeFor(name.key) === '' ? `.${syntax}` : '';
+  const fileName = `${name.namespace}-${name.key}`.replace(/[^\w.]/g, '-').slice(-100) + extension;
   const file = path.join(mkdtempSync(path.join(tmpdir(), 'quorate-edit-')), fileName);
   writeFileSync(file, old ?? '', { mode: 0o600 });
   return { name, before, old, contentType, file };
@@ -79,7 +79,7 @@ function newDraft({ name, before, old }: Pick<Draft, 'name' | 'before' | 'old'>,
 
 function changedValue({ file, old = new Uint8Array() }: Draft): Uint8Array | undefined {
   if (!existsSync(file)) return undefined;
-  const value = asMeant(readFileSync(file), old);
+  const value = withoutEditorArtifacts(readFileSync(file), old);
   return Buffer.compare(value, old) === 0 ? undefined : value;
 }
 
@@ -93,7 +93,7 @@ async function edit(draft: Draft, terminal: Terminal): Promise<Uint8Array | unde
     if (!problem) return value;
     // Other formats may hold templates, which parse only after substitution.
     if (!draft.contentType || formatToCheck(edited) !== 'JSON') {
-      terminal.complain(`warning: ${problem}`);
+      terminal.writeError(`warning: ${problem}`);
       return value;
     }
     const again = await terminal.ask(`${problem}\nEdit again? [Y/n] `, 'shown');
@@ -125,18 +125,19 @@ async function publish(
 ): Promise<void> {
   const title = `${name.namespace}/${name.key}`;
   const ifVersion = before?.version ?? 0;
-  if (!value) return session.answer({ ...name, version: ifVersion, changed: false }, () => `${title}: not changed`);
-  await session.tellCluster();
+  if (!value)
+    return session.printResult({ ...name, version: ifVersion, changed: false }, () => `${title}: not changed`);
+  await session.announceCluster();
   if (!session.format && !before?.secret) terminal.write(`${diffText(difference(old, value), terminal)}\n`);
-  const strange = strangeEncoding(value);
-  if (strange !== undefined) terminal.complain(`warning: the value ${strange}`);
+  const encodingWarning = strangeEncoding(value);
+  if (encodingWarning !== undefined) terminal.writeError(`warning: the value ${encodingWarning}`);
   const comment = options.comment ?? (await terminal.ask('Comment (Enter to publish, Ctrl-C to cancel): ', 'shown'));
   const content = { contentType, part: before?.layers && ('own' as const) };
-  if (hasTerms(options))
+  if (isProposal(options))
     return propose(session, [{ name, put: value, ...content, ifVersion }], { ...options, comment });
-  const said = await changeOptions({ ...options, comment, ifVersion }, session.ownName);
-  const published = await session.client.config.put(name, value, { ...said, ...content });
-  session.answer(
+  const publishOptions = await changeOptions({ ...options, comment, ifVersion }, session.currentUser);
+  const published = await session.client.config.put(name, value, { ...publishOptions, ...content });
+  session.printResult(
     { ...name, ...published, changed: true },
     () => `${title}: version ${published.version}${mergedText(name, published.merged)}`,
   );

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import { readPeopleText } from '../../../base/people-text.js';
 import { shellWord } from '../../../base/shell-word.js';
+import { decodeTextFile } from '../../../base/text-file.js';
 import { checkHasValue } from '../../../client/document.js';
 import type { ConfigClient, ConfigDocument } from '../../../client/index.js';
-import { answer, callCommand, formatOf } from '../../call.js';
+import { callCommand, formatOf, printResult } from '../../call.js';
 import { consumerOption } from '../../consumer-option.js';
 import { shown } from '../../diff-text.js';
 import { CommandError, CommandExit, ProgramExit } from '../../exit-codes.js';
@@ -15,7 +15,7 @@ import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 
 /** The longest `NAME=value` that Linux allows in a process environment (MAX_ARG_STRLEN). */
-const mostVariableBytes = 128 * 1024 - 1;
+const maxVariableBytes = 128 * 1024 - 1;
 
 export function envCommand(terminal: Terminal): Command {
   return callCommand('env', 'run a program with documents as its environment variables')
@@ -35,17 +35,17 @@ Examples:
   eval "$(quorate config env prod/web)"`,
     )
     .action(async (prefix: DocumentName, [program, ...words]: string[], _options: object, self: Command) => {
-      const variables = await withClient(self, terminal, ({ client }) => variablesBelow(client.config, prefix));
+      const variables = await withClient(self, terminal, ({ client }) => variablesUnder(client.config, prefix));
       if (program !== undefined)
         throw new ProgramExit(await runInForeground(program, words, { ...terminal.environment, ...variables }));
       const format = formatOf(self);
-      if (format) return answer(terminal, format, variables, String);
+      if (format) return printResult(terminal, format, variables, String);
       for (const [name, value] of Object.entries(variables))
         writeContent(terminal, `${shown(`export ${name}=${shellWord(value)}`, terminal)}\n`);
     });
 }
 
-async function variablesBelow(config: ConfigClient, { namespace, key }: DocumentName): Promise<Record<string, string>> {
+async function variablesUnder(config: ConfigClient, { namespace, key }: DocumentName): Promise<Record<string, string>> {
   const found = new Map<string, ConfigDocument>();
   for await (const document of config.list(namespace, { prefix: key })) {
     checkHasValue(document);
@@ -66,10 +66,10 @@ async function variablesBelow(config: ConfigClient, { namespace, key }: Document
 }
 
 function textOf(variable: string, { name, value }: ConfigDocument): string {
-  const refused = (why: string) => new CommandError(`${name} cannot be an environment variable: it ${why}`);
-  const { text, problem } = readPeopleText(value);
-  if (problem !== undefined) throw refused(problem);
-  if (text.includes('\0')) throw refused('contains a NUL byte');
-  if (Buffer.byteLength(`${variable}=${text}`) > mostVariableBytes) throw refused('is larger than 128 KiB');
+  const invalid = (why: string) => new CommandError(`${name} cannot be an environment variable: it ${why}`);
+  const { text, problem } = decodeTextFile(value);
+  if (problem !== undefined) throw invalid(problem);
+  if (text.includes('\0')) throw invalid('contains a NUL byte');
+  if (Buffer.byteLength(`${variable}=${text}`) > maxVariableBytes) throw invalid('is larger than 128 KiB');
   return bareLine(text);
 }

@@ -2,7 +2,7 @@ import { Argument, type Command, Option } from 'commander';
 import { checkHasValue } from '../../../client/document.js';
 import { callCommand } from '../../call.js';
 import { consumerOption } from '../../consumer-option.js';
-import { revealedJson } from '../../document-shape.js';
+import { revealedJson } from '../../document-format.js';
 import { notFound } from '../../not-found.js';
 import { type DocumentName, documentName, positive } from '../../parse.js';
 import { writeContent } from '../../printable.js';
@@ -28,12 +28,12 @@ Examples:
     )
     .action((name: DocumentName, options: SourceFlags & { version?: number }, command: Command) =>
       withClient(command, terminal, async (session) => {
-        const { client, format, answer } = session;
+        const { client, format, printResult } = session;
         const document = await client.config.get(name, options);
         if (!document) throw notFound(name, options.version);
         checkHasValue(document);
         if (options.own || options.origins) return showSource(document, options, session, terminal);
-        if (format) return answer(revealedJson(document), String);
+        if (format) return printResult(revealedJson(document), String);
         writeContent(terminal, document.value);
         // In a terminal, end with a newline so that the shell prompt starts on its own line. Pipes get the exact bytes.
         if (terminal.interactive && document.value.at(-1) !== 10) terminal.write('\n');

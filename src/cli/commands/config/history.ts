@@ -1,7 +1,7 @@
 import { Argument, type Command } from 'commander';
 import type { ConfigClient, ConfigDocument } from '../../../client/index.js';
 import { callCommand } from '../../call.js';
-import { documentJson, documentWithValueJson, publication, valuePreview } from '../../document-shape.js';
+import { documentJson, documentWithValueJson, publication, valuePreview } from '../../document-format.js';
 import { type DocumentName, documentName, positive } from '../../parse.js';
 import { releaseText } from '../../release-text.js';
 import { withClient } from '../../session.js';
@@ -29,7 +29,7 @@ Examples:
   quorate config history prod/db/url --limit 5 --values`,
     )
     .action((name: DocumentName, options: HistoryOptions, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const versions = await client.config.history(name, {
           limit: options.limit,
           beforeVersion: options.before,
@@ -37,7 +37,7 @@ Examples:
         });
         const releases = await releaseTexts(client.config, name, versions);
         const isLayered = versions.some(({ layers }) => layers);
-        answer({ versions: versions.map(options.values ? documentWithValueJson : documentJson) }, () =>
+        printResult({ versions: versions.map(options.values ? documentWithValueJson : documentJson) }, () =>
           table(
             [
               'VERSION',

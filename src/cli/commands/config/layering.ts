@@ -32,11 +32,11 @@ export function mergeOption(description: string): Option {
 
 export function warnOfSpringDifferences(
   merged: readonly Merged[] | undefined,
-  terminal: Pick<Terminal, 'complain'>,
+  terminal: Pick<Terminal, 'writeError'>,
 ): void {
   for (const { name, springDiffers } of merged ?? [])
     if (springDiffers)
-      terminal.complain(
+      terminal.writeError(
         `warning: ${name}: Spring would read ${escapeControls(springDiffers.join(', '))} differently from the separate files; ` +
           `to merge as Spring does, run "quorate config layers ${name} --merge spring"`,
       );
@@ -59,18 +59,18 @@ export interface SourceFlags {
 export async function showSource(
   document: ConfigDocument,
   { origins }: SourceFlags,
-  { client, format, answer }: Session,
+  { client, format, printResult }: Session,
   terminal: Terminal,
 ): Promise<void> {
   if (!document.layers) throw new CommandError(`${document.name} has no layers`, CommandExit.PRECONDITION);
   const source = await client.config.source(document, { version: document.version, origins });
   const rows = source.origins.map(({ path, value, name, version }) => [path, value, `${name}@${version}`]);
-  if (origins || format) answer(source, () => table(['PATH', 'VALUE', 'FROM'], rows));
+  if (origins || format) printResult(source, () => table(['PATH', 'VALUE', 'FROM'], rows));
   else writeContent(terminal, terminal.interactive ? `${source.own.trimEnd()}\n` : source.own);
 }
 
 /** Returns the editable content of a document. For a layered document, that is its overrides. */
-export async function asWritten(
+export async function editableContent(
   document: ConfigDocument | undefined,
   { client }: Session,
 ): Promise<Uint8Array | undefined> {

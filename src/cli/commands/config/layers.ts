@@ -9,10 +9,10 @@ import { type DocumentName, documentName } from '../../parse.js';
 import { type Session, withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
-import { asWritten, layersText, mergedText, mergeOption, warnOfSpringDifferences } from './layering.js';
-import { addProposingOptions, hasTerms, propose, type TermOptions } from './proposals/terms.js';
+import { editableContent, layersText, mergedText, mergeOption, warnOfSpringDifferences } from './layering.js';
+import { addProposingOptions, isProposal, type ProposalOptions, propose } from './proposals/proposal-options.js';
 
-interface LayersOptions extends ChangeOptions, TermOptions {
+interface LayersOptions extends ChangeOptions, ProposalOptions {
   readonly none?: boolean;
   readonly merge?: MergeRules;
 }
@@ -50,9 +50,9 @@ Examples:
     });
 }
 
-async function show(name: DocumentName, { client, answer }: Session): Promise<void> {
+async function show(name: DocumentName, { client, printResult }: Session): Promise<void> {
   const { version, layers, merge, dependents } = await client.config.source(name);
-  answer({ ...name, version, layers, merge, dependents }, () =>
+  printResult({ ...name, version, layers, merge, dependents }, () =>
     [
       `builds on: ${layersText(layers) || 'nothing'}`,
       `layer of:  ${dependents.join(', ') || 'nothing'}`,
@@ -71,7 +71,7 @@ async function set(
   const before = await config.get(name, { forAll: true });
   if (!before && layers.length === 0) throw notFound(name, undefined);
   if (before) checkHasValue(before);
-  const value = (options.none ? before?.value : await asWritten(before, session)) ?? '';
+  const value = (options.none ? before?.value : await editableContent(before, session)) ?? '';
   const change = {
     ifVersion: options.ifVersion ?? before?.version ?? 0,
     contentType: before?.contentType || (await typeOf(name, layers.at(-1), config)),
@@ -79,10 +79,13 @@ async function set(
     layers,
     merge: options.merge,
   } as const;
-  if (hasTerms(options)) return propose(session, [{ name, put: value, ...change }], options);
-  const published = await config.put(name, value, { ...(await changeOptions(options, session.ownName)), ...change });
+  if (isProposal(options)) return propose(session, [{ name, put: value, ...change }], options);
+  const published = await config.put(name, value, {
+    ...(await changeOptions(options, session.currentUser)),
+    ...change,
+  });
   const title = fullName(name);
-  session.answer(
+  session.printResult(
     { ...name, ...published },
     () => `${title}: version ${published.version}${mergedText(name, published.merged)}`,
   );

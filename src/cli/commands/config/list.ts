@@ -1,7 +1,7 @@
 import { Argument, type Command } from 'commander';
 import type { ConfigDocument } from '../../../client/document.js';
 import { callCommand } from '../../call.js';
-import { documentJson, documentWithValueJson, publication } from '../../document-shape.js';
+import { documentJson, documentWithValueJson, publication } from '../../document-format.js';
 import { type DocumentName, documentPrefix } from '../../parse.js';
 import { withClient } from '../../session.js';
 import { table } from '../../table.js';
@@ -19,12 +19,12 @@ Examples:
   quorate config list prod/db/ --json --values`,
     )
     .action((prefix: DocumentName, options: { values?: boolean }, command: Command) =>
-      withClient(command, terminal, async ({ client, format, answer }) => {
+      withClient(command, terminal, async ({ client, format, printResult }) => {
         const withValues = format !== undefined && options.values === true;
         const documents: ConfigDocument[] = [];
         const all = client.config.list(prefix.namespace, { prefix: prefix.key, keysOnly: !withValues });
         for await (const document of all) documents.push(document);
-        answer({ documents: documents.map(withValues ? documentWithValueJson : documentJson) }, () =>
+        printResult({ documents: documents.map(withValues ? documentWithValueJson : documentJson) }, () =>
           table(
             ['DOCUMENT', 'VERSION', 'TYPE', 'PUBLISHED', 'AUTHOR', 'COMMENT'],
             documents.map((document) => [

@@ -37,11 +37,11 @@ Examples:
   quorate config namespace prod`,
     )
     .action((namespace: string, options: Partial<NamespaceSettings>, self: Command) =>
-      withClient(self, terminal, async ({ client: { config }, answer }) => {
+      withClient(self, terminal, async ({ client: { config }, printResult }) => {
         const settings = await (hasOwnOptions(options)
           ? config.putNamespace(namespace, options)
           : config.namespace(namespace));
-        answer({ namespace, ...settings }, () =>
+        printResult({ namespace, ...settings }, () =>
           table(
             ['NAMESPACE', 'CHECK SYNTAX', 'APPROVALS', ...(settings.merge ? ['MERGE'] : [])],
             [

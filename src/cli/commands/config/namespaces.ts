@@ -16,9 +16,9 @@ Example:
   quorate config namespaces`,
     )
     .action((_options: object, self: Command) =>
-      withClient(self, terminal, async ({ client, answer }) => {
+      withClient(self, terminal, async ({ client, printResult }) => {
         const namespaces = await client.config.namespaces();
-        answer({ namespaces }, () =>
+        printResult({ namespaces }, () =>
           table(
             ['NAMESPACE', 'DOCUMENTS', 'SERVICES'],
             namespaces.map(({ name, documents, services }) => [name, documents, services]),

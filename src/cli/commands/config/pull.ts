@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { shellWord } from '../../../base/shell-word.js';
 import { callCommand } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
-import { agree, writeBase } from '../../folder/base.js';
+import { markSynced, writeBase } from '../../folder/base.js';
 import { type Change, changeJson, changeLine, takesEffect, warn, withFolderArguments } from '../../folder/changes.js';
 import { type Comparison, compare, type Differing } from '../../folder/comparison.js';
 import type { DocumentName } from '../../parse.js';
@@ -29,21 +29,21 @@ Examples:
   quorate config pull everything --delete`,
     )
     .action((directory: string, prefix: DocumentName | undefined, options: PullOptions, self: Command) =>
-      withClient(self, terminal, async ({ client, format, answer }) => {
+      withClient(self, terminal, async ({ client, format, printResult }) => {
         const comparison = await compare(client, directory, prefix);
-        warn([...comparison.folder.faults, ...comparison.warnings], terminal);
+        warn([...comparison.folder.errors, ...comparison.warnings], terminal);
         const changes = comparison.differing.map((each) => ({ ...each, ...decide(each, options) }));
         if (!format) for (const change of changes) terminal.write(`${changeLine(change, terminal)}\n`);
-        const due = changes.filter(takesEffect);
-        if (!options.dryRun) await carryOut(due, comparison, directory);
-        answer(
+        const pending = changes.filter(takesEffect);
+        if (!options.dryRun) await applyChanges(pending, comparison, directory);
+        printResult(
           { changes: changes.map(changeJson), applied: !options.dryRun },
-          () => `${directory}: ${counted(due.length, 'file')} ${options.dryRun ? 'would change' : 'changed'}`,
+          () => `${directory}: ${counted(pending.length, 'file')} ${options.dryRun ? 'would change' : 'changed'}`,
         );
         if (
           !format &&
           !prefix &&
-          due.some(({ name }) => name.startsWith(`${directory}/`)) &&
+          pending.some(({ name }) => name.startsWith(`${directory}/`)) &&
           comparison.base.prefix === ''
         )
           hint(
@@ -73,13 +73,17 @@ function decide(
     : { action: 'keep', note: 'deleted in the cluster; --delete deletes the file' };
 }
 
-async function carryOut(due: readonly Differing[], { folder, base }: Comparison, directory: string): Promise<void> {
+async function applyChanges(
+  pending: readonly Differing[],
+  { folder, base }: Comparison,
+  directory: string,
+): Promise<void> {
   try {
     // In reverse order, `a/b` is written before `a`, so the directory gets the plain name.
-    for (const { name, document } of due.toReversed()) {
+    for (const { name, document } of pending.toReversed()) {
       if (document) await folder.write(name, document.value);
       else folder.remove(name);
-      agree(base, name, document?.sha256);
+      markSynced(base, name, document?.sha256);
     }
   } finally {
     await writeBase(directory, base);

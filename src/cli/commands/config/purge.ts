@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { Purged } from '../../../client/index.js';
-import { confirmed } from '../../auth/questions.js';
+import { confirmed } from '../../auth/prompts.js';
 import { callCommand } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { type DocumentName, documentPrefix, duration } from '../../parse.js';
@@ -32,7 +32,7 @@ Examples:
   quorate config purge prod/jobs/ --yes`,
     )
     .action(({ namespace, key }: DocumentName, { olderThan, dryRun = false, yes }: Options, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const isFolder = key === '' || key.endsWith('/');
         const selection = { ...(isFolder ? { prefix: key } : { key }), olderThanMs: olderThan };
         const purge = (dryRun: boolean) => client.config.purge(namespace, { ...selection, dryRun });
@@ -45,7 +45,7 @@ Examples:
             );
         }
         const purged = await purge(dryRun);
-        answer({ ...purged, dryRun }, () => `${dryRun ? 'would purge' : 'purged'} ${describe(purged)}`);
+        printResult({ ...purged, dryRun }, () => `${dryRun ? 'would purge' : 'purged'} ${describe(purged)}`);
       }),
     );
 }

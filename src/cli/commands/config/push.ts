@@ -2,30 +2,30 @@ import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { contentTypeFor } from '../../../base/content-type.js';
 import { isDenial } from '../../../base/errors.js';
-import { strangeEncoding } from '../../../base/people-text.js';
+import { strangeEncoding } from '../../../base/text-file.js';
 import { reasonOf } from '../../../client/errors.js';
 import type { PublishChange } from '../../../client/index.js';
-import { confirmed } from '../../auth/questions.js';
+import { confirmed } from '../../auth/prompts.js';
 import { inBatches } from '../../batches.js';
 import { callCommand } from '../../call.js';
 import { difference, diffText } from '../../diff-text.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
-import { agree, type Base, writeBase } from '../../folder/base.js';
+import { type Base, markSynced, writeBase } from '../../folder/base.js';
 import { type Change, changeJson, changeLine, takesEffect, warn, withFolderArguments } from '../../folder/changes.js';
 import { type CompareOptions, compare, type Differing, sha256 } from '../../folder/comparison.js';
 import type { Folder } from '../../folder/folder.js';
 import type { DocumentName } from '../../parse.js';
-import { asMeant } from '../../saved-text.js';
+import { withoutEditorArtifacts } from '../../saved-text.js';
 import { type Session, withClient } from '../../session.js';
 import { counted } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 import { encodingOption } from '../../to-utf8.js';
 import { addPublishOptions, type ChangeOptions, changeOptions } from './change-options.js';
 import { warnOfSpringDifferences } from './layering.js';
-import { addProposingOptions, hasTerms, propose, type TermOptions } from './proposals/terms.js';
+import { addProposingOptions, isProposal, type ProposalOptions, propose } from './proposals/proposal-options.js';
 import { checkValues, strictOption, type Value } from './syntax.js';
 
-interface PushOptions extends ChangeOptions, CompareOptions, TermOptions {
+interface PushOptions extends ChangeOptions, CompareOptions, ProposalOptions {
   readonly delete?: boolean;
   readonly dryRun?: boolean;
   readonly yes?: boolean;
@@ -80,26 +80,26 @@ async function push(
   terminal: Terminal,
 ): Promise<void> {
   const { folder, base, isForeign, differing, warnings } = await compare(session.client, directory, prefix, options);
-  warn([...folder.faults, ...warnings], terminal);
-  refuseFaults(folder, base);
+  warn([...folder.errors, ...warnings], terminal);
+  rejectInvalidFiles(folder, base);
   const changes = differing
     .filter(({ fileChanged }) => fileChanged)
     .map((each) => ({ ...each, ...decide(each, options) }));
-  const due = changes.filter(takesEffect);
+  const pending = changes.filter(takesEffect);
   const conflicts = changes.filter(({ action }) => action === 'conflict').length;
-  await session.tellCluster();
+  await session.announceCluster();
   if (!session.format) show(changes, options, terminal);
-  await checkValues(due.flatMap(valueToCheck), options.strict, terminal);
-  if (conflicts === 0) await checkAhead(due, options, session);
+  await checkValues(pending.flatMap(valueToCheck), options.strict, terminal);
+  if (conflicts === 0) await validateUpFront(pending, options, session);
   const applied = !options.dryRun && conflicts === 0;
-  if (applied && due.length > 0 && hasTerms(options)) {
-    if (!options.yes) await confirmed(`Propose ${counted(due.length, 'change')}?`, terminal);
-    return propose(session, due.map(publishChange), options);
+  if (applied && pending.length > 0 && isProposal(options)) {
+    if (!options.yes) await confirmed(`Propose ${counted(pending.length, 'change')}?`, terminal);
+    return propose(session, pending.map(publishChange), options);
   }
   if (applied) {
-    if (due.length > 0 && !options.yes) await confirmed(`Publish ${counted(due.length, 'change')}?`, terminal);
+    if (pending.length > 0 && !options.yes) await confirmed(`Publish ${counted(pending.length, 'change')}?`, terminal);
     try {
-      await publish(due, base, options, session, terminal);
+      await publish(pending, base, options, session, terminal);
     } finally {
       // A read-only directory, as in a CI pipeline, must not make a successful push fail.
       if (!isForeign)
@@ -108,10 +108,10 @@ async function push(
         );
     }
   }
-  session.answer({ changes: changes.map(changeJson), applied }, () =>
+  session.printResult({ changes: changes.map(changeJson), applied }, () =>
     conflicts > 0
       ? 'nothing published'
-      : `${counted(due.length, 'change')} ${applied ? 'published' : 'would be published'}`,
+      : `${counted(pending.length, 'change')} ${applied ? 'published' : 'would be published'}`,
   );
   if (conflicts > 0)
     throw new CommandError(
@@ -120,10 +120,10 @@ async function push(
     );
 }
 
-function refuseFaults({ faults, files, skipped }: Folder, { prefix }: Base): void {
-  if (faults.length > 0)
+function rejectInvalidFiles({ errors, files, skipped }: Folder, { prefix }: Base): void {
+  if (errors.length > 0)
     throw new CommandError(
-      `nothing was published: rename or remove the ${counted(faults.length, 'file')} listed above`,
+      `nothing was published: rename or remove the ${counted(errors.length, 'file')} listed above`,
       CommandExit.USAGE,
     );
   if (prefix === '' && files.size === 0 && skipped.length > 0)
@@ -141,7 +141,7 @@ function decide({ file, document, documentChanged }: Differing, options: PushOpt
       note: document ? `the cluster has version ${document.version}` : 'deleted in the cluster',
     };
   if (!file) return { action: 'delete' };
-  const value = options.verbatim ? file : asMeant(file, document?.value);
+  const value = options.verbatim ? file : withoutEditorArtifacts(file, document?.value);
   const note = Buffer.compare(value, file) === 0 ? strangeEncoding(value) : 'editor artifacts removed; see --verbatim';
   return { action: document ? 'change' : 'add', value, note };
 }
@@ -156,8 +156,12 @@ function show(changes: readonly Pushed[], { diff, dryRun }: PushOptions, termina
 }
 
 /** Validates up front, so that a dry run reports schema violations and a multi-batch push does not fail halfway. */
-async function checkAhead(due: readonly Pushed[], { dryRun }: PushOptions, { client }: Session): Promise<void> {
-  const batches = inBatches(due);
+async function validateUpFront(
+  pending: readonly Pushed[],
+  { dryRun }: PushOptions,
+  { client }: Session,
+): Promise<void> {
+  const batches = inBatches(pending);
   if (!dryRun && batches.length < 2) return;
   try {
     for (const batch of batches) await client.config.check(batch.map(publishChange));
@@ -169,21 +173,21 @@ async function checkAhead(due: readonly Pushed[], { dryRun }: PushOptions, { cli
 }
 
 async function publish(
-  due: readonly Pushed[],
+  pending: readonly Pushed[],
   base: Base,
   options: PushOptions,
-  { client, ownName }: Session,
+  { client, currentUser }: Session,
   terminal: Terminal,
 ): Promise<void> {
-  const said = await changeOptions(options, ownName);
-  const batches = inBatches(due);
+  const publishOptions = await changeOptions(options, currentUser);
+  const batches = inBatches(pending);
   for (const [i, batch] of batches.entries()) {
-    const { revision, merged } = await client.config.publish(batch.map(publishChange), said);
+    const { revision, merged } = await client.config.publish(batch.map(publishChange), publishOptions);
     base.revision = revision;
     warnOfSpringDifferences(merged, terminal);
-    for (const { name, value } of batch) agree(base, name, value && sha256(value));
+    for (const { name, value } of batch) markSynced(base, name, value && sha256(value));
     if (batches.length > 1)
-      terminal.complain(`published batch ${i + 1} of ${batches.length}, up to ${batch.at(-1)?.name}`);
+      terminal.writeError(`published batch ${i + 1} of ${batches.length}, up to ${batch.at(-1)?.name}`);
   }
 }
 

@@ -3,14 +3,14 @@ import { callCommand } from '../../call.js';
 import { type DocumentName, documentName } from '../../parse.js';
 import { withClient } from '../../session.js';
 import { hint, type Terminal } from '../../terminal.js';
+import { reportAdoption, waitOption } from './adoption-text.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
 import { addContentOptions, type ContentOptions, changeOf, checkedChange, givenContent } from './content-options.js';
 import { stableVersion } from './former-version.js';
 import { mergedText, warnOfSpringDifferences } from './layering.js';
-import { addProposingOptions, hasTerms, propose, type TermOptions } from './proposals/terms.js';
-import { concludeWait, waitOption } from './uptake-text.js';
+import { addProposingOptions, isProposal, type ProposalOptions, propose } from './proposals/proposal-options.js';
 
-interface PutOptions extends ContentOptions, ChangeOptions, TermOptions {}
+interface PutOptions extends ContentOptions, ChangeOptions, ProposalOptions {}
 
 export function putCommand(terminal: Terminal): Command {
   const command = callCommand('put', 'create or update a document').addArgument(
@@ -36,27 +36,27 @@ Examples:
     )
     .action(async (name: DocumentName, value: string | undefined, options: PutOptions, self: Command) => {
       const given = await givenContent(name, value, options, terminal);
-      if (hasTerms(options))
+      if (isProposal(options))
         return withClient(self, terminal, async (session) =>
           propose(session, [await changeOf(session.client.config, name, given, terminal)], options),
         );
-      await withClient(self, terminal, async ({ client, format, ownName, answer }) => {
+      await withClient(self, terminal, async ({ client, format, currentUser, printResult }) => {
         const stable = await stableVersion(client.config, name);
         const { put, ...content } = await checkedChange(name, given, stable, terminal);
         const published = await client.config.put(name, put, {
-          ...(await changeOptions(options, ownName)),
+          ...(await changeOptions(options, currentUser)),
           ...content,
         });
-        answer(
+        printResult(
           { ...name, ...published },
           () => `${name.namespace}/${name.key}: version ${published.version}${mergedText(name, published.merged)}`,
         );
         warnOfSpringDifferences(published.merged, terminal);
         if (options.secret && stable && !stable.secret)
-          terminal.complain(
+          terminal.writeError(
             `warning: older versions remain in plain text: "quorate config redact ${stable.name} --version ${stable.version}" erases the previous one`,
           );
-        concludeWait(published.uptake, format, terminal);
+        reportAdoption(published.uptake, format, terminal);
         if (published.version === 1 && !format)
           hint(
             terminal,

@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { QuorateError } from '../../../base/errors.js';
-import { readPeopleText } from '../../../base/people-text.js';
+import { decodeTextFile } from '../../../base/text-file.js';
 import type { PutSchemaOptions } from '../../../client/index.js';
 import { callCommand } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
@@ -48,13 +48,13 @@ Examples:
   quorate config schema put prod/app.json app.schema.json --dry-run`,
     )
     .action(async (name: string, file: string, { fromNowOn, dryRun }: PutSchemaOptions, self: Command) => {
-      const { text, problem } = readPeopleText(
+      const { text, problem } = decodeTextFile(
         await (file === '-' ? terminal.readInput() : bytesOf(undefined, file, terminal)),
       );
       if (problem) throw new CommandError(`${file} ${problem}`, CommandExit.USAGE);
-      await withClient(self, terminal, async ({ client, answer }) => {
+      await withClient(self, terminal, async ({ client, printResult }) => {
         const { revision } = await client.config.schemas.put(name, text, { fromNowOn, dryRun });
-        answer({ name, revision, applied: !dryRun }, () => `schema ${name} ${dryRun ? 'would be' : 'is'} set`);
+        printResult({ name, revision, applied: !dryRun }, () => `schema ${name} ${dryRun ? 'would be' : 'is'} set`);
         if (!/\*$|\.\w+$/.test(name))
           hint(
             terminal,
@@ -69,10 +69,10 @@ function getCommand(terminal: Terminal): Command {
     .argument('<name>', nameHelp, schemaName)
     .addHelpText('after', "\nExample:\n  quorate config schema get 'prod/web/*'")
     .action((name: string, _options: object, self: Command) =>
-      withClient(self, terminal, async ({ client, answer }) => {
+      withClient(self, terminal, async ({ client, printResult }) => {
         const schema = await client.config.schemas.get(name);
         if (!schema) throw new QuorateError('SCHEMA_NOT_FOUND', `schema ${name} does not exist`);
-        answer(schema, () => schema.text.trimEnd());
+        printResult(schema, () => schema.text.trimEnd());
       }),
     );
 }
@@ -85,9 +85,9 @@ function listCommand(terminal: Terminal): Command {
       '\nExamples:\n  quorate config schema list prod\n  quorate config schema list prod/web/limits.json',
     )
     .action(({ namespace, key }: DocumentName, _options: object, self: Command) =>
-      withClient(self, terminal, async ({ client, answer }) => {
+      withClient(self, terminal, async ({ client, printResult }) => {
         const schemas = await client.config.schemas.list(namespace, { key });
-        answer({ schemas }, () =>
+        printResult({ schemas }, () =>
           table(
             ['SCHEMA', 'REVISION'],
             schemas.map(({ name, revision }) => [name, revision]),
@@ -102,8 +102,8 @@ function deleteCommand(terminal: Terminal): Command {
     .argument('<name>', nameHelp, schemaName)
     .addHelpText('after', "\nExample:\n  quorate config schema delete 'prod/web/*'")
     .action((name: string, _options: object, self: Command) =>
-      withClient(self, terminal, async ({ client, answer }) => {
-        answer({ name, ...(await client.config.schemas.delete(name)) }, () => `schema ${name} is deleted`);
+      withClient(self, terminal, async ({ client, printResult }) => {
+        printResult({ name, ...(await client.config.schemas.delete(name)) }, () => `schema ${name} is deleted`);
       }),
     );
 }

@@ -3,7 +3,7 @@ import { isAscii, isUtf8 } from 'node:buffer';
 import { Option } from 'commander';
 import { declaredFormat } from '../../../base/content-type.js';
 import { Malformed } from '../../../base/formats/tree.js';
-import { readPeopleText, strangeEncoding } from '../../../base/people-text.js';
+import { decodeTextFile, strangeEncoding } from '../../../base/text-file.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { counted, escapeControls } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
@@ -29,8 +29,8 @@ const parsers = {
 
 /** java.util.Properties rejects only one thing: a `\u` without four hex digits, as in `C:\users`. */
 function checkProperties(text: string): void {
-  for (const { 1: broken, index } of text.matchAll(/^[ \t\f]*[#!].*|(\\u(?![\da-fA-F]{4}))|\\(?:\r\n|[\s\S])/gm))
-    if (broken) throw new Malformed(`has a malformed \\u escape in line ${text.slice(0, index).split('\n').length}`);
+  for (const { 1: invalid, index } of text.matchAll(/^[ \t\f]*[#!].*|(\\u(?![\da-fA-F]{4}))|\\(?:\r\n|[\s\S])/gm))
+    if (invalid) throw new Malformed(`has a malformed \\u escape in line ${text.slice(0, index).split('\n').length}`);
 }
 
 export function formatToCheck({ name, contentType }: Omit<Value, 'bytes'>): keyof typeof parsers | undefined {
@@ -43,7 +43,7 @@ export function formatToCheck({ name, contentType }: Omit<Value, 'bytes'>): keyo
 export async function syntaxProblem(value: Value, mayQuote: boolean): Promise<string | undefined> {
   const format = formatToCheck(value);
   if (format === undefined) return undefined;
-  const { text } = readPeopleText(value.bytes);
+  const { text } = decodeTextFile(value.bytes);
   if ((format === 'JSON' || format === 'XML') && text.trim() === '') return `this is not ${format}: it is empty`;
   try {
     const parse = await parsers[format]();
@@ -58,8 +58,8 @@ export async function syntaxProblem(value: Value, mayQuote: boolean): Promise<st
 }
 
 function encodingProblem({ bytes, contentType }: Value): string | undefined {
-  const strange = binaryType.test(contentType) ? undefined : strangeEncoding(bytes);
-  if (strange) return `the value ${strange}; --encoding converts it`;
+  const problem = binaryType.test(contentType) ? undefined : strangeEncoding(bytes);
+  if (problem) return `the value ${problem}; --encoding converts it`;
   // A converted document keeps its content type, and HTTP clients decode the value by its charset.
   const charset = /;\s*charset="?(?!utf-?8)([\w-]+)/i.exec(contentType)?.[1];
   if (charset === undefined || isAscii(bytes) || !isUtf8(bytes)) return undefined;
@@ -83,16 +83,16 @@ export async function checkValues(
   strict: boolean | undefined,
   terminal: Terminal,
 ): Promise<void> {
-  let broken = 0;
+  let invalid = 0;
   for (const value of values) {
     const problem = encodingProblem(value) ?? (await syntaxProblem(value, terminal.interactive && !value.secret));
     if (problem === undefined) continue;
-    broken++;
-    terminal.complain(`${strict ? '' : 'warning: '}${escapeControls(value.name)}: ${problem}`);
+    invalid++;
+    terminal.writeError(`${strict ? '' : 'warning: '}${escapeControls(value.name)}: ${problem}`);
   }
-  if (strict && broken > 0)
+  if (strict && invalid > 0)
     throw new CommandError(
-      `nothing was published: --strict rejects the ${counted(broken, 'document')} listed above`,
+      `nothing was published: --strict rejects the ${counted(invalid, 'document')} listed above`,
       CommandExit.PRECONDITION,
     );
 }

@@ -3,7 +3,7 @@ import type { ConfigDocument } from '../../../client/document.js';
 import type { ConfigEvent } from '../../../client/events.js';
 import { callCommand, eventText } from '../../call.js';
 import { consumerOption } from '../../consumer-option.js';
-import { documentWithValueJson, valuePreview } from '../../document-shape.js';
+import { documentWithValueJson, valuePreview } from '../../document-format.js';
 import { follow } from '../../follow.js';
 import { count, type DocumentName, documentPrefix } from '../../parse.js';
 import { withClient } from '../../session.js';

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { answer, formatOf, localCommand } from '../../call.js';
+import { formatOf, localCommand, printResult } from '../../call.js';
 import type { Terminal } from '../../terminal.js';
 
 export function acceptLossCommand(terminal: Terminal): Command {
@@ -19,10 +19,14 @@ Example:
     .action(async (directory: string, _options: object, command: Command) => {
       const { acceptLoss } = await import('../../../storage/lost-data.js');
       const loss = await acceptLoss(directory);
-      answer(terminal, formatOf(command), { directory, accepted: loss !== undefined, loss: loss?.what ?? null }, () =>
-        loss
-          ? `${directory}: ${loss.what}; the member will continue without the lost data`
-          : `${directory} has no recorded data loss: nothing was changed`,
+      printResult(
+        terminal,
+        formatOf(command),
+        { directory, accepted: loss !== undefined, loss: loss?.what ?? null },
+        () =>
+          loss
+            ? `${directory}: ${loss.what}; the member will continue without the lost data`
+            : `${directory} has no recorded data loss: nothing was changed`,
       );
     });
 }

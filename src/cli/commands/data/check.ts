@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import { ExitCode } from '../../../base/errors.js';
 import { shellWord } from '../../../base/shell-word.js';
-import type { Checked } from '../../../member/repair/check.js';
-import { answer, formatOf, localCommand } from '../../call.js';
+import type { CheckResult } from '../../../member/repair/check.js';
+import { formatOf, localCommand, printResult } from '../../call.js';
 import { CommandError } from '../../exit-codes.js';
 import { size, table } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
@@ -23,15 +23,17 @@ Examples:
     .action(async (directory: string, _options: object, command: Command) => {
       const { checkDirectory } = await import('../../../member/repair/check.js');
       const checked = await checkDirectory(directory);
-      const next = wayOn(directory, checked);
-      answer(terminal, formatOf(command), checkedJson(directory, checked, next), () => checkedText(directory, checked));
+      const next = recoveryAdvice(directory, checked);
+      printResult(terminal, formatOf(command), checkedJson(directory, checked, next), () =>
+        checkedText(directory, checked),
+      );
       if (checked.problems.length > 0)
         throw new CommandError(`data directory ${directory} is corrupt: ${next}`, ExitCode.DATA);
       if (!formatOf(command)) terminal.write(`${next}\n`);
     });
 }
 
-function wayOn(directory: string, { problems, others, contents }: Checked): string {
+function recoveryAdvice(directory: string, { problems, others, contents }: CheckResult): string {
   if (problems.length === 0) return 'the data is intact: a member can start with it';
   const save = `save the readable data with "quorate data rescue ${shellWord(directory)} FILE" and restore a new cluster from that file`;
   if (others.length === 0) return save;
@@ -39,7 +41,7 @@ function wayOn(directory: string, { problems, others, contents }: Checked): stri
   return `if a majority of the members is healthy (the others are ${others.join(', ')}), move this directory away and restart ${name}, which then catches up from them; otherwise, ${save}`;
 }
 
-function checkedJson(directory: string, { files, contents, problems, others }: Checked, next: string): object {
+function checkedJson(directory: string, { files, contents, problems, others }: CheckResult, next: string): object {
   const { identity, hardState, log, machine, start } = contents;
   const { state } = machine;
   return {
@@ -72,7 +74,7 @@ function checkedJson(directory: string, { files, contents, problems, others }: C
   };
 }
 
-function checkedText(directory: string, { files, contents, problems, others }: Checked): string {
+function checkedText(directory: string, { files, contents, problems, others }: CheckResult): string {
   const { identity, log, machine } = contents;
   const { state } = machine;
   const about = table(

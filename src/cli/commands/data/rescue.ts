@@ -4,7 +4,7 @@ import { packageVersion } from '../../../base/package.js';
 import { shellWord } from '../../../base/shell-word.js';
 import { losses } from '../../../member/repair/losses.js';
 import type { Rescued } from '../../../member/repair/rescue.js';
-import { answer, formatOf, localCommand } from '../../call.js';
+import { formatOf, localCommand, printResult } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { filePath } from '../../parse.js';
 import { size } from '../../table.js';
@@ -39,12 +39,12 @@ Examples:
         );
       const { rescue } = await import('../../../member/repair/rescue.js');
       const rescued = await rescue(directory, file, packageVersion());
-      answer(terminal, formatOf(command), rescuedJson(file, rescued), () => rescuedText(file, rescued));
+      printResult(terminal, formatOf(command), rescuedJson(file, rescued), () => rescuedText(file, rescued));
     });
 }
 
 function rescuedJson(file: string, rescued: Rescued): object {
-  const { isComplete, files, contents, missingEntries, mended, summary } = rescued;
+  const { isComplete, files, contents, missingEntries, repaired, summary } = rescued;
   const { state, versions, missing } = contents.machine;
   return {
     ...summaryJson(file, summary),
@@ -56,7 +56,7 @@ function rescuedJson(file: string, rescued: Rescued): object {
       versions: state && contents.machine.isCurrent ? Math.max(0, state.versions - versions) : null,
       logEntries: missingEntries,
     },
-    mended: mended.map(({ namespace, key }) => `${namespace}/${key}`),
+    mended: repaired.map(({ namespace, key }) => `${namespace}/${key}`),
   };
 }
 
@@ -71,10 +71,10 @@ function rescuedText(file: string, rescued: Rescued): string {
   ].join('\n');
 }
 
-function lossLines({ files, contents, missingEntries, mended }: Rescued): string[] {
+function lossLines({ files, contents, missingEntries, repaired }: Rescued): string[] {
   const lines = losses(files, contents);
   if (missingEntries > 0) lines.push(`${missingEntries} log entries could not be applied`);
-  for (const { namespace, key } of mended) lines.push(`${namespace}/${key} was rebuilt from one of its two records`);
+  for (const { namespace, key } of repaired) lines.push(`${namespace}/${key} was rebuilt from one of its two records`);
   if (lines.length === 0)
     lines.push('the end of the newest log file: either a write in flight when the member was killed, or corruption');
   return ['unreadable data was skipped:', ...lines.map((line) => `- ${line}`)];

@@ -6,7 +6,7 @@ import { syncDirectory } from '../../../base/sync-directory.js';
 import { defaultKeyFile } from '../../../member/settings/schema.js';
 import { loadSettings } from '../../../member/settings/settings.js';
 import { masterKeyName, masterKeyNameRule, readKeyFile, withNewKey } from '../../../server/secrets/key-file.js';
-import { answer, formatOf, localCommand, settingsFileOf } from '../../call.js';
+import { formatOf, localCommand, printResult, settingsFileOf } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { filePath } from '../../parse.js';
 import type { Terminal } from '../../terminal.js';
@@ -29,7 +29,7 @@ Examples:
       const file = options.file ?? keyFileOf(settingsFileOf(command));
       if (existsSync(file)) await addKey(realpathSync(file), name);
       else await write(file, withNewKey('', name));
-      answer(
+      printResult(
         terminal,
         formatOf(command),
         { name, file },

@@ -15,9 +15,9 @@ Example:
   quorate secrets rotate prod`,
     )
     .action((namespace: string, _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const number = await client.secrets.rotate(namespace);
-        answer({ namespace, number }, () => `${namespace}: new secrets are now encrypted with data key ${number}`);
+        printResult({ namespace, number }, () => `${namespace}: new secrets are now encrypted with data key ${number}`);
       }),
     );
 }

@@ -14,9 +14,9 @@ Example:
   quorate secrets status`,
     )
     .action((_options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const status = await client.secrets.status();
-        answer(status, () => statusText(status));
+        printResult(status, () => statusText(status));
       }),
     );
 }

@@ -17,9 +17,9 @@ Example:
   quorate secrets use k1`,
     )
     .action((name: string, _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const status = await client.secrets.use(name);
-        answer(status, () => statusText(status));
+        printResult(status, () => statusText(status));
         const left = status.keys.find(({ inUse, dataKeys }) => !inUse && dataKeys > 0);
         if (left)
           throw new CommandError(

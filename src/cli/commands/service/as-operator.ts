@@ -13,7 +13,7 @@ export async function asOperator<T>(
     const need = error instanceof QuorateError && !error.metadata.denial ? error.metadata.need : undefined;
     if (!need?.startsWith('service manage ')) throw error;
     const result = await set({});
-    terminal.complain(
+    terminal.writeError(
       `without the permission "${need}", the status lasts only until the instance re-registers or sets another status`,
     );
     return result;

@@ -16,9 +16,9 @@ Example:
   quorate service deregister prod/compute/i1`,
     )
     .action((name: InstanceName, _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         await client.registry.deregister(name);
-        answer({ ...name }, () => `${name.namespace}/${name.service}/${name.id}: deregistered`);
+        printResult({ ...name }, () => `${name.namespace}/${name.service}/${name.id}: deregistered`);
       }),
     );
 }

@@ -1,7 +1,7 @@
 import { Argument, type Command, Option } from 'commander';
 import { formatDuration } from '../../../base/duration.js';
 import { callCommand } from '../../call.js';
-import { drainedText, leftText } from '../../drained.js';
+import { drainedText, pendingText } from '../../drained.js';
 import { CommandError } from '../../exit-codes.js';
 import { duration, type InstanceName, instanceName } from '../../parse.js';
 import { withClient } from '../../session.js';
@@ -31,17 +31,17 @@ Example:
   quorate service drain prod/compute/i1 --reason "new kernel" && ssh i1 reboot`,
     )
     .action((name: InstanceName, { wait, reason }: Options, command: Command) =>
-      withClient(command, terminal, async ({ client, ownName, answer }) => {
+      withClient(command, terminal, async ({ client, currentUser, printResult }) => {
         const full = `${name.namespace}/${name.service}/${name.id}`;
-        const drained = await asOperator(await ownName(), terminal, (as) =>
+        const drained = await asOperator(await currentUser(), terminal, (as) =>
           client.registry.drain(name, {
             waitMs: wait,
             ...as,
             ...(reason === undefined ? {} : { reason }),
           }),
         );
-        answer({ ...name, ...drained }, () => `${full}: DRAINING; ${drainedText(drained)}`);
-        const left = leftText(drained);
+        printResult({ ...name, ...drained }, () => `${full}: DRAINING; ${drainedText(drained)}`);
+        const left = pendingText(drained);
         if (left !== '')
           throw new CommandError(
             `${full}: not all consumers acknowledged the drain within ${formatDuration(wait)}: ${left}`,

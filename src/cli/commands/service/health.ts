@@ -3,7 +3,7 @@ import { type Instance, isUsable } from '../../../client/instance.js';
 import { callCommand } from '../../call.js';
 import { checkText } from '../../check-options.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
-import { whyNotWell } from '../../instance-shape.js';
+import { unhealthyReason } from '../../instance-format.js';
 import { type ServiceName, serviceName } from '../../parse.js';
 import { withClient } from '../../session.js';
 import { table, time } from '../../table.js';
@@ -21,14 +21,14 @@ Example:
   quorate service health prod/compute`,
     )
     .action((name: ServiceName, _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const [instances, { checks }] = await Promise.all([
           client.registry.listInstances(name.namespace, name.service),
           client.registry.getService(name.namespace, name.service),
         ]);
-        const ofService = checks.map(checkText).join(', ');
+        const serviceChecks = checks.map(checkText).join(', ');
         const usable = instances.filter(isUsable).length;
-        answer({ ...name, usable, instances: instances.map(healthJson), checks }, () =>
+        printResult({ ...name, usable, instances: instances.map(healthJson), checks }, () =>
           table(
             ['INSTANCE', 'STATUS', 'HEALTH', 'SINCE (UTC)', 'CHECKS', 'REASON'],
             instances.map((instance) => [
@@ -36,8 +36,8 @@ Example:
               instance.status,
               instance.health,
               time(instance.healthChangedAtMs || instance.registeredAtMs),
-              instance.checks.map(checkText).join(', ') || ofService,
-              whyNotWell(instance),
+              instance.checks.map(checkText).join(', ') || serviceChecks,
+              unhealthyReason(instance),
             ]),
           ),
         );

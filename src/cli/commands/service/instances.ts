@@ -1,6 +1,6 @@
 import { Argument, type Command } from 'commander';
 import { callCommand } from '../../call.js';
-import { instanceHeader, instanceRow } from '../../instance-shape.js';
+import { instanceHeader, instanceRow } from '../../instance-format.js';
 import { type ServiceName, serviceName } from '../../parse.js';
 import { withClient } from '../../session.js';
 import { table } from '../../table.js';
@@ -21,9 +21,9 @@ Examples:
   quorate service instances prod/compute --version 2.1.0 --where "lane in (blue, green)"`,
     )
     .action((name: ServiceName, options: SelectorOptions, self: Command) =>
-      withClient(self, terminal, async ({ client, answer }) => {
+      withClient(self, terminal, async ({ client, printResult }) => {
         const instances = await client.registry.listInstances(name.namespace, name.service, selectorOf(options));
-        answer({ instances }, () => table(instanceHeader, instances.map(instanceRow)));
+        printResult({ instances }, () => table(instanceHeader, instances.map(instanceRow)));
       }),
     );
 }

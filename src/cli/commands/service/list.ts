@@ -15,9 +15,9 @@ Example:
   quorate service list prod`,
     )
     .action((name: string, _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const services = await client.registry.listServices(name);
-        answer({ namespace: name, services }, () =>
+        printResult({ namespace: name, services }, () =>
           table(
             ['SERVICE', 'INSTANCES', 'UP'],
             services.map((service) => [service.name, service.instances, service.up]),

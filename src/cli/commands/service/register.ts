@@ -43,7 +43,7 @@ Examples:
   quorate service register prod/batch 10.0.0.7:9000 --ttl 1h --detach`,
     )
     .action((name: ServiceName, at: Address, options: RegisterOptions, self: Command) =>
-      withClient(self, terminal, async ({ client, format, answer }) => {
+      withClient(self, terminal, async ({ client, format, printResult }) => {
         const instance = {
           ...instanceData(name, at, options),
           ...(options.status === undefined ? {} : { status: options.status }),
@@ -53,23 +53,23 @@ Examples:
         const ttlMs = options.ttl;
         if (options.detach) {
           const { lease } = await client.registry.grant(instance, { ttlMs });
-          return answer(
+          return printResult(
             { ...name, id, lease, ttlMs },
             () => `${full}: registered for ${formatDuration(ttlMs)} (lease ${lease})`,
           );
         }
         // Listen for Ctrl-C before registering, so that an interrupt during registration also deregisters.
         const interrupted = terminal.interrupted();
-        const over = new AbortController();
-        const onReplaced = () => over.abort();
+        const replaced = new AbortController();
+        const onReplaced = () => replaced.abort();
         const onStateChange = (state: RegistrationState) => {
-          if (state === 'lost') terminal.complain(`${full}: the registration was lost; registering again`);
-          if (state === 'reregistered') terminal.complain(`${full}: registered again`);
+          if (state === 'lost') terminal.writeError(`${full}: the registration was lost; registering again`);
+          if (state === 'reregistered') terminal.writeError(`${full}: registered again`);
         };
         const registration = await client.registry.register(instance, { ttlMs, onReplaced, onStateChange });
         const { lease } = registration;
-        answer({ ...name, id, lease, ttlMs }, () => `${full}: registered until Ctrl-C (lease ${lease})`);
-        await aborted(AbortSignal.any([interrupted, over.signal]));
+        printResult({ ...name, id, lease, ttlMs }, () => `${full}: registered until Ctrl-C (lease ${lease})`);
+        await aborted(AbortSignal.any([interrupted, replaced.signal]));
         if (registration.replaced)
           throw new CommandError(`${full}: replaced by a newer registration with the same ID`, CommandExit.FAILED);
         await registration.close();

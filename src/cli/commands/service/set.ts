@@ -93,14 +93,14 @@ Examples:
   quorate service set prod/compute --self-preservation off`,
     )
     .action((name: ServiceName, options: Options, self: Command) =>
-      withClient(self, terminal, async ({ client, answer }) => {
+      withClient(self, terminal, async ({ client, printResult }) => {
         if (!hasOwnOptions(options))
           throw new CommandError('specify at least one setting to change: see --help', CommandExit.USAGE);
         const before = await client.registry.getService(name.namespace, name.service);
         const settings = changed(before, options);
         await client.registry.putService(name.namespace, name.service, settings, { ifVersion: before.version });
         const after = await client.registry.getService(name.namespace, name.service);
-        answer(after, () => serviceText(after));
+        printResult(after, () => serviceText(after));
       }),
     );
 }

@@ -38,7 +38,7 @@ Examples:
   quorate service status prod/compute/i1 UP`,
     )
     .action((name: ServiceName | InstanceName, to: InstanceStatus | undefined, { reason }: Options, command: Command) =>
-      withClient(command, terminal, async ({ client, ownName, answer }) => {
+      withClient(command, terminal, async ({ client, currentUser, printResult }) => {
         if ('id' in name !== (to !== undefined))
           throw new CommandError(
             'id' in name
@@ -47,7 +47,7 @@ Examples:
             CommandExit.USAGE,
           );
         if ('id' in name && to) {
-          const { revision, status: now = to } = await asOperator(await ownName(), terminal, (as) =>
+          const { revision, status: now = to } = await asOperator(await currentUser(), terminal, (as) =>
             client.registry.setStatus(name, to, {
               ...as,
               ...(reason === undefined ? {} : { reason }),
@@ -55,13 +55,13 @@ Examples:
           );
           const note =
             now === to ? '' : `, as reported by the instance; the status override is ${to === 'UP' ? 'cleared' : to}`;
-          return answer(
+          return printResult(
             { ...name, status: now, revision },
             () => `${name.namespace}/${name.service}/${name.id}: ${now}${note}`,
           );
         }
         const info = await client.registry.getService(name.namespace, name.service);
-        answer(info, () => serviceText(info));
+        printResult(info, () => serviceText(info));
       }),
     );
 }

@@ -4,7 +4,7 @@ import type { RegistryEvent } from '../../../client/events.js';
 import type { Instance } from '../../../client/instance.js';
 import { callCommand, eventText } from '../../call.js';
 import { follow } from '../../follow.js';
-import { whyNotWell } from '../../instance-shape.js';
+import { unhealthyReason } from '../../instance-format.js';
 import { Board } from '../../live/board.js';
 import { frame } from '../../live/frame.js';
 import { Screen } from '../../live/screen.js';
@@ -87,7 +87,7 @@ async function showLive(
   );
   try {
     for await (const event of events) {
-      board.take(event, performance.now());
+      board.apply(event, performance.now());
       screen.change();
     }
   } finally {
@@ -117,7 +117,7 @@ export function eventLines(event: RegistryEvent): string[] {
 function instanceLine(revision: number, instance: Instance): string {
   const { namespace, service, id, status, health, address, port } = instance;
   const name = `${namespace}/${service}/${id}`;
-  const why = whyNotWell(instance);
+  const why = unhealthyReason(instance);
   const line = `${revision}  + ${name}  ${status}  ${health}  ${formatAddress({ host: address, port })}`;
   return why === '' ? line : `${line}  (${escapeControls(why)})`;
 }

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { answer, formatOf, offlineCommand } from '../../call.js';
+import { formatOf, offlineCommand, printResult } from '../../call.js';
 import { filePath } from '../../parse.js';
 import type { Terminal } from '../../terminal.js';
 import { summaryJson, summaryText } from './summary.js';
@@ -22,6 +22,6 @@ Example:
     .action(async (file: string, _options: object, command: Command) => {
       const { inspectSnapshot } = await import('../../../member/backup/inspect.js');
       const summary = await inspectSnapshot(file);
-      answer(terminal, formatOf(command), summaryJson(file, summary), () => summaryText(file, summary));
+      printResult(terminal, formatOf(command), summaryJson(file, summary), () => summaryText(file, summary));
     });
 }

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import { heapOfEach, mostDataOf } from '../../../base/memory.js';
+import { heapPerMember, maxStartupDataOf } from '../../../base/memory.js';
 import { joinSettings } from '../../../member/settings/join.js';
-import { invitationIn } from '../../../member/settings/join-file.js';
+import { loadJoinFile } from '../../../member/settings/join-file.js';
 import { loadSettings, type Settings } from '../../../member/settings/settings.js';
-import { answer, formatOf, offlineCommand, settingsFileOf } from '../../call.js';
+import { formatOf, offlineCommand, printResult, settingsFileOf } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { filePath } from '../../parse.js';
 import type { Terminal } from '../../terminal.js';
@@ -43,19 +43,19 @@ Examples:
     )
     .action(async (file: string, { joinFile, name, data }: RestoreCommandOptions, command: Command) => {
       const { restoreSnapshot } = await import('../../../member/backup/restore.js');
-      const loaded = joinFile === undefined ? loadSettings(settingsFileOf(command)) : foundedBy(joinFile);
+      const loaded = joinFile === undefined ? loadSettings(settingsFileOf(command)) : settingsFromJoinFile(joinFile);
       const { summary, directories } = await restoreSnapshot({
         file,
         settings: loaded,
         name,
         data,
         ...(data === undefined && {
-          mostBytes: mostDataOf(heapOfEach(name === undefined ? loaded.members.length : 1)),
+          maxBytes: maxStartupDataOf(heapPerMember(name === undefined ? loaded.members.length : 1)),
         }),
       });
       const { revision } = summary.state;
       const document = { cluster: loaded.clusterName, clusterId: loaded.clusterId, revision, directories };
-      answer(terminal, formatOf(command), document, () =>
+      printResult(terminal, formatOf(command), document, () =>
         [
           ...directories.map((made) => `${made.name}: ${made.directory}`),
           `cluster "${loaded.clusterName}" starts at revision ${revision} with ${summary.keys} keys`,
@@ -64,8 +64,8 @@ Examples:
     });
 }
 
-function foundedBy(joinFile: string): Settings {
-  const { name, client, peer, members } = invitationIn(joinFile);
+function settingsFromJoinFile(joinFile: string): Settings {
+  const { name, client, peer, members } = loadJoinFile(joinFile);
   if (members.length > 0)
     throw new CommandError(
       `${joinFile} joins an existing cluster and gets its data from there: restore with the join file of the first member that you invited`,

@@ -22,14 +22,14 @@ Examples:
   quorate snapshot save "backup-$(date +%F).snapshot" --endpoints 127.0.0.1:7102`,
     )
     .action((file: string, _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, printResult }) => {
         const { writeSnapshot } = await import('../../../member/backup/write.js');
         const signal = terminal.interrupted();
         const { clusterId } = await client.cluster.status();
         const chunks = client.cluster.snapshot({ signal });
         const metadata = { clusterId, savedAt: new Date().toISOString(), version: packageVersion() };
         const summary = await writeSnapshot(file, chunks, metadata);
-        answer(summaryJson(file, summary), () => {
+        printResult(summaryJson(file, summary), () => {
           const { state, keys, leases, bytes } = summary;
           return `${file}: revision ${state.revision}, ${keys} keys, ${leases} leases, ${size(bytes)}, verified`;
         });

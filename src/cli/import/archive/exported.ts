@@ -1,5 +1,5 @@
 import { contentTypeFor } from '../../../base/content-type.js';
-import { readPeopleText } from '../../../base/people-text.js';
+import { decodeTextFile } from '../../../base/text-file.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { escapeControls } from '../../table.js';
 import { fileToUtf8 } from '../../to-utf8.js';
@@ -28,7 +28,7 @@ export function contentTypeOf(format: string): string | undefined {
 }
 
 export function textOf(path: string, bytes: Uint8Array, encoding: string | undefined): string {
-  const { text, problem } = readPeopleText(fileToUtf8(path, bytes, encoding));
+  const { text, problem } = decodeTextFile(fileToUtf8(path, bytes, encoding));
   if (problem) throw unreadable(path, `${problem}, or use --encoding`);
   return text;
 }

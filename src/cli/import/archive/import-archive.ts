@@ -3,9 +3,9 @@
 import path from 'node:path';
 import { limits } from '../../../base/limits.js';
 import type { ConfigClient, ConfigDocument } from '../../../client/index.js';
-import { confirmed } from '../../auth/questions.js';
+import { confirmed } from '../../auth/prompts.js';
 import { inBatches } from '../../batches.js';
-import { asWritten } from '../../commands/config/layering.js';
+import { editableContent } from '../../commands/config/layering.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { type Change, changeJson, changeLine, takesEffect } from '../../folder/changes.js';
 import type { Session } from '../../session.js';
@@ -30,21 +30,21 @@ export async function importArchive(
 ): Promise<void> {
   const { config } = session.client;
   const changes = await plan(session, await readArchive(file, options, terminal), options);
-  const due = changes.filter(takesEffect);
+  const pending = changes.filter(takesEffect);
   const conflicts = changes.filter(({ action }) => action === 'conflict').length;
-  await session.tellCluster();
+  await session.announceCluster();
   if (!session.format) for (const change of changes) terminal.write(`${lineOf(change, terminal)}\n`);
   const applied = !options.dryRun && conflicts === 0;
-  const documents = counted(due.length, 'document');
-  if (applied && due.length > 0) {
+  const documents = counted(pending.length, 'document');
+  if (applied && pending.length > 0) {
     if (!options.yes) await confirmed(`Publish ${documents}?`, terminal);
-    const { author = await session.ownName(), comment = `imported from ${path.basename(file)}` } = options;
-    await publish(config, due, { author, comment }, terminal);
+    const { author = await session.currentUser(), comment = `imported from ${path.basename(file)}` } = options;
+    await publish(config, pending, { author, comment }, terminal);
     // Nacos and Apollo serve Spring applications, which expect layers to have the precedence of separate files.
-    for (const namespace of new Set(due.map(({ name }) => name.slice(0, name.indexOf('/')))))
+    for (const namespace of new Set(pending.map(({ name }) => name.slice(0, name.indexOf('/')))))
       await importMergeRules(namespace, 'spring', session);
   }
-  session.answer({ changes: changes.map(changeJson), applied }, () =>
+  session.printResult({ changes: changes.map(changeJson), applied }, () =>
     conflicts > 0 ? 'nothing published' : `${documents} ${applied ? 'published' : 'would be published'}`,
   );
   if (conflicts > 0)
@@ -60,9 +60,9 @@ function lineOf({ name, action, note = '' }: Change, terminal: Terminal): string
 
 async function plan(session: Session, documents: readonly Exported[], options: ArchiveOptions): Promise<Planned[]> {
   const planOne = async (document: Exported): Promise<Planned> => {
-    const there = document.value && (await session.client.config.get(document.name));
-    const decision = decide(document, there, await asWritten(there, session), options);
-    return { ...document, ifVersion: there?.version ?? 0, part: there?.layers && 'own', ...decision };
+    const existing = document.value && (await session.client.config.get(document.name));
+    const decision = decide(document, existing, await editableContent(existing, session), options);
+    return { ...document, ifVersion: existing?.version ?? 0, part: existing?.layers && 'own', ...decision };
   };
   const planned: Planned[] = [];
   for (const batch of inBatches(documents)) planned.push(...(await Promise.all(batch.map(planOne))));
@@ -71,16 +71,17 @@ async function plan(session: Session, documents: readonly Exported[], options: A
 
 function decide(
   { value, secret, note, description }: Exported,
-  there: ConfigDocument | undefined,
+  existing: ConfigDocument | undefined,
   written: Uint8Array | undefined,
   { force }: ArchiveOptions,
 ): Omit<Change, 'name'> {
   if (!value) return { action: 'skip', note };
   const isEqual = written !== undefined && Buffer.compare(written, value) === 0;
-  if (isEqual && (there?.secret || !secret)) return { action: 'keep', note: 'already up to date' };
-  if (there && !isEqual && !force) return { action: 'conflict', note: `the cluster has version ${there.version}` };
+  if (isEqual && (existing?.secret || !secret)) return { action: 'keep', note: 'already up to date' };
+  if (existing && !isEqual && !force)
+    return { action: 'conflict', note: `the cluster has version ${existing.version}` };
   const notes = [secret && 'secret', note, description && `description: ${description}`];
-  return { action: there ? 'change' : 'add', note: notes.filter(Boolean).join('; ') || undefined };
+  return { action: existing ? 'change' : 'add', note: notes.filter(Boolean).join('; ') || undefined };
 }
 
 /** A publish request has one comment, so documents with different descriptions are published separately. */
@@ -99,7 +100,7 @@ function commentOf(document: Planned | undefined, comment: string, terminal: Ter
   const both = comment ? `${document.description} (${comment})` : document.description;
   if (both.length <= limits.commentLength) return both;
   if (document.description.length > limits.commentLength)
-    terminal.complain(
+    terminal.writeError(
       `warning: the description of ${document.name} was truncated to ${limits.commentLength} characters`,
     );
   return document.description.slice(0, limits.commentLength).replace(/\p{Cs}$/u, '');
@@ -107,13 +108,13 @@ function commentOf(document: Planned | undefined, comment: string, terminal: Ter
 
 async function publish(
   config: ConfigClient,
-  due: readonly Planned[],
+  pending: readonly Planned[],
   { author, comment }: { readonly author: string; readonly comment: string },
   terminal: Terminal,
 ): Promise<void> {
   let done = 0;
   try {
-    for (const batch of byDescription(due).flatMap((group) => inBatches(group))) {
+    for (const batch of byDescription(pending).flatMap((group) => inBatches(group))) {
       await config.publish(
         batch.map(({ name, value = '', contentType, secret, ifVersion, part }) => ({
           name,
@@ -129,7 +130,7 @@ async function publish(
     }
   } catch (error) {
     if (done > 0)
-      terminal.complain(`published ${done} of ${due.length} documents; run the same command again to continue`);
+      terminal.writeError(`published ${done} of ${pending.length} documents; run the same command again to continue`);
     throw error;
   }
 }

@@ -33,18 +33,18 @@ export function matches(name: string, pattern: string): boolean {
 }
 
 /** Returns an error message for each document that cannot be published. */
-export function faultsOf(documents: readonly Exported[]): string[] {
+export function validationErrors(documents: readonly Exported[]): string[] {
   const paths = new Map<string, string>();
   return documents.flatMap(({ path, name, value }) => {
     if (!value) return [];
     const other = paths.get(name);
     paths.set(name, path);
-    const fault = other === undefined ? refusalOf(name, value) : `both ${other} and ${path} map to this name`;
-    return fault === undefined ? [] : `${name}: ${fault}`;
+    const problem = other === undefined ? validationError(name, value) : `both ${other} and ${path} map to this name`;
+    return problem === undefined ? [] : `${name}: ${problem}`;
   });
 }
 
-function refusalOf(name: string, value: Uint8Array): string | undefined {
+function validationError(name: string, value: Uint8Array): string | undefined {
   const [namespace = '', ...key] = name.split('/');
   try {
     checkNamespace(namespace);

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { candidateEncodings, listOfEncodings } from '../../../base/encodings.js';
+import { candidateEncodings, formatEncodings } from '../../../base/encodings.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { counted, escapeControls } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
@@ -8,7 +8,7 @@ import { Listing } from '../listing.js';
 import { apolloDocuments } from './apollo.js';
 import type { Exported } from './exported.js';
 import { nacosDocuments } from './nacos.js';
-import { escapedName, faultsOf, matches, type Rename, renamed } from './names.js';
+import { escapedName, matches, type Rename, renamed, validationErrors } from './names.js';
 import type { ArchiveOptions } from './options.js';
 import { readZip } from './zip.js';
 
@@ -20,21 +20,25 @@ export async function readArchive(file: string, options: ArchiveOptions, termina
   const files = await readZip(file);
   const found = namespace === undefined ? apolloDocuments(files, encoding) : nacosDocuments(files, namespace, encoding);
   if (found.length === 0) throw usage(`${file} contains no documents`);
-  const documents = found.map((each) => asWanted(each, options)).sort((a, b) => (a.name < b.name ? -1 : 1));
+  const documents = found.map((each) => applyOptions(each, options)).sort((a, b) => (a.name < b.name ? -1 : 1));
   // A typo in a --secret pattern would publish passwords in plain text.
-  const idle = (options.secret || []).find(
+  const unmatched = (options.secret || []).find(
     (pattern) => !found.some(({ name }) => matchesEither(renamed(name, options.rename ?? []), pattern)),
   );
-  if (idle !== undefined)
-    throw usage(`--secret ${idle} matches no document; it must match an entire name, such as ${documents[0]?.name}`);
-  for (const doubt of doubtsOf(found, documents, options)) terminal.complain(`warning: ${escapeControls(doubt)}`);
+  if (unmatched !== undefined)
+    throw usage(
+      `--secret ${unmatched} matches no document; it must match an entire name, such as ${documents[0]?.name}`,
+    );
+  for (const warning of warningsOf(found, documents, options))
+    terminal.writeError(`warning: ${escapeControls(warning)}`);
   const metadata = new Listing();
   for (const path of files.keys()) if (isUnusedMetadata(path, options)) metadata.add(path);
-  for (const line of metadata.lines('skipped: metadata, such as the owners and names of apps')) terminal.complain(line);
-  const faults = faultsOf(documents);
-  for (const fault of faults) terminal.complain(escapeControls(fault));
-  if (faults.length > 0)
-    throw usage(`nothing was published: --rename or --skip the ${counted(faults.length, 'document')} listed above`);
+  for (const line of metadata.lines('skipped: metadata, such as the owners and names of apps'))
+    terminal.writeError(line);
+  const errors = validationErrors(documents);
+  for (const error of errors) terminal.writeError(escapeControls(error));
+  if (errors.length > 0)
+    throw usage(`nothing was published: --rename or --skip the ${counted(errors.length, 'document')} listed above`);
   return documents;
 }
 
@@ -42,7 +46,7 @@ function isUnusedMetadata(path: string, { fromNacos }: ArchiveOptions): boolean 
   return fromNacos === undefined ? path.endsWith('.metadata') : path.split('/').at(-1) === '.meta.yml';
 }
 
-function* doubtsOf(
+function* warningsOf(
   found: readonly Exported[],
   wanted: readonly Exported[],
   { rename = [], skip = [], fromNacos, encoding }: ArchiveOptions,
@@ -61,7 +65,7 @@ function* doubtsOf(
     const candidates = value && !isUtf8(value) && candidateEncodings(value);
     if (!candidates) continue;
     const advice =
-      candidates.length > 0 ? `; it could be ${listOfEncodings(candidates)}, which --encoding converts` : '';
+      candidates.length > 0 ? `; it could be ${formatEncodings(candidates)}, which --encoding converts` : '';
     yield `${name} is not UTF-8 and is imported unchanged${advice}`;
   }
   for (const { path, value } of fromNacos === undefined ? [] : found)
@@ -73,7 +77,7 @@ function matchesEither(name: string, pattern: string): boolean {
   return matches(name, pattern) || matches(escapedName(name), pattern);
 }
 
-function asWanted(document: Exported, options: ArchiveOptions): Exported {
+function applyOptions(document: Exported, options: ArchiveOptions): Exported {
   const { rename = [], skip = [], secret = [], fromNacos, encoding } = options;
   const original = renamed(document.name, rename);
   const name = fromNacos === undefined ? original : escapedName(original);
@@ -98,6 +102,6 @@ function adviceOn({ associated, value }: Exported, rename: readonly Rename[]): s
     : `replaces ${publicName} entirely, as in Apollo`;
 }
 
-function usage(sentence: string): CommandError {
-  return new CommandError(escapeControls(sentence), CommandExit.USAGE);
+function usage(message: string): CommandError {
+  return new CommandError(escapeControls(message), CommandExit.USAGE);
 }

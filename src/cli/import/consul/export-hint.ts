@@ -1,7 +1,7 @@
 /** Recognizes the output of `consul kv export` when it is given to another kind of import. */
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
-import { readPeopleText } from '../../../base/people-text.js';
+import { decodeTextFile } from '../../../base/text-file.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 
 const headBytes = 256;
@@ -15,6 +15,6 @@ export function startsJsonArray(text: string): boolean {
 /** A file that cannot be read is left for the other import to report. */
 export async function checkNotConsulExport(file: string): Promise<void> {
   const head = await buffer(createReadStream(file, { start: 0, end: headBytes - 1 })).catch(() => Buffer.alloc(0));
-  if (startsJsonArray(readPeopleText(head).text))
+  if (startsJsonArray(decodeTextFile(head).text))
     throw new CommandError(`${file} is a JSON array, not a zip file: ${consulExportHint}`, CommandExit.USAGE);
 }

@@ -147,12 +147,12 @@ class ConsulImport {
     while (!signal.aborted) {
       try {
         await step();
-        if (isFailing) terminal.complain('replication resumed');
+        if (isFailing) terminal.writeError('replication resumed');
         isFailing = false;
       } catch (error) {
         if (signal.aborted) return;
         if (!(error instanceof CommandError) || error.exitCode !== CommandExit.UNAVAILABLE) throw error;
-        if (!isFailing) terminal.complain(`${escapeControls(error.message)}; retrying`);
+        if (!isFailing) terminal.writeError(`${escapeControls(error.message)}; retrying`);
         isFailing = true;
       }
       await this.save();
@@ -216,7 +216,7 @@ class ConsulImport {
   }
 
   private warnOnce(message: string): void {
-    if (!this.warnings.has(message)) this.terminal.complain(escapeControls(message));
+    if (!this.warnings.has(message)) this.terminal.writeError(escapeControls(message));
     this.warnings.add(message);
   }
 }

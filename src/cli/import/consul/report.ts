@@ -1,7 +1,7 @@
 /**
  * Prints the result of an import. "Equal" and exit code 0 tell the operator that it is safe to switch the writers over.
  */
-import { answer, type Format } from '../../call.js';
+import { type Format, printResult } from '../../call.js';
 import { CommandError } from '../../exit-codes.js';
 import { counted } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
@@ -36,7 +36,7 @@ export function report(comparison: Comparison, summary: Summary, format: Format,
     leftAlone: leftAlone.list(),
     notImported: notImported.list(),
   };
-  answer(terminal, format, document, () =>
+  printResult(terminal, format, document, () =>
     [
       ...summary.overwritten.lines('overwritten'),
       ...notImported.lines('not imported'),

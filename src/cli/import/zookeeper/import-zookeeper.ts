@@ -2,8 +2,8 @@
 import { keyOfText } from '../../../base/ids.js';
 import { parseEndpoint, wantTls } from '../../../client/endpoint-list.js';
 import { readSecretFile } from '../../../client/secret-file.js';
-import { isPath, isSetApart } from '../../../core/model/znode-path.js';
-import { answer, type CallSettings, type Servers } from '../../call.js';
+import { isPath, isReservedPath } from '../../../core/model/znode-path.js';
+import { type CallSettings, printResult, type Servers } from '../../call.js';
 import { asUsage } from '../../credentials.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import type { Terminal } from '../../terminal.js';
@@ -12,7 +12,7 @@ import { ProgressBar } from '../progress.js';
 import { TreeCopy } from './tree-copy.js';
 import { ZooKeeperServer } from './zookeeper-server.js';
 
-const mostExamples = 5;
+const maxExamples = 5;
 
 export interface ZooKeeperOptions {
   readonly fromZookeeper?: readonly string[];
@@ -27,7 +27,7 @@ export async function importZooKeeper(
   terminal: Terminal,
 ): Promise<void> {
   const top = keyOfText(options.prefix?.replace(/\/$/, '') || '/');
-  if (!isPath(top) || isSetApart(top))
+  if (!isPath(top) || isReservedPath(top))
     throw new CommandError('--prefix takes a path such as /solr, outside /zookeeper and /quorate', CommandExit.USAGE);
   const source = new ZooKeeperServer('ZooKeeper', sourceOf(options), settings.timeoutMs);
   const cluster = new ZooKeeperServer('the cluster', settings, settings.timeoutMs);
@@ -72,7 +72,7 @@ async function report(copy: TreeCopy, keepExtra: boolean, { format }: CallSettin
     others: onlyHere,
     names: Object.fromEntries(listings.map(([kind, { names }]) => [kind, names])),
   };
-  answer(terminal, format, document, () =>
+  printResult(terminal, format, document, () =>
     [
       `copied: ${nodes} nodes`,
       ...ephemeral.lines(`skipped: ${ephemeral.count} ephemeral nodes`),
@@ -86,11 +86,11 @@ async function report(copy: TreeCopy, keepExtra: boolean, { format }: CallSettin
     ].join('\n'),
   );
   const aclWarning = `${foreignAcls.count} nodes have ACL entries with a scheme such as sasl or x509, which match no client in Quorate`;
-  for (const line of foreignAcls.lines(aclWarning)) terminal.complain(line);
+  for (const line of foreignAcls.lines(aclWarning)) terminal.writeError(line);
   if (!same) throw new CommandError(problems.join('. '));
 }
 
 function examplesOf({ names, count }: Listing): string {
-  const more = count > mostExamples ? ` and ${count - mostExamples} more` : '';
-  return names.slice(0, mostExamples).join(', ') + more;
+  const more = count > maxExamples ? ` and ${count - maxExamples} more` : '';
+  return names.slice(0, maxExamples).join(', ') + more;
 }

@@ -6,7 +6,7 @@ import { JuteError, type JuteReader } from '../../../protocols/zookeeper/jute/re
 import { EVENT_XID, Op, PASSWORD_BYTES } from '../../../protocols/zookeeper/jute/records.js';
 import { JuteWriter } from '../../../protocols/zookeeper/jute/writer.js';
 
-const mostReplyBytes = 256 * 1024 ** 2;
+const maxReplyBytes = 256 * 1024 ** 2;
 
 export interface Reply {
   readonly zxid: number;
@@ -14,7 +14,7 @@ export interface Reply {
   readonly body: JuteReader;
 }
 
-export interface SessionTerms {
+export interface SessionParams {
   /** In a response, 0 means that the session has expired. */
   readonly timeoutMs: number;
   readonly id: LeaseId;
@@ -32,7 +32,7 @@ export class JuteClient {
   private xid = 0;
   private failure = new Error('the connection was closed');
   private pings: NodeJS.Timeout | undefined;
-  private heardAt = performance.now();
+  private lastReceivedAt = performance.now();
 
   constructor(readonly socket: Socket) {
     socket.setNoDelay();
@@ -46,20 +46,20 @@ export class JuteClient {
     });
   }
 
-  handshake(wish: Partial<SessionTerms> = {}, seenZxid = 0): Promise<SessionTerms> {
-    const { timeoutMs = 30_000, id = NO_LEASE, password = Buffer.alloc(PASSWORD_BYTES) } = wish;
+  handshake(requested: Partial<SessionParams> = {}, seenZxid = 0): Promise<SessionParams> {
+    const { timeoutMs = 30_000, id = NO_LEASE, password = Buffer.alloc(PASSWORD_BYTES) } = requested;
     this.begin().int(0).long(seenZxid).int(timeoutMs).session(id).bytes(password).bool(false).end();
-    return this.expect((answer) => ({
-      timeoutMs: answer.int(),
-      id: answer.session(),
-      password: Buffer.from(answer.bytes() ?? []),
+    return this.expect((response) => ({
+      timeoutMs: response.int(),
+      id: response.session(),
+      password: Buffer.from(response.bytes() ?? []),
     }));
   }
 
   /** Starts sending pings, and closes the connection if the server is silent for the entire timeout. */
   keepAlive(timeoutMs: number): void {
     this.pings = setInterval(() => {
-      if (performance.now() - this.heardAt > timeoutMs) this.socket.destroy(new Error('no response'));
+      if (performance.now() - this.lastReceivedAt > timeoutMs) this.socket.destroy(new Error('no response'));
       else this.call(Op.ping).catch(() => {});
     }, timeoutMs / 3).unref();
   }
@@ -70,8 +70,8 @@ export class JuteClient {
     const out = this.begin().int(xid).int(op);
     write?.(out);
     out.end();
-    return this.expect((body, answered) => {
-      if (answered !== xid) throw new JuteError(`expected the reply to xid ${xid}, but got ${answered}`);
+    return this.expect((body, replyXid) => {
+      if (replyXid !== xid) throw new JuteError(`expected the reply to xid ${xid}, but got ${replyXid}`);
       const reply = { zxid: body.long(), code: body.int(), body };
       this.onReply(reply);
       return reply;
@@ -97,10 +97,10 @@ export class JuteClient {
   }
 
   private onData(chunk: Buffer): void {
-    this.heardAt = performance.now();
+    this.lastReceivedAt = performance.now();
     this.frames.add(chunk);
     try {
-      for (let next = this.frames.next(mostReplyBytes); next; next = this.frames.next(mostReplyBytes)) this.take(next);
+      for (let next = this.frames.next(maxReplyBytes); next; next = this.frames.next(maxReplyBytes)) this.take(next);
     } catch (thrown) {
       if (!(thrown instanceof JuteError)) throw thrown;
       this.socket.destroy(new Error(`the server does not speak the ZooKeeper protocol: ${thrown.message}`));

@@ -3,13 +3,13 @@ import { type Key, NO_LEASE } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import type { Stat } from '../../../core/model/znode.js';
 import { fitsLimits, isKnownIdentity } from '../../../core/model/znode-acl.js';
-import { isBuiltIn, isPath, isSetApart, parentOf, ROOT } from '../../../core/model/znode-path.js';
+import { isBuiltIn, isPath, isReservedPath, parentOf, ROOT } from '../../../core/model/znode-path.js';
 import { CommandError, CommandExit, exitCodeOf } from '../../exit-codes.js';
 import { counted } from '../../table.js';
 import { Listing } from '../listing.js';
 import { type CopiedNode, shownPath, type ZooKeeperServer } from './zookeeper-server.js';
 
-const atOnce = 128;
+const concurrency = 128;
 /** Fixed overhead of a restore request (header, lengths and Stat), and of each ACL entry in it. */
 const requestBytes = 88;
 const entryBytes = 12;
@@ -64,11 +64,11 @@ export class TreeCopy {
     const result = { differing: new Listing(), hidden: new Listing(), extra: new Listing(), others: new Listing() };
     await Promise.all([this.source.sync(ROOT), this.cluster.sync(ROOT)]);
     await inGroups([...this.copied], async ([path, { cversion }]) => {
-      const [there, here] = await Promise.all([this.source.read(path), this.readCopy(path)]);
-      if (!there || !here || !isEqual(there, here) || there.stat.cversion !== cversion)
+      const [original, copy] = await Promise.all([this.source.read(path), this.readCopy(path)]);
+      if (!original || !copy || !isEqual(original, copy) || original.stat.cversion !== cversion)
         result.differing.add(shownPath(path));
-      else if (there.stat.children > (this.listed.get(path)?.length ?? 0)) result.hidden.add(shownPath(path));
-      if (here && here.stat.children > 0) await this.findExtraChildren(path, here.stat, result);
+      else if (original.stat.children > (this.listed.get(path)?.length ?? 0)) result.hidden.add(shownPath(path));
+      if (copy && copy.stat.children > 0) await this.findExtraChildren(path, copy.stat, result);
     });
     return result;
   }
@@ -139,7 +139,7 @@ export class TreeCopy {
 function fits({ path, data, acl }: CopiedNode): boolean {
   const aclBytes = acl.reduce((sum, { scheme, id }) => sum + entryBytes + Buffer.byteLength(scheme + id), 0);
   const bytes = requestBytes + path.length + (data?.length ?? 0) + aclBytes;
-  return isPath(path) && !isSetApart(path) && fitsLimits(acl) && bytes <= limits.zookeeperRequestBytes;
+  return isPath(path) && !isReservedPath(path) && fitsLimits(acl) && bytes <= limits.zookeeperRequestBytes;
 }
 
 function isEqual(source: CopiedNode, copy: CopiedNode | StatOnly): boolean {
@@ -154,7 +154,7 @@ function ignoreDenial(error: unknown): undefined {
 
 async function inGroups<T, R>(items: readonly T[], step: (item: T) => Promise<R>): Promise<R[]> {
   const results: R[] = [];
-  for (let at = 0; at < items.length; at += atOnce)
-    results.push(...(await Promise.all(items.slice(at, at + atOnce).map(step))));
+  for (let at = 0; at < items.length; at += concurrency)
+    results.push(...(await Promise.all(items.slice(at, at + concurrency).map(step))));
   return results;
 }

@@ -18,7 +18,7 @@ import { JuteClient, type Reply } from './jute-client.js';
 
 const pauseMs = 200;
 const handshakeMs = 5_000;
-const mostAttempts = 4;
+const maxAttempts = 4;
 
 export interface CopiedNode {
   readonly path: Key;
@@ -80,7 +80,7 @@ export class ZooKeeperServer {
 
   /** Returns undefined if the server responds with NoNode. */
   private async call(op: number, path: Key, rest?: (out: JuteWriter) => unknown): Promise<JuteReader | undefined> {
-    const { code, body } = await this.persist(op, (out) => (rest ? rest(out.path(path)) : out.path(path)));
+    const { code, body } = await this.callWithRetry(op, (out) => (rest ? rest(out.path(path)) : out.path(path)));
     if (code === ZnodeCode.ok) return body;
     if (code === ZnodeCode.noNode) return undefined;
     if (code === ZnodeCode.noAuth) throw this.denied(path);
@@ -93,7 +93,7 @@ export class ZooKeeperServer {
   }
 
   /** Retries after a connection failure. This is safe because all of the import's requests are idempotent. */
-  private async persist(op: number, write: (out: JuteWriter) => unknown): Promise<Reply> {
+  private async callWithRetry(op: number, write: (out: JuteWriter) => unknown): Promise<Reply> {
     for (let attempt = 1; ; attempt++) {
       this.connecting ??= this.connect();
       const { connecting } = this;
@@ -101,7 +101,7 @@ export class ZooKeeperServer {
       try {
         return await client.call(op, write);
       } catch (error) {
-        if (attempt === mostAttempts || this.isClosed) throw this.unreachable(error);
+        if (attempt === maxAttempts || this.isClosed) throw this.unreachable(error);
         if (this.connecting === connecting) this.connecting = undefined;
       }
     }
@@ -139,18 +139,18 @@ export class ZooKeeperServer {
     socket.setTimeout(0);
     if (!this.secret) return client;
     const { user } = this.servers;
-    const [scheme, shown] = user ? ['digest', `${user}:${this.secret.reveal()}`] : ['token', this.secret.reveal()];
-    const { code } = await client.call(Op.auth, (out) => out.int(0).text(scheme).text(shown));
+    const [scheme, credential] = user ? ['digest', `${user}:${this.secret.reveal()}`] : ['token', this.secret.reveal()];
+    const { code } = await client.call(Op.auth, (out) => out.int(0).text(scheme).text(credential));
     if (code !== ZnodeCode.ok) throw new CommandError(`${this.role} rejected the login`, CommandExit.DENIED);
     return client;
   }
 
   private denied(path: Key): CommandError {
-    const sentence =
+    const message =
       this.role === 'ZooKeeper'
         ? `ZooKeeper denied access to ${shownPath(path)} or its ACL: use --zookeeper-auth-file with a user who has the READ and ADMIN permissions`
         : 'only an administrator can import from ZooKeeper: log in with --user or --token-file';
-    return new CommandError(sentence, CommandExit.DENIED);
+    return new CommandError(message, CommandExit.DENIED);
   }
 
   private unreachable(error: unknown): CommandError {

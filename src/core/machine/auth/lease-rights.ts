@@ -4,14 +4,14 @@ import { asBuffer } from '../../../base/bytes.js';
 import type { Key, LeaseId, Principal } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { checkRoot, claimRoot, delayRoot, lockRoot, sessionRoot, ttlRoot } from '../../model/consul-keys.js';
-import { type Need, need } from '../../model/grant.js';
-import { instanceNeed } from '../../model/instance-need.js';
+import { need, type RequiredPermission } from '../../model/grant.js';
+import { instancePermission } from '../../model/instance-permission.js';
 import type { Rights } from '../../model/rights.js';
 import type { KeySpace } from '../kv/key-space.js';
 import type { Parts } from '../parts.js';
-import { type LeasedKeys, needToHold } from './leased-keys.js';
+import { type LeasedKeys, permissionForLeasedKey } from './leased-keys.js';
 
-const mostWriters = 8;
+const maxCachedWriters = 8;
 
 /**
  * Returns true if the lease is reserved for another user. A ZooKeeper session always belongs to its user. For other
@@ -28,23 +28,33 @@ export function isForeignLease({ auth, leases }: Parts, id: LeaseId, principal: 
 }
 
 /** Returns the missing permission to revoke a lease or attach a key to it. A lease that does not exist is left for the command to report. */
-export function lacksForLease(rights: Rights, id: LeaseId, parts: Parts, principal: Principal): Need | undefined {
-  return lacksOwnership(rights, id, parts, principal) ?? lacksForLeasedKeys(rights, parts.leases.get(id));
+export function missingForLease(
+  rights: Rights,
+  id: LeaseId,
+  parts: Parts,
+  principal: Principal,
+): RequiredPermission | undefined {
+  return missingForOwner(rights, id, parts, principal) ?? missingForLeasedKeys(rights, parts.leases.get(id));
 }
 
 /**
  * Below this feature level, the member that receives the request checks ownership: see server/call/foreign-leases.ts.
  */
-function lacksOwnership(rights: Rights, id: LeaseId, parts: Parts, principal: Principal): Need | undefined {
+function missingForOwner(
+  rights: Rights,
+  id: LeaseId,
+  parts: Parts,
+  principal: Principal,
+): RequiredPermission | undefined {
   const isChecked = !rights.isAdmin && parts.level >= since.leaseOwners;
   return isChecked && isForeignLease(parts, id, principal) ? need.admin : undefined;
 }
 
-function lacksForLeasedKeys(rights: Rights, lease: LeasedKeys | undefined): Need | undefined {
+function missingForLeasedKeys(rights: Rights, lease: LeasedKeys | undefined): RequiredPermission | undefined {
   if (!lease || lease.writers?.includes(rights)) return undefined;
   // Do not name the key: the caller may not be allowed to see it, and the iteration order differs between members.
-  for (const key of lease.keys) if (!rights.allows(needToHold(key))) return need.leasedKeys;
-  if (lease.keys.size > 1) lease.writers = [rights, ...(lease.writers ?? [])].slice(0, mostWriters);
+  for (const key of lease.keys) if (!rights.allows(permissionForLeasedKey(key))) return need.leasedKeys;
+  if (lease.keys.size > 1) lease.writers = [rights, ...(lease.writers ?? [])].slice(0, maxCachedWriters);
   return undefined;
 }
 
@@ -53,18 +63,20 @@ function lacksForLeasedKeys(rights: Rights, lease: LeasedKeys | undefined): Need
  * Revoking such a lease, or attaching keys to it outside the Consul API, requires an administrator.
  */
 export function mayRenewLease(rights: Rights, id: LeaseId, parts: Parts, principal: Principal): boolean {
-  if (lacksOwnership(rights, id, parts, principal)) return false;
-  const lease = parts.leases.ofClients(id);
-  if (!lease || !lacksForLeasedKeys(rights, lease)) return true;
-  for (const key of lease.keys) if (!rights.allows(needToRenew(key, parts.keys))) return false;
+  if (missingForOwner(rights, id, parts, principal)) return false;
+  const lease = parts.leases.getClientLease(id);
+  if (!lease || !missingForLeasedKeys(rights, lease)) return true;
+  for (const key of lease.keys) if (!rights.allows(permissionToRenew(key, parts.keys))) return false;
   return true;
 }
 
-function needToRenew(key: Key, keys: KeySpace): Need {
+function permissionToRenew(key: Key, keys: KeySpace): RequiredPermission {
   if (key.startsWith(sessionRoot) || key.startsWith(claimRoot)) return need.session;
   for (const root of [lockRoot, delayRoot])
     if (key.startsWith(root)) return need.keys('write', key.slice(root.length) as Key);
-  if (!key.startsWith(ttlRoot)) return needToHold(key);
+  if (!key.startsWith(ttlRoot)) return permissionForLeasedKey(key);
   const pointer = keys.index.get(`${checkRoot}${key.slice(ttlRoot.length)}` as Key);
-  return pointer?.live ? instanceNeed('register', asBuffer(keys.newest(pointer).value).toString() as Key) : need.admin;
+  return pointer?.live
+    ? instancePermission('register', asBuffer(keys.newest(pointer).value).toString() as Key)
+    : need.admin;
 }

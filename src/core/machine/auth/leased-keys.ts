@@ -1,7 +1,7 @@
 /** The permissions that the keys of a lease require, and a cache of the callers that have them all. */
 import type { Key } from '../../../base/ids.js';
-import { type Need, need } from '../../model/grant.js';
-import { instanceNeed } from '../../model/instance-need.js';
+import { need, type RequiredPermission } from '../../model/grant.js';
+import { instancePermission } from '../../model/instance-permission.js';
 import type { Rights } from '../../model/rights.js';
 import { isReserved } from '../kv/reserved.js';
 
@@ -12,9 +12,9 @@ export interface LeasedKeys {
 }
 
 export function onKeyLeased(lease: LeasedKeys, key: Key): void {
-  lease.writers &&= lease.writers.filter((rights) => rights.allows(needToHold(key)));
+  lease.writers &&= lease.writers.filter((rights) => rights.allows(permissionForLeasedKey(key)));
 }
 
-export function needToHold(key: Key): Need {
-  return isReserved(key) ? instanceNeed('register', key) : need.keys('write', key);
+export function permissionForLeasedKey(key: Key): RequiredPermission {
+  return isReserved(key) ? instancePermission('register', key) : need.keys('write', key);
 }

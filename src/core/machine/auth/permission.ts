@@ -1,13 +1,13 @@
 /** Authorization of commands at apply time. */
 import type { Principal } from '../../../base/ids.js';
-import { type Command, lacksFor } from '../commands/all.js';
+import { type Command, missingForCommand } from '../commands/all.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
-import { denied, invalidToken } from './refusals.js';
+import { denied, invalidToken } from './errors.js';
 import type { AuthTable } from './table.js';
 
 /** Returns the error to respond with, or undefined if the caller is authorized. */
-export function denialOf(
+export function authorize(
   parts: Parts,
   command: Command,
   principal: Principal,
@@ -17,15 +17,15 @@ export function denialOf(
   if (!auth.enabled) return undefined;
   const rights = auth.rightsOf(principal, wallMs);
   if (!rights) return invalidToken;
-  const lacking = rights.isAdmin ? undefined : lacksFor(rights, command, parts, principal);
-  return lacking && denied(auth, principal, lacking);
+  const missing = rights.isAdmin ? undefined : missingForCommand(rights, command, parts, principal);
+  return missing && denied(auth, principal, missing);
 }
 
 /**
  * Scopes a request id or bulk stream name to its user, so that one user can neither read another user's cached response
  * nor suppress their request.
  */
-export function nameOfUser(auth: AuthTable, principal: Principal, name: string): string {
+export function scopeToUser(auth: AuthTable, principal: Principal, name: string): string {
   const user = auth.holderOf(principal)?.user.id;
   if (user !== undefined) return `${user}:${name}`;
   return auth.enabled && /^\d*:/.test(name) ? `:${name}` : name;

@@ -6,7 +6,7 @@ import { ANONYMOUS_ROLE, DNS_ROLE, ROOT_ROLE } from '../../model/users.js';
 import { shown } from '../../model/validate.js';
 import { failure } from '../failure.js';
 import type { ErrorResult } from '../types.js';
-import { adminNeeded, roleNotFound, tooMany, tooManyGrants } from './refusals.js';
+import { adminNeeded, roleNotFound, tooMany, tooManyGrants } from './errors.js';
 import type { AuthTable } from './table.js';
 import { revokeRole } from './user-changes.js';
 
@@ -35,7 +35,7 @@ export function deleteRole(auth: AuthTable, role: string): ErrorResult | undefin
 /** The built-in roles for anonymous and DNS callers are created by their first grant. */
 export function addGrants(auth: AuthTable, change: RoleGrants): ErrorResult | undefined {
   const role = auth.roles.get(change.role);
-  if (!role && !isOfNobody(change.role)) return roleNotFound(change.role);
+  if (!role && !isUnauthenticatedRole(change.role)) return roleNotFound(change.role);
   return store(auth, change.role, [...without(role?.grants ?? [], change), ...change.grants]);
 }
 
@@ -58,13 +58,13 @@ function without(grants: readonly Grant[], change: RoleGrants): readonly Grant[]
 
 function store(auth: AuthTable, name: string, all: readonly Grant[]): ErrorResult | undefined {
   const grants = [...byIdentity({ grants: all }).values()];
-  if (isOfNobody(name) && grants.some(({ kind }) => kind === 'admin'))
+  if (isUnauthenticatedRole(name) && grants.some(({ kind }) => kind === 'admin'))
     return failure('INVALID_FIELD', `role ${name} is that of callers without a name, and cannot have "admin"`, {
       field: 'grant',
     });
-  const refused = tooManyGrants(grants);
-  if (!refused) auth.roles.set(name, { name, grants });
-  return refused;
+  const error = tooManyGrants(grants);
+  if (!error) auth.roles.set(name, { name, grants });
+  return error;
 }
 
 function byIdentity(change: Omit<RoleGrants, 'role'>): ReadonlyMap<string, Grant> {
@@ -75,6 +75,6 @@ function identityOf(grant: Grant, { anyVerb }: Pick<RoleGrants, 'anyVerb'>): str
   return grantText(anyVerb && grant.kind === 'key' ? { ...grant, verb: 'read' } : grant);
 }
 
-function isOfNobody(role: string): boolean {
+function isUnauthenticatedRole(role: string): boolean {
   return role === ANONYMOUS_ROLE || role === DNS_ROLE;
 }

@@ -37,10 +37,10 @@ export class AuthTable {
   private state = initial;
   private readonly principals = new Map<Principal, User | Token>();
   /** Permission cache, cleared on every auth change. */
-  private readonly known = new Map<Principal, { readonly rights: Rights; readonly untilMs: number }>();
+  private readonly rightsCache = new Map<Principal, { readonly rights: Rights; readonly untilMs: number }>();
   /** Shares one Rights object among callers with the same roles and token grants. There may be thousands of them. */
   private readonly shared = new Map<string, Rights>();
-  private ofDns: Rights | undefined;
+  private dnsRightsCache: Rights | undefined;
 
   constructor(journal: Journal) {
     const index = (before: User | Token | undefined, after: User | Token | undefined): void => {
@@ -99,19 +99,19 @@ export class AuthTable {
    */
   rightsOf(principal: Principal, wallMs: number): Rights | undefined {
     if (principal === MEMBER) return Rights.all;
-    let found = this.known.get(principal);
+    let found = this.rightsCache.get(principal);
     if (!found) {
       const holder = this.holderOf(principal);
       if (!holder && principal !== ANONYMOUS) return undefined;
       found = { rights: this.sharedRights(holder), untilMs: holder?.token?.expiresAtMs ?? Number.POSITIVE_INFINITY };
-      this.known.set(principal, found);
+      this.rightsCache.set(principal, found);
     }
     return wallMs < found.untilMs ? found.rights : undefined;
   }
 
   get dnsRights(): Rights {
-    this.ofDns ??= this.enabled ? Rights.of(this.grantsOf([DNS_ROLE]), false) : Rights.all;
-    return this.ofDns;
+    this.dnsRightsCache ??= this.enabled ? Rights.of(this.grantsOf([DNS_ROLE]), false) : Rights.all;
+    return this.dnsRightsCache;
   }
 
   grantsOf(roles: readonly string[]): readonly Grant[] {
@@ -126,10 +126,12 @@ export class AuthTable {
   }
 
   private rightsOfHolder(holder: Holder | undefined): Rights {
-    const ofAll = Rights.of(this.grantsOf([ANONYMOUS_ROLE]), false);
-    if (!holder) return ofAll;
-    const ofUser = Rights.of(this.grantsOf(holder.user.roles), true);
-    return (holder.token ? ofUser.intersection(Rights.of(holder.token.grants, true)) : ofUser).union(ofAll);
+    const anonymousRights = Rights.of(this.grantsOf([ANONYMOUS_ROLE]), false);
+    if (!holder) return anonymousRights;
+    const userRights = Rights.of(this.grantsOf(holder.user.roles), true);
+    return (holder.token ? userRights.intersection(Rights.of(holder.token.grants, true)) : userRights).union(
+      anonymousRights,
+    );
   }
 
   /**
@@ -145,9 +147,9 @@ export class AuthTable {
   /** Completes an auth change: increments the revision and clears the permission caches. */
   commit(enabled = this.enabled): void {
     this.states.set('', { enabled, revision: this.revision + 1, lastPrincipal: this.state.lastPrincipal });
-    this.known.clear();
+    this.rightsCache.clear();
     this.shared.clear();
-    this.ofDns = undefined;
+    this.dnsRightsCache = undefined;
   }
 
   /** Restores a record from a snapshot. */

@@ -6,7 +6,7 @@ import type { Token } from '../../model/users.js';
 import { shown } from '../../model/validate.js';
 import { failure } from '../failure.js';
 import type { ErrorResult } from '../types.js';
-import { tooMany, tooManyGrants, userNotFound } from './refusals.js';
+import { tooMany, tooManyGrants, userNotFound } from './errors.js';
 import type { AuthTable } from './table.js';
 
 export type NewToken = Omit<Token, 'id'>;
@@ -15,7 +15,7 @@ export type TokenName = Pick<Token, 'user' | 'name'>;
 /**
  * Default grants of a token: everything an application needs, limited to its user's permissions, and no admin access.
  */
-const ofPrograms: readonly Grant[] = [
+const defaultTokenGrants: readonly Grant[] = [
   { kind: 'config', verb: 'write', ...allNames },
   { kind: 'service', verb: 'manage', ...allNames },
   { kind: 'key', verb: 'readwrite', ...allNames },
@@ -29,12 +29,12 @@ export function addToken(auth: AuthTable, token: NewToken, wallMs: number): Erro
   const owner = auth.users.get(user);
   if (!owner) return userNotFound(user);
   const rights = auth.rightsOf(owner.id, wallMs);
-  const beyond = token.grants.find((grant) => !rights?.allows(grant));
-  if (beyond) {
-    const sentence = `a token cannot have more permissions than its user, and ${shown(user)} lacks ${shown(grantText(beyond))}`;
-    return failure('PERMISSION_DENIED', sentence, { user });
+  const excessGrant = token.grants.find((grant) => !rights?.allows(grant));
+  if (excessGrant) {
+    const message = `a token cannot have more permissions than its user, and ${shown(user)} lacks ${shown(grantText(excessGrant))}`;
+    return failure('PERMISSION_DENIED', message, { user });
   }
-  const ended = auth.tokens.all((each) => each.expiresAtMs <= wallMs);
+  const expired = auth.tokens.all((each) => each.expiresAtMs <= wallMs);
   const own = auth.tokens.all((each) => each.user === user && each.expiresAtMs > wallMs);
   if (auth.tokens.get(sha256) || own.some((each) => each.name === name))
     return failure('TOKEN_EXISTS', `user ${shown(user)} has a token ${shown(name)} already, or its secret is in use`, {
@@ -42,11 +42,11 @@ export function addToken(auth: AuthTable, token: NewToken, wallMs: number): Erro
       name,
     });
   if (own.length >= limits.tokensPerUser) return tooMany('tokens of a user', limits.tokensPerUser);
-  if (auth.tokens.size - ended.length >= limits.tokens) return tooMany('tokens', limits.tokens);
-  const grants = token.grants.length > 0 ? token.grants : ofPrograms;
-  const refused = tooManyGrants(grants, limits.tokenGrantBytes);
-  if (refused) return refused;
-  for (const each of ended) auth.tokens.delete(each.sha256);
+  if (auth.tokens.size - expired.length >= limits.tokens) return tooMany('tokens', limits.tokens);
+  const grants = token.grants.length > 0 ? token.grants : defaultTokenGrants;
+  const error = tooManyGrants(grants, limits.tokenGrantBytes);
+  if (error) return error;
+  for (const each of expired) auth.tokens.delete(each.sha256);
   auth.tokens.set(sha256, { id: auth.newPrincipal(), user, name, sha256, grants, expiresAtMs });
   return undefined;
 }

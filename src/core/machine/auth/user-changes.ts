@@ -4,7 +4,7 @@ import { ROOT_ROLE, ROOT_USER, type User } from '../../model/users.js';
 import { shown } from '../../model/validate.js';
 import { failure } from '../failure.js';
 import type { ErrorResult } from '../types.js';
-import { adminNeeded, roleNotFound, tooMany, userNotFound } from './refusals.js';
+import { adminNeeded, roleNotFound, tooMany, userNotFound } from './errors.js';
 import type { AuthTable } from './table.js';
 
 export interface NewUser {

@@ -5,7 +5,7 @@
 
 import type { Principal } from '../../../base/ids.js';
 import type { CommandIn, Command as CommandOut } from '../../../wire/proto/gen/internal.js';
-import { type Need, need } from '../../model/grant.js';
+import { need, type RequiredPermission } from '../../model/grant.js';
 import type { Rights } from '../../model/rights.js';
 import { type Growth, plainGrowth } from '../growth.js';
 import type { Parts } from '../parts.js';
@@ -120,17 +120,22 @@ export function applyCommand<K extends SingleKind>(parts: Parts, command: Of<K>,
  * See CommandType.missingPermission. Opening a bulk stream requires the lease permission, because a stream uses memory
  * as a lease does. Its operations are checked individually.
  */
-export function lacksFor(rights: Rights, command: Command, parts: Parts, principal: Principal): Need | undefined {
-  return command.kind === 'bulk' ? rights.lacks(need.lease) : lacksForSingle(rights, command, parts, principal);
+export function missingForCommand(
+  rights: Rights,
+  command: Command,
+  parts: Parts,
+  principal: Principal,
+): RequiredPermission | undefined {
+  return command.kind === 'bulk' ? rights.missing(need.lease) : missingForSingle(rights, command, parts, principal);
 }
 
-function lacksForSingle<K extends SingleKind>(
+function missingForSingle<K extends SingleKind>(
   rights: Rights,
   command: Of<K>,
   parts: Parts,
   principal: Principal,
-): Need | undefined {
-  return types[command.kind].lacks(rights, command, parts, principal);
+): RequiredPermission | undefined {
+  return types[command.kind].missingPermission(rights, command, parts, principal);
 }
 
 /** Estimates the change in the state's size if the command were applied now. The operations of a bulk command are estimated one by one. */

@@ -20,7 +20,7 @@ export interface AuditHeadsCommand {
 
 export const auditHeads: CommandType<'auditHeads', AuditHeadsCommand> = {
   ...asJson,
-  lacks: () => need.admin,
+  missingPermission: () => need.admin,
   apply({ auth: { auditHeads: kept }, level, principal }, { member, heads, oldest, gone }) {
     if (level < since.users) return failure('LEVEL_NOT_KNOWN', 'the audit needs all members to know it');
     if (principal !== MEMBER) return failure('PERMISSION_DENIED', 'only cluster members can record audit log heads');

@@ -49,15 +49,15 @@ export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
   toMessage: ({ change }) => ({ json: JSON.stringify(change) }),
   fromMessage: ({ json }) => ({ kind: 'changeAuth', change: JSON.parse(json) as AuthChange }),
   /** Users manage their own password and tokens. A token may not, or it could extend its own access past its expiry. */
-  lacks(rights, { change }, { auth }, principal) {
+  missingPermission(rights, { change }, { auth }, principal) {
     const holder = auth.holderOf(principal);
     const isOwn = holder !== undefined && !holder.token && holder.user.name === ownerOf(change);
-    return isOwn ? undefined : rights.lacks(need.admin);
+    return isOwn ? undefined : rights.missing(need.admin);
   },
   apply(parts, { change }) {
     if (parts.level < since.users) return failure('LEVEL_NOT_KNOWN', 'users need all members to know them');
-    const refused = make(parts, change);
-    if (refused) return refused;
+    const error = applyChange(parts, change);
+    if (error) return error;
     parts.auth.commit(change.action === 'enable' || (parts.auth.enabled && change.action !== 'disable'));
     return { kind: 'changeAuth' };
   },
@@ -86,12 +86,12 @@ function ownerOf(change: AuthChange): string | undefined {
   return change.action === 'addToken' || change.action === 'revokeToken' ? change.user : undefined;
 }
 
-function make({ auth, wallMs }: Parts, change: AuthChange): ErrorResult | undefined {
+function applyChange({ auth, wallMs }: Parts, change: AuthChange): ErrorResult | undefined {
   switch (change.action) {
     case 'enable': {
-      const refused = ensureAdmin(auth, change.admin);
-      if (!refused && !auth.enabled) auth.signingKey = change.signingKey;
-      return refused;
+      const error = ensureAdmin(auth, change.admin);
+      if (!error && !auth.enabled) auth.signingKey = change.signingKey;
+      return error;
     }
     case 'setSigningKey':
       auth.signingKey ??= change.signingKey;

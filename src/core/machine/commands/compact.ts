@@ -12,6 +12,6 @@ export const compact: CommandType<'compact', CompactCommand> = {
   toMessage: ({ revision }) => ({ revision }),
   fromMessage: ({ revision }) => ({ kind: 'compact', revision: revision as Revision }),
   apply: ({ compaction }, { revision }) => compaction.begin(revision),
-  lacks: (rights) => rights.lacks(need.admin),
+  missingPermission: (rights) => rights.missing(need.admin),
   growth: () => 'none',
 };

@@ -20,20 +20,20 @@ export const configForget: CommandType<'configForget', ConfigForgetCommand> = {
   toMessage: ({ kind: _, ...message }) => message,
   fromMessage: ({ namespace, key, version }) => ({ kind: 'configForget', namespace, key, version }),
   /** Admin only: writers must not be able to hide what they wrote. */
-  lacks: () => need.admin,
+  missingPermission: () => need.admin,
   apply(parts, command) {
     if (parts.level < since.secrets) return failure('LEVEL_NOT_KNOWN', 'forgetting needs all members to know it');
     const { namespace, key, version } = command;
     const found = configVersion(parts.keys, namespace, key, version);
     const name = `version ${version} of ${namespace}/${key}`;
-    const facts = { namespace, key, version: String(version) };
+    const metadata = { namespace, key, version: String(version) };
     if (!found || found.deleted)
-      return failure('VERSION_NOT_FOUND', `${name} ${found ? 'records a deletion' : 'is not kept'}`, facts);
-    if (isInForce(parts, command))
+      return failure('VERSION_NOT_FOUND', `${name} ${found ? 'records a deletion' : 'is not kept'}`, metadata);
+    if (isServed(parts, command))
       return failure(
         'VERSION_IN_FORCE',
         `${name} is in force: publish another one, or delete the document, first`,
-        facts,
+        metadata,
       );
     if (!found.forgotten) {
       // Erase the hash too, because it would allow a brute-force search for a leaked password.
@@ -46,7 +46,7 @@ export const configForget: CommandType<'configForget', ConfigForgetCommand> = {
   growth: () => 'none',
 };
 
-function isInForce({ documents, releases }: Parts, { namespace, key, version }: ConfigForgetCommand): boolean {
-  if (version === documents.versionForAll(namespace, key)) return true;
-  return version === documents.lastVersion(namespace, key) && releases.holding(namespace, key) !== undefined;
+function isServed({ documents, releases }: Parts, { namespace, key, version }: ConfigForgetCommand): boolean {
+  if (version === documents.stableVersion(namespace, key)) return true;
+  return version === documents.lastVersion(namespace, key) && releases.openReleaseOf(namespace, key) !== undefined;
 }

@@ -1,10 +1,10 @@
-import { type Label, needsOf, type Publication } from '../../model/publication.js';
+import { type Publication, requiredPermissions, type VersionLabel } from '../../model/publication.js';
 import { withCurrentTypes } from '../config/kept-types.js';
 import { checkPublication, growthOfPublication, writePublication } from '../config/publication.js';
 import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
 import type { CommandType } from './command-type.js';
 
-export interface ConfigPublishCommand extends Publication, Label {
+export interface ConfigPublishCommand extends Publication, VersionLabel {
   readonly kind: 'configPublish';
 }
 
@@ -14,12 +14,12 @@ export const configPublish: CommandType<'configPublish', ConfigPublishCommand> =
   /** Applies all changes atomically. */
   apply(parts, given) {
     const command = withCurrentTypes(parts, given);
-    const refused = checkPublication(parts, command);
-    if (refused !== undefined) return refused;
+    const error = checkPublication(parts, command);
+    if (error !== undefined) return error;
     const versions = writePublication(parts, command, command);
     parts.keys.commit();
     return { kind: 'configPublish', versions };
   },
-  lacks: (rights, command) => needsOf(command).find((each) => !rights.allows(each)),
+  missingPermission: (rights, command) => requiredPermissions(command).find((each) => !rights.allows(each)),
   growth: growthOfPublication,
 };

@@ -18,7 +18,7 @@ export interface ConfigPurgeCommand {
 export const configPurge: CommandType<'configPurge', ConfigPurgeCommand> = {
   ...asJson,
   /** Admin only: writers must not be able to hide what they wrote. */
-  lacks: () => need.admin,
+  missingPermission: () => need.admin,
   /** The result has the number of versions removed from each document. */
   apply(parts, command) {
     if (parts.level < since.stableHistory) return failure('LEVEL_NOT_KNOWN', 'purging needs feature level 10');
@@ -47,5 +47,5 @@ interface State {
 
 /** Returns true if no consumer receives the document, not even through an open release. */
 export function isDeleted({ documents, releases }: State, { namespace, key }: DocumentName): boolean {
-  return documents.currentVersion(namespace, key) === 0 && !releases.holding(namespace, key);
+  return documents.currentVersion(namespace, key) === 0 && !releases.openReleaseOf(namespace, key);
 }

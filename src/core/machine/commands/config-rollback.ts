@@ -1,15 +1,15 @@
 import { configKey, historyKey, parseHistoryRecord } from '../../model/config-keys.js';
 import { need } from '../../model/grant.js';
-import { type Insistence, insistenceOf, type Label, type Publication } from '../../model/publication.js';
+import { type ForceFlags, forceFlagsOf, type Publication, type VersionLabel } from '../../model/publication.js';
 import { checkPublication, writePublication } from '../config/publication.js';
 import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
 import { checkVersion } from '../config/publishing.js';
-import { checkTimeLimit, mayComeBack } from '../config/review.js';
+import { canRollBackUnreviewed, checkTimeLimit } from '../config/review.js';
 import { stale } from '../config/staleness.js';
 import { failure } from '../failure.js';
 import { type CommandType, isLive } from './command-type.js';
 
-export interface ConfigRollbackCommand extends Label, Insistence {
+export interface ConfigRollbackCommand extends VersionLabel, ForceFlags {
   readonly kind: 'configRollback';
   readonly namespace: string;
   readonly key: string;
@@ -34,7 +34,7 @@ export const configRollback: CommandType<'configRollback', ConfigRollbackCommand
     comment,
     publishedAtMs,
     prepared: prepared ? publicationFromMessage(prepared) : undefined,
-    ...insistenceOf(rest),
+    ...forceFlagsOf(rest),
   }),
   /** Republishes an old version's content as a new version. Fails if the old version is a deletion. */
   apply(parts, command) {
@@ -55,16 +55,16 @@ export const configRollback: CommandType<'configRollback', ConfigRollbackCommand
     const publication = command.prepared ?? {
       changes: [{ namespace, key, content: target, ifVersion }],
       preconditions: [],
-      ...insistenceOf(command),
+      ...forceFlagsOf(command),
     };
-    const refused =
+    const error =
       checkTimeLimit(parts, target) ??
-      checkPublication(parts, publication, { needsNoReview: mayComeBack(parts, target) });
-    if (refused !== undefined) return refused;
+      checkPublication(parts, publication, { needsNoReview: canRollBackUnreviewed(parts, target) });
+    if (error !== undefined) return error;
     const versions = writePublication(parts, publication, command);
     parts.keys.commit();
     return { kind: 'configPublish', versions };
   },
-  lacks: (rights, { namespace, key }) => rights.lacks(need.document('write', namespace, key)),
+  missingPermission: (rights, { namespace, key }) => rights.missing(need.document('write', namespace, key)),
   growth: ({ keys }, { namespace, key }) => (isLive(keys, configKey(namespace, key)) ? 'change' : 'new'),
 };

@@ -2,7 +2,7 @@
 import { type Key, keyBytes, keyOf } from '../../../base/ids.js';
 import type { DeleteRange, DeleteRangeIn } from '../../../wire/proto/gen/internal.js';
 import type { KeyVersion } from '../../model/key-version.js';
-import { lacksForKeys } from '../auth/key-rights.js';
+import { missingForKeys } from '../auth/key-rights.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import { eachKey } from '../kv/range.js';
 import { reservedKey, touchesReserved } from '../kv/reserved.js';
@@ -19,7 +19,7 @@ export const deleteRange: CommandType<'deleteRange', DeleteRangeCommand> = {
     parts.keys.commit();
     return result;
   },
-  lacks: lacksForKeys,
+  missingPermission: missingForKeys,
   growth: () => 'none',
 };
 

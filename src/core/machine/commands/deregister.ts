@@ -1,10 +1,10 @@
 import type { Key, LeaseId } from '../../../base/ids.js';
 import { need } from '../../model/grant.js';
-import { guardKey, instanceKey } from '../../model/registry-keys.js';
+import { instanceKey, selfPreservationKey } from '../../model/registry-keys.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import type { Parts } from '../parts.js';
-import { deleteLeased } from '../registry/marks.js';
 import { checkOwner, instanceNotFound, removeIfIdle } from '../registry/ownership.js';
+import { deleteLeased } from '../registry/status-overrides.js';
 import type { CommandType } from './command-type.js';
 
 export interface DeregisterCommand {
@@ -33,16 +33,16 @@ export const deregister: CommandType<'deregister', DeregisterCommand> = {
     const { keys } = parts;
     const listed = instanceKey(command.namespace, command.service, command.instance);
     const listedEntry = keys.index.get(listed);
-    const key = listedEntry?.live ? listed : guardKey(listed);
+    const key = listedEntry?.live ? listed : selfPreservationKey(listed);
     const entry = keys.index.get(key);
     if (!entry?.live) return instanceNotFound(command);
-    const refused = checkOwner(parts, entry, command.lease);
-    if (refused !== undefined) return refused;
+    const error = checkOwner(parts, entry, command.lease);
+    if (error !== undefined) return error;
     removeInstance(parts, key, entry);
     keys.commit();
     return { kind: 'deregister' };
   },
-  lacks: (rights, { namespace, service }) => rights.lacks(need.service('register', namespace, service)),
+  missingPermission: (rights, { namespace, service }) => rights.missing(need.service('register', namespace, service)),
   growth: () => 'none',
 };
 

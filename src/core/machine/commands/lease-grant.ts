@@ -19,6 +19,6 @@ export const leaseGrant: CommandType<'leaseGrant', LeaseGrantCommand> = {
       ? granted
       : { kind: 'leaseGrant', id: granted.lease.id, ttlMs: granted.lease.ttlMs };
   },
-  lacks: (rights) => rights.lacks(need.lease),
+  missingPermission: (rights) => rights.missing(need.lease),
   growth: () => 'new',
 };

@@ -30,14 +30,14 @@ export const leaseKeepAlive: CommandType<'leaseKeepAlive', LeaseKeepAliveCommand
         ttlsMs.push(NOT_ALLOWED);
         continue;
       }
-      const lease = leases.ofClients(id);
+      const lease = leases.getClientLease(id);
       if (lease !== undefined) leases.renew(lease, clock);
       ttlsMs.push(lease?.ttlMs ?? 0);
     }
     return { kind: 'leaseKeepAlive', ttlsMs };
   },
   // Permissions are checked per lease in apply(), because each renewal has its own caller and result.
-  lacks: () => undefined,
+  missingPermission: () => undefined,
   growth: () => 'none',
 };
 

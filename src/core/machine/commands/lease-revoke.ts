@@ -1,8 +1,8 @@
 import type { LeaseId } from '../../../base/ids.js';
 import { need } from '../../model/grant.js';
-import { lacksForLease } from '../auth/lease-rights.js';
+import { missingForLease } from '../auth/lease-rights.js';
 import { leaseNotFound } from '../leases/grant.js';
-import { deleteLeased } from '../registry/marks.js';
+import { deleteLeased } from '../registry/status-overrides.js';
 import type { CommandType } from './command-type.js';
 
 export interface LeaseRevokeCommand {
@@ -26,6 +26,7 @@ export const leaseRevoke: CommandType<'leaseRevoke', LeaseRevokeCommand> = {
     keys.commit();
     return { kind: 'leaseRevoke' };
   },
-  lacks: (rights, { id }, parts, principal) => rights.lacks(need.lease) ?? lacksForLease(rights, id, parts, principal),
+  missingPermission: (rights, { id }, parts, principal) =>
+    rights.missing(need.lease) ?? missingForLease(rights, id, parts, principal),
   growth: () => 'none',
 };

@@ -4,7 +4,7 @@
  * The reasons and messages in this file are stored in replicated state and must stay byte for byte.
  */
 import { need } from '../../model/grant.js';
-import { isUnpublished, needsFor, nextTimeOf, type Proposal } from '../../model/proposal.js';
+import { isUnpublished, nextTimeOf, type Proposal, permissionsFor } from '../../model/proposal.js';
 import { isAmong, isReady, signatureOf } from '../config/approvals.js';
 import {
   pendingPublication,
@@ -52,17 +52,17 @@ export const proposalMove: CommandType<'proposalMove', ProposalMoveCommand> = {
     if (!message.remerged) return command;
     return { ...command, remerged: { ...publicationFromMessage(message.remerged), obstacle } };
   },
-  lacks(rights, { id, move }, { proposals }) {
+  missingPermission(rights, { id, move }, { proposals }) {
     if (move === 'due') return need.admin;
     const proposal = proposals.get(id);
-    const lacking = (verb: 'approve' | 'write') => needsFor(verb, proposal).find((each) => !rights.allows(each));
-    if (move === 'approve') return lacking('approve');
+    const missing = (verb: 'approve' | 'write') => permissionsFor(verb, proposal).find((each) => !rights.allows(each));
+    if (move === 'approve') return missing('approve');
     // An approver may also reject a proposal, but undoing a published one requires write permission.
-    return proposal?.state !== 'TEMPORARY' && !lacking('approve') ? undefined : lacking('write');
+    return proposal?.state !== 'TEMPORARY' && !missing('approve') ? undefined : missing('write');
   },
   apply(parts, command) {
     const proposal = parts.proposals.get(command.id);
-    const moved = proposal ? make(parts, proposal, command) : proposalNotFound(command.id);
+    const moved = proposal ? applyMove(parts, proposal, command) : proposalNotFound(command.id);
     if (!Array.isArray(moved)) return moved;
     parts.keys.commit();
     return { kind: 'configPublish', versions: moved };
@@ -71,19 +71,21 @@ export const proposalMove: CommandType<'proposalMove', ProposalMoveCommand> = {
   growth: () => 'none',
 };
 
-function make(parts: Parts, proposal: Proposal, command: ProposalMoveCommand): Moved {
+function applyMove(parts: Parts, proposal: Proposal, command: ProposalMoveCommand): Moved {
   const { remerged } = command;
   const stale = mayPublish(proposal, command) && checkRemerged(parts, proposal, remerged);
   if (stale) return stale;
   if (command.move === 'approve') return approve(parts, proposal, remerged);
-  if (command.move === 'due') return passTime(parts, proposal, command.nowMs, remerged);
+  if (command.move === 'due') return applyDue(parts, proposal, command.nowMs, remerged);
   const who = signatureOf(parts)?.user ?? command.author;
   const why = `withdrawn${who && ` by ${who}`}${command.reason && `: ${command.reason}`}`;
   if (proposal.state === 'TEMPORARY') {
     const undone = undoProposal(parts, proposal, why, remerged);
     return typeof undone === 'string' ? undoBlocked(proposal.id, undone) : undone;
   }
-  return isUnpublished(proposal) ? note(parts, { ...proposal, state: 'WITHDRAWN', why }) : proposalEnded(proposal);
+  return isUnpublished(proposal)
+    ? saveProposal(parts, { ...proposal, state: 'WITHDRAWN', why })
+    : proposalEnded(proposal);
 }
 
 /** Returns true if the transition can publish or undo the proposal. */
@@ -107,20 +109,22 @@ function approve(parts: Parts, proposal: Proposal, remerged?: Remerged): Moved {
   if (typeof publication === 'string') return outdated(id, publication);
   const approved = isAmong(auth, approver, approvers) ? proposal : { ...proposal, approvers: [...approvers, approver] };
   if (isReady(parts, approved)) return publishProposal(parts, approved, publication);
-  if (approved !== proposal) return note(parts, approved);
+  if (approved !== proposal) return saveProposal(parts, approved);
   return cannotApprove(`${approver.person} has approved proposal ${id} already`);
 }
 
 /** Handles a scheduled time. Idempotent, because a new leader may submit the same command again. */
-function passTime(parts: Parts, proposal: Proposal, nowMs: number, remerged?: Remerged): Moved {
+function applyDue(parts: Parts, proposal: Proposal, nowMs: number, remerged?: Remerged): Moved {
   if (nowMs < nextTimeOf(proposal)) return [];
   if (proposal.state === 'TEMPORARY') return expire(parts, proposal, remerged);
   const { untilMs } = proposal.terms;
-  const isOver = untilMs > 0 && untilMs <= nowMs;
-  const publication = isOver ? 'its end came before it was published' : pendingPublication(parts, proposal, remerged);
-  if (typeof publication === 'string') return note(parts, { ...proposal, state: 'OUTDATED', why: publication });
+  const hasExpired = untilMs > 0 && untilMs <= nowMs;
+  const publication = hasExpired
+    ? 'its end came before it was published'
+    : pendingPublication(parts, proposal, remerged);
+  if (typeof publication === 'string') return saveProposal(parts, { ...proposal, state: 'OUTDATED', why: publication });
   const due = { ...proposal, isDue: true };
-  return isReady(parts, due) ? publishProposal(parts, due, publication) : note(parts, due);
+  return isReady(parts, due) ? publishProposal(parts, due, publication) : saveProposal(parts, due);
 }
 
 /** Undoes a temporary proposal. If the undo is blocked, it stays due and the leader retries. */
@@ -128,23 +132,23 @@ function expire(parts: Parts, proposal: Proposal, remerged?: Remerged): Moved {
   const undone = undoProposal(parts, proposal, 'its time is up', remerged);
   if (typeof undone !== 'string') return undone;
   const why = `its undo is overdue: ${undone}`;
-  return why === proposal.why ? [] : note(parts, { ...proposal, why });
+  return why === proposal.why ? [] : saveProposal(parts, { ...proposal, why });
 }
 
 function undoBlocked(id: number, obstacle: string): ErrorResult {
   return failure('UNDO_BLOCKED', `proposal ${id} cannot be undone yet: ${obstacle}`, { id: String(id) });
 }
 
-function note({ proposals }: Parts, proposal: Proposal): Moved {
+function saveProposal({ proposals }: Parts, proposal: Proposal): Moved {
   proposals.write(proposal);
   return [];
 }
 
-function cannotApprove(sentence: string): ErrorResult {
-  return failure('CANNOT_APPROVE', sentence);
+function cannotApprove(message: string): ErrorResult {
+  return failure('CANNOT_APPROVE', message);
 }
 
 function outdated(id: number, why: string): ErrorResult {
-  const sentence = `${why}: "quorate config propose --renew ${id}" shows what differs`;
-  return failure('PROPOSAL_OUTDATED', sentence, { id: String(id) });
+  const message = `${why}: "quorate config propose --renew ${id}" shows what differs`;
+  return failure('PROPOSAL_OUTDATED', message, { id: String(id) });
 }

@@ -3,8 +3,8 @@ import { revision } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { fullName } from '../../model/config-keys.js';
-import { isUnpublished, needsFor, type Proposal, type Terms } from '../../model/proposal.js';
-import type { Label, Publication } from '../../model/publication.js';
+import { isUnpublished, type Proposal, permissionsFor, type Terms } from '../../model/proposal.js';
+import type { Publication, VersionLabel } from '../../model/publication.js';
 import { isSecret } from '../../model/secret.js';
 import { approvalsNeeded, isReady, signatureOf } from '../config/approvals.js';
 import { proposalEnded, proposalNotFound, proposedChanges, publishProposal } from '../config/proposing.js';
@@ -18,7 +18,7 @@ import type { ErrorResult } from '../types.js';
 import type { CommandType } from './command-type.js';
 
 /** Creates a proposal. The proposal's id is the revision that this command creates. */
-export interface ProposeCommand extends Publication, Label {
+export interface ProposeCommand extends Publication, VersionLabel {
   readonly kind: 'propose';
   readonly terms: Terms;
   /** The id of the proposal that this one supersedes and withdraws, or 0 for none. */
@@ -37,24 +37,25 @@ export const propose: CommandType<'propose', ProposeCommand> = {
     terms: JSON.parse(terms) as Terms,
     replaces,
   }),
-  lacks: (rights, command, { proposals }) =>
+  missingPermission: (rights, command, { proposals }) =>
     [
-      ...needsFor(command.terms.override ? 'override' : 'write', command),
-      ...needsFor('write', proposals.get(command.replaces)),
+      ...permissionsFor(command.terms.override ? 'override' : 'write', command),
+      ...permissionsFor('write', proposals.get(command.replaces)),
     ].find((each) => !rights.allows(each)),
   apply(parts, command) {
     if (parts.level < since.proposals) return failure('LEVEL_NOT_KNOWN', 'proposals need all members to know them');
-    const former = parts.proposals.get(command.replaces);
-    const unfit = checkChanges(parts, command) ?? checkFormer(command.replaces, former);
-    if (unfit) return unfit;
-    const proposal = proposalOf(parts, command, former);
-    const refused = checkAuthors(parts, proposal) ?? checkRoom(parts, proposal, former);
-    if (refused) return refused;
+    const superseded = parts.proposals.get(command.replaces);
+    const invalid = checkChanges(parts, command) ?? checkSuperseded(command.replaces, superseded);
+    if (invalid) return invalid;
+    const proposal = proposalOf(parts, command, superseded);
+    const error = checkAuthors(parts, proposal) ?? checkOpenLimit(parts, proposal, superseded);
+    if (error) return error;
     // The reason is stored in replicated state and must stay byte for byte.
-    if (former) parts.proposals.write({ ...former, state: 'WITHDRAWN', why: `proposal ${proposal.id} replaces it` });
+    if (superseded)
+      parts.proposals.write({ ...superseded, state: 'WITHDRAWN', why: `proposal ${proposal.id} replaces it` });
     const versions = isReady(parts, proposal)
       ? publishProposal(parts, proposal, command)
-      : keep(parts, proposal, command);
+      : storePending(parts, proposal, command);
     parts.keys.commit();
     return { kind: 'configPublish', versions };
   },
@@ -91,18 +92,18 @@ function checkUndoable({ documents, secrets }: Parts, { changes }: Publication):
 /** Rejects stacked temporary values: undoing the second one would restore the first one's value permanently. */
 function checkNotTemporary({ proposals }: Parts, { changes }: Publication): ErrorResult | undefined {
   for (const change of changes) {
-    if (change.derived && proposals.mergesAgain) continue;
-    const id = proposals.limiting(change)?.id;
+    if (change.derived && proposals.remergesLayers) continue;
+    const id = proposals.activeTemporary(change)?.id;
     if (id === undefined) continue;
-    const sentence = `${fullName(change)} has a temporary value already: end it first with "quorate config withdraw ${id}"`;
-    return failure('INVALID_FIELD', sentence, { field: 'until' });
+    const message = `${fullName(change)} has a temporary value already: end it first with "quorate config withdraw ${id}"`;
+    return failure('INVALID_FIELD', message, { field: 'until' });
   }
   return undefined;
 }
 
-function checkFormer(id: number, former: Proposal | undefined): ErrorResult | undefined {
-  if (!former) return id === 0 ? undefined : proposalNotFound(id);
-  return isUnpublished(former) ? undefined : proposalEnded(former);
+function checkSuperseded(id: number, superseded: Proposal | undefined): ErrorResult | undefined {
+  if (!superseded) return id === 0 ? undefined : proposalNotFound(id);
+  return isUnpublished(superseded) ? undefined : proposalEnded(superseded);
 }
 
 function checkAuthors({ auth }: Parts, { authors, terms }: Proposal): ErrorResult | undefined {
@@ -111,16 +112,16 @@ function checkAuthors({ auth }: Parts, { authors, terms }: Proposal): ErrorResul
   return failure('LOGIN_REQUIRED', 'log in to propose a change: a review requires a known author');
 }
 
-function checkRoom(parts: Parts, proposal: Proposal, former: Proposal | undefined): ErrorResult | undefined {
+function checkOpenLimit(parts: Parts, proposal: Proposal, superseded: Proposal | undefined): ErrorResult | undefined {
   const { namespace, terms } = proposal;
   if (isReady(parts, proposal) && !terms.untilMs) return undefined;
-  const open = parts.proposals.heads(namespace).filter(({ id, isOpen }) => isOpen && id !== former?.id);
+  const open = parts.proposals.heads(namespace).filter(({ id, isOpen }) => isOpen && id !== superseded?.id);
   if (open.length < limits.openProposals) return undefined;
-  const sentence = `${namespace} has ${open.length} open proposals, which is the most: approve or withdraw some`;
-  return failure('TOO_MANY_PROPOSALS', sentence, { namespace });
+  const message = `${namespace} has ${open.length} open proposals, which is the most: approve or withdraw some`;
+  return failure('TOO_MANY_PROPOSALS', message, { namespace });
 }
 
-function proposalOf(parts: Parts, command: ProposeCommand, former: Proposal | undefined): Proposal {
+function proposalOf(parts: Parts, command: ProposeCommand, superseded: Proposal | undefined): Proposal {
   const { terms } = command;
   const { namespace } = present(command.changes[0], 'a proposal must contain at least one change');
   const author = signatureOf(parts);
@@ -133,7 +134,7 @@ function proposalOf(parts: Parts, command: ProposeCommand, former: Proposal | un
     author: author?.user ?? command.author,
     comment: command.comment,
     proposedAtMs: command.publishedAtMs,
-    authors: author ? [...(former?.authors.filter(({ id }) => id !== author.id) ?? []), author] : [],
+    authors: author ? [...(superseded?.authors.filter(({ id }) => id !== author.id) ?? []), author] : [],
     approvers: [],
     isDue: terms.atMs === 0,
     state: 'WAITING',
@@ -142,7 +143,7 @@ function proposalOf(parts: Parts, command: ProposeCommand, former: Proposal | un
   };
 }
 
-function keep({ proposals }: Parts, proposal: Proposal, { changes }: Publication): [] {
+function storePending({ proposals }: Parts, proposal: Proposal, { changes }: Publication): [] {
   proposals.write(proposal);
   for (const [position, { content }] of changes.entries())
     if (content !== 'delete') proposals.writeContent(proposal, position, content);

@@ -15,13 +15,13 @@ export interface PutNamespaceCommand {
 
 export const putNamespace: CommandType<'putNamespace', PutNamespaceCommand> = {
   ...asJson,
-  lacks: () => need.admin,
+  missingPermission: () => need.admin,
   apply(parts, { namespace, change }) {
     const { keys, rules, level } = parts;
     if (level < levelFor(change))
       return failure('LEVEL_NOT_KNOWN', 'settings of namespaces need all members to know them');
-    const refused = change.approvals !== undefined && checkApprovals(parts, namespace, change.approvals);
-    if (refused) return refused;
+    const error = change.approvals !== undefined && checkApprovals(parts, namespace, change.approvals);
+    if (error) return error;
     rules.write(namespaceKey(namespace), Buffer.from(JSON.stringify({ ...rules.settingsOf(namespace), ...change })));
     keys.commit();
     return { kind: 'configPublish', versions: [] };

@@ -23,11 +23,11 @@ export interface PutSchemaCommand extends SchemaName {
 
 export const putSchema: CommandType<'putSchema', PutSchemaCommand> = {
   ...asJson,
-  lacks: (rights, command) => rights.lacks(coveredBy('write', command)),
+  missingPermission: (rights, command) => rights.missing(coveredBy('write', command)),
   apply(parts, command) {
     const { namespace, pattern, text } = command;
-    const refused = check(parts, command);
-    if (refused !== undefined) return refused;
+    const error = check(parts, command);
+    if (error !== undefined) return error;
     parts.rules.write(schemaKey(namespace, pattern), text === undefined ? undefined : Buffer.from(text));
     parts.keys.commit();
     return { kind: 'configPublish', versions: [] };

@@ -3,12 +3,12 @@ import { asBuffer } from '../../../base/bytes.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import { prefixEnd } from '../../../base/ranges.js';
 import { need } from '../../model/grant.js';
-import { GUARD_ROOT, settingsKey } from '../../model/registry-keys.js';
+import { SELF_PRESERVATION_ROOT, settingsKey } from '../../model/registry-keys.js';
 import { failure } from '../failure.js';
 import { growthOfPut } from '../growth.js';
 import { eachKey } from '../kv/range.js';
 import type { Parts } from '../parts.js';
-import { beginPassing, endPassing } from '../registry/passing.js';
+import { cancelHealthReset, startHealthReset } from '../registry/passing.js';
 import type { ServiceState } from '../registry/services.js';
 import type { Result } from '../types.js';
 import type { CommandType } from './command-type.js';
@@ -31,7 +31,7 @@ export const putService: CommandType<'putService', PutServiceCommand> = {
     ifVersion,
   }),
   apply: putSettings,
-  lacks: (rights, { namespace, service }) => rights.lacks(need.service('manage', namespace, service)),
+  missingPermission: (rights, { namespace, service }) => rights.missing(need.service('manage', namespace, service)),
   growth: (parts, { namespace, service, json }) => growthOfPut(parts, settingsKey(namespace, service), json),
 };
 
@@ -60,23 +60,23 @@ function putSettings(parts: Parts, command: PutServiceCommand): Result {
   const wasChecked = services.get(name)?.settings.checked ?? false;
   keys.put(key, command.json, NO_LEASE);
   const state = services.of(name);
-  if (state.settings.checked) endPassing(parts, name);
-  else if (wasChecked) beginPassing(parts, name);
+  if (state.settings.checked) cancelHealthReset(parts, name);
+  else if (wasChecked) startHealthReset(parts, name);
   keys.commit();
-  if (state.settings.guard.off) letGo(parts, state);
+  if (state.settings.guard.off) releaseHeld(parts, state);
   return { kind: 'putService', version: actual + 1 };
 }
 
 /** Expires all instances that self-preservation is holding for a service, along with its records. */
-function letGo({ keys, leases, services, clock }: Parts, state: ServiceState): void {
+function releaseHeld({ keys, leases, services, clock }: Parts, state: ServiceState): void {
   services.shortenHolds(state, clock);
-  const memory = new Set<LeaseId>();
-  const prefix = `${GUARD_ROOT}${state.name}/` as Key;
+  const recordLeases = new Set<LeaseId>();
+  const prefix = `${SELF_PRESERVATION_ROOT}${state.name}/` as Key;
   eachKey(keys, prefix, prefixEnd(prefix), (_key, entry) => {
-    if (entry.live) memory.add(entry.lease);
+    if (entry.live) recordLeases.add(entry.lease);
     return true;
   });
-  for (const id of memory) {
+  for (const id of recordLeases) {
     const lease = leases.get(id);
     if (lease !== undefined) leases.shorten(lease, clock);
   }

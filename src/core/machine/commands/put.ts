@@ -2,7 +2,7 @@
 import { asBuffer } from '../../../base/bytes.js';
 import { keyBytes, keyOf, type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import type { Put, PutIn } from '../../../wire/proto/gen/internal.js';
-import { lacksForPut } from '../auth/key-rights.js';
+import { missingForPut } from '../auth/key-rights.js';
 import { failure } from '../failure.js';
 import { growthOfPut } from '../growth.js';
 import { isReserved, reservedKey } from '../kv/reserved.js';
@@ -15,13 +15,13 @@ export const put: CommandType<'put', PutCommand> = {
   toMessage: putToMessage,
   fromMessage: putFromMessage,
   apply(parts, command, detail) {
-    const refused = isReserved(command.key) ? reservedKey() : checkPut(parts, command);
-    if (refused !== undefined) return refused;
+    const error = isReserved(command.key) ? reservedKey() : checkPut(parts, command);
+    if (error !== undefined) return error;
     const result = runPut(parts, command, detail);
     parts.keys.commit();
     return result;
   },
-  lacks: lacksForPut,
+  missingPermission: missingForPut,
   growth: (parts, { key, value, lease }) => growthOfPut(parts, key, value, lease),
 };
 
@@ -44,16 +44,19 @@ const DONE: PutResult = { kind: 'put', previous: undefined };
 
 /** Validates a standalone put. The lease is checked first, as in etcd. */
 function checkPut(parts: Parts, command: PutCommand): ErrorResult | undefined {
-  return checkPutLease(parts, command) ?? checkPutKeeps(parts, command);
+  return checkPutLease(parts, command) ?? checkPutIgnoreFlags(parts, command);
 }
 
 /** Checks that the put's lease exists. */
 export function checkPutLease(parts: Parts, { ignoreLease, lease }: PutCommand): ErrorResult | undefined {
-  return ignoreLease || lease === NO_LEASE || parts.leases.ofClients(lease) ? undefined : leaseNotFound(lease);
+  return ignoreLease || lease === NO_LEASE || parts.leases.getClientLease(lease) ? undefined : leaseNotFound(lease);
 }
 
 /** Checks that the key exists if the put sets `ignoreValue` or `ignoreLease`. */
-export function checkPutKeeps(parts: Parts, { key, ignoreValue, ignoreLease }: PutCommand): ErrorResult | undefined {
+export function checkPutIgnoreFlags(
+  parts: Parts,
+  { key, ignoreValue, ignoreLease }: PutCommand,
+): ErrorResult | undefined {
   if ((!ignoreValue && !ignoreLease) || parts.keys.index.get(key)?.live) return undefined;
   return failure('KEY_NOT_FOUND', 'a put that keeps the value or the lease needs a key that exists');
 }

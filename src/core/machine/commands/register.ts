@@ -2,17 +2,17 @@ import { asBuffer } from '../../../base/bytes.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
-import { guardKey, instanceKey, REGISTRY_ROOT, serviceOf } from '../../model/registry-keys.js';
-import { lacksForLease } from '../auth/lease-rights.js';
-import { MOST_FORMER_LEASES } from '../bounds.js';
+import { instanceKey, REGISTRY_ROOT, selfPreservationKey, serviceOf } from '../../model/registry-keys.js';
+import { missingForLease } from '../auth/lease-rights.js';
+import { MAX_FORMER_LEASES } from '../bounds.js';
 import { LEASE_BYTES } from '../footprint.js';
 import { growthOfPut } from '../growth.js';
 import { grant, leaseNotFound } from '../leases/grant.js';
 import type { Parts } from '../parts.js';
 import { formerLeases, registered } from '../registry/instance-json.js';
 import { type JsonObject, parseObject } from '../registry/json-object.js';
-import { markOf } from '../registry/marks.js';
 import { leaseMismatch, removeIfIdle } from '../registry/ownership.js';
+import { overrideOf } from '../registry/status-overrides.js';
 import type { CommandType } from './command-type.js';
 
 export interface RegisterCommand {
@@ -46,20 +46,20 @@ export const register: CommandType<'register', RegisterCommand> = {
     const key = instanceKey(command.namespace, command.service, command.instance);
     const replaced = replacedAt(parts, key);
     const { before, older } = replaced;
-    let lease = leases.ofClients(command.lease);
+    let lease = leases.getClientLease(command.lease);
     if (lease === undefined) {
       if (command.lease !== NO_LEASE) return leaseNotFound(command.lease);
       const granted = grant(parts, NO_LEASE, command.ttlMs, 'registration');
       if (granted.kind === 'error') return granted;
       lease = granted.lease;
-    } else if (lease.id !== before && older.includes(lease.id) && leases.ofClients(before))
+    } else if (lease.id !== before && older.includes(lease.id) && leases.getClientLease(before))
       return leaseMismatch(lease.id, before);
     storeRegistration(parts, key, command.json, lease.id, replaced);
     keys.commit();
     return { kind: 'register', lease: lease.id, ttlMs: lease.ttlMs };
   },
-  lacks: (rights, { namespace, service, lease }, parts, principal) =>
-    rights.lacks(need.service('register', namespace, service)) ?? lacksForLease(rights, lease, parts, principal),
+  missingPermission: (rights, { namespace, service, lease }, parts, principal) =>
+    rights.missing(need.service('register', namespace, service)) ?? missingForLease(rights, lease, parts, principal),
   growth(parts, { namespace, service, instance, json, lease }) {
     const growth = growthOfPut(parts, instanceKey(namespace, service, instance), json);
     return lease === NO_LEASE ? { ...growth, bytes: growth.bytes + LEASE_BYTES } : growth;
@@ -78,7 +78,7 @@ function replacedAt(parts: Parts, key: Key): Replaced {
   const entry = keys.index.get(key);
   const before = entry?.lease ?? NO_LEASE;
   const known = entry?.live ? parseObject(keys.newest(entry).value) : undefined;
-  const older = level >= since.succession && entry?.live ? olderLeases(parts, known, before) : [];
+  const older = level >= since.instanceTakeover && entry?.live ? olderLeases(parts, known, before) : [];
   return { known, before, older };
 }
 
@@ -93,25 +93,25 @@ export function storeRegistration(
   const { keys, services, level } = parts;
   const json = registered(registration, known, {
     serviceChecks: services.get(serviceOf(key, REGISTRY_ROOT.length))?.settings.checked ?? false,
-    mark: level >= since.marks && markOf(parts, key),
+    mark: level >= since.statusOverrides && overrideOf(parts, key),
     formerLeases: older.filter((each) => each !== lease),
   });
   keys.put(key, json, lease);
   if (!older.includes(before)) removeIfIdle(parts, before, true);
-  forget(parts, key);
+  clearExpiryRecord(parts, key);
 }
 
 /** Returns the live leases of the instance's current and superseded registrations, newest first. */
 function olderLeases({ leases }: Parts, known: JsonObject | undefined, before: LeaseId): readonly LeaseId[] {
   return [before, ...formerLeases(known)]
-    .filter((id) => leases.ofClients(id)?.ofRegistration)
-    .slice(0, MOST_FORMER_LEASES);
+    .filter((id) => leases.getClientLease(id)?.ofRegistration)
+    .slice(0, MAX_FORMER_LEASES);
 }
 
 /** Deletes the self-preservation record of an instance that has registered again. */
-function forget(parts: Parts, instance: Key): void {
+function clearExpiryRecord(parts: Parts, instance: Key): void {
   const { keys } = parts;
-  const key = guardKey(instance);
+  const key = selfPreservationKey(instance);
   const entry = keys.index.get(key);
   if (!entry?.live) return;
   const { lease } = entry;

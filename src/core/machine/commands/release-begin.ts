@@ -1,6 +1,6 @@
 import { present } from '../../../base/assert.js';
 import type { Key } from '../../../base/ids.js';
-import { type Label, needsOf, type Publication } from '../../model/publication.js';
+import { type Publication, requiredPermissions, type VersionLabel } from '../../model/publication.js';
 import { RELEASE_ROOT } from '../../model/release.js';
 import type { ReleasePlan } from '../../model/rollout.js';
 import { checkPublication, growthOfPublication } from '../config/publication.js';
@@ -9,7 +9,7 @@ import { beginRelease, checkRelease } from '../config/releasing.js';
 import { surchargeOf } from '../surcharge.js';
 import type { CommandType } from './command-type.js';
 
-export interface ReleaseBeginCommand extends Publication, Label {
+export interface ReleaseBeginCommand extends Publication, VersionLabel {
   readonly kind: 'releaseBegin';
   /** Stored in the log as JSON. */
   readonly plan: ReleasePlan;
@@ -24,13 +24,13 @@ export const releaseBegin: CommandType<'releaseBegin', ReleaseBeginCommand> = {
   }),
   /** Starts a canary release. The release's id is the revision that this command creates. */
   apply(parts, command) {
-    const refused = checkPublication(parts, command) ?? checkRelease(parts, command);
-    if (refused !== undefined) return refused;
+    const error = checkPublication(parts, command) ?? checkRelease(parts, command);
+    if (error !== undefined) return error;
     const versions = beginRelease(parts, command, command, command.plan);
     parts.keys.commit();
     return { kind: 'configPublish', versions };
   },
-  lacks: (rights, command) => needsOf(command).find((each) => !rights.allows(each)),
+  missingPermission: (rights, command) => requiredPermissions(command).find((each) => !rights.allows(each)),
   growth(parts, command) {
     const growth = growthOfPublication(parts, command);
     const { changes, plan } = command;

@@ -1,7 +1,7 @@
-import { type Need, need } from '../../model/grant.js';
+import { need, type RequiredPermission } from '../../model/grant.js';
 import { currentStep, isOpen, type Pins, type Release } from '../../model/release.js';
 import type { Rights } from '../../model/rights.js';
-import { finish, goOn, hold, takeBack } from '../config/release-moves.js';
+import { abort, advance, pause, promote } from '../config/release-moves.js';
 import { failure } from '../failure.js';
 import type { ErrorResult } from '../types.js';
 import { asJson, type CommandType } from './command-type.js';
@@ -26,21 +26,21 @@ export const releaseMove: CommandType<'releaseMove', ReleaseMoveCommand> = {
   apply(parts, { namespace, id, move, ifStep, limit, pins, author, comment }) {
     const release = parts.releases.get(namespace, id);
     if (!release) return releaseNotFound(namespace, id);
-    const refused = checkMove(release, ifStep);
-    if (refused) return refused;
+    const error = checkMove(release, ifStep);
+    if (error) return error;
     const mover = { movedBy: author, byGuard: false, why: comment };
-    if (move === 'NEXT') goOn(parts, release, { limit, pins }, mover);
-    else if (move === 'FINISH') finish(parts, release, mover);
-    else if (move === 'BACK') takeBack(parts, release, mover);
-    else hold(parts, release, mover);
+    if (move === 'NEXT') advance(parts, release, { limit, pins }, mover);
+    else if (move === 'FINISH') promote(parts, release, mover);
+    else if (move === 'BACK') abort(parts, release, mover);
+    else pause(parts, release, mover);
     parts.keys.commit();
     return { kind: 'configPublish', versions: [] };
   },
-  lacks(rights, { namespace, id, move }, { releases }) {
+  missingPermission(rights, { namespace, id, move }, { releases }) {
     const release = releases.get(namespace, id);
     return release
-      ? lacksForMove(rights, release, move)
-      : rights.lacks(need.some(need.documents('write', namespace, '')));
+      ? missingForMove(rights, release, move)
+      : rights.missing(need.some(need.documents('write', namespace, '')));
   },
   growth: (_parts, { move }) => (move === 'BACK' || move === 'HOLD' ? 'none' : 'change'),
 };
@@ -49,14 +49,14 @@ export const releaseMove: CommandType<'releaseMove', ReleaseMoveCommand> = {
  * Aborting a release requires write permission for any one of its documents. Every other transition requires the same
  * permissions as starting the release.
  */
-function lacksForMove(
+function missingForMove(
   rights: Rights,
   { namespace, versions }: Release,
   move: ReleaseMoveCommand['move'],
-): Need | undefined {
-  const lacking = versions.filter(({ key }) => !rights.allows(need.document('write', namespace, key)));
-  if (move === 'BACK' && lacking.length < versions.length) return undefined;
-  const first = lacking.find(({ derived }) => !derived);
+): RequiredPermission | undefined {
+  const missing = versions.filter(({ key }) => !rights.allows(need.document('write', namespace, key)));
+  if (move === 'BACK' && missing.length < versions.length) return undefined;
+  const first = missing.find(({ derived }) => !derived);
   return first && need.document('write', namespace, first.key);
 }
 

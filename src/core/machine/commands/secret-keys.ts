@@ -24,9 +24,9 @@ export type SecretKeysCommand = { readonly kind: 'secretKeys' } & (
 export const secretKeys: CommandType<'secretKeys', SecretKeysCommand> = {
   ...asJson,
   /** Any writer may add a namespace's first data key, because it is created along with the first secret. */
-  lacks: (rights, command) =>
+  missingPermission: (rights, command) =>
     command.action === 'add' && command.key.number === 1
-      ? rights.lacks(need.some(need.documents('write', command.key.namespace, '')))
+      ? rights.missing(need.some(need.documents('write', command.key.namespace, '')))
       : need.admin,
   apply(parts, command) {
     if (parts.level < since.secrets) return failure('LEVEL_NOT_KNOWN', 'secrets need all members to know them');

@@ -43,6 +43,6 @@ export const setHealth: CommandType<'setHealth', SetHealthCommand> = {
     }
     return { kind: 'setHealth' };
   },
-  lacks: (rights) => rights.lacks(need.admin),
+  missingPermission: (rights) => rights.missing(need.admin),
   growth: () => 'none',
 };

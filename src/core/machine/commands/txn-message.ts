@@ -6,7 +6,7 @@ import { unreachable } from '../../../base/assert.js';
 import { asBuffer } from '../../../base/bytes.js';
 import { keyBytes, keyOf, type LeaseId, type Revision } from '../../../base/ids.js';
 import type * as wire from '../../../wire/proto/gen/internal.js';
-import type { Need } from '../../model/grant.js';
+import type { RequiredPermission } from '../../model/grant.js';
 import type { Compare, CompareTarget, Operation, RangeQuery, TxnCommand } from '../types.js';
 import { deleteRangeFromMessage, deleteRangeToMessage, endOf } from './delete-range.js';
 import { putFromMessage, putToMessage } from './put.js';
@@ -77,7 +77,7 @@ export function txnFromMessage(message: wire.Txn): TxnCommand {
     })),
     success: message.success.map(operationFromMessage),
     failure: message.failure.map(operationFromMessage),
-    ...(message.needs !== '' && { needs: JSON.parse(message.needs) as Need[] }),
+    ...(message.needs !== '' && { needs: JSON.parse(message.needs) as RequiredPermission[] }),
     ...(message.ownsRecords && { ownsRecords: true }),
     ...(message.registry && { registry: registryChangesFromMessage(message.registry) }),
   };

@@ -39,11 +39,11 @@ export function releaseGrants(parts: Parts, grants: RegistryChanges['grants']): 
 export function settleLeases(parts: Parts, { grants, renewals, releases }: RegistryChanges): void {
   const { leases, clock } = parts;
   for (const id of renewals) {
-    const lease = leases.ofClients(id);
+    const lease = leases.getClientLease(id);
     if (lease) leases.renew(lease, clock);
   }
   releaseGrants(parts, grants);
-  for (const id of releases) if (leases.ofClients(id)) removeIfIdle(parts, id, false);
+  for (const id of releases) if (leases.getClientLease(id)) removeIfIdle(parts, id, false);
 }
 
 /** Call this before the txn's puts and deletes: the instances of a large node take several revisions. */

@@ -25,7 +25,7 @@ export function validateTxn(txn: TxnCommand, level: number = since.first): Error
         : `a txn has at most ${limits.changesPerPublish} compares and operations in each list`,
     );
   }
-  if (isPlainlyValid(txn.success) && isPlainlyValid(txn.failure)) return undefined;
+  if (isTriviallyValid(txn.success) && isTriviallyValid(txn.failure)) return undefined;
   const footprint = footprintOf(txn);
   return footprint === undefined ? failure('DUPLICATE_KEY', 'a txn changes a key twice') : undefined;
 }
@@ -38,7 +38,7 @@ export function maxRecordsAt(level: number): number {
 /**
  * Allocation-free fast path. A branch is valid if, ignoring ranges, it is one delete or puts in ascending key order.
  */
-function isPlainlyValid(operations: readonly Operation[]): boolean {
+function isTriviallyValid(operations: readonly Operation[]): boolean {
   let last: Operation | undefined;
   for (const operation of operations) {
     if (operation.kind === 'range') continue;
@@ -49,11 +49,11 @@ function isPlainlyValid(operations: readonly Operation[]): boolean {
   return true;
 }
 
-function fits(txn: TxnCommand, most: number): boolean {
+function fits(txn: TxnCommand, max: number): boolean {
   const longest = Math.max(txn.compares.length, txn.success.length, txn.failure.length);
-  if (longest > most) return false;
+  if (longest > max) return false;
   const nestedFit = (operations: readonly Operation[]) =>
-    operations.every((operation) => operation.kind !== 'txn' || fits(operation, most - longest));
+    operations.every((operation) => operation.kind !== 'txn' || fits(operation, max - longest));
   return nestedFit(txn.success) && nestedFit(txn.failure);
 }
 
@@ -117,13 +117,13 @@ function deletesAPut(
   let furthest: { bound: Key; by: Operation } | undefined;
   let furthestOther: Key | undefined;
   for (const [key, by] of puts) {
-    for (let begun = deletes[next]; begun !== undefined && begun.span.start <= key; begun = deletes[++next]) {
-      const { bound } = begun.span;
-      if (furthest === undefined || furthest.by === begun.by) {
-        if (furthest === undefined || bound > furthest.bound) furthest = { bound, by: begun.by };
+    for (let started = deletes[next]; started !== undefined && started.span.start <= key; started = deletes[++next]) {
+      const { bound } = started.span;
+      if (furthest === undefined || furthest.by === started.by) {
+        if (furthest === undefined || bound > furthest.bound) furthest = { bound, by: started.by };
       } else if (bound > furthest.bound) {
         furthestOther = furthest.bound;
-        furthest = { bound, by: begun.by };
+        furthest = { bound, by: started.by };
       } else if (furthestOther === undefined || bound > furthestOther) furthestOther = bound;
     }
     const reach = furthest !== undefined && furthest.by !== by ? furthest.bound : furthestOther;

@@ -4,7 +4,7 @@ import { assert, unreachable } from '../../../base/assert.js';
 import type { Key, LeaseId } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
-import { confinedTxn, lacksForKeys } from '../auth/key-rights.js';
+import { missingForKeys, restrictTxn } from '../auth/key-rights.js';
 import { LEASE_BYTES, memoryOfKey } from '../footprint.js';
 import { type Growth, growthOfPut } from '../growth.js';
 import { holds } from '../kv/compare.js';
@@ -15,7 +15,7 @@ import type { Parts } from '../parts.js';
 import type { DeleteRangeCommand, ErrorResult, Operation, OperationResult, TxnCommand, TxnResult } from '../types.js';
 import type { CommandType } from './command-type.js';
 import { runDeleteRange } from './delete-range.js';
-import { checkPutKeeps, checkPutLease, runPut } from './put.js';
+import { checkPutIgnoreFlags, checkPutLease, runPut } from './put.js';
 import { txnFromMessage, txnToMessage } from './txn-message.js';
 import { grantLeases, releaseGrants, settleLeases, writeInstances } from './txn-registry.js';
 import { validateTxn } from './txn-validation.js';
@@ -27,16 +27,16 @@ export const txn: CommandType<'txn', TxnCommand> = {
     const mayWriteAll = command.ownsRecords && parts.level >= since.ownedRecords;
     if (!mayWriteAll && touchesReserved(parts.keys, command)) return reservedKey();
     const rights = parts.auth.enabled && parts.auth.rightsOf(parts.principal, parts.wallMs);
-    return runTxn(parts, rights ? confinedTxn(rights, command) : command, detail);
+    return runTxn(parts, rights ? restrictTxn(rights, command) : command, detail);
   },
-  lacks(rights, command, parts, principal) {
-    if (!command.ownsRecords) return lacksForKeys(rights, command, parts, principal);
+  missingPermission(rights, command, parts, principal) {
+    if (!command.ownsRecords) return missingForKeys(rights, command, parts, principal);
     return (command.needs ?? [need.admin]).find((each) => !rights.allows(each));
   },
   growth(parts, command) {
-    const balance = new Balance(parts);
-    balance.add(command);
-    return balance.growth;
+    const estimate = new GrowthEstimate(parts);
+    estimate.add(command);
+    return estimate.growth;
   },
 };
 
@@ -51,12 +51,12 @@ function runTxn(parts: Parts, txn: TxnCommand, detail: boolean): TxnResult | Err
   const path = new Path();
   decide(parts.keys, txn, path);
   const registry = txn.ownsRecords && parts.level >= since.registryTxn && path.next() ? txn.registry : undefined;
-  const notGranted = registry && grantLeases(parts, registry);
-  if (notGranted) return notGranted;
-  const refused = checkPath(parts, txn, path, checkWrite) ?? checkPath(parts, txn, path, checkRead);
-  if (refused !== undefined) {
+  const leaseError = registry && grantLeases(parts, registry);
+  if (leaseError) return leaseError;
+  const error = checkPath(parts, txn, path, checkWrite) ?? checkPath(parts, txn, path, checkRead);
+  if (error !== undefined) {
     if (registry) releaseGrants(parts, registry.grants);
-    return refused;
+    return error;
   }
   path.rewind();
   if (registry) writeInstances(parts, registry);
@@ -117,15 +117,17 @@ function checkPath(parts: Parts, txn: TxnCommand, path: Path, check: Check): Err
 
 function checkBranch(parts: Parts, txn: TxnCommand, path: Path, check: Check): ErrorResult | undefined {
   for (const operation of path.next() ? txn.success : txn.failure) {
-    const refused = operation.kind === 'txn' ? checkBranch(parts, operation, path, check) : check(parts, operation);
-    if (refused !== undefined) return refused;
+    const error = operation.kind === 'txn' ? checkBranch(parts, operation, path, check) : check(parts, operation);
+    if (error !== undefined) return error;
   }
   return undefined;
 }
 
 /** Writes are validated before reads. As in etcd, a txn with an invalid put and an invalid range reports the put. */
 function checkWrite(parts: Parts, operation: Operation): ErrorResult | undefined {
-  return operation.kind === 'put' ? (checkPutKeeps(parts, operation) ?? checkPutLease(parts, operation)) : undefined;
+  return operation.kind === 'put'
+    ? (checkPutIgnoreFlags(parts, operation) ?? checkPutLease(parts, operation))
+    : undefined;
 }
 
 function checkRead({ keys }: Parts, operation: Operation): ErrorResult | undefined {
@@ -159,11 +161,11 @@ function runOperation(parts: Parts, operation: Operation, path: Path, detail: bo
 }
 
 /** The maximum number of deleted keys to count for one command. */
-const mostDeleted = 1_000;
+const maxCountedDeletes = 1_000;
 
 /** Estimates a txn's net growth. A txn that deletes as many keys as it creates, such as a rename, adds no keys. */
-class Balance {
-  private born = 0;
+class GrowthEstimate {
+  private created = 0;
   private replaced = 0;
   private deleted = 0;
   private bytes = 0;
@@ -172,8 +174,8 @@ class Balance {
   constructor(private readonly parts: Parts) {}
 
   get growth(): Growth {
-    const { born, replaced, deleted, bytes, surcharge } = this;
-    const kind = born > deleted ? 'new' : born + replaced > 0 ? 'change' : 'none';
+    const { created, replaced, deleted, bytes, surcharge } = this;
+    const kind = created > deleted ? 'new' : created + replaced > 0 ? 'change' : 'none';
     return { kind, bytes: Math.max(0, bytes), surcharge };
   }
 
@@ -195,7 +197,7 @@ class Balance {
 
   private put(key: Key, value: Uint8Array, lease?: LeaseId): void {
     const { kind, bytes, surcharge } = growthOfPut(this.parts, key, value, lease);
-    if (kind === 'new') this.born++;
+    if (kind === 'new') this.created++;
     else this.replaced++;
     this.bytes += bytes;
     this.surcharge += surcharge;
@@ -208,7 +210,7 @@ class Balance {
       this.deleted++;
       this.bytes -= memoryOfKey(each);
       this.surcharge -= keys.surcharges.of(each);
-      return this.deleted < mostDeleted;
+      return this.deleted < maxCountedDeletes;
     });
   }
 }

@@ -48,7 +48,7 @@ export const znodeSession: CommandType<'znodeSession', ZnodeSessionCommand> = {
     leases.renew(lease, clock);
     return { kind: 'leaseGrant', id, ttlMs };
   },
-  lacks: () => need.admin,
+  missingPermission: () => need.admin,
   // Not `new`: clients need a session to read, or to delete data in a full cluster. The first session also builds the
   // child index, so count that.
   growth: ({ znodes }, { epoch }) =>

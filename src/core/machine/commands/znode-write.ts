@@ -3,7 +3,7 @@ import { present } from '../../../base/assert.js';
 import { asBuffer } from '../../../base/bytes.js';
 import { keyBytes, keyOf, type LeaseId } from '../../../base/ids.js';
 import type { ZnodeOperation as Message, ZnodeOperationIn as MessageIn } from '../../../wire/proto/gen/internal.js';
-import { needOf, type ZnodeCode, type ZnodeOperation } from '../../model/znode.js';
+import { permissionOf, type ZnodeCode, type ZnodeOperation } from '../../model/znode.js';
 import { type Identity, packedAcl, unpackedAcl } from '../../model/znode-acl.js';
 import { leaseNotFound } from '../leases/grant.js';
 import { growthOfOperations } from '../znodes/growth.js';
@@ -43,10 +43,10 @@ export const znodeWrite: CommandType<'znodeWrite', ZnodeWriteCommand> = {
     const outcomes = transactions.map((operations) => new Transaction(parts, command).run(operations, detail));
     return { kind: 'znodeWrite', outcomes };
   },
-  lacks(rights, { transactions }) {
+  missingPermission(rights, { transactions }) {
     for (const operations of transactions) {
-      const refused = operations.find((operation) => !rights.allows(needOf(operation)));
-      if (refused) return needOf(refused);
+      const error = operations.find((operation) => !rights.allows(permissionOf(operation)));
+      if (error) return permissionOf(error);
     }
     return undefined;
   },

@@ -14,11 +14,11 @@ export function configAt(
 ): ConfigVersion | undefined {
   if (!keys.index.get(configKey(namespace, key))?.existsAt(revision)) return undefined;
   const version =
-    revision === 0 ? documents.versionForAll(namespace, key) : documents.versionAt(namespace, key, revision);
+    revision === 0 ? documents.stableVersion(namespace, key) : documents.versionAt(namespace, key, revision);
   const entry = keys.index.get(historyKey(namespace, key, version));
   const record = entry === undefined ? undefined : keys.at(entry, revision);
   const found = record && parseHistoryRecord(record);
-  return found?.release === undefined ? found : releases.standing(namespace, key, revision)?.base;
+  return found?.release === undefined ? found : releases.canaryState(namespace, key, revision)?.base;
 }
 
 /** Returns one version from the document's history. The version may be a deletion. */

@@ -20,7 +20,7 @@ import type { KeySpace } from '../kv/key-space.js';
 interface Versions {
   last: number;
   /** The stable version. It is lower than `last` while `last` is in a release or after that release was aborted. */
-  forAll: number;
+  stable: number;
   /** The versions that have a history record, ascending. The array is copied on write, so it has no spare capacity. */
   kept: readonly number[];
   /** The versions that are in an open release or were aborted. */
@@ -49,13 +49,13 @@ export class DocumentVersions {
   }
 
   /** Returns the stable version, which may be a deletion, or 0 if the document never had one. */
-  versionForAll(namespace: string, key: string): number {
-    return this.find(namespace, key)?.forAll ?? 0;
+  stableVersion(namespace: string, key: string): number {
+    return this.find(namespace, key)?.stable ?? 0;
   }
 
   /** Returns the version that `if_version` and preconditions are compared with, or 0 if the document does not exist. */
   currentVersion(namespace: string, key: string): number {
-    return this.keys.index.get(configKey(namespace, key))?.live ? this.versionForAll(namespace, key) : 0;
+    return this.keys.index.get(configKey(namespace, key))?.live ? this.stableVersion(namespace, key) : 0;
   }
 
   /** Returns the retained versions in ascending order. There may be gaps. */
@@ -107,10 +107,10 @@ export class DocumentVersions {
   }
 
   /** Called with the stable version according to the record of the release that contains `version`. */
-  released(namespace: string, key: string, version: number, forAll: number): void {
+  released(namespace: string, key: string, version: number, stable: number): void {
     const versions = this.findOrAdd(namespace, key);
-    versions.unstable = (forAll === version ? excluding : including)(versions.unstable, version);
-    if (version >= versions.last) Object.assign(versions, { last: version, forAll });
+    versions.unstable = (stable === version ? excluding : including)(versions.unstable, version);
+    if (version >= versions.last) Object.assign(versions, { last: version, forAll: stable });
   }
 
   /** Called after a history record is deleted. */
@@ -171,7 +171,7 @@ export class DocumentVersions {
   private findOrAdd(namespace: string, key: string): Versions {
     const known = this.find(namespace, key);
     if (known) return known;
-    const versions = { last: 0, forAll: 0, kept: none, unstable: none };
+    const versions = { last: 0, stable: 0, kept: none, unstable: none };
     this.documents.set(`${namespace}/${key}`, versions);
     return versions;
   }

@@ -15,10 +15,10 @@ export function writeLayers({ rules }: Parts, namespace: string, key: string, so
 export function checkNewLayers(parts: Parts, { changes }: Publication): ErrorResult | undefined {
   if (parts.releases.openCount === 0) return undefined;
   for (const { namespace, key } of changes.flatMap((change) => newLayersOf(parts, change))) {
-    const release = parts.releases.holding(namespace, key);
+    const release = parts.releases.openReleaseOf(namespace, key);
     if (!release) continue;
-    const sentence = `release ${release.id} has the layer ${namespace}/${key}: finish it, or take it back`;
-    return failure('RELEASE_RUNNING', sentence, { namespace, key, release: String(release.id) });
+    const message = `release ${release.id} has the layer ${namespace}/${key}: finish it, or take it back`;
+    return failure('RELEASE_RUNNING', message, { namespace, key, release: String(release.id) });
   }
   return undefined;
 }

@@ -43,7 +43,7 @@ export class ProposalTable {
   ) {}
 
   /** True if layers are merged again when a proposal is published or undone. Changes to layers then do not block it. */
-  get mergesAgain(): boolean {
+  get remergesLayers(): boolean {
     return this.level() >= since.stableHistory;
   }
 
@@ -103,9 +103,9 @@ export class ProposalTable {
   }
 
   /** Returns the active temporary proposal that published the document's stable version, if any. */
-  limiting(name: DocumentName): ProposalHead | undefined {
-    const version = this.documents.versionForAll(name.namespace, name.key);
-    if (this.mergesAgain) return this.temporaryOrigin(name, version, this.timed);
+  activeTemporary(name: DocumentName): ProposalHead | undefined {
+    const version = this.documents.stableVersion(name.namespace, name.key);
+    if (this.remergesLayers) return this.temporaryOrigin(name, version, this.timed);
     const changedAt = configVersion(this.keys, name.namespace, name.key, version)?.revision;
     return [...this.timed].find(({ temporaryAt }) => temporaryAt === changedAt);
   }
@@ -116,7 +116,7 @@ export class ProposalTable {
     version: number,
     among: Iterable<ProposalHead> = this.byNamespace.get(namespace) ?? [],
   ): ProposalHead | undefined {
-    if (!this.mergesAgain) return undefined;
+    if (!this.remergesLayers) return undefined;
     const revisions = new Set<number | undefined>(
       this.documents
         .keptVersions(namespace, key)
@@ -139,11 +139,11 @@ export class ProposalTable {
   /**
    * Returns a message if one of the proposal's documents has been changed by someone else, or undefined if none has.
    */
-  overtaken({ changes }: Proposal): string | undefined {
+  findConflict({ changes }: Proposal): string | undefined {
     for (const change of changes) {
-      if (change.derived && this.mergesAgain) continue;
+      if (change.derived && this.remergesLayers) continue;
       const expected = change.version || change.base;
-      const actual = this.documents.versionForAll(change.namespace, change.key);
+      const actual = this.documents.stableVersion(change.namespace, change.key);
       // The message is stored in replicated state and must stay byte for byte.
       if (!this.isUnedited(change, expected, actual))
         return `${fullName(change)} has version ${actual} now, the proposal was made for ${expected || 'a new document'}`;
@@ -155,7 +155,7 @@ export class ProposalTable {
   write(proposal: Proposal): void {
     const { keys } = this;
     keys.put(proposalKey(proposal), Buffer.from(JSON.stringify(proposal)), NO_LEASE);
-    this.note(proposal, keys.revision + 1);
+    this.track(proposal, keys.revision + 1);
     if (isUnpublished(proposal)) return;
     // Check every position, because the proposal may have had more changes before its layers were merged again.
     for (let position = 0; position < limits.changesPerPublish; position++)
@@ -172,13 +172,13 @@ export class ProposalTable {
     const id = proposalIdOf(version.key);
     if (id === undefined) return;
     if (version.deleted) this.forget(id);
-    else this.note(parseProposal(version.value), version.modRevision);
+    else this.track(parseProposal(version.value), version.modRevision);
   }
 
   /** Returns true if only the document's layers changed between the two versions. */
   private isUnedited({ namespace, key }: DocumentName, from: number, to: number): boolean {
     if (from === to) return true;
-    if (!this.mergesAgain || to < from) return false;
+    if (!this.remergesLayers || to < from) return false;
     const [before, after] = [from, to].map((version) => configVersion(this.keys, namespace, key, version));
     return before !== undefined && after !== undefined && differsOnlyByLayers(before, after);
   }
@@ -191,7 +191,7 @@ export class ProposalTable {
     }
   }
 
-  private note(proposal: Proposal, changedAt: number): void {
+  private track(proposal: Proposal, changedAt: number): void {
     const { namespace, id, state } = proposal;
     const isOpen = isUnpublished(proposal) || state === 'TEMPORARY';
     const temporaryAt = proposal.terms.untilMs ? proposal.publishedAt : 0;

@@ -5,8 +5,8 @@
  */
 import { revision } from '../../../base/ids.js';
 import { fullName } from '../../model/config-keys.js';
-import { needsFor, type Proposal, type ProposedChange } from '../../model/proposal.js';
-import type { ConfigChange, Label, Publication } from '../../model/publication.js';
+import { type Proposal, type ProposedChange, permissionsFor } from '../../model/proposal.js';
+import type { ConfigChange, Publication, VersionLabel } from '../../model/publication.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
@@ -19,12 +19,14 @@ import type { Remerged } from './remerging.js';
 export function pendingPublication(parts: Parts, proposal: Proposal, remerged?: Remerged): Publication | string {
   const isUndoing = proposal.state === 'TEMPORARY';
   const obstacle =
-    parts.proposals.overtaken(proposal) ?? (isUndoing ? undefined : lostRight(parts, proposal)) ?? remerged?.obstacle;
+    parts.proposals.findConflict(proposal) ??
+    (isUndoing ? undefined : checkAuthorPermission(parts, proposal)) ??
+    remerged?.obstacle;
   if (obstacle) return obstacle;
   const merged = remerged?.changes ?? [];
   const changes: ConfigChange[] = [];
   for (const [position, { namespace, key, derived }] of proposal.changes.entries()) {
-    if (derived && parts.proposals.mergesAgain) continue;
+    if (derived && parts.proposals.remergesLayers) continue;
     const content =
       merged.find((each) => each.namespace === namespace && each.key === key)?.content ??
       parts.proposals.pending(proposal, position);
@@ -37,20 +39,20 @@ export function pendingPublication(parts: Parts, proposal: Proposal, remerged?: 
     preparedAt: remerged?.preparedAt ?? (proposal.publishedAt || proposal.id),
     again: proposal.again || isUndoing,
   };
-  const refused =
+  const error =
     checkPublication(parts, publication, { stored: true, needsNoReview: true }) ??
     (proposal.terms.plan && checkRelease(parts, publication));
-  if (refused?.reason !== 'RELEASE_RUNNING') return refused?.message ?? publication;
-  const { namespace, key, release } = refused.metadata;
+  if (error?.reason !== 'RELEASE_RUNNING') return error?.message ?? publication;
+  const { namespace, key, release } = error.metadata;
   return `${namespace}/${key} is in release ${release}`;
 }
 
 /** A scheduled change must not be published after its author has lost the permission for it. */
-function lostRight({ auth, wallMs }: Parts, proposal: Proposal): string | undefined {
+function checkAuthorPermission({ auth, wallMs }: Parts, proposal: Proposal): string | undefined {
   const author = proposal.authors.at(-1);
   if (!auth.enabled || !author) return undefined;
   const rights = auth.rightsOf(author.id, wallMs);
-  const needs = needsFor(proposal.terms.override ? 'override' : 'write', proposal);
+  const needs = permissionsFor(proposal.terms.override ? 'override' : 'write', proposal);
   return needs.every((each) => rights?.allows(each)) ? undefined : `${author.user} may no longer publish it`;
 }
 
@@ -77,7 +79,7 @@ export function proposedChanges({ documents }: Parts, { changes }: Publication):
     key,
     deleted: content === 'delete',
     derived,
-    base: documents.versionForAll(namespace, key),
+    base: documents.stableVersion(namespace, key),
     version: 0,
   }));
 }
@@ -88,7 +90,7 @@ export function publishProposal(parts: Parts, proposal: Proposal, publication: P
   const approvers = approversOf(parts, proposal).map(({ user }) => user);
   const approved = approvers.length > 0 ? `, approved by ${approvers.join(', ')}` : '';
   const label = labelOf(parts, proposal, override ? `, without review (${override})` : approved);
-  const changes = parts.proposals.mergesAgain ? proposedChanges(parts, publication) : proposal.changes;
+  const changes = parts.proposals.remergesLayers ? proposedChanges(parts, publication) : proposal.changes;
   const versions = plan ? beginRelease(parts, publication, label, plan) : writePublication(parts, publication, label);
   parts.proposals.write({
     ...proposal,
@@ -106,7 +108,7 @@ export function publishProposal(parts: Parts, proposal: Proposal, publication: P
 export function undoProposal(parts: Parts, proposal: Proposal, why: string, remerged?: Remerged): number[] | string {
   const publication = pendingPublication(parts, proposal, remerged);
   if (typeof publication === 'string') {
-    if (parts.proposals.mergesAgain && !parts.proposals.overtaken(proposal)) return publication;
+    if (parts.proposals.remergesLayers && !parts.proposals.findConflict(proposal)) return publication;
     parts.proposals.write({ ...proposal, state: 'PUBLISHED', why: `it was not undone: ${publication}` });
     return [];
   }
@@ -116,7 +118,7 @@ export function undoProposal(parts: Parts, proposal: Proposal, why: string, reme
 }
 
 /** Puts the proposal's id and approvers in the version comment, so that every history view shows them. */
-function labelOf({ wallMs }: Parts, { id, author, comment }: Proposal, how: string): Label {
+function labelOf({ wallMs }: Parts, { id, author, comment }: Proposal, how: string): VersionLabel {
   return { author, comment: `proposal ${id}${how}${comment && `: ${comment}`}`, publishedAtMs: wallMs };
 }
 
@@ -125,6 +127,6 @@ export function proposalNotFound(id: number): ErrorResult {
 }
 
 export function proposalEnded({ id, state, why }: Proposal): ErrorResult {
-  const sentence = `proposal ${id} waits no longer: it is ${state}${why && ` (${why})`}`;
-  return failure('PROPOSAL_ENDED', sentence, { id: String(id), state });
+  const message = `proposal ${id} waits no longer: it is ${state}${why && ` (${why})`}`;
+  return failure('PROPOSAL_ENDED', message, { id: String(id), state });
 }

@@ -3,28 +3,28 @@ import { asBuffer } from '../../../base/bytes.js';
 import { revision } from '../../../base/ids.js';
 import type * as wire from '../../../wire/proto/gen/internal.js';
 import type { Source } from '../../model/layers.js';
-import { type ConfigChange, insistenceOf, type Label, type Publication } from '../../model/publication.js';
+import { type ConfigChange, forceFlagsOf, type Publication, type VersionLabel } from '../../model/publication.js';
 
-export function publicationToMessage(publication: Publication & Label): wire.ConfigPublishIn {
+export function publicationToMessage(publication: Publication & VersionLabel): wire.ConfigPublishIn {
   const { changes, preconditions, preparedAt, author, comment, publishedAtMs } = publication;
   return {
     changes: changes.map(changeToMessage),
     preconditions: [...preconditions],
     preparedAt,
-    ...insistenceOf(publication),
+    ...forceFlagsOf(publication),
     author,
     comment,
     publishedAtMs,
   };
 }
 
-export function publicationFromMessage(message: wire.ConfigPublish): Publication & Label {
+export function publicationFromMessage(message: wire.ConfigPublish): Publication & VersionLabel {
   const { changes, preconditions, preparedAt, author, comment, publishedAtMs } = message;
   return {
     changes: changes.map(changeFromMessage),
     preconditions,
     preparedAt: preparedAt === 0 ? undefined : revision(preparedAt),
-    ...insistenceOf(message),
+    ...forceFlagsOf(message),
     author,
     comment,
     publishedAtMs,

@@ -4,7 +4,7 @@ import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { configKey, fullName, historyKey } from '../../model/config-keys.js';
 import { layersKey } from '../../model/layers.js';
-import type { Label, Publication } from '../../model/publication.js';
+import type { Publication, VersionLabel } from '../../model/publication.js';
 import { isSecret } from '../../model/secret.js';
 import { failure } from '../failure.js';
 import { memoryOfKey } from '../footprint.js';
@@ -14,11 +14,11 @@ import type { ErrorResult } from '../types.js';
 import { checkKeptTypes } from './kept-types.js';
 import { checkNewLayers } from './layering.js';
 import { checkVersion, publish } from './publishing.js';
-import { checkAgainstReleases, takeBackReplaced } from './release-conflicts.js';
+import { abortReplaced, checkAgainstReleases } from './release-conflicts.js';
 import { checkReview } from './review.js';
 import { checkFresh, stale } from './staleness.js';
 
-export interface Circumstances {
+export interface CheckOptions {
   /** The publication comes from a stored proposal. */
   readonly stored?: boolean;
   /** Skips the review check, for a proposal (which counts its own approvals) or a rollback to a recent version. */
@@ -29,7 +29,7 @@ export interface Circumstances {
 export function checkPublication(
   parts: Parts,
   publication: Publication,
-  { stored = false, needsNoReview = false }: Circumstances = {},
+  { stored = false, needsNoReview = false }: CheckOptions = {},
 ): ErrorResult | undefined {
   return (
     checkNames(publication) ??
@@ -39,14 +39,14 @@ export function checkPublication(
     (stored ? undefined : checkKeptTypes(parts, publication)) ??
     checkAgainstReleases(parts, publication) ??
     checkNewLayers(parts, publication) ??
-    checkSealed(parts, publication) ??
+    checkStaysEncrypted(parts, publication) ??
     checkDeletions(parts, publication)
   );
 }
 
 /** Writes the publication in the open revision and returns the new version of each changed document. */
-export function writePublication(parts: Parts, publication: Publication, label: Label): number[] {
-  takeBackReplaced(parts, publication, label);
+export function writePublication(parts: Parts, publication: Publication, label: VersionLabel): number[] {
+  abortReplaced(parts, publication, label);
   return publication.changes.map((change) => publish(parts, change, label));
 }
 
@@ -110,9 +110,9 @@ function checkDeletions(parts: Parts, { changes }: Publication): ErrorResult | u
 }
 
 /** Rejects a plain-text value for a document that is a secret. */
-function checkSealed({ secrets }: Parts, { changes }: Publication): ErrorResult | undefined {
-  const open = changes.find(
+function checkStaysEncrypted({ secrets }: Parts, { changes }: Publication): ErrorResult | undefined {
+  const plaintext = changes.find(
     ({ namespace, key, content }) => content !== 'delete' && !isSecret(content) && secrets.has(namespace, key),
   );
-  return open && stale(`${fullName(open)} has become a secret meanwhile`);
+  return plaintext && stale(`${fullName(plaintext)} has become a secret meanwhile`);
 }

@@ -8,7 +8,7 @@ import {
   historyKey,
   historyRecord,
 } from '../../model/config-keys.js';
-import type { ConfigChange, ConfigContent, Label } from '../../model/publication.js';
+import type { ConfigChange, ConfigContent, VersionLabel } from '../../model/publication.js';
 import { failure } from '../failure.js';
 import { EMPTY_VALUE } from '../kv/values.js';
 import type { Parts } from '../parts.js';
@@ -30,9 +30,9 @@ export function checkVersion(parts: Parts, namespace: string, key: string, expec
 }
 
 /** Writes the document and its history record. Returns the new version. */
-export function publish(parts: Parts, change: ConfigChange, label: Label): number {
+export function publish(parts: Parts, change: ConfigChange, label: VersionLabel): number {
   const { namespace, key } = change;
-  const former = parts.documents.versionForAll(namespace, key);
+  const former = parts.documents.stableVersion(namespace, key);
   writeDocument(parts, change);
   const version = addVersion(parts, change, label);
   if (parts.level < since.stableHistory) pruneIfOverdue(parts, change, former, version);
@@ -43,9 +43,9 @@ export function publish(parts: Parts, change: ConfigChange, label: Label): numbe
  * Promotes a canary version to stable. Its history record is rewritten without the release id, so ordinary watchers see
  * a normal publication.
  */
-export function publishReleased(parts: Parts, released: ConfigVersion): void {
+export function promoteVersion(parts: Parts, released: ConfigVersion): void {
   const { namespace, key, version, value } = released;
-  const former = parts.documents.versionForAll(namespace, key);
+  const former = parts.documents.stableVersion(namespace, key);
   writeDocument(parts, { namespace, key, content: released.deleted ? 'delete' : released });
   parts.keys.put(
     historyKey(namespace, key, version),
@@ -63,7 +63,7 @@ const deletion: ConfigContent = { value: EMPTY_VALUE, contentType: '', sha256: '
  * @param release the id of the release that contains the version. The caller must then write the release's record.
  * Undefined for a stable version.
  */
-export function addVersion(parts: Parts, change: ConfigChange, label: Label, release?: number): number {
+export function addVersion(parts: Parts, change: ConfigChange, label: VersionLabel, release?: number): number {
   const { keys, documents, bounds } = parts;
   const { namespace, key, content } = change;
   const version = documents.nextVersion(namespace, key);
@@ -75,7 +75,7 @@ export function addVersion(parts: Parts, change: ConfigChange, label: Label, rel
   documents.added(namespace, key, version, release === undefined);
   const surplus = version - bounds.keptVersions;
   if (parts.level >= since.stableHistory) pruneHistory(parts, change);
-  else if (surplus > 0 && surplus !== documents.versionForAll(namespace, key)) prune(parts, change, surplus);
+  else if (surplus > 0 && surplus !== documents.stableVersion(namespace, key)) prune(parts, change, surplus);
   return version;
 }
 

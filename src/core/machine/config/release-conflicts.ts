@@ -2,22 +2,22 @@
 
 import { withoutQuote } from '../../model/canary-analysis.js';
 import type { ConfigVersion } from '../../model/config-keys.js';
-import type { ConfigChange, Label, Publication } from '../../model/publication.js';
+import type { ConfigChange, Publication, VersionLabel } from '../../model/publication.js';
 import type { Release } from '../../model/release.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 import { configVersion } from './config-view.js';
-import { takeBack } from './release-moves.js';
+import { abort } from './release-moves.js';
 
 export function checkAgainstReleases(parts: Parts, publication: Publication): ErrorResult | undefined {
   if (parts.releases.isUnused) return undefined;
   const replaced = replacedBy(parts, publication);
   for (const change of publication.changes) {
-    const release = parts.releases.holding(change.namespace, change.key);
+    const release = parts.releases.openReleaseOf(change.namespace, change.key);
     if (release && !replaced.includes(release)) return releaseRunning(release, change);
-    const refused = publication.again ? undefined : checkNotTakenBack(parts, change);
-    if (refused) return refused;
+    const error = publication.again ? undefined : checkNotRolledBack(parts, change);
+    if (error) return error;
   }
   return undefined;
 }
@@ -29,13 +29,13 @@ export function checkAgainstReleases(parts: Parts, publication: Publication): Er
 export function replacedBy({ releases }: Parts, { changes, replace }: Publication): readonly Release[] {
   if (!replace) return [];
   const named = changes.filter(({ derived }) => !derived);
-  return [...new Set(named.flatMap(({ namespace, key }) => releases.holding(namespace, key) ?? []))];
+  return [...new Set(named.flatMap(({ namespace, key }) => releases.openReleaseOf(namespace, key) ?? []))];
 }
 
-export function takeBackReplaced(parts: Parts, publication: Publication, { author }: Label): void {
+export function abortReplaced(parts: Parts, publication: Publication, { author }: VersionLabel): void {
   // The reason is stored in replicated state and must stay byte for byte.
   for (const release of replacedBy(parts, publication))
-    takeBack(parts, release, { movedBy: author, byGuard: false, why: 'replaced' });
+    abort(parts, release, { movedBy: author, byGuard: false, why: 'replaced' });
 }
 
 function releaseRunning({ id }: Release, { namespace, key, derived }: ConfigChange): ErrorResult {
@@ -50,11 +50,11 @@ function releaseRunning({ id }: Release, { namespace, key, derived }: ConfigChan
 }
 
 /** Rejects content that canary analysis has rolled back, so that a periodic sync job does not publish it again. */
-function checkNotTakenBack({ keys, documents, releases }: Parts, change: ConfigChange): ErrorResult | undefined {
+function checkNotRolledBack({ keys, documents, releases }: Parts, change: ConfigChange): ErrorResult | undefined {
   const { namespace, key, content } = change;
   const isSame = (version: number) => hasContent(configVersion(keys, namespace, key, version), content);
   const version = releases.rejectedVersions(namespace, key).findLast(isSame);
-  if (version === undefined || isSame(documents.versionForAll(namespace, key))) return undefined;
+  if (version === undefined || isSame(documents.stableVersion(namespace, key))) return undefined;
   // A later version has the same content, so someone has already forced it through with `again`.
   if (documents.keptVersions(namespace, key).some((later) => later > version && isSame(later))) return undefined;
   const release = releases.ofVersion(namespace, key, version);

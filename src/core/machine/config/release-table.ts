@@ -4,7 +4,7 @@ import { decodeJson } from '../../../base/bytes.js';
 import { type Key, NO_LEASE, type Revision, revision as revisionOf } from '../../../base/ids.js';
 import { prefixRange } from '../../../base/ranges.js';
 import { RecentMap } from '../../../base/recent-map.js';
-import { type Judgement, judgementKey } from '../../model/canary-analysis.js';
+import { type AnalysisResult, analysisResultKey } from '../../model/canary-analysis.js';
 import { type ConfigVersion, historyKey, parseHistoryRecord } from '../../model/config-keys.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import {
@@ -21,7 +21,7 @@ import type { KeySpace } from '../kv/key-space.js';
 import type { DocumentVersions } from './document-versions.js';
 
 /** The state of a document whose newest version is not its stable version. */
-export interface Standing {
+export interface CanaryState {
   /** The release that contains the newest version. It is either open or aborted. */
   readonly release: Release;
   /** The version that the canaries receive, or received until the release was aborted. */
@@ -34,7 +34,7 @@ export interface Standing {
 
 const now = revisionOf(0);
 /** Size of the cache of parsed releases. It can be small, because all watch streams read the same few records. */
-const mostParsed = 256;
+const maxCachedReleases = 256;
 
 export class ReleaseTable {
   /** Open releases by id. */
@@ -47,7 +47,7 @@ export class ReleaseTable {
   private readonly rejected = new Map<string, readonly number[]>();
   /** The last revision that changed a release, by namespace. */
   private readonly written = new Map<string, number>();
-  private readonly parsed = new RecentMap<string, Release>(mostParsed);
+  private readonly parsed = new RecentMap<string, Release>(maxCachedReleases);
 
   constructor(
     private readonly keys: KeySpace,
@@ -59,7 +59,7 @@ export class ReleaseTable {
   }
 
   /** True if canary analysis is timing a release, in which case the leader must keep the cluster clock advancing. */
-  get areTimed(): boolean {
+  get hasTimed(): boolean {
     return this.timed.size > 0;
   }
 
@@ -96,9 +96,9 @@ export class ReleaseTable {
    * Returns the namespace's release ids below `before`, descending. The index can only be scanned in ascending order,
    * so this scans backward in windows of doubling size.
    */
-  idsBefore(namespace: string, before: number, most: number): readonly number[] {
+  idsBefore(namespace: string, before: number, max: number): readonly number[] {
     let ids: readonly number[] = [];
-    for (let end = before, span = most; end > 0 && ids.length < most; end -= span, span *= 2) {
+    for (let end = before, span = max; end > 0 && ids.length < max; end -= span, span *= 2) {
       const found: number[] = [];
       this.keys.index.scan(
         releaseKey(namespace, Math.max(0, end - span)),
@@ -110,7 +110,7 @@ export class ReleaseTable {
       );
       ids = ids.concat(found.reverse());
     }
-    return ids.slice(0, most);
+    return ids.slice(0, max);
   }
 
   /** Returns the ids of the releases that introduced the document's retained versions, newest first. */
@@ -122,9 +122,9 @@ export class ReleaseTable {
   }
 
   /** Returns the release's latest analysis result. */
-  judgementOf(release: Release): Judgement | undefined {
-    const entry = this.keys.index.get(judgementKey(release));
-    return entry?.live ? decodeJson<Judgement>(this.keys.newest(entry).value) : undefined;
+  analysisResultOf(release: Release): AnalysisResult | undefined {
+    const entry = this.keys.index.get(analysisResultKey(release));
+    return entry?.live ? decodeJson<AnalysisResult>(this.keys.newest(entry).value) : undefined;
   }
 
   /** Returns the retained versions that canary analysis has rolled back, ascending. */
@@ -133,7 +133,7 @@ export class ReleaseTable {
   }
 
   /** Returns the open release that contains the document, if any. */
-  holding(namespace: string, key: string): Release | undefined {
+  openReleaseOf(namespace: string, key: string): Release | undefined {
     if (this.opened.size === 0) return undefined;
     const id = this.origins.get(historyKey(namespace, key, this.documents.lastVersion(namespace, key)));
     return id === undefined ? undefined : this.opened.get(id);
@@ -148,11 +148,11 @@ export class ReleaseTable {
   /**
    * Returns the document's canary state at the revision, or undefined if its newest version is stable or it has none.
    */
-  standing(namespace: string, key: string, revision = now): Standing | undefined {
+  canaryState(namespace: string, key: string, revision = now): CanaryState | undefined {
     if (!this.written.has(namespace)) return undefined;
     const { documents } = this;
     const isCurrent = revision === now || revision === this.keys.revision;
-    if (isCurrent && documents.versionForAll(namespace, key) === documents.lastVersion(namespace, key))
+    if (isCurrent && documents.stableVersion(namespace, key) === documents.lastVersion(namespace, key))
       return undefined;
     const released = this.version(namespace, key, documents.versionAt(namespace, key, revision), revision);
     if (released?.release === undefined) return undefined;
@@ -166,7 +166,7 @@ export class ReleaseTable {
   /** Writes the release in the open revision. Call this after writing its history records. */
   write(release: Release): void {
     this.keys.put(releaseKey(release.namespace, release.id), releaseRecord(release), NO_LEASE);
-    this.note(release);
+    this.track(release);
   }
 
   /** Called after a history record is deleted. A release is deleted along with the last of its versions. */
@@ -177,16 +177,16 @@ export class ReleaseTable {
     if (this.rejectedVersions(namespace, key).length === 0) this.rejected.delete(`${namespace}/${key}`);
     if (release.versions.some((each) => this.isKept(namespace, each.key, each.version))) return;
     this.keys.deleteIfLive(releaseKey(namespace, release.id));
-    this.keys.deleteIfLive(judgementKey(release));
+    this.keys.deleteIfLive(analysisResultKey(release));
   }
 
   /** Called for every key version in a snapshot, in revision order. */
   load({ key, value, deleted }: KeyVersion): void {
     if (deleted) this.origins.delete(key);
-    else if (key.startsWith(RELEASE_ROOT)) this.note(parseRelease(value));
+    else if (key.startsWith(RELEASE_ROOT)) this.track(parseRelease(value));
   }
 
-  private note(release: Release): void {
+  private track(release: Release): void {
     const { namespace, id, state } = release;
     if (isOpen(release)) this.opened.set(id, release);
     else this.opened.delete(id);

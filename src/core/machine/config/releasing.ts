@@ -3,7 +3,7 @@
 import { present } from '../../../base/assert.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
-import type { ConfigChange, Label, Publication } from '../../model/publication.js';
+import type { ConfigChange, Publication, VersionLabel } from '../../model/publication.js';
 import type { ReleasedVersion } from '../../model/release.js';
 import type { ReleasePlan } from '../../model/rollout.js';
 import { failure } from '../failure.js';
@@ -11,7 +11,7 @@ import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 import { checkSameLayers } from './layering.js';
 import { addVersion } from './publishing.js';
-import { replacedBy, takeBackReplaced } from './release-conflicts.js';
+import { abortReplaced, replacedBy } from './release-conflicts.js';
 
 /** The checks that a release needs in addition to checkPublication. */
 export function checkRelease(parts: Parts, publication: Publication): ErrorResult | undefined {
@@ -35,10 +35,10 @@ export function checkRelease(parts: Parts, publication: Publication): ErrorResul
   return isFull ? tooMany(namespace, limits.openReleasesPerNamespace) : undefined;
 }
 
-function tooMany(where: string, most: number): ErrorResult {
+function tooMany(where: string, max: number): ErrorResult {
   return failure(
     'TOO_MANY_RELEASES',
-    `${where} has ${most} open releases, which is the most: finish some, or take them back`,
+    `${where} has ${max} open releases, which is the most: finish some, or take them back`,
   );
 }
 
@@ -46,8 +46,8 @@ function tooMany(where: string, most: number): ErrorResult {
  * Writes a validated publication as a release. The open revision becomes the release's id.
  * @returns the new version of each changed document
  */
-export function beginRelease(parts: Parts, publication: Publication, label: Label, plan: ReleasePlan): number[] {
-  takeBackReplaced(parts, publication, label);
+export function beginRelease(parts: Parts, publication: Publication, label: VersionLabel, plan: ReleasePlan): number[] {
+  abortReplaced(parts, publication, label);
   const id = parts.keys.revision + 1;
   const versions = publication.changes.map((change) => addReleased(parts, change, label, id));
   const pinned = parts.level >= since.canaryAccuracy;
@@ -73,9 +73,9 @@ export function beginRelease(parts: Parts, publication: Publication, label: Labe
   return versions.map(({ version }) => version);
 }
 
-function addReleased(parts: Parts, change: ConfigChange, label: Label, id: number): ReleasedVersion {
+function addReleased(parts: Parts, change: ConfigChange, label: VersionLabel, id: number): ReleasedVersion {
   const { namespace, key, derived } = change;
-  const base = parts.documents.versionForAll(namespace, key);
-  const takenBackAt = parts.releases.standing(namespace, key)?.takenBackAt ?? 0;
+  const base = parts.documents.stableVersion(namespace, key);
+  const takenBackAt = parts.releases.canaryState(namespace, key)?.takenBackAt ?? 0;
   return { key, version: addVersion(parts, change, label, id), base, takenBackAt, ...(derived && { derived }) };
 }

@@ -15,7 +15,7 @@ export interface Remerged extends Publication {
 }
 
 interface State {
-  readonly proposals: Pick<Parts['proposals'], 'mergesAgain' | 'pending' | 'overtaken'>;
+  readonly proposals: Pick<Parts['proposals'], 'remergesLayers' | 'pending' | 'findConflict'>;
   readonly rules: Pick<Parts['rules'], 'mergedAt'>;
 }
 
@@ -23,7 +23,7 @@ interface State {
  * Returns the proposal's direct changes that must be merged before it is next published, or none if it has no layers.
  */
 export function changesToMerge({ proposals, rules }: State, proposal: Proposal): ConfigChange[] {
-  if (!proposals.mergesAgain || proposals.overtaken(proposal)) return [];
+  if (!proposals.remergesLayers || proposals.findConflict(proposal)) return [];
   const changes = proposal.changes.flatMap(({ namespace, key, derived }, position): ConfigChange | [] => {
     const content = derived ? undefined : proposals.pending(proposal, position);
     // Secrets cannot have or be layers, and stay encrypted.

@@ -19,8 +19,8 @@ export function checkReview({ rules }: Parts, { changes }: Publication, exempt: 
     if (approvals === 0) continue;
     if (!exempt)
       return failure('REVIEW_NEEDED', `${asks(namespace, approvals)}: use "quorate config propose"`, { namespace });
-    const refused = content !== 'delete' && checkLayers(change, content.source?.layers ?? [], approvalsOf);
-    if (refused) return refused;
+    const error = content !== 'delete' && checkLayers(change, content.source?.layers ?? [], approvalsOf);
+    if (error) return error;
   }
   return undefined;
 }
@@ -30,8 +30,8 @@ export function checkApprovals({ auth, rules }: Parts, namespace: string, approv
   if (approvals > 0 && !auth.enabled) return reviewNeedsUsers();
   const approvalsOf: ApprovalsOf = (each) => (each === namespace ? approvals : rules.settingsOf(each).approvals);
   for (const document of rules.layeredDocuments()) {
-    const refused = checkLayers(document, document.layers, approvalsOf);
-    if (refused) return refused;
+    const error = checkLayers(document, document.layers, approvalsOf);
+    if (error) return error;
   }
   return undefined;
 }
@@ -47,10 +47,10 @@ function checkLayers(
   approvalsOf: ApprovalsOf,
 ): ErrorResult | undefined {
   const approvals = approvalsOf(document.namespace);
-  const laxer = layers.find(({ namespace }) => approvalsOf(namespace) < approvals);
-  if (!laxer) return undefined;
-  const sentence = `${fullName(document)} builds on ${fullName(laxer)}: if ${asks(document.namespace, approvals)}, ${laxer.namespace} must ask for as many`;
-  return failure('REVIEW_NEEDED', sentence, { namespace: laxer.namespace });
+  const lessStrict = layers.find(({ namespace }) => approvalsOf(namespace) < approvals);
+  if (!lessStrict) return undefined;
+  const message = `${fullName(document)} builds on ${fullName(lessStrict)}: if ${asks(document.namespace, approvals)}, ${lessStrict.namespace} must ask for as many`;
+  return failure('REVIEW_NEEDED', message, { namespace: lessStrict.namespace });
 }
 
 function asks(namespace: string, approvals: number): string {
@@ -61,11 +61,14 @@ function asks(namespace: string, approvals: number): string {
  * Returns true if a rollback can skip review, because the target was the stable version within the last day. An urgent
  * rollback must not wait for a second person.
  */
-export function mayComeBack({ keys, documents, releases, rules, wallMs }: Parts, target: ConfigVersion): boolean {
+export function canRollBackUnreviewed(
+  { keys, documents, releases, rules, wallMs }: Parts,
+  target: ConfigVersion,
+): boolean {
   const { namespace, key } = target;
   if (rules.settingsOf(namespace).approvals === 0 || target.release !== undefined) return false;
   for (const version of documents.keptVersions(namespace, key)) {
-    if (version <= target.version || version > documents.versionForAll(namespace, key)) continue;
+    if (version <= target.version || version > documents.stableVersion(namespace, key)) continue;
     const next = configVersion(keys, namespace, key, version);
     if (!next || next.release !== undefined) continue;
     const replacedAtMs = releases.ofVersion(namespace, key, version)?.movedAtMs ?? next.publishedAtMs;
@@ -82,13 +85,13 @@ export function checkTimeLimit({ proposals, rules }: Parts, target: ConfigVersio
   const { namespace } = target;
   if (rules.settingsOf(namespace).approvals === 0) return undefined;
   const limited =
-    proposals.limiting(target) ??
+    proposals.activeTemporary(target) ??
     proposals.heads(namespace).find(({ temporaryAt }) => temporaryAt === target.revision) ??
     proposals.temporaryOrigin(target, target.version);
   if (!limited) return undefined;
   const advice = limited.isOpen
     ? `end it with "quorate config withdraw ${limited.id}"`
     : 'use "quorate config propose"';
-  const sentence = `proposal ${limited.id} changed ${fullName(target)} for a limited time: ${advice}`;
-  return failure('REVIEW_NEEDED', sentence, { namespace });
+  const message = `proposal ${limited.id} changed ${fullName(target)} for a limited time: ${advice}`;
+  return failure('REVIEW_NEEDED', message, { namespace });
 }

@@ -92,26 +92,26 @@ export class ConfigRules {
   write(key: Key, value: Uint8Array | undefined): void {
     if (value) this.keys.put(key, value, NO_LEASE);
     else this.keys.deleteIfLive(key);
-    this.note(key, value, revisionOf(this.keys.revision + 1));
+    this.track(key, value, revisionOf(this.keys.revision + 1));
   }
 
   /** Called for every key version in a snapshot, in revision order. */
   load(version: KeyVersion): void {
     if (version.key.startsWith(RESERVED_ROOT))
-      this.note(version.key, version.deleted ? undefined : version.value, version.modRevision);
+      this.track(version.key, version.deleted ? undefined : version.value, version.modRevision);
   }
 
-  private note(key: Key, value: Uint8Array | undefined, revision: Revision): void {
-    if (key.startsWith(SCHEMA_ROOT)) this.noteSchema(key.slice(SCHEMA_ROOT.length), value && revision);
+  private track(key: Key, value: Uint8Array | undefined, revision: Revision): void {
+    if (key.startsWith(SCHEMA_ROOT)) this.trackSchema(key.slice(SCHEMA_ROOT.length), value && revision);
     else if (key.startsWith(LAYERS_ROOT))
-      this.noteLayers(key.slice(LAYERS_ROOT.length), value && decodeJson<Layer[]>(value), revision);
+      this.trackLayers(key.slice(LAYERS_ROOT.length), value && decodeJson<Layer[]>(value), revision);
     else if (key.startsWith(NAMESPACE_ROOT) && value) {
       const settings = { ...defaultNamespaceSettings, ...decodeJson<NamespaceSettings>(value) };
       this.namespaces.set(key.slice(NAMESPACE_ROOT.length), { settings, revision });
     }
   }
 
-  private noteSchema(path: string, revision: Revision | undefined): void {
+  private trackSchema(path: string, revision: Revision | undefined): void {
     const name = splitNamespace(path);
     if (!name) return;
     const heads = this.schemasIn(name.namespace).filter(({ pattern }) => pattern !== name.key);
@@ -121,7 +121,7 @@ export class ConfigRules {
     else this.schemas.delete(name.namespace);
   }
 
-  private noteLayers(path: string, layers: readonly Layer[] | undefined, revision: Revision): void {
+  private trackLayers(path: string, layers: readonly Layer[] | undefined, revision: Revision): void {
     const before = this.layered.get(path);
     if (before) this.forgetLayers(before);
     const name = splitNamespace(path);

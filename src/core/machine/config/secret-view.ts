@@ -50,7 +50,7 @@ export class SecretView {
   has(namespace: string, key: string): boolean {
     if (!this.areUsedIn(namespace)) return false;
     const { keys, documents } = this;
-    const versions = new Set([documents.versionForAll(namespace, key), documents.lastVersion(namespace, key)]);
+    const versions = new Set([documents.stableVersion(namespace, key), documents.lastVersion(namespace, key)]);
     return [...versions].some((version) => isSecret(configVersion(keys, namespace, key, version)));
   }
 

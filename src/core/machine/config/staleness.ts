@@ -27,13 +27,13 @@ export function checkFresh(parts: Parts, publication: Publication, stored: boole
   for (const change of changes) {
     if (!stored && change.content !== 'delete' && parts.rules.checkedSince(change) > preparedAt)
       return stale(`the rules for ${fullName(change)} have changed meanwhile`);
-    if (parts.rules.mergedAt(change) > preparedAt || sourceHasMoved(parts, change, changes, preparedAt))
+    if (parts.rules.mergedAt(change) > preparedAt || hasSourceChanged(parts, change, changes, preparedAt))
       return stale(`the layers of ${fullName(change)}, or what builds on it, have changed meanwhile`);
   }
   return undefined;
 }
 
-function sourceHasMoved(parts: Parts, change: ConfigChange, all: readonly ConfigChange[], since: number): boolean {
+function hasSourceChanged(parts: Parts, change: ConfigChange, all: readonly ConfigChange[], since: number): boolean {
   if (change.content === 'delete' || !change.content.source) return false;
   if (change.derived && !parts.rules.layersOf(change)) return true;
   const { layers } = change.content.source;

@@ -54,18 +54,18 @@ export class Compaction {
     if (this.cursor === undefined) return;
     const { compactedRevision, index } = this.keys;
     // Limits both the keys visited and the versions dropped.
-    const most = this.bounds.scrubsPerEntry;
+    const max = this.bounds.scrubsPerEntry;
     let visited = 0;
     let dropped = 0;
     let stoppedAt: Key | undefined;
-    const ghosts: Key[] = [];
+    const deadKeys: Key[] = [];
     index.scan(this.cursor, ABOVE_ALL_KEYS, (key, entry) => {
-      if (visited >= most || dropped >= most) {
+      if (visited >= max || dropped >= max) {
         stoppedAt = key;
         return false;
       }
       visited++;
-      const done = entry.forget(compactedRevision, most - dropped, (revision, sub) => {
+      const done = entry.compact(compactedRevision, max - dropped, (revision, sub) => {
         dropped++;
         index.older--;
         this.journal.write({ kind: 'dropVersion', ref: { revision, sub } });
@@ -74,14 +74,14 @@ export class Compaction {
         stoppedAt = key;
         return false;
       }
-      if (entry.isGhost(compactedRevision)) {
+      if (entry.isDead(compactedRevision)) {
         dropped++;
         this.journal.write({ kind: 'dropVersion', ref: { revision: entry.modRevision, sub: entry.sub } });
-        ghosts.push(key);
+        deadKeys.push(key);
       }
       return true;
     });
-    for (const key of ghosts) index.remove(key);
+    for (const key of deadKeys) index.remove(key);
     this.cursor = stoppedAt;
   }
 }

@@ -95,7 +95,7 @@ export class KeyEntry {
    * `revision` itself stay, even tombstones, because a watch may start there.
    * @returns true if no such versions remain. The caller should then check `isDead` to drop a lone tombstone.
    */
-  forget(revision: Revision, most: number, drop: (revision: Revision, sub: number) => void): boolean {
+  compact(revision: Revision, max: number, drop: (revision: Revision, sub: number) => void): boolean {
     const older = this.older;
     if (older === undefined) return true;
     let cut = older.length;
@@ -105,7 +105,7 @@ export class KeyEntry {
       const tombstone = (older[cut + 1] ?? 0) % 2 === 1;
       if (tombstone && older[cut] !== revision) cut += 2;
     }
-    const now = Math.min(cut, most * 2);
+    const now = Math.min(cut, max * 2);
     for (let i = 0; i < now; i += 2) drop(older[i] as Revision, ((older[i + 1] ?? 0) >> 1) as number);
     if (now === older.length) this.older = undefined;
     else if (now > 0) this.older = older.slice(now);
@@ -113,7 +113,7 @@ export class KeyEntry {
   }
 
   /** Returns true if only a tombstone from before the compaction at `revision` remains. */
-  isGhost(revision: Revision): boolean {
+  isDead(revision: Revision): boolean {
     return this.version === 0 && this.modRevision < revision && this.older === undefined;
   }
 }
@@ -139,7 +139,7 @@ export class KeyIndex {
    */
   private readonly entries = new ShardedMap<Key, KeyEntry>();
   /** The number of keys that are in the B-tree but not yet in the hash index. */
-  private unasked = 0;
+  private unhashed = 0;
   /** The largest key loaded from the snapshot so far. */
   private largest: Key | undefined;
   /** The number of live keys. */
@@ -154,14 +154,14 @@ export class KeyIndex {
   }
 
   get(key: Key): KeyEntry | undefined {
-    return this.entries.get(key) ?? (this.unasked > 0 ? this.enter(key) : undefined);
+    return this.entries.get(key) ?? (this.unhashed > 0 ? this.enter(key) : undefined);
   }
 
   private enter(key: Key): KeyEntry | undefined {
     const entry = this.sorted.get(key);
     if (entry === undefined) return undefined;
     this.entries.set(key, entry);
-    this.unasked--;
+    this.unhashed--;
     return entry;
   }
 
@@ -198,13 +198,13 @@ export class KeyIndex {
     const entry = new KeyEntry(next);
     this.sorted.set(next.key, entry);
     this.characters += next.key.length;
-    this.unasked++;
+    this.unhashed++;
     if (entry.live) this.live++;
     if (this.largest === undefined || next.key > this.largest) this.largest = next.key;
   }
 
   remove(key: Key): void {
-    if (!this.entries.delete(key)) this.unasked--;
+    if (!this.entries.delete(key)) this.unhashed--;
     this.sorted.delete(key);
     this.characters -= key.length;
   }

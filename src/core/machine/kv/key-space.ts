@@ -9,7 +9,7 @@ import type { Change, VersionReader, VersionRef } from '../types.js';
 import type { Journal } from './journal.js';
 import { type KeyEntry, KeyIndex } from './key-index.js';
 import { PendingVersions } from './pending-versions.js';
-import { EMPTY_VALUE, keepable, ValueCache } from './values.js';
+import { EMPTY_VALUE, retainable, ValueCache } from './values.js';
 
 /** As in etcd, an empty store is at revision 1, so the first write creates revision 2. */
 const FIRST_REVISION = revisionOf(1);
@@ -134,7 +134,7 @@ export class KeySpace {
   at(entry: KeyEntry, revision: Revision): KeyVersion | undefined {
     if (revision === 0 || entry.modRevision <= revision) return entry.live ? this.newest(entry) : undefined;
     const ref = entry.liveAt(revision);
-    return ref === undefined ? undefined : keepable(this.read(ref));
+    return ref === undefined ? undefined : retainable(this.read(ref));
   }
 
   /** Like at(), but omits the value of the newest version. Older versions can only be read in full. */

@@ -94,12 +94,12 @@ function plainRange(keys: KeySpace, query: RangeQuery, maxBytes: number, countin
 
 /** Filters, then sorts, then applies the limit. As in etcd, `count` is taken before all three. */
 function arrangedRange(keys: KeySpace, query: RangeQuery): RangeResult {
-  const looked = beforeArranging(query);
-  const { items: found, count } = plainRange(keys, looked, Number.POSITIVE_INFINITY, true);
+  const scanQuery = beforeArranging(query);
+  const { items: found, count } = plainRange(keys, scanQuery, Number.POSITIVE_INFINITY, true);
   const { items, more } = arrange(found, query);
-  const whole = ({ key }: KeyVersion): KeyVersion =>
+  const withValue = ({ key }: KeyVersion): KeyVersion =>
     present(keys.at(present(keys.index.get(key), existing), query.revision), existing);
-  return { kind: 'range', items: looked.keysOnly && !query.keysOnly ? items.map(whole) : items, count, more };
+  return { kind: 'range', items: scanQuery.keysOnly && !query.keysOnly ? items.map(withValue) : items, count, more };
 }
 
 /** Lists the keys of a range using only the index. */
@@ -178,11 +178,11 @@ export function eachVisibleKey(
     eachKey(keys, key, end, visit);
     return;
   }
-  let goesOn = true;
+  let shouldContinue = true;
   for (const part of outsideReserved(key, end))
     eachKey(keys, part.key, part.end, (found, entry) => {
-      goesOn &&= visit(found, entry);
-      return goesOn;
+      shouldContinue &&= visit(found, entry);
+      return shouldContinue;
     });
 }
 

@@ -13,18 +13,18 @@ const TOUCHED = 2;
 /** The entry has been read since it was last written. */
 const READ = 4;
 /** The queue is swept when its stale entries outnumber the cached ones by more than this. */
-const MOST_LEFTOVERS = 1024;
+const MAX_STALE_ENTRIES = 1024;
 
 export const EMPTY_VALUE = new Uint8Array(0);
 
 /** Small values share slabs of this size, because a separate ArrayBuffer would cost more than the value itself. */
-const PIECE_BYTES = 2048;
+const SLAB_BYTES = 2048;
 /**
  * Larger values get their own buffer. A slab stays alive until its last value is replaced, so small slabs waste less.
  */
-const SHARING_BYTES = 512;
-let piece = new Uint8Array(0);
-let pieceUsed = 0;
+const MAX_SLAB_VALUE_BYTES = 512;
+let slab = new Uint8Array(0);
+let slabUsed = 0;
 
 /**
  * Returns a value that is safe to retain. Copies it if it would pin a much larger buffer, such as a whole network
@@ -33,20 +33,20 @@ let pieceUsed = 0;
 export function owned(value: Uint8Array): Uint8Array {
   const { byteLength } = value;
   if (byteLength === 0) return EMPTY_VALUE;
-  if (value.buffer.byteLength <= 2 * byteLength || value.buffer.byteLength <= PIECE_BYTES) return value;
-  if (byteLength > SHARING_BYTES) return new Uint8Array(value);
-  if (pieceUsed + byteLength > piece.length) {
-    piece = new Uint8Array(PIECE_BYTES);
-    pieceUsed = 0;
+  if (value.buffer.byteLength <= 2 * byteLength || value.buffer.byteLength <= SLAB_BYTES) return value;
+  if (byteLength > MAX_SLAB_VALUE_BYTES) return new Uint8Array(value);
+  if (slabUsed + byteLength > slab.length) {
+    slab = new Uint8Array(SLAB_BYTES);
+    slabUsed = 0;
   }
-  const copy = piece.subarray(pieceUsed, pieceUsed + byteLength);
+  const copy = slab.subarray(slabUsed, slabUsed + byteLength);
   copy.set(value);
-  pieceUsed += byteLength;
+  slabUsed += byteLength;
   return copy;
 }
 
 /** Returns the version with a value that is safe to retain. See owned(). */
-export function keepable(version: KeyVersion): KeyVersion {
+export function retainable(version: KeyVersion): KeyVersion {
   const value = owned(version.value);
   return value === version.value ? version : { ...version, value };
 }
@@ -74,12 +74,12 @@ export class ValueCache {
       return;
     }
     entry.cacheBits &= ~READ;
-    this.put(entry, keepable(newest));
+    this.put(entry, retainable(newest));
   }
 
   /** Caches the newest version of a key after a cache miss. */
   add(entry: KeyEntry, read: KeyVersion): KeyVersion {
-    const kept = keepable(read);
+    const kept = retainable(read);
     this.put(entry, kept);
     entry.cacheBits |= READ;
     return kept;
@@ -93,7 +93,7 @@ export class ValueCache {
     if ((entry.cacheBits & QUEUED) === 0) {
       entry.cacheBits |= QUEUED;
       this.queue.push(entry);
-      if (this.queue.length > 2 * this.held + MOST_LEFTOVERS) this.sweep();
+      if (this.queue.length > 2 * this.held + MAX_STALE_ENTRIES) this.sweep();
     }
     while (this.used > this.budgetBytes && this.evictOne());
   }

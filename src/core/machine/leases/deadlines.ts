@@ -25,13 +25,13 @@ export class DeadlineHeap<T extends Timed<string>> {
   add(item: T): void {
     item.slot = this.items.length;
     this.items.push(item);
-    this.rise(item);
+    this.siftUp(item);
   }
 
   /** Restores the heap order after the deadline of `item` has changed. */
   moved(item: T): void {
-    this.rise(item);
-    this.sink(item);
+    this.siftUp(item);
+    this.siftDown(item);
   }
 
   remove(item: T): void {
@@ -41,7 +41,7 @@ export class DeadlineHeap<T extends Timed<string>> {
     this.moved(last);
   }
 
-  private rise(item: T): void {
+  private siftUp(item: T): void {
     while (item.slot > 0) {
       const parent = this.items[(item.slot - 1) >> 1];
       if (parent === undefined || !before(item, parent)) return;
@@ -49,7 +49,7 @@ export class DeadlineHeap<T extends Timed<string>> {
     }
   }
 
-  private sink(item: T): void {
+  private siftDown(item: T): void {
     for (;;) {
       const left = this.items[2 * item.slot + 1];
       const right = this.items[2 * item.slot + 2];

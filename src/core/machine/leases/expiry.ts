@@ -11,13 +11,13 @@ import { assert } from '../../../base/assert.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { prefixEnd } from '../../../base/ranges.js';
-import { GUARD_ROOT, guardKey, REGISTRY_ROOT, serviceOf } from '../../model/registry-keys.js';
+import { REGISTRY_ROOT, SELF_PRESERVATION_ROOT, selfPreservationKey, serviceOf } from '../../model/registry-keys.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import { eachKey } from '../kv/range.js';
 import type { Parts } from '../parts.js';
 import { suspected } from '../registry/instance-json.js';
-import { deleteLeased, isKeptOn } from '../registry/marks.js';
 import type { ServiceState } from '../registry/services.js';
+import { deleteLeased, renewIfListed } from '../registry/status-overrides.js';
 import { grant } from './grant.js';
 import type { Lease } from './leases.js';
 
@@ -34,13 +34,13 @@ export function expire(parts: Parts): void {
   while (left > 0) {
     const pending = services.nextPending;
     if (pending !== undefined) {
-      left -= run.listAgain(pending, Math.min(left, bounds.instancesPerRevision));
+      left -= run.relist(pending, Math.min(left, bounds.instancesPerRevision));
       parts.keys.commit();
       continue;
     }
     const lease = leases.next;
     if (lease === undefined || lease.deadline > clock) break;
-    left -= lease.ofMachine ? run.endMachineLease(lease, left) : run.endClientLease(lease);
+    left -= lease.ofMachine ? run.expireInternalLease(lease, left) : run.expireClientLease(lease);
   }
   services.endBatch(clock);
 }
@@ -64,21 +64,25 @@ class Expiry {
    * Expires a client's lease. This takes one revision, or more if too many instances become suspect to fit in one.
    * @returns the units of work done, counted against the per-entry limit
    */
-  endClientLease(lease: Lease): number {
+  expireClientLease(lease: Lease): number {
     const { keys, leases, services, bounds, level } = this.parts;
     const names = [...lease.keys].sort();
     const fates = this.fatesOf(names);
     // From this feature level on, instances that do not fit in this revision stay listed until a later one marks them.
-    const patient = level >= since.patientGuard;
+    const defersOverflow = level >= since.deferredSelfPreservation;
     const waiting: Key[] = [];
     this.suspectsLeft = bounds.instancesPerRevision;
     for (const key of names) {
       const entry = keys.index.get(key);
       if (entry === undefined) continue;
       if (!key.startsWith(REGISTRY_ROOT)) keys.delete(key, entry);
-      else if (patient && this.suspectsLeft === 0 && fates.get(serviceOf(key, REGISTRY_ROOT.length)) === 'suspect')
+      else if (
+        defersOverflow &&
+        this.suspectsLeft === 0 &&
+        fates.get(serviceOf(key, REGISTRY_ROOT.length)) === 'suspect'
+      )
         waiting.push(key);
-      else this.endInstance(key, entry, lease, fates);
+      else this.expireInstance(key, entry, lease, fates);
     }
     for (const key of waiting) {
       if (this.suspectsLeft === 0) {
@@ -86,13 +90,13 @@ class Expiry {
         this.suspectsLeft = bounds.instancesPerRevision;
       }
       const entry = keys.index.get(key);
-      if (entry !== undefined) this.endInstance(key, entry, lease, fates);
+      if (entry !== undefined) this.expireInstance(key, entry, lease, fates);
     }
     leases.remove(lease);
     for (const [service, fate] of fates) {
       const state = services.get(service);
       if (fate === 'suspect' && this.suspectsLeft > 0 && state !== undefined && state.ended > 0)
-        this.suspectsLeft -= this.listAgain(state, this.suspectsLeft);
+        this.suspectsLeft -= this.relist(state, this.suspectsLeft);
     }
     keys.commit();
     return 1 + waiting.length;
@@ -112,7 +116,7 @@ class Expiry {
     return fates;
   }
 
-  private endInstance(key: Key, entry: KeyEntry, lease: Lease, fates: ReadonlyMap<string, Fate>): void {
+  private expireInstance(key: Key, entry: KeyEntry, lease: Lease, fates: ReadonlyMap<string, Fate>): void {
     const { keys, services, wallMs } = this.parts;
     const service = serviceOf(key, REGISTRY_ROOT.length);
     const state = services.of(service);
@@ -129,10 +133,10 @@ class Expiry {
     // rest.
     if (fate === 'suspect' && (this.suspectsLeft > 0 || state.suspects === 0)) {
       this.suspectsLeft--;
-      keys.put(key, json, this.machineLeaseFor(this.holdLeases, service, guard.holdMs).id);
+      keys.put(key, json, this.internalLeaseFor(this.holdLeases, service, guard.holdMs).id);
       return;
     }
-    keys.put(guardKey(key), json, this.machineLeaseFor(this.windowLeases, service, guard.windowMs).id);
+    keys.put(selfPreservationKey(key), json, this.internalLeaseFor(this.windowLeases, service, guard.windowMs).id);
     deleteLeased(this.parts, key, entry);
   }
 
@@ -140,22 +144,22 @@ class Expiry {
    * Relists a service's remembered instances as suspect in the open revision. Returns their number, which is at least
    * 1.
    */
-  listAgain(state: ServiceState, most: number): number {
+  relist(state: ServiceState, max: number): number {
     const { keys } = this.parts;
-    const prefix = `${GUARD_ROOT}${state.name}/` as Key;
+    const prefix = `${SELF_PRESERVATION_ROOT}${state.name}/` as Key;
     const found: { readonly key: Key; readonly entry: KeyEntry }[] = [];
     eachKey(keys, prefix, prefixEnd(prefix), (key, entry) => {
       if (entry.live) found.push({ key, entry });
-      return found.length < most;
+      return found.length < max;
     });
     assert(found.length > 0, 'a service with expired instances must have self-preservation records');
     for (const { key, entry } of found) {
-      const memory = entry.lease;
+      const recordLease = entry.lease;
       const { value } = keys.newest(entry);
-      const hold = this.machineLeaseFor(this.holdLeases, state.name, state.settings.guard.holdMs);
-      keys.put(`${REGISTRY_ROOT}${key.slice(GUARD_ROOT.length)}` as Key, value, hold.id);
+      const hold = this.internalLeaseFor(this.holdLeases, state.name, state.settings.guard.holdMs);
+      keys.put(`${REGISTRY_ROOT}${key.slice(SELF_PRESERVATION_ROOT.length)}` as Key, value, hold.id);
       keys.delete(key, entry);
-      releaseLease(this.parts, memory);
+      releaseLease(this.parts, recordLease);
     }
     return found.length;
   }
@@ -165,10 +169,10 @@ class Expiry {
    * override.
    * @returns the number of keys deleted, or 1 if there were none
    */
-  endMachineLease(lease: Lease, most: number): number {
+  expireInternalLease(lease: Lease, max: number): number {
     const { keys, leases } = this.parts;
-    if (isKeptOn(this.parts, lease)) return 1;
-    const names = [...lease.keys].sort().slice(0, most);
+    if (renewIfListed(this.parts, lease)) return 1;
+    const names = [...lease.keys].sort().slice(0, max);
     for (const key of names) {
       const entry = keys.index.get(key);
       if (entry !== undefined) deleteLeased(this.parts, key, entry);
@@ -178,7 +182,7 @@ class Expiry {
     return Math.max(1, names.length);
   }
 
-  private machineLeaseFor(shared: Map<string, Lease>, service: string, ttlMs: number): Lease {
+  private internalLeaseFor(shared: Map<string, Lease>, service: string, ttlMs: number): Lease {
     const known = shared.get(service);
     if (known !== undefined && this.parts.leases.get(known.id) === known) return known;
     const granted = grant(this.parts, NO_LEASE, ttlMs, 'machine');
@@ -191,5 +195,5 @@ class Expiry {
 function fateOf(state: ServiceState, count: number): Fate {
   if (state.settings.guard.off) return 'forgotten';
   if (state.suspects > 0) return 'suspect';
-  return state.isEmptiedBy(state.ended + count, state.ended + state.listed) ? 'suspect' : 'remembered';
+  return state.wouldTrigger(state.ended + count, state.ended + state.listed) ? 'suspect' : 'remembered';
 }

@@ -42,7 +42,7 @@ export class LeaseTable {
   }
 
   /** Like get(), but hides internal leases, which clients can neither renew nor attach keys to. */
-  ofClients(id: LeaseId): Lease | undefined {
+  getClientLease(id: LeaseId): Lease | undefined {
     const lease = this.leases.get(id);
     return lease?.ofMachine ? undefined : lease;
   }

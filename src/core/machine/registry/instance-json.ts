@@ -19,7 +19,7 @@ interface Added {
 }
 
 /** The state that affects a registration, apart from its JSON. */
-export interface Circumstances {
+export interface RegistrationContext {
   /** True if the service has default checks, which apply to instances without their own. */
   readonly serviceChecks: boolean;
   /** The operator's status override, or false if the feature level does not support overrides. */
@@ -40,13 +40,13 @@ function healthOf(instance: JsonObject): unknown {
 export function registered(
   json: Uint8Array,
   known: JsonObject | undefined,
-  { serviceChecks, mark, formerLeases }: Circumstances,
+  { serviceChecks, mark, formerLeases }: RegistrationContext,
 ): Uint8Array {
   const instance = parseObject(json);
   if (instance === undefined) return json;
   return objectBytes(
     instance,
-    healthAtFirst(instance, known, serviceChecks, instance.registeredAtMs),
+    initialHealth(instance, known, serviceChecks, instance.registeredAtMs),
     mark === false ? statusSince(instance, known) : registeredStatus(instance, known, mark),
     formerLeases.length > 0 ? { formerLeases } : {},
   );
@@ -59,7 +59,7 @@ export function withResults(
   serviceChecks: boolean,
   atMs: number,
 ): Uint8Array {
-  return objectBytes(instance, healthAtFirst(instance, known, serviceChecks, text(atMs)));
+  return objectBytes(instance, initialHealth(instance, known, serviceChecks, text(atMs)));
 }
 
 /** Returns true if the instance's stored check results make it fail. The service's checks must not override that. */
@@ -67,7 +67,7 @@ export function failsByResults(json: Uint8Array, level: number): boolean {
   return level >= since.registryTxn && reportedFault(parseObject(json) ?? {}) !== undefined;
 }
 
-function healthAtFirst(
+function initialHealth(
   instance: JsonObject,
   known: JsonObject | undefined,
   serviceChecks: boolean,
@@ -162,7 +162,7 @@ export function suspected(json: Uint8Array, lease: LeaseId, reason: string, atMs
 }
 
 /** Returns the expired lease with which the owner of a suspect instance can still deregister it. */
-export function endedLease(json: Uint8Array): unknown {
+export function expiredLease(json: Uint8Array): unknown {
   return parseObject(json)?.lease;
 }
 

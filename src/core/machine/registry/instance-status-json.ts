@@ -16,7 +16,7 @@ export interface StatusMark {
   readonly setAtMs?: string | undefined;
 }
 
-interface Word {
+interface ReportedStatus {
   readonly status: unknown;
   readonly reason: unknown;
 }
@@ -26,8 +26,8 @@ type StatusFields = Readonly<
   Record<'status' | 'statusReason' | 'statusChangedAtMs' | 'mark' | 'ownStatus' | 'ownStatusReason', unknown>
 >;
 
-const UP: Word = { status: defaultStatus, reason: undefined };
-const fromBest: readonly unknown[] = ['UP', 'STARTING', 'DRAINING', 'DOWN'];
+const UP: ReportedStatus = { status: defaultStatus, reason: undefined };
+const bestToWorst: readonly unknown[] = ['UP', 'STARTING', 'DRAINING', 'DOWN'];
 
 /**
  * Computes the status fields of a registration. If the status is the same as in `known`, the registration being
@@ -39,12 +39,12 @@ export function registeredStatus(
   mark: StatusMark | undefined,
 ): StatusFields {
   const status = instance.status ?? UP.status;
-  const said = { status, reason: known === undefined ? undefined : reasonFor(known, status) };
-  return settled(known, said, said, mark, instance.registeredAtMs);
+  const reported = { status, reason: known === undefined ? undefined : reasonFor(known, status) };
+  return resolveStatus(known, reported, reported, mark, instance.registeredAtMs);
 }
 
 /** Applies a reported status. Returns undefined if the registration is not a JSON object. */
-export function withWord(
+export function withReportedStatus(
   json: Uint8Array,
   by: 'owner' | 'anybody',
   status: string,
@@ -53,45 +53,48 @@ export function withWord(
 ): Uint8Array | undefined {
   const instance = parseObject(json);
   if (instance === undefined) return undefined;
-  const said = { status, reason: reason || undefined };
-  return objectBytes(instance, settled(instance, said, by === 'owner' ? said : UP, markIn(instance), String(atMs)));
+  const reported = { status, reason: reason || undefined };
+  return objectBytes(
+    instance,
+    resolveStatus(instance, reported, by === 'owner' ? reported : UP, overrideIn(instance), String(atMs)),
+  );
 }
 
 /**
  * Sets or clears the override. Clearing it restores the owner's status. Returns undefined if `json` is not a JSON
  * object.
  */
-export function withMark(json: Uint8Array, mark: StatusMark | undefined, atMs: number): Uint8Array | undefined {
+export function withOverride(json: Uint8Array, mark: StatusMark | undefined, atMs: number): Uint8Array | undefined {
   const instance = parseObject(json);
   if (instance === undefined) return undefined;
   const own = instance.ownStatus === undefined ? UP : { status: instance.ownStatus, reason: instance.ownStatusReason };
-  return objectBytes(instance, settled(instance, own, own, mark, String(atMs)));
+  return objectBytes(instance, resolveStatus(instance, own, own, mark, String(atMs)));
 }
 
 /** Serializes the override for its own record, which outlives the instance. */
-export function markJson(mark: StatusMark): Uint8Array {
+export function overrideJson(mark: StatusMark): Uint8Array {
   return Buffer.from(JSON.stringify(mark));
 }
 
-export function parseMark(json: Uint8Array): StatusMark | undefined {
-  return markIn({ mark: parseObject(json) });
+export function parseOverride(json: Uint8Array): StatusMark | undefined {
+  return overrideIn({ mark: parseObject(json) });
 }
 
-function markIn({ mark }: JsonObject): StatusMark | undefined {
+function overrideIn({ mark }: JsonObject): StatusMark | undefined {
   return mark as StatusMark | undefined;
 }
 
-function settled(
+function resolveStatus(
   before: JsonObject | undefined,
-  said: Word,
-  own: Word,
+  reported: ReportedStatus,
+  own: ReportedStatus,
   mark: StatusMark | undefined,
   at: unknown,
 ): StatusFields {
-  const { status, reason }: Word =
-    mark !== undefined && fromBest.indexOf(mark.status) >= fromBest.indexOf(said.status)
+  const { status, reason }: ReportedStatus =
+    mark !== undefined && bestToWorst.indexOf(mark.status) >= bestToWorst.indexOf(reported.status)
       ? { status: mark.status, reason: mark.reason }
-      : said;
+      : reported;
   const isOwn = own.status !== UP.status;
   return {
     status,

@@ -4,13 +4,13 @@ import { failure } from '../failure.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
-import { endedLease } from './instance-json.js';
+import { expiredLease } from './instance-json.js';
 
 /** Returns an error unless the instance is attached to `lease`, or was until it expired. NO_LEASE skips the check. */
 export function checkOwner({ keys, leases }: Parts, entry: KeyEntry, lease: LeaseId): ErrorResult | undefined {
   if (lease === NO_LEASE) return undefined;
   const actual = entry.lease;
-  const owner = leases.get(actual)?.ofMachine ? endedLease(keys.newest(entry).value) : actual;
+  const owner = leases.get(actual)?.ofMachine ? expiredLease(keys.newest(entry).value) : actual;
   if (lease === owner) return undefined;
   return leaseMismatch(lease, actual);
 }

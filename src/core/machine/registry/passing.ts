@@ -16,32 +16,32 @@ import { failsByResults, withoutChecks } from './instance-json.js';
  * Resets the first batch of a service's instances in the open revision.
  * @param service `{namespace}/{name}`
  */
-export function beginPassing(parts: Parts, service: string): void {
-  pass(parts, service, '');
+export function startHealthReset(parts: Parts, service: string): void {
+  resetBatch(parts, service, '');
 }
 
 /** Cancels a reset in progress, because the service has checks again. */
-export function endPassing({ keys }: Parts, service: string): void {
+export function cancelHealthReset({ keys }: Parts, service: string): void {
   const cursor = cursorOf(service);
   const entry = keys.index.get(cursor);
   if (entry?.live) keys.delete(cursor, entry);
 }
 
 /** Continues the resets in progress. The work per log entry is bounded. */
-export function passOn(parts: Parts): void {
+export function continueHealthResets(parts: Parts): void {
   const { keys, services, bounds } = parts;
   for (let left = bounds.expiriesPerEntry; left > 0; left -= bounds.instancesPerRevision) {
     const service = services.nextPassing;
     if (service === undefined) return;
     const entry = keys.index.get(cursorOf(service));
     assert(entry?.live, 'a service with a health reset in progress must have a cursor');
-    pass(parts, service, Buffer.from(keys.newest(entry).value).toString('latin1'));
+    resetBatch(parts, service, Buffer.from(keys.newest(entry).value).toString('latin1'));
     keys.commit();
   }
 }
 
 /** @param from the id of the first instance to process */
-function pass({ keys, bounds, level, wallMs }: Parts, service: string, from: string): void {
+function resetBatch({ keys, bounds, level, wallMs }: Parts, service: string, from: string): void {
   const prefix = `${REGISTRY_ROOT}${service}/` as Key;
   const found: { readonly key: Key; readonly entry: KeyEntry }[] = [];
   let next: Key | undefined;

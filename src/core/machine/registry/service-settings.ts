@@ -1,8 +1,8 @@
 /** Parses the service settings that the state machine needs. src/core/model/service-settings.ts defines the format. */
-import { guardDefaults } from '../../model/service-settings.js';
+import { selfPreservationDefaults } from '../../model/service-settings.js';
 import { isObject, type JsonObject, parseObject } from './json-object.js';
 
-export interface GuardSettings {
+export interface SelfPreservationSettings {
   readonly off: boolean;
   readonly percent: number;
   readonly atLeast: number;
@@ -11,13 +11,13 @@ export interface GuardSettings {
 }
 
 export interface MachineSettings {
-  readonly guard: GuardSettings;
+  readonly guard: SelfPreservationSettings;
   /** True if the service has default checks, which apply to instances without their own. */
   readonly checked: boolean;
 }
 
 /** The defaults for a service that has no stored settings. */
-export const NO_SETTINGS: MachineSettings = { guard: guardDefaults, checked: false };
+export const NO_SETTINGS: MachineSettings = { guard: selfPreservationDefaults, checked: false };
 
 export function parseSettings(json: Uint8Array): MachineSettings {
   const settings = parseObject(json) ?? {};
@@ -25,17 +25,17 @@ export function parseSettings(json: Uint8Array): MachineSettings {
   return {
     guard: {
       off: guard.off === true,
-      percent: positive(guard.percent, guardDefaults.percent),
-      atLeast: positive(guard.atLeast, guardDefaults.atLeast),
-      windowMs: positive(guard.windowMs, guardDefaults.windowMs),
-      holdMs: positive(guard.holdMs, guardDefaults.holdMs),
+      percent: positive(guard.percent, selfPreservationDefaults.percent),
+      atLeast: positive(guard.atLeast, selfPreservationDefaults.atLeast),
+      windowMs: positive(guard.windowMs, selfPreservationDefaults.windowMs),
+      holdMs: positive(guard.holdMs, selfPreservationDefaults.holdMs),
     },
     checked: Array.isArray(settings.checks) && settings.checks.length > 0,
   };
 }
 
 /** Parses a positive integer from a JSON number or string. Proto3 JSON writes 64-bit integers as strings. */
-function positive(value: unknown, byDefault: number): number {
+function positive(value: unknown, fallback: number): number {
   const number = Number(value);
-  return Number.isSafeInteger(number) && number > 0 ? number : byDefault;
+  return Number.isSafeInteger(number) && number > 0 ? number : fallback;
 }

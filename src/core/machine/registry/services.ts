@@ -5,7 +5,13 @@
 import { clusterTime, type LeaseId } from '../../../base/ids.js';
 import { RESERVED_ROOT } from '../../../base/ranges.js';
 import type { KeyVersion } from '../../model/key-version.js';
-import { GUARD_ROOT, PASSING_ROOT, REGISTRY_ROOT, SERVICE_ROOT, serviceOf } from '../../model/registry-keys.js';
+import {
+  PASSING_ROOT,
+  REGISTRY_ROOT,
+  SELF_PRESERVATION_ROOT,
+  SERVICE_ROOT,
+  serviceOf,
+} from '../../model/registry-keys.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import type { LeaseTable } from '../leases/leases.js';
 import { type MachineSettings, NO_SETTINGS, parseSettings } from './service-settings.js';
@@ -34,7 +40,7 @@ export class ServiceState {
   }
 
   /** Returns true if self-preservation triggers when `ended` out of `all` instances have expired. */
-  isEmptiedBy(ended: number, all: number): boolean {
+  wouldTrigger(ended: number, all: number): boolean {
     const { off, percent, atLeast } = this.settings.guard;
     return !off && ended >= atLeast && ended * 100 > percent * all;
   }
@@ -44,7 +50,7 @@ export class ServiceState {
     return this.alive * 100 >= (100 - this.settings.guard.percent) * (this.listed + this.ended);
   }
 
-  get isForgettable(): boolean {
+  get isUnused(): boolean {
     return this.listed === 0 && this.ended === 0 && this.settings === NO_SETTINGS;
   }
 }
@@ -84,7 +90,8 @@ export class ServiceTable {
     if (!key.startsWith(RESERVED_ROOT)) return;
     if (key.startsWith(REGISTRY_ROOT))
       this.listedChanged(this.of(serviceOf(key, REGISTRY_ROOT.length)), before, current);
-    else if (key.startsWith(GUARD_ROOT)) this.endedChanged(this.of(serviceOf(key, GUARD_ROOT.length)), before, current);
+    else if (key.startsWith(SELF_PRESERVATION_ROOT))
+      this.endedChanged(this.of(serviceOf(key, SELF_PRESERVATION_ROOT.length)), before, current);
     else if (key.startsWith(SERVICE_ROOT)) this.settingsChanged(this.of(key.slice(SERVICE_ROOT.length)), current);
     else if (key.startsWith(PASSING_ROOT)) this.passingChanged(key.slice(PASSING_ROOT.length), current);
   }
@@ -131,12 +138,12 @@ export class ServiceTable {
     if (state.isPending) this.pending.add(state.name);
     else this.pending.delete(state.name);
     if (state.suspects > 0) this.touched.add(state);
-    if (state.isForgettable) this.states.delete(state.name);
+    if (state.isUnused) this.states.delete(state.name);
   }
 
   /** The next service with expired instances to relist. All members pick the same one. */
   get nextPending(): ServiceState | undefined {
-    const name = least(this.pending);
+    const name = smallest(this.pending);
     return name === undefined ? undefined : this.states.get(name);
   }
 
@@ -147,7 +154,7 @@ export class ServiceTable {
 
   /** The next service with instances to reset to PASSING. All members pick the same one. */
   get nextPassing(): string | undefined {
-    return least(this.passing);
+    return smallest(this.passing);
   }
 
   /**
@@ -177,7 +184,7 @@ export class ServiceTable {
 }
 
 /** Returns the lexicographically smallest name, so that the choice is independent of insertion order. */
-function least(names: ReadonlySet<string>): string | undefined {
+function smallest(names: ReadonlySet<string>): string | undefined {
   let first: string | undefined;
   for (const name of names) if (first === undefined || name < first) first = name;
   return first;

@@ -64,7 +64,7 @@ export class Draft {
     this.nodes.set(path, node);
     parent.children++;
     stampChildCreated(this.edit(parent), this.zxid);
-    this.note(EventType.created, node, parent);
+    this.addEvent(EventType.created, node, parent);
     return node;
   }
 
@@ -72,14 +72,14 @@ export class Draft {
     stampData(this.edit(node), this.zxid, this.parts);
     node.record.isNull = data === null;
     node.value = data ?? EMPTY_VALUE;
-    this.note(EventType.dataChanged, node);
+    this.addEvent(EventType.dataChanged, node);
   }
 
   delete(parent: DraftNode, node: DraftNode): void {
     node.state = 'deleted';
     parent.children--;
     stampChildDeleted(this.edit(parent), this.zxid, this.parts);
-    this.note(EventType.deleted, node, parent);
+    this.addEvent(EventType.deleted, node, parent);
   }
 
   commit(): void {
@@ -118,7 +118,7 @@ export class Draft {
     if (state === 'created') children.add(path);
   }
 
-  private note(type: EventType, { path, record }: DraftNode, parent?: DraftNode): void {
+  private addEvent(type: EventType, { path, record }: DraftNode, parent?: DraftNode): void {
     this.events.push({ type, path, acl: record.acl, parentAcl: parent?.record.acl });
   }
 }

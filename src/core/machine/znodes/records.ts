@@ -30,7 +30,7 @@ export class ZnodeRecords {
   }
 
   /** Returns true if any ACL refers to this id. */
-  names(id: string): boolean {
+  hasAclId(id: string): boolean {
     return this.named.has(id);
   }
 

@@ -2,7 +2,7 @@
 import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import { ANY_VERSION, CreateFlag, statOf, ZnodeCode, type ZnodeOperation } from '../../model/znode.js';
 import { type Identity, Permission, permits } from '../../model/znode-acl.js';
-import { isBuiltIn, isPath, isSetApart, namesParent, parentOf } from '../../model/znode-path.js';
+import { isBuiltIn, isPath, isReservedPath, namesParent, parentOf } from '../../model/znode-path.js';
 import { EMPTY_VALUE } from '../kv/values.js';
 import type { Parts } from '../parts.js';
 import type { ZnodeOutcome, ZnodeWritten } from '../types.js';
@@ -71,7 +71,7 @@ export class Transaction {
     const path = flags & CreateFlag.sequential ? numbered(operation.path, parent.record.childrenEver) : operation.path;
     if (!isPath(path)) return ZnodeCode.badArguments;
     if (this.draft.get(path)) return ZnodeCode.nodeExists;
-    if (isSetApart(path)) return ZnodeCode.noAuth;
+    if (isReservedPath(path)) return ZnodeCode.noAuth;
     if (parent.owner !== NO_LEASE) return ZnodeCode.noChildrenForEphemerals;
     const owner = flags & CreateFlag.ephemeral ? this.author.session : NO_LEASE;
     const node = this.draft.create(parent, path, operation, owner);
@@ -110,7 +110,7 @@ export class Transaction {
   private restore(operation: Operation<'restore'>): Step {
     const { draft } = this;
     const { path, data, acl, history } = operation;
-    if (!isPath(path) || isSetApart(path)) return ZnodeCode.badArguments;
+    if (!isPath(path) || isReservedPath(path)) return ZnodeCode.badArguments;
     const node = draft.get(path) ?? this.restoreMissing(operation);
     if (typeof node === 'number') return node;
     if (Buffer.compare(draft.valueOf(node), data ?? EMPTY_VALUE) !== 0) draft.setData(node, data);
@@ -143,7 +143,7 @@ export class Transaction {
   ): Step {
     const node = isPath(path) ? this.permitted(path, permission) : ZnodeCode.badArguments;
     if (typeof node === 'number') return node;
-    if (permission !== Permission.read && isSetApart(path)) return ZnodeCode.noAuth;
+    if (permission !== Permission.read && isReservedPath(path)) return ZnodeCode.noAuth;
     return version === ANY_VERSION || version === node.record[counter] ? node : ZnodeCode.badVersion;
   }
 

@@ -79,7 +79,7 @@ export class ZnodeTree {
   get(path: Key): Znode | undefined {
     const entry = this.keys.index.get(path);
     const children = this.children.of(path).size;
-    const record = this.records.get(path) ?? assumedRecord(path, entry, children);
+    const record = this.records.get(path) ?? syntheticRecord(path, entry, children);
     return record && { record, owner: (record !== systemRecord && entry?.lease) || NO_LEASE, children };
   }
 
@@ -142,11 +142,11 @@ export class ZnodeTree {
   }
 
   /** Deletes up to `maxExpiries` expired znodes and flushes the records. Returns the batch's znode events. */
-  endBatch(mostExpiries: number): readonly ZnodeEvent[] {
+  endBatch(maxExpiries: number): readonly ZnodeEvent[] {
     if (!this.isActive) return noEvents;
     const { keys } = this;
     this.records.flush(this.schedule);
-    for (let left = mostExpiries; left > 0 && this.next && this.next.deadline <= this.clocks().clock; left--) {
+    for (let left = maxExpiries; left > 0 && this.next && this.next.deadline <= this.clocks().clock; left--) {
       keys.delete(this.next.id, present(keys.index.get(this.next.id), 'a znode without children must have a key'));
       keys.commit();
       this.records.flush(this.schedule);
@@ -163,12 +163,12 @@ export class ZnodeTree {
       this.stamp(key, stampData, modRevision);
       this.emitOf(EventType.dataChanged, key);
     } else if (deleted) this.prune(key, modRevision);
-    else this.graft(key, modRevision);
+    else this.addWithParents(key, modRevision);
   };
 
-  private graft(path: Key, zxid: number): void {
+  private addWithParents(path: Key, zxid: number): void {
     const parent = parentOf(path);
-    if (!this.exists(parent)) this.graft(parent, zxid);
+    if (!this.exists(parent)) this.addWithParents(parent, zxid);
     this.children.add(path);
     this.stamp(parent, stampChildCreated, zxid);
     this.emitOf(EventType.created, path);
@@ -212,7 +212,7 @@ export class ZnodeTree {
  * Synthesizes a record for a znode that only other protocols have written. Returns undefined if the znode does not
  * exist.
  */
-function assumedRecord(path: Key, entry: KeyEntry | undefined, children: number): ZnodeRecord | undefined {
+function syntheticRecord(path: Key, entry: KeyEntry | undefined, children: number): ZnodeRecord | undefined {
   if (systemPaths.includes(path)) return systemRecord;
   if (children === 0 && !(entry?.live && isZnode(path))) return undefined;
   const record = newRecord(entry?.createRevision ?? 0, 0);

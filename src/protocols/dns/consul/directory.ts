@@ -2,7 +2,7 @@
 
 import type { Key } from '../../../base/ids.js';
 import { agentOfVersion } from '../../../core/model/agent-record.js';
-import { type Need, need } from '../../../core/model/grant.js';
+import { need, type RequiredPermission } from '../../../core/model/grant.js';
 import { instanceFromVersion, isUsable } from '../../../core/model/instance.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
 import type { ReadFilter } from '../../../core/model/read-filter.js';
@@ -12,7 +12,7 @@ import { TagSet } from './tag-set.js';
 export interface ConsulEndpoint {
   readonly service: string;
   /** The permission required to see this endpoint. */
-  readonly need: Need;
+  readonly need: RequiredPermission;
   readonly tags: TagSet;
   /** The node's name, or undefined if the instance was not registered through the Consul API. */
   readonly node: string | undefined;
@@ -28,7 +28,7 @@ export class ConsulDirectory {
   private readonly names = new Map<Key, string>();
   private readonly byAddress = new Map<string, Set<Key>>();
   /** For each node, the permissions required to read its instances, including unhealthy ones. */
-  private readonly byNode = new Map<string, Map<Key, Need>>();
+  private readonly byNode = new Map<string, Map<Key, RequiredPermission>>();
   private readonly nodes = new Map<Key, string>();
   /** Names of the nodes in `byNode`, by their lower-case form. */
   private readonly spellings = new Map<string, Set<string>>();
@@ -46,7 +46,10 @@ export class ConsulDirectory {
       this.nodes.set(version.key, agent.node);
       const lowerCase = agent.node.toLowerCase();
       this.spellings.set(lowerCase, (this.spellings.get(lowerCase) ?? new Set()).add(agent.node));
-      this.byNode.set(agent.node, (this.byNode.get(agent.node) ?? new Map<Key, Need>()).set(version.key, toRead));
+      this.byNode.set(
+        agent.node,
+        (this.byNode.get(agent.node) ?? new Map<Key, RequiredPermission>()).set(version.key, toRead),
+      );
     }
     // Instances in the warning state count as usable and are returned.
     if (!isUsable(instance)) return;

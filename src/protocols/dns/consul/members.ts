@@ -14,14 +14,14 @@ const noTags = new TagSet([]);
  * Returns the members as endpoints, omitting those that have never started or that this member is disconnected from.
  */
 export function memberEndpoints(
-  { members, inquiries }: Pick<Replica, 'members' | 'inquiries'>,
+  { members, peerQueries }: Pick<Replica, 'members' | 'peerQueries'>,
   namespace: string,
   filter: ReadFilter,
 ): readonly ConsulEndpoint[] {
   const toRead = need.service('read', namespace, membersService);
   if (!filter.shows(toRead)) return [];
   return members
-    .filter(({ id, name }) => name !== '' && inquiries.linkTo(id).lostAtMs === undefined)
+    .filter(({ id, name }) => name !== '' && peerQueries.linkTo(id).lostAtMs === undefined)
     .map(({ name, clientAddress, peerAddress }) => ({
       service: membersService,
       need: toRead,

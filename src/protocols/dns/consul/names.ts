@@ -3,7 +3,7 @@ import { addressOf } from '../addresses.js';
 
 export const consulZone = 'consul';
 
-export type ConsulMeaning =
+export type ConsulName =
   | { readonly kind: 'zone' | 'nothing' }
   | { readonly kind: 'service'; readonly service: string; readonly tag: string | undefined }
   | { readonly kind: 'node'; readonly node: string }
@@ -11,14 +11,14 @@ export type ConsulMeaning =
   /** A reverse (PTR) lookup of an address. */
   | { readonly kind: 'reverse'; readonly address: string };
 
-const nothing: ConsulMeaning = { kind: 'nothing' };
+const nothing: ConsulName = { kind: 'nothing' };
 const branches = ['service', 'node', 'addr'];
 
 /**
  * Returns undefined if the name is neither in the Consul zone nor a reverse lookup.
  * @param name the queried name, without the trailing dot
  */
-export function consulMeaning(name: string, datacenter: string): ConsulMeaning | undefined {
+export function parseConsulName(name: string, datacenter: string): ConsulName | undefined {
   const labels = name.toLowerCase().split('.');
   const reverse = addressIn(labels);
   if (reverse !== undefined) return { kind: 'reverse', address: reverse };
@@ -37,7 +37,7 @@ export function consulMeaning(name: string, datacenter: string): ConsulMeaning |
   return { kind: 'address', family: hex.length === 8 ? 4 : 6, text: addressOf(hex) };
 }
 
-function serviceIn(labels: readonly string[]): ConsulMeaning {
+function serviceIn(labels: readonly string[]): ConsulName {
   const [first = '', second = ''] = labels;
   // In the RFC 2782 form, any protocol label other than `_tcp` is a tag, including `_udp`.
   if (labels.length === 2 && first.startsWith('_') && second.startsWith('_'))

@@ -1,16 +1,16 @@
 import { membersService, type NodeRecord } from '../../../core/model/agent-record.js';
 import { hexOf } from '../addresses.js';
-import { draw } from '../draw.js';
 import { type Host, hostOf } from '../endpoints.js';
 import { isHostName } from '../host-name.js';
 import { Type } from '../query.js';
+import { sample } from '../sample.js';
 import { isSrvPort, srvWeight } from '../srv.js';
 import type { AddressRecord, Resource, SoaRecord, SrvRecord } from '../writer.js';
 import { type Reply, type ReplyContext, ZoneReply } from '../zone-reply.js';
 import type { ConsulDirectory, ConsulEndpoint } from './directory.js';
-import { type ConsulMeaning, consulMeaning, consulZone } from './names.js';
+import { type ConsulName, consulZone, parseConsulName } from './names.js';
 
-export interface ConsulKnowledge {
+export interface ConsulContext {
   readonly directory: ConsulDirectory;
   readonly datacenter: string;
   /** Returns undefined if the node does not exist or the caller may not see it. */
@@ -28,49 +28,49 @@ const maxAliases = 3;
 const maxResolvedTargets = 16;
 
 /** @param maxRecords the most records that could fit in the response */
-export function replyOfConsul(
+export function consulReply(
   name: string,
   type: number,
-  meaning: ConsulMeaning,
-  consul: ConsulKnowledge,
-  knowledge: ReplyContext,
-  most: number,
+  parsed: ConsulName,
+  consul: ConsulContext,
+  context: ReplyContext,
+  maxRecords: number,
 ): Reply {
-  return new Answering(name, type, consul, knowledge, most).to(meaning);
+  return new ReplyBuilder(name, type, consul, context, maxRecords).build(parsed);
 }
 
-class Answering {
+class ReplyBuilder {
   private readonly reply = new ZoneReply(() => this.soa());
 
   constructor(
     private readonly name: string,
     private readonly type: number,
-    private readonly consul: ConsulKnowledge,
-    private readonly knowledge: ReplyContext,
-    private readonly most: number,
+    private readonly consul: ConsulContext,
+    private readonly context: ReplyContext,
+    private readonly maxRecords: number,
     /** The lowercase names whose CNAME records led to this name. */
     private readonly aliases: readonly string[] = [],
   ) {}
 
-  to(meaning: ConsulMeaning): Reply {
-    switch (meaning.kind) {
+  build(parsed: ConsulName): Reply {
+    switch (parsed.kind) {
       case 'zone':
-        return this.reply.answer(this.isAsked(Type.SOA) ? [this.soa()] : []);
+        return this.reply.answer(this.isRequested(Type.SOA) ? [this.soa()] : []);
       case 'nothing':
-        return this.reply.nothing();
+        return this.reply.nxdomain();
       case 'address':
-        return this.ofHosts([{ kind: meaning.family === 4 ? 'ipv4' : 'ipv6', text: meaning.text }]);
+        return this.forHosts([{ kind: parsed.family === 4 ? 'ipv4' : 'ipv6', text: parsed.text }]);
       case 'node':
-        return this.ofNode(meaning.node);
+        return this.forNode(parsed.node);
       case 'reverse':
-        return this.ofReverse(meaning.address);
+        return this.forReverse(parsed.address);
       case 'service':
-        return this.ofService(this.endpointsOf(meaning.service, meaning.tag));
+        return this.forService(this.endpointsOf(parsed.service, parsed.tag));
     }
   }
 
   private endpointsOf(service: string, tag: string | undefined): readonly ConsulEndpoint[] {
-    const found = this.consul.directory.find(service, tag, this.knowledge.filter);
+    const found = this.consul.directory.find(service, tag, this.context.filter);
     const members = service === membersService && tag === undefined ? this.consul.members() : [];
     return [...found, ...members].map((endpoint) => this.withoutSelfReference(endpoint));
   }
@@ -83,67 +83,67 @@ class Answering {
     return { ...endpoint, hasOwnAddress: false, host: hostOf(this.consul.nodeOf(node)?.address ?? '') };
   }
 
-  private ofNode(asked: string): Reply {
+  private forNode(asked: string): Reply {
     const { nodeOf, directory } = this.consul;
     const node = nodeOf(asked) ?? nodeOf(directory.nodeNamed(asked) ?? asked);
     const host = node && hostOf(node.address);
-    if (!node || !host) return this.reply.nothing();
+    if (!node || !host) return this.reply.nxdomain();
     const meta = Object.entries(node.meta ?? {});
     const texts = meta.map(
       ([key, value]): Resource => ({ type: 'TXT', name: this.name, ttl, data: `${key}=${value}` }),
     );
-    return this.type === Type.TXT ? this.reply.answer(texts) : this.ofHosts([host], texts);
+    return this.type === Type.TXT ? this.reply.answer(texts) : this.forHosts([host], texts);
   }
 
-  private ofReverse(address: string): Reply {
-    const names = this.consul.directory.servicesAt(address, this.knowledge.filter);
-    if (names.length === 0) return this.reply.nothing();
+  private forReverse(address: string): Reply {
+    const names = this.consul.directory.servicesAt(address, this.context.filter);
+    if (names.length === 0) return this.reply.nxdomain();
     const { datacenter } = this.consul;
     const nameOf = (service: string) => `${service}.service.${datacenter}.${consulZone}`;
-    const targets = this.isAsked(Type.PTR) ? names.map(nameOf).filter(isHostName) : [];
+    const targets = this.isRequested(Type.PTR) ? names.map(nameOf).filter(isHostName) : [];
     return this.reply.answer(targets.map((data) => ({ type: 'PTR', name: this.name, ttl, data })));
   }
 
-  private ofService(endpoints: readonly ConsulEndpoint[]): Reply {
+  private forService(endpoints: readonly ConsulEndpoint[]): Reply {
     // A service without healthy instances is treated as nonexistent (NXDOMAIN).
-    if (endpoints.length === 0) return this.reply.nothing();
+    if (endpoints.length === 0) return this.reply.nxdomain();
     if (this.type === Type.SRV) return this.srv(endpoints);
     const hosts = new Map(endpoints.flatMap(({ host }) => (host ? [[host.text, host] as const] : [])));
-    return this.ofHosts([...hosts.values()]);
+    return this.forHosts([...hosts.values()]);
   }
 
   /** Answers with addresses of the requested family, or of both families if the query is neither A nor AAAA. */
-  private ofHosts(hosts: readonly Host[], beside: readonly Resource[] = []): Reply {
+  private forHosts(hosts: readonly Host[], extra: readonly Resource[] = []): Reply {
     const kinds = this.type === Type.A ? ['ipv4'] : this.type === Type.AAAA ? ['ipv6'] : ['ipv4', 'ipv6'];
     const addresses = hosts.filter(({ kind }) => kinds.includes(kind));
     if (addresses.length > 0) {
-      const drawn = draw(addresses, this.most, this.knowledge.random);
+      const drawn = sample(addresses, this.maxRecords, this.context.random);
       const records = drawn.map((host) => addressRecord(this.name, host));
       return this.reply.answer(
-        [...records, ...(this.type === Type.ANY ? beside : [])],
+        [...records, ...(this.type === Type.ANY ? extra : [])],
         [],
-        addresses.length > this.most,
+        addresses.length > this.maxRecords,
       );
     }
     const names = hosts.filter(({ kind }) => kind === 'name');
-    const [alias] = draw(names, 1, this.knowledge.random);
+    const [alias] = sample(names, 1, this.context.random);
     if (!alias) return this.reply.empty();
     const record: Resource = { type: 'CNAME', name: this.name, ttl, data: alias.text };
     const target = this.type === Type.CNAME ? undefined : this.resolve(alias.text);
-    return this.reply.answer([record, ...(target?.answers ?? [])], [], target?.isPart);
+    return this.reply.answer([record, ...(target?.answers ?? [])], [], target?.isPartial);
   }
 
   /**
    * Looks up the addresses of another name in this zone: stub resolvers do not follow a CNAME themselves. Returns
    * undefined for a name outside the zone, a loop, or a chain that is too long.
    */
-  private resolve(name: string): Pick<Reply, 'answers' | 'isPart'> | undefined {
+  private resolve(name: string): Pick<Reply, 'answers' | 'isPartial'> | undefined {
     const aliases = [...this.aliases, this.name.toLowerCase()];
     if (aliases.length > maxAliases || aliases.includes(name.toLowerCase())) return undefined;
-    const meaning = consulMeaning(name, this.consul.datacenter);
-    if (!meaning) return undefined;
+    const parsed = parseConsulName(name, this.consul.datacenter);
+    if (!parsed) return undefined;
     const type = this.type === Type.A || this.type === Type.AAAA ? this.type : Type.ANY;
-    const reply = new Answering(name, type, this.consul, this.knowledge, this.most, aliases).to(meaning);
+    const reply = new ReplyBuilder(name, type, this.consul, this.context, this.maxRecords, aliases).build(parsed);
     return { ...reply, answers: reply.answers.filter((record) => ['A', 'AAAA', 'CNAME'].includes(record.type)) };
   }
 
@@ -151,7 +151,7 @@ class Answering {
     const answers = new Map<string, SrvRecord>();
     const additionals = new Map<string, readonly Resource[]>();
     let resolved = 0;
-    for (const endpoint of draw(endpoints, this.most, this.knowledge.random)) {
+    for (const endpoint of sample(endpoints, this.maxRecords, this.context.random)) {
       const { host, port } = endpoint;
       if (!host || !isSrvPort(port)) continue;
       const weight = srvWeight(endpoint.weight);
@@ -162,7 +162,11 @@ class Answering {
       else if (!additionals.has(target) && resolved++ < maxResolvedTargets)
         additionals.set(target, this.resolve(target)?.answers ?? []);
     }
-    return this.reply.answer([...answers.values()], [...additionals.values()].flat(), endpoints.length > this.most);
+    return this.reply.answer(
+      [...answers.values()],
+      [...additionals.values()].flat(),
+      endpoints.length > this.maxRecords,
+    );
   }
 
   private targetOf({ hasOwnAddress, node }: ConsulEndpoint, host: Host): string {
@@ -173,12 +177,12 @@ class Answering {
     return host.kind === 'name' ? host.text : `${hexOf({ ...host, kind: host.kind })}.addr.${datacenter}.${consulZone}`;
   }
 
-  private isAsked(type: number): boolean {
+  private isRequested(type: number): boolean {
     return this.type === type || this.type === Type.ANY;
   }
 
   private soa(): SoaRecord {
-    const { serial } = this.knowledge;
+    const { serial } = this.context;
     const data = {
       mname: `ns.${consulZone}`,
       rname: `hostmaster.${consulZone}`,

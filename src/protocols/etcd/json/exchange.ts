@@ -10,7 +10,7 @@ export interface Exchange {
   /** Reads the request of a method that takes a single message. If none arrives, the exchange ends itself. */
   readRequest(onText: (text: string) => void): void;
   send(text: string): void;
-  readonly waitingBytes: number;
+  readonly queuedBytes: number;
   /** Sets the callback for when the send buffer has drained. */
   onDrain(callback: () => void): void;
   end(failure?: GatewayFailure): void;

@@ -5,7 +5,7 @@ import { parseTimeout } from '../../../net/grpc/head.js';
 import type { CallStatus } from '../../../net/grpc/status.js';
 import { HttpTransport } from '../../../server/http/http-transport.js';
 import { sendJson } from '../../../server/http/responses.js';
-import { chargeResponse } from '../../../server/http/unread.js';
+import { chargeResponse } from '../../../server/http/unread-responses.js';
 import type { Message } from '../../../wire/proto/schema.js';
 import { sendFailure } from './failures.js';
 import { writeMessage } from './json-write.js';
@@ -33,12 +33,12 @@ export class SingleGatewayCall<Out extends object> extends GatewayTransport impl
     super(request, response);
   }
 
-  respond(failure: CallStatus | null, answer?: Buffer): void {
+  respond(failure: CallStatus | null, encoded?: Buffer): void {
     if (failure) {
       sendFailure(this.response, failure);
       return;
     }
-    const json = answer ? writeMessage(this.message, answer) : '{}';
+    const json = encoded ? writeMessage(this.message, encoded) : '{}';
     chargeResponse(this.budget, this.response, json.length);
     sendJson(this.response, 200, json);
   }

@@ -2,11 +2,11 @@
 import { INVALID_ARGUMENT, NOT_FOUND } from '../../../net/grpc/status.js';
 import type { Calls } from '../../../server/call/calls.js';
 import type { Dialect } from '../../../server/call/dialect.js';
-import type { Conversation, Input, Running } from '../../../server/call/message-stream.js';
+import type { BidiHandler, Input, Running } from '../../../server/call/message-stream.js';
 import { StreamingCall } from '../../../server/call/streaming-call.js';
 import { UnaryCall } from '../../../server/call/unary-call.js';
 import type { Handlers } from '../../../server/grpc/handlers.js';
-import type { HttpHandler, HttpSide } from '../../../server/http/http-side.js';
+import type { HttpHandler, HttpServer } from '../../../server/http/http-server.js';
 import type { Message, Method } from '../../../wire/proto/schema.js';
 import { otherEtcdError } from '../errors.js';
 import type { Exchange } from './exchange.js';
@@ -22,7 +22,7 @@ import { JsonError } from './json-value.js';
 export class JsonGateway implements Handlers {
   /** @param origins the CORS origins that may call the gateway */
   constructor(
-    private readonly side: HttpSide,
+    private readonly side: HttpServer,
     private readonly calls: Calls,
     private readonly dialect: Dialect,
     origins: readonly string[] = [],
@@ -43,7 +43,7 @@ export class JsonGateway implements Handlers {
       const httpCall = new SingleGatewayCall(httpRequest, httpResponse, response, calls.budgets.responses);
       withBody(httpRequest, httpResponse, calls.budgets, (text) => {
         const call = new UnaryCall<Res>(calls, dialect, httpCall, path, response, counts);
-        call.serve(() => onCall(theMessage(request, text, calls), call));
+        call.serve(() => onCall(parseRequest(request, text, calls), call));
       });
     });
   }
@@ -57,7 +57,7 @@ export class JsonGateway implements Handlers {
         const call = this.open(exchange, method, exchange.input);
         call.run(() => {
           call.retain(text.length);
-          return onCall(theMessage(method.request, text, this.calls), call);
+          return onCall(parseRequest(method.request, text, this.calls), call);
         });
       }),
     );
@@ -65,7 +65,7 @@ export class JsonGateway implements Handlers {
 
   bidi<Req extends object, ReqOut extends object, Res extends object, ResOut extends object>(
     method: Method<Req, ReqOut, Res, ResOut>,
-    onCall: (call: StreamingCall) => Conversation<ReqOut>,
+    onCall: (call: StreamingCall) => BidiHandler<ReqOut>,
   ): void {
     this.serveStream(method.path, (exchange) => {
       const { budgets, limits } = this.calls;
@@ -104,7 +104,7 @@ export class JsonGateway implements Handlers {
 }
 
 /** Parses a request body that holds a single message. */
-function theMessage<Out extends object>(message: Message<never, Out>, text: string, { limits }: Calls): Out {
+function parseRequest<Out extends object>(message: Message<never, Out>, text: string, { limits }: Calls): Out {
   try {
     return readMessage(message, text, limits.requestElements);
   } catch (thrown) {

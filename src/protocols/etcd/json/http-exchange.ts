@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Budgets } from '../../../server/call/budgets.js';
 import { readBody } from '../../../server/http/body.js';
-import { chargeStream } from '../../../server/http/unread.js';
+import { chargeStream } from '../../../server/http/unread-responses.js';
 import type { Exchange } from './exchange.js';
 import { bodyFailure, failureMessage, type GatewayFailure, sendFailure } from './failures.js';
 import { GatewayTransport } from './gateway-transport.js';
@@ -28,11 +28,11 @@ export class HttpExchange implements Exchange {
   }
 
   send(text: string): void {
-    this.begun().write(Buffer.from(`${text}\n`));
+    this.startResponse().write(Buffer.from(`${text}\n`));
     this.chargeOutput();
   }
 
-  get waitingBytes(): number {
+  get queuedBytes(): number {
     return this.response.writableLength;
   }
 
@@ -41,12 +41,12 @@ export class HttpExchange implements Exchange {
   }
 
   end(failure?: GatewayFailure): void {
-    if (!failure) this.begun().end();
+    if (!failure) this.startResponse().end();
     else if (this.response.headersSent) this.response.end(failureMessage(failure));
     else sendFailure(this.response, failure);
   }
 
-  private begun(): ServerResponse {
+  private startResponse(): ServerResponse {
     const { response } = this;
     return response.headersSent ? response : response.writeHead(200, { 'content-type': 'application/json' });
   }

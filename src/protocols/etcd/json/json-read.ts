@@ -84,12 +84,12 @@ function readInteger(type: IntegerType, given: JsonValue): string | number {
   if (number === undefined) throw new JsonError('unexpected end of JSON input');
   if (!(number instanceof JsonNumber)) throw mismatch(number, type);
   const integer = integerOf(number);
-  const [least, most] = bounds[type];
-  if (integer === undefined || integer < least || integer > most) throw mismatch(number, type);
+  const [min, max] = bounds[type];
+  if (integer === undefined || integer < min || integer > max) throw mismatch(number, type);
   return type === 'int32' || type === 'uint32' ? Number(integer) : integer.toString();
 }
 
-const mostDigits = String(bounds.uint64[1]).length;
+const maxDigits = String(bounds.uint64[1]).length;
 
 /**
  * Converts a JSON number exactly, including forms such as `60.0` and `6e1`. Returns undefined if it has a fraction or
@@ -101,7 +101,7 @@ function integerOf({ text }: JsonNumber): bigint | undefined {
   const digits = (whole + fraction).replace(/^-?0*/, '');
   if (digits === '') return 0n;
   const point = digits.length - fraction.length + Number(exponent);
-  if (point <= 0 || point > mostDigits || /[^0]/.test(digits.slice(point))) return undefined;
+  if (point <= 0 || point > maxDigits || /[^0]/.test(digits.slice(point))) return undefined;
   const size = BigInt(digits.slice(0, point).padEnd(point, '0'));
   return text.startsWith('-') ? -size : size;
 }

@@ -32,7 +32,7 @@ export class JsonStream implements ClosableStream {
   write(bytes: Buffer): boolean {
     if (this.ended) return false;
     this.exchange.send(`{"result":${writeMessage(this.message, bytes)}}`);
-    this.full = this.exchange.waitingBytes >= limits.watchQueueBytes;
+    this.full = this.exchange.queuedBytes >= limits.watchQueueBytes;
     return !this.full;
   }
 

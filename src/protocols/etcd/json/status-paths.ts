@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { limits } from '../../../base/limits.js';
 import type { Calls } from '../../../server/call/calls.js';
-import type { HttpSide } from '../../../server/http/http-side.js';
+import type { HttpServer } from '../../../server/http/http-server.js';
 import { sendJson, sendText } from '../../../server/http/responses.js';
 import { queryOf } from '../../../server/http/target.js';
 import { etcdTextOf } from '../errors.js';
@@ -14,7 +14,7 @@ type Problem = string | undefined;
 type Checks = Readonly<Record<string, (response: ServerResponse) => Problem | Promise<Problem>>>;
 
 /** @param isServing returns false while this member is starting or stopping, regardless of the cluster's state */
-export function serveStatusPaths(side: HttpSide, calls: Calls, isServing: () => boolean): void {
+export function serveStatusPaths(side: HttpServer, calls: Calls, isServing: () => boolean): void {
   const versions = { etcdserver: etcdVersion, etcdcluster: etcdClusterVersion, storage: etcdClusterVersion };
   side.route('GET', '/version', (_request, response) => sendJson(response, 200, JSON.stringify(versions)));
   side.route('GET', '/health', (request, response) => onHealth(calls, request, response));
@@ -22,7 +22,7 @@ export function serveStatusPaths(side: HttpSide, calls: Calls, isServing: () => 
 }
 
 /** Serves the liveness and readiness probes, `/livez` and `/readyz`. */
-export function serveProbes(side: HttpSide, calls: Calls, isServing: () => boolean): void {
+export function serveProbes(side: HttpServer, calls: Calls, isServing: () => boolean): void {
   const { replica } = calls;
   const isLearner = () => replica.members.some(({ id, learner }) => id === replica.memberId && learner);
   const ready: Checks = {
@@ -42,7 +42,7 @@ export function serveProbes(side: HttpSide, calls: Calls, isServing: () => boole
 /**
  * Serves each check at its own path. The root path runs all checks that are neither waived nor listed in `?exclude`.
  */
-function serveChecks(side: HttpSide, root: string, checks: Checks, waived: () => readonly string[]): void {
+function serveChecks(side: HttpServer, root: string, checks: Checks, waived: () => readonly string[]): void {
   const all = Object.entries(checks);
   side.route('GET', root, (request, response) => {
     const excluded = [...queryOf(request).getAll('exclude'), ...waived()];

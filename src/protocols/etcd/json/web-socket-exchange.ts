@@ -9,7 +9,7 @@ import { limits } from '../../../base/limits.js';
 import type { ServerCall } from '../../../net/grpc/call.js';
 import type { Budgets } from '../../../server/call/budgets.js';
 import { headBytesOf } from '../../../server/http/request-queue.js';
-import { chargeStream } from '../../../server/http/unread.js';
+import { chargeStream } from '../../../server/http/unread-responses.js';
 import type { Exchange } from './exchange.js';
 import { bodyFailure, failureMessage, type GatewayFailure } from './failures.js';
 import { metadataOf } from './gateway-transport.js';
@@ -55,7 +55,7 @@ class WebSocketExchange implements Exchange {
     this.transport = transportOf(request, webSocket);
     // After an invalid or oversized frame, ws closes the connection itself with an appropriate close code.
     this.input = createWebSocketStream(webSocket).on('error', () => {});
-    answerPings(webSocket);
+    replyToPings(webSocket);
     this.chargeInput(request.socket);
   }
 
@@ -104,7 +104,7 @@ class WebSocketExchange implements Exchange {
     this.chargeOutput();
   }
 
-  get waitingBytes(): number {
+  get queuedBytes(): number {
     return this.webSocket.bufferedAmount;
   }
 
@@ -124,15 +124,15 @@ class WebSocketExchange implements Exchange {
  * Sends one pong at a time, for the latest ping (RFC 6455 §5.5.3), so that pongs do not pile up for a client that is
  * not reading.
  */
-function answerPings(webSocket: WebSocket): void {
+function replyToPings(webSocket: WebSocket): void {
   let latest: Buffer | undefined;
-  const answer = (ping: Buffer): void =>
+  const sendPong = (ping: Buffer): void =>
     webSocket.pong(ping, false, () => {
-      if (latest && latest !== ping) answer(latest);
+      if (latest && latest !== ping) sendPong(latest);
       else latest = undefined;
     });
   webSocket.on('ping', (ping) => {
-    if (!latest) answer(ping);
+    if (!latest) sendPong(ping);
     latest = ping;
   });
 }
@@ -150,6 +150,6 @@ function transportOf(request: IncomingMessage, webSocket: WebSocket): ServerCall
     socket,
     unaccountedBytes: headBytesOf(request),
     isEncrypted: socket instanceof TLSSocket,
-    onOver: (listener) => void webSocket.once('close', () => listener.onOver()),
+    onClose: (listener) => void webSocket.once('close', () => listener.onClose()),
   };
 }

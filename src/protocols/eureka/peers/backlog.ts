@@ -13,7 +13,7 @@ import type { Task } from './batch.js';
 
 type Topic = 'registration' | 'override' | 'heartbeat';
 
-export interface Note {
+export interface BacklogEntry {
   readonly key: Key;
   readonly name: Name;
   readonly topics: ReadonlySet<Topic>;
@@ -21,7 +21,7 @@ export interface Note {
 }
 
 export class Backlog {
-  private readonly notes = new Map<Key, Note>();
+  private readonly notes = new Map<Key, BacklogEntry>();
   private readonly renewedAtMs = new Map<Key, number>();
 
   constructor(private readonly context: Pick<Context, 'directory' | 'sid'>) {}
@@ -34,10 +34,10 @@ export class Backlog {
     const { key, details, instance, actionType } = now;
     // Ignore no-op writes. A peer replicates to every member, so two members may write the same status override.
     if (actionType === 'MODIFIED' && before && contentOf(now) === contentOf(before)) return;
-    const isOfMark = JSON.stringify(instance.mark) !== JSON.stringify(before?.instance.mark ?? null);
-    const isPeers = instance.mark ? hasPeersOverride(now) : before?.instance.mark?.reason === endedByPeer;
-    if (isOfMark && !isPeers) this.add(key, details, 'override');
-    if (now.source !== 'peer' && !(isOfMark && before)) this.add(key, details, 'registration');
+    const overrideChanged = JSON.stringify(instance.mark) !== JSON.stringify(before?.instance.mark ?? null);
+    const isFromPeer = instance.mark ? hasPeersOverride(now) : before?.instance.mark?.reason === endedByPeer;
+    if (overrideChanged && !isFromPeer) this.add(key, details, 'override');
+    if (now.source !== 'peer' && !(overrideChanged && before)) this.add(key, details, 'registration');
     if (actionType !== 'DELETED') return;
     this.renewedAtMs.delete(key);
     if (now.source === 'peer') this.notes.delete(key);
@@ -71,7 +71,7 @@ export class Backlog {
    * Drops expired entries. A full registry comparison recovers old registrations and removals, but not the end of an
    * override, so the sending member keeps those entries.
    */
-  forgetOld(isSender: boolean): void {
+  dropExpired(isSender: boolean): void {
     const oldestMs = performance.now() - limits.eurekaDeltaMs;
     for (const { key, atMs, topics } of this.notes.values()) {
       const isKept = isSender && topics.has('override') && this.context.directory.get(key);
@@ -80,31 +80,31 @@ export class Backlog {
   }
 
   /** Returns the next entries to send. They stay queued until they are acknowledged. */
-  next(most: number): readonly Note[] {
-    const notes: Note[] = [];
+  next(maxCount: number): readonly BacklogEntry[] {
+    const notes: BacklogEntry[] = [];
     for (const note of this.notes.values()) {
-      if (notes.length === most) break;
+      if (notes.length === maxCount) break;
       notes.push(note);
     }
     return notes;
   }
 
   /** Removes an entry that the peer has received, unless a newer change has replaced it in the meantime. */
-  settle(note: Note): void {
+  acknowledge(note: BacklogEntry): void {
     if (this.notes.get(note.key) === note) this.notes.delete(note.key);
     if (this.context.directory.get(note.key)) this.renewedAtMs.set(note.key, performance.now());
   }
 
-  tasksOf({ key, name, topics }: Note): readonly Task[] {
+  tasksOf({ key, name, topics }: BacklogEntry): readonly Task[] {
     const { directory, sid } = this.context;
     const entry = directory.get(key);
     if (!entry) return [{ action: 'Cancel', appName: name.app, id: name.id }];
     const isOwn = entry.source !== 'peer';
     const registers = isOwn && topics.has('registration');
     // Eureka may have stored UP as an override, which would hide that the instance has taken itself out of service.
-    const tellsOverride = topics.has('override') || (registers && entry.status === 'OUT_OF_SERVICE');
+    const sendsOverride = topics.has('override') || (registers && entry.status === 'OUT_OF_SERVICE');
     const tasks: Task[] = [];
-    if (tellsOverride && !hasPeersOverride(entry))
+    if (sendsOverride && !hasPeersOverride(entry))
       tasks.push(
         entry.override
           ? { ...taskOf('StatusUpdate', entry), status: entry.override }

@@ -37,12 +37,12 @@ export function onBatch(request: EurekaRequest, context: Context): void {
       'INVALID_FIELD',
       `replicationList must be a list of at most ${limits.eurekaBatchTasks} tasks`,
     );
-  const answer = async (registrar: Registrar) => ({
+  const respond = async (registrar: Registrar) => ({
     status: 200,
     headers: { 'content-type': json.contentType },
     body: JSON.stringify({ responseList: await runAll(list, registrar, context) }),
   });
-  write(request, context, answer, 'peer');
+  write(request, context, respond, 'peer');
 }
 
 /** Parses an instance from a peer. Returns undefined if it fails the registry's validation. */
@@ -53,7 +53,11 @@ export function readPeersInstance(value: unknown, context: Context): Registratio
     if (!(error instanceof QuorateError)) throw error;
     const app = z.object({ app: z.string().max(limits.labelLength) }).safeParse(value).data?.app;
     // Log this, because the instance's own client never sees the error.
-    context.complaints.tell('instance', { app, why: error.message }, 'skipping an invalid instance from a Eureka peer');
+    context.throttledLog.warn(
+      'instance',
+      { app, why: error.message },
+      'skipping an invalid instance from a Eureka peer',
+    );
     return undefined;
   }
 }
@@ -63,14 +67,14 @@ export function readPeersInstance(value: unknown, context: Context): Registratio
  * default.
  */
 function runAll(list: readonly unknown[], registrar: Registrar, context: Context): Promise<TaskResponse[]> {
-  const lines = new Map<string, Serial>();
+  const queues = new Map<string, Serial>();
   const responses = list.map((value) => {
     const { data } = task.safeParse(value);
     if (!data) return { statusCode: 400 };
     const name = `${data.appName}/${data.id}`;
-    const line = lines.get(name) ?? new Serial();
-    lines.set(name, line);
-    return line.run(() => run(data, registrar, context));
+    const queue = queues.get(name) ?? new Serial();
+    queues.set(name, queue);
+    return queue.run(() => run(data, registrar, context));
   });
   return Promise.all(responses);
 }

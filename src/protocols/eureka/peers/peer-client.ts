@@ -49,14 +49,14 @@ export class PeerClient {
 
   /** Fetches the peer's instances, without validating them. */
   async instances(): Promise<readonly unknown[]> {
-    const { applications } = read(registry, await this.ask('apps/'), 'response');
+    const { applications } = read(registry, await this.call('apps/'), 'response');
     // Skip an invalid application instead of failing the entire list, as is done for invalid instances.
     return applications.application.flatMap((each) => (isObject(each) ? listOf(each.instance) : []));
   }
 
   /** @returns a response for each task */
   async send(replicationList: readonly Task[]): Promise<z.output<typeof taskResponse>[]> {
-    const answer = await this.ask('peerreplication/batch/', JSON.stringify({ replicationList }));
+    const answer = await this.call('peerreplication/batch/', JSON.stringify({ replicationList }));
     const responseList = listOf(answer.responseList);
     if (responseList.length === replicationList.length)
       return responseList.map((each) => read(taskResponse, each, 'response.responseList'));
@@ -72,7 +72,7 @@ export class PeerClient {
    * Sends a request, without following redirects. It uses node:http, because some responses make the global `fetch`
    * throw an uncatchable error.
    */
-  private ask(path: string, body?: string): Promise<JsonObject> {
+  private call(path: string, body?: string): Promise<JsonObject> {
     const method = body === undefined ? 'GET' : 'POST';
     // The agent determines whether TLS is used.
     const outgoing = request(this.url + path, { method, headers: this.headers, agent: this.agent });

@@ -12,7 +12,7 @@ import { actionsOf } from '../../../server/audit/actions.js';
 import type { Context } from '../context.js';
 import { type Entry, keyOfName } from '../entry.js';
 import { asMember, Registrar, type Submit } from '../registrar.js';
-import { Backlog, type Note } from './backlog.js';
+import { Backlog, type BacklogEntry } from './backlog.js';
 import { readPeersInstance, type Task } from './batch.js';
 import { PeerClient, PeerError } from './peer-client.js';
 
@@ -21,8 +21,8 @@ import { PeerClient, PeerError } from './peer-client.js';
  * server has lost its registry.
  */
 const probeMs = 5_000;
-const instancesAtOnce = 100;
-const longestComparePauseMs = 300_000;
+const instancesPerBatch = 100;
+const maxComparePauseMs = 300_000;
 /** Eureka serves its registry from a cache, which may still list an instance this long after it was canceled. */
 const peersCacheMs = 30_000;
 
@@ -32,7 +32,7 @@ export class PeerLink {
   private readonly registrar: Registrar;
   private readonly boundary: Boundary;
   /** The Raft term of the last full sync, or undefined if there has been none since the last failure. */
-  private sentAllIn: Term | undefined;
+  private syncedInTerm: Term | undefined;
   /** Schedule of the next attempt to compare registries, or undefined if none is pending. */
   private comparison: { readonly atMs: number; readonly pauseMs: number } | undefined;
   private sentAtMs = 0;
@@ -62,7 +62,7 @@ export class PeerLink {
     this.peer.abort();
   }
 
-  private get leads(): boolean {
+  private get isLeader(): boolean {
     return !this.isStopped && this.context.calls.replica.status().role === 'leader';
   }
 
@@ -80,25 +80,25 @@ export class PeerLink {
 
   /** Returns false if the peer or the cluster failed. */
   private async update(): Promise<boolean> {
-    const { directory, complaints } = this.context;
+    const { directory, throttledLog } = this.context;
     try {
       directory.refresh();
-      this.backlog.forgetOld(this.leads);
-      if (this.leads && directory.isCurrent) await this.replicate();
+      this.backlog.dropExpired(this.isLeader);
+      if (this.isLeader && directory.isCurrent) await this.replicate();
       return true;
     } catch (error) {
       const { url } = this.peer;
-      this.sentAllIn = undefined;
+      this.syncedInTerm = undefined;
       const fields = { peer: url, why: expectedFailure(error) };
-      if (this.leads) complaints.tell(url, fields, 'failed to replicate with a Eureka peer; retrying');
+      if (this.isLeader) throttledLog.warn(url, fields, 'failed to replicate with a Eureka peer; retrying');
       return false;
     }
   }
 
   private async replicate(): Promise<void> {
-    const { calls, complaints, log } = this.context;
+    const { calls, throttledLog, log } = this.context;
     const { term } = calls.replica;
-    const isNew = this.sentAllIn !== term;
+    const isNew = this.syncedInTerm !== term;
     // Probe first, to avoid repeatedly fetching the full registry from a peer that rejects batches.
     if (isNew || performance.now() - this.sentAtMs >= probeMs) await this.send(0);
     if (isNew) this.comparison = { atMs: 0, pauseMs: limits.eurekaPeerRetryMs };
@@ -107,11 +107,11 @@ export class PeerLink {
     );
     if (isNew) this.backlog.addEverything();
     this.backlog.addHeartbeats();
-    for (let left = this.backlog.size; left > 0 && this.leads; left -= instancesAtOnce)
-      await this.send(instancesAtOnce);
+    for (let left = this.backlog.size; left > 0 && this.isLeader; left -= instancesPerBatch)
+      await this.send(instancesPerBatch);
     if (!isNew) return;
-    this.sentAllIn = term;
-    complaints.settle(this.peer.url);
+    this.syncedInTerm = term;
+    throttledLog.reset(this.peer.url);
     log.info({ peer: this.peer.url }, 'replicating with a Eureka peer');
   }
 
@@ -126,18 +126,18 @@ export class PeerLink {
       await this.compare();
       this.comparison = undefined;
     } catch (error) {
-      this.comparison = { atMs: performance.now() + pauseMs, pauseMs: Math.min(2 * pauseMs, longestComparePauseMs) };
+      this.comparison = { atMs: performance.now() + pauseMs, pauseMs: Math.min(2 * pauseMs, maxComparePauseMs) };
       const fields = { peer: this.peer.url, why: expectedFailure(error) };
-      if (this.leads)
-        this.context.complaints.tell('list', fields, 'failed to fetch the registry of a Eureka peer; retrying');
+      if (this.isLeader)
+        this.context.throttledLog.warn('list', fields, 'failed to fetch the registry of a Eureka peer; retrying');
     }
   }
 
   private async compare(): Promise<void> {
     const instances = await this.peer.instances();
     await this.catchUp();
-    for (let at = 0; at < instances.length && this.leads; at += instancesAtOnce) {
-      await Promise.all(instances.slice(at, at + instancesAtOnce).map((each) => this.take(each)));
+    for (let at = 0; at < instances.length && this.isLeader; at += instancesPerBatch) {
+      await Promise.all(instances.slice(at, at + instancesPerBatch).map((each) => this.reconcile(each)));
       // Yield, because known and invalid instances cause no I/O and a long list of them would block the event loop.
       await nextTurn();
     }
@@ -147,7 +147,7 @@ export class PeerLink {
    * Reconciles one instance from the peer's registry. It is registered here if it is newer, or canceled on the peer if
    * it is a stale copy of ours.
    */
-  private async take(value: unknown): Promise<void> {
+  private async reconcile(value: unknown): Promise<void> {
     const { namespace, sid, calls } = this.context;
     const registration = readPeersInstance(value, this.context);
     if (!registration) return;
@@ -160,8 +160,8 @@ export class PeerLink {
     }
     const known = listed ?? this.cancelledAt(key);
     const isNewer = !known || known.details.lastDirtyTimestamp < details.lastDirtyTimestamp;
-    const isHeldByGuard = listed?.source === 'peer' && !calls.replica.machine.isOfClient(listed.lease);
-    if (isNewer || isHeldByGuard) await this.registrar.register(registration);
+    const isSelfPreserved = listed?.source === 'peer' && !calls.replica.machine.isClientLease(listed.lease);
+    if (isNewer || isSelfPreserved) await this.registrar.register(registration);
   }
 
   /**
@@ -173,24 +173,24 @@ export class PeerLink {
     return gone?.source === 'peer' && performance.now() - gone.atMs > peersCacheMs ? undefined : gone;
   }
 
-  private async send(most: number): Promise<void> {
+  private async send(maxCount: number): Promise<void> {
     const { backlog } = this;
-    const notes = backlog.next(most);
+    const notes = backlog.next(maxCount);
     // Confirm with a read barrier first, so that a deposed leader does not send stale changes.
     if (notes.length > 0) await this.catchUp();
-    const sent: { readonly note: Note; readonly task: Task }[] = [];
+    const sent: { readonly note: BacklogEntry; readonly task: Task }[] = [];
     for (const note of notes)
-      this.boundary.guard(note.key, () => sent.push(...backlog.tasksOf(note).map((task) => ({ note, task }))));
+      this.boundary.attempt(note.key, () => sent.push(...backlog.tasksOf(note).map((task) => ({ note, task }))));
     const responses = await this.peer.send(sent.map(({ task }) => task));
     this.sentAtMs = performance.now();
-    for (const note of notes) backlog.settle(note);
+    for (const note of notes) backlog.acknowledge(note);
     for (const [at, { note, task }] of sent.entries()) {
       const { statusCode = 0, responseEntity } = responses[at] ?? {};
       if (statusCode === 404 && task.action === 'Heartbeat') backlog.add(note.key, note.name, 'registration');
-      else if (statusCode === 409) await this.take(responseEntity);
+      else if (statusCode === 409) await this.reconcile(responseEntity);
       else if (statusCode >= 400 && statusCode !== 404) {
         const fields = { peer: this.peer.url, action: task.action, ...note.name, statusCode };
-        this.context.complaints.tell('task', fields, 'a Eureka peer rejected a change');
+        this.context.throttledLog.warn('task', fields, 'a Eureka peer rejected a change');
       }
     }
   }

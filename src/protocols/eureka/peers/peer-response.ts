@@ -8,7 +8,7 @@ import { type JsonObject, parseObject } from '../../../core/machine/registry/jso
 /** @throws Error if the body is truncated, too large or not a JSON object */
 export async function readPeerResponse(response: IncomingMessage): Promise<JsonObject> {
   const body = await readBody(response);
-  if (exceedsValues(body, limits.eurekaPeerAnswerValues))
+  if (exceedsValues(body, limits.eurekaPeerResponseValues))
     throw new Error("the peer's response has too many JSON values");
   const json = parseObject(body);
   if (!json) throw new Error("the peer's response is not a JSON object");
@@ -21,7 +21,7 @@ async function readBody(response: IncomingMessage): Promise<Buffer> {
     let bytes = 0;
     for await (const chunk of source) {
       bytes += chunk.length;
-      if (bytes > limits.eurekaPeerAnswerBytes) return false;
+      if (bytes > limits.eurekaPeerResponseBytes) return false;
       chunks.push(chunk);
     }
     return true;
@@ -33,7 +33,7 @@ async function readBody(response: IncomingMessage): Promise<Buffer> {
   const fits = await collect(unzip ?? response).catch((error: Error) => {
     throw new Error(`the peer's response is truncated or corrupt (${error.message})`);
   });
-  if (!fits) throw new Error(`the peer's response has more than ${limits.eurekaPeerAnswerBytes} bytes`);
+  if (!fits) throw new Error(`the peer's response has more than ${limits.eurekaPeerResponseBytes} bytes`);
   return Buffer.concat(chunks);
 }
 

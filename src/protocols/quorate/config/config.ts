@@ -2,13 +2,13 @@
 
 import { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
-import type { Machine } from '../../../core/machine/machine.js';
+import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { checkConsumer } from '../../../core/model/consumer.js';
 import { need } from '../../../core/model/grant.js';
 import { checkConfigKey, checkLimit, checkNamespace, checkNotNegative } from '../../../core/model/validate.js';
 import { headerOf } from '../../../server/call/header.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
-import { givenTo } from '../../../server/config/canary/given.js';
+import { versionFor } from '../../../server/config/canary/served-version.js';
 import type { Handlers } from '../../../server/grpc/handlers.js';
 import {
   configService,
@@ -52,7 +52,9 @@ export function onGet(request: GetConfigRequest, call: UnaryCall<GetConfigRespon
   call.require(need.document('read', namespace, key));
   call.read(request.read, (machine) => {
     const found =
-      version === 0 ? givenTo(machine, { namespace, consumer }, key) : machine.configVersion(namespace, key, version);
+      version === 0
+        ? versionFor(machine, { namespace, consumer }, key)
+        : machine.configVersion(namespace, key, version);
     if (!found || (found.deleted && version === 0)) throw missing(machine, namespace, key, version);
     call.reply({
       header: headerOf(call.replica, machine.revision),
@@ -61,7 +63,7 @@ export function onGet(request: GetConfigRequest, call: UnaryCall<GetConfigRespon
   });
 }
 
-export function missing(machine: Machine, namespace: string, key: string, version: number): QuorateError {
+export function missing(machine: StateMachine, namespace: string, key: string, version: number): QuorateError {
   if (version === 0 || machine.configHistory(namespace, key, 0, 1).length === 0) return notFound(namespace, key);
   return new QuorateError(
     'VERSION_NOT_FOUND',
@@ -99,9 +101,9 @@ function onHistory(request: HistoryRequest, call: UnaryCall<HistoryResponseIn>):
       if (fits) versions.push(documentOf(found, withValues, call));
       before = found?.version ?? 0;
       // Stop at version 1: asking for versions before 0 would return the newest again.
-      const over = !fits || versions.length === limit || before <= 1;
-      if (over) call.reply({ header, versions });
-      return over;
+      const done = !fits || versions.length === limit || before <= 1;
+      if (done) call.reply({ header, versions });
+      return done;
     });
   });
 }

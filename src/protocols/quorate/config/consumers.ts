@@ -5,7 +5,7 @@ import { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
 import type { DocumentName } from '../../../core/model/config-keys.js';
 import { checkInstances } from '../../../core/model/consumer.js';
-import { allNames, type Need, need } from '../../../core/model/grant.js';
+import { allNames, need, type RequiredPermission } from '../../../core/model/grant.js';
 import {
   checkAtMost,
   checkConfigKey,
@@ -19,9 +19,9 @@ import type { Access, Member } from '../../../server/call/access.js';
 import type { Call } from '../../../server/call/call.js';
 import { headerOf } from '../../../server/call/header.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
-import { joinedUptake, lastMove, type UptakeQuery } from '../../../server/config/uptake.js';
-import { Inquirer } from '../../../server/inquiry/inquirer.js';
-import { mayHaveClients } from '../../../server/inquiry/silence.js';
+import { lastServedChange, mergeAdoption, type UptakeQuery } from '../../../server/config/adoption.js';
+import { PeerQuerier } from '../../../server/peer-query/peer-querier.js';
+import { mayHaveClients } from '../../../server/peer-query/unresponsive-members.js';
 import type {
   ConsumersRequest,
   ConsumersResponseIn,
@@ -30,11 +30,11 @@ import type {
   Uptake,
 } from '../../../wire/proto/gen/quorate.js';
 
-const readsSome = need.some({ kind: 'config', verb: 'read', ...allNames });
+const anyConfigRead = need.some({ kind: 'config', verb: 'read', ...allNames });
 
 export function onReport(request: ReportRequest, call: UnaryCall<ReportResponseIn>): void {
   checkReport(request);
-  call.require(readsSome);
+  call.require(anyConfigRead);
   const known = call.replica.subscribers.all.report(request, call.caller.userName);
   call.reply({ header: headerOf(call.replica, call.revision), known });
 }
@@ -44,7 +44,7 @@ function checkReport({ subscriber, revision, heldBack, calls, errors, instances 
   checkNotNegative(revision, 'revision');
   checkLimit(errors, 'errors', 0, calls);
   checkInstances(instances);
-  checkAtMost('held_back', heldBack.length, 'entries', limits.heldBackDocuments);
+  checkAtMost('held_back', heldBack.length, 'entries', limits.rejectedDocuments);
   for (const { key, version, reason } of heldBack) {
     const field = 'held_back.reason';
     checkConfigKey(key, 'held_back.key');
@@ -55,21 +55,21 @@ function checkReport({ subscriber, revision, heldBack, calls, errors, instances 
 }
 
 export function onConsumers(request: ConsumersRequest, call: UnaryCall<ConsumersResponseIn>): void {
-  readUptake(request, call, (uptake) => ({ header: headerOf(call.replica, call.revision), uptake }));
+  readAdoption(request, call, (uptake) => ({ header: headerOf(call.replica, call.revision), uptake }));
 }
 
-export function readUptake<Answer>(
+export function readAdoption<Res>(
   { namespace, key, waitMs }: ConsumersRequest,
-  call: Call<Answer>,
-  answer: (uptake: Uptake) => Answer,
+  call: Call<Res>,
+  toResponse: (uptake: Uptake) => Res,
 ): void {
   checkNamespace(namespace);
   checkConfigKey(key);
   checkWait(waitMs);
   call.require(need.document('read', namespace, key));
   call.readAt(undefined, (machine) => {
-    const query = { documents: [{ namespace, key }], revision: lastMove(machine, { namespace, key }) };
-    awaitUptake(call, query, waitMs, answer);
+    const query = { documents: [{ namespace, key }], revision: lastServedChange(machine, { namespace, key }) };
+    awaitAdoption(call, query, waitMs, toResponse);
   });
 }
 
@@ -77,7 +77,7 @@ export function readUptake<Answer>(
 export function requireWait(call: Access, waitMs: number, documents: readonly DocumentName[]): void {
   if (waitMs === 0) return;
   checkWait(waitMs);
-  call.require(...documents.map(readNeed));
+  call.require(...documents.map(readPermission));
 }
 
 /** Call after publishing. Responds immediately, or with the adoption status if the caller asked to wait for it. */
@@ -92,45 +92,45 @@ export function replyToPublisher<Response extends object>(
     return;
   }
   // Publishing a layer also republishes its dependents, which the caller may not be permitted to read.
-  const readable = documents.filter((document) => !call.caller.denialOf([readNeed(document)]));
+  const readable = documents.filter((document) => !call.caller.denialOf([readPermission(document)]));
   const query = { documents: readable.map(({ namespace, key }) => ({ namespace, key })), revision };
-  awaitUptake(call, query, waitMs, (uptake) => ({ ...response, uptake }));
+  awaitAdoption(call, query, waitMs, (uptake) => ({ ...response, uptake }));
 }
 
-function readNeed({ namespace, key }: DocumentName): Need {
+function readPermission({ namespace, key }: DocumentName): RequiredPermission {
   return need.document('read', namespace, key);
 }
 
 function checkWait(waitMs: number): void {
-  checkLimit(waitMs, 'wait_ms', 0, limits.maxUptakeWaitMs);
+  checkLimit(waitMs, 'wait_ms', 0, limits.maxAdoptionWaitMs);
 }
 
 /** Responds once every consumer has adopted or rejected the version, or when the wait times out. */
-function awaitUptake<Answer>(
-  call: Call<Answer>,
+function awaitAdoption<Res>(
+  call: Call<Res>,
   query: UptakeQuery,
   waitMs: number,
-  answer: (uptake: Uptake) => Answer,
+  toResponse: (uptake: Uptake) => Res,
 ): void {
   const { replica } = call;
-  const inquirer = new Inquirer(replica, 'uptake');
+  const querier = new PeerQuerier(replica, 'uptake');
   // Leave time before the caller's deadline for a final query round in which a member does not respond.
-  const deadline = call.waitAtMost(waitMs + limits.inquiryMs) - limits.inquiryMs;
-  const ask = (): void =>
+  const deadline = call.waitAtMost(waitMs + limits.peerQueryMs) - limits.peerQueryMs;
+  const poll = (): void =>
     call.after(
-      inquirer.askEach(() => query),
+      querier.queryEach(() => query),
       ({ answers, silent }) => {
-        const uptake = joinedUptake([...answers.values()], mayHaveClients(replica, silent));
-        const leftMs = deadline - performance.now();
-        if (leftMs <= 0 || isSettled(uptake, replica)) call.reply(answer(uptake));
-        else call.after(sleep(Math.min(leftMs, limits.uptakePollMs)), ask);
+        const uptake = mergeAdoption([...answers.values()], mayHaveClients(replica, silent));
+        const remainingMs = deadline - performance.now();
+        if (remainingMs <= 0 || isSettled(uptake, replica)) call.reply(toResponse(uptake));
+        else call.after(sleep(Math.min(remainingMs, limits.adoptionPollMs)), poll);
       },
     );
   call.endsAtStop = true;
-  ask();
+  poll();
 }
 
-function isSettled({ total, current, refused, silentMembers }: Uptake, { inquiries }: Member): boolean {
+function isSettled({ total, current, refused, silentMembers }: Uptake, { peerQueries }: Member): boolean {
   if (current + refused < total) return false;
-  return silentMembers.length === 0 || !inquiries.reachOthers;
+  return silentMembers.length === 0 || !peerQueries.isSupported;
 }

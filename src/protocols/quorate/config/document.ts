@@ -1,7 +1,7 @@
 import type { ConfigVersion } from '../../../core/model/config-keys.js';
 import { isSecret, KEYED_HASH } from '../../../core/model/secret.js';
 import type { Access } from '../../../server/call/access.js';
-import type { Given } from '../../../server/config/canary/given.js';
+import type { ServedVersion } from '../../../server/config/canary/served-version.js';
 import { reveal } from '../../../server/config/reveal.js';
 import type { DocumentIn } from '../../../wire/proto/gen/quorate.js';
 
@@ -15,7 +15,7 @@ const fixedBytes = 180;
  * Converts a document version to its protobuf message.
  * @param call used to decrypt a secret; if undefined, the secret's value is withheld
  */
-export function documentOf(version: Given, withValue: boolean, call?: Access): DocumentIn {
+export function documentOf(version: ServedVersion, withValue: boolean, call?: Access): DocumentIn {
   const document = {
     namespace: version.namespace,
     key: version.key,

@@ -21,8 +21,8 @@ export function layeringOf(
   const field = `${at}layers`;
   if (part === parts.whole) throw invalidField(field, 'must be empty when the value is the whole document');
   checkAtMost(field, layers.length, 'entries', limits.layersPerDocument);
-  const twice = layers.find((layer, i) => layers.indexOf(layer) !== i);
-  if (twice !== undefined) throw invalidField(field, `contains ${shown(twice)} more than once`);
+  const duplicate = layers.find((layer, i) => layers.indexOf(layer) !== i);
+  if (duplicate !== undefined) throw invalidField(field, `contains ${shown(duplicate)} more than once`);
   return { part: 'own', merge, layers: layers.map((layer, i) => layerOf(layer, `${field}[${i}]`)) };
 }
 

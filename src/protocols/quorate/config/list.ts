@@ -2,7 +2,7 @@ import { present } from '../../../base/assert.js';
 import type { Key, Revision } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { prefixEnd } from '../../../base/ranges.js';
-import type { Machine } from '../../../core/machine/machine.js';
+import type { StateMachine } from '../../../core/machine/state-machine.js';
 import type { KeysResult } from '../../../core/machine/types.js';
 import { configKey, configPrefix, parseConfigKey } from '../../../core/model/config-keys.js';
 import { checkConsumer } from '../../../core/model/consumer.js';
@@ -11,7 +11,7 @@ import { checkConfigPrefix, checkLimit, checkNamespace } from '../../../core/mod
 import type { Access } from '../../../server/call/access.js';
 import { headerOf } from '../../../server/call/header.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
-import { givenTo, type Reading, withReleased } from '../../../server/config/canary/given.js';
+import { type DocumentReadScope, versionFor, withReleased } from '../../../server/config/canary/served-version.js';
 import type { DocumentIn, ListConfigRequest, ListConfigResponseIn } from '../../../wire/proto/gen/quorate.js';
 import { type PagePosition, pageToken, parsePageToken, readOfPage } from '../page-token.js';
 import { documentOf, documentSize } from './document.js';
@@ -43,8 +43,8 @@ export function onList(request: ListConfigRequest, call: UnaryCall<ListConfigRes
 }
 
 function readKeys(
-  machine: Machine,
-  reading: Reading,
+  machine: StateMachine,
+  reading: DocumentReadScope,
   prefix: string,
   after: PagePosition | undefined,
   revision: Revision,
@@ -54,9 +54,9 @@ function readKeys(
   const selected = configPrefix(namespace, prefix);
   const last = after ? configKey(namespace, after.key) : '';
   const start = after ? (`${last}\0` as Key) : selected;
-  const forAll = machine.keysAt({ key: start, end: prefixEnd(selected), revision, limit });
-  const keys = withReleased(machine, reading, revision, { ...forAll, after: last });
-  return { keys: keys.slice(0, limit), more: forAll.more || keys.length > limit };
+  const stable = machine.keysAt({ key: start, end: prefixEnd(selected), revision, limit });
+  const keys = withReleased(machine, reading, revision, { ...stable, after: last });
+  return { keys: keys.slice(0, limit), more: stable.more || keys.length > limit };
 }
 
 /** Builds a page one document at a time, because reading many large values at once would block the event loop. */
@@ -69,21 +69,21 @@ class Page {
 
   constructor(
     private readonly found: KeysResult,
-    private readonly reading: Reading,
+    private readonly reading: DocumentReadScope,
     private readonly revision: Revision,
     private readonly withValues: boolean,
     private readonly call: Access,
   ) {}
 
   /** Adds the next document. Returns true when the page is complete. */
-  add(machine: Machine): boolean {
+  add(machine: StateMachine): boolean {
     const name = this.found.keys[this.next++];
     if (name === undefined) {
       if (!this.found.more) this.last = undefined;
       return true;
     }
     const { key } = present(parseConfigKey(name), 'every key in the range is a document key');
-    const found = givenTo(machine, this.reading, key, this.revision);
+    const found = versionFor(machine, this.reading, key, this.revision);
     const version = present(found, 'a key listed at a revision has a document at that revision');
     this.bytes += documentSize(version, this.withValues);
     if (this.documents.length > 0 && this.bytes > limits.pageBytes) return true;

@@ -3,7 +3,7 @@
 import { limits } from '../../../base/limits.js';
 import { levelFor } from '../../../core/machine/commands/put-namespace.js';
 import { need } from '../../../core/model/grant.js';
-import { checkNamespace, checkRequestId, checkSpan } from '../../../core/model/validate.js';
+import { checkNamespace, checkRange, checkRequestId } from '../../../core/model/validate.js';
 import { headerOf } from '../../../server/call/header.js';
 import { atLevel } from '../../../server/call/level.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
@@ -22,7 +22,7 @@ export function onPutNamespace(request: PutNamespaceRequest, call: UnaryCall<Nam
   const { namespace, settings, requestId } = request;
   checkNamespace(namespace);
   checkRequestId(requestId);
-  checkSpan(settings?.approvals ?? 0, 'approvals', 1, limits.approvals);
+  checkRange(settings?.approvals ?? 0, 'approvals', 1, limits.approvals);
   call.require(need.admin);
   const change = {
     ...(settings?.checkForm !== undefined && { checkForm: settings.checkForm }),

@@ -5,7 +5,12 @@ import { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
 import type { ConfigPublishCommand } from '../../../core/machine/commands/config-publish.js';
 import type { ConfigRollbackCommand } from '../../../core/machine/commands/config-rollback.js';
-import { type ConfigChange, type Insistence, insistenceOf, type Label } from '../../../core/model/publication.js';
+import {
+  type ConfigChange,
+  type ForceFlags,
+  forceFlagsOf,
+  type VersionLabel,
+} from '../../../core/model/publication.js';
 import {
   checkComment,
   checkConfigKey,
@@ -60,7 +65,7 @@ export function onRollback(request: wire.RollbackRequest, call: UnaryCall<wire.R
     });
   if (ifVersion !== undefined) checkNotNegative(ifVersion, 'if_version');
   const rollback = { kind: 'configRollback', namespace, key, toVersion, ifVersion } as const;
-  publishAndReply(call, { ...rollback, ...labelOf(request), ...insistenceOf(request) }, request, firstVersion);
+  publishAndReply(call, { ...rollback, ...labelOf(request), ...forceFlagsOf(request) }, request, firstVersion);
 }
 
 function publishAndReply<Response extends object>(
@@ -80,8 +85,8 @@ function publishAndReply<Response extends object>(
   });
 }
 
-function commandOf(requested: PublishRequest, request: Provenance & Insistence): ConfigPublishCommand {
-  return { kind: 'configPublish', ...requested, ...labelOf(request), ...insistenceOf(request) };
+function commandOf(requested: PublishRequest, request: Provenance & ForceFlags): ConfigPublishCommand {
+  return { kind: 'configPublish', ...requested, ...labelOf(request), ...forceFlagsOf(request) };
 }
 
 function firstVersion({ versions }: Published): { version: number } {
@@ -118,7 +123,7 @@ export function checkProvenance({ author, comment, requestId }: Provenance): voi
   checkRequestId(requestId);
 }
 
-export function labelOf({ author, comment }: Provenance): Label {
+export function labelOf({ author, comment }: Provenance): VersionLabel {
   return { author, comment, publishedAtMs: Date.now() };
 }
 

@@ -9,15 +9,15 @@ import { asError } from '../../../core/machine/failure.js';
 import { current } from '../../../core/machine/kv/range-query.js';
 import { coveredBy, prefixOf, type SchemaName, schemaKey } from '../../../core/model/config-schema.js';
 import { need } from '../../../core/model/grant.js';
-import { needsOf, withKeptTypes } from '../../../core/model/publication.js';
+import { requiredPermissions, withKeptTypes } from '../../../core/model/publication.js';
 import { checkConfigKey, checkConfigPrefix, checkNamespace, checkRequestId } from '../../../core/model/validate.js';
 import { runAsync, waitForLevel } from '../../../server/call/async-call.js';
 import { headerOf } from '../../../server/call/header.js';
 import { atLevel } from '../../../server/call/level.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
+import { markSecrets } from '../../../server/config/encrypt.js';
 import { mergeAndCheck } from '../../../server/config/merge-and-check.js';
 import { levelToMerge } from '../../../server/config/publish-request.js';
-import { markSecrets } from '../../../server/config/seal.js';
 import { setSchema } from '../../../server/config/set-schema.js';
 import type * as wire from '../../../wire/proto/gen/quorate.js';
 import { publishRequestOf } from './publish.js';
@@ -73,7 +73,7 @@ export function onListSchemas(request: wire.ListSchemasRequest, call: UnaryCall<
 
 export function onCheck({ changes }: wire.CheckConfigRequest, call: UnaryCall<wire.CheckConfigResponseIn>): void {
   const requested = publishRequestOf({ changes, preconditions: [] });
-  call.require(...needsOf(requested));
+  call.require(...requiredPermissions(requested));
   const check = (): void =>
     call.readAt(undefined, ({ revision, level }) =>
       call.after(mergeAndCheck(call, markSecrets(call, withKeptTypes(requested, call.machine).changes)), ({ merged }) =>
@@ -81,10 +81,10 @@ export function onCheck({ changes }: wire.CheckConfigRequest, call: UnaryCall<wi
       ),
     );
   // Clients take a successful response as proof that no member will ignore the `secret` or `part` field.
-  const isNew = requested.changes.some(
+  const usesNewFields = requested.changes.some(
     ({ content }) => content !== 'delete' && (content.secret || content.part === 'own'),
   );
-  atLevel(call, isNew ? Math.max(levelToMerge(requested.changes), since.secrets) : since.first, check);
+  atLevel(call, usesNewFields ? Math.max(levelToMerge(requested.changes), since.secrets) : since.first, check);
 }
 
 function checkName({ namespace, pattern }: SchemaName): void {

@@ -11,9 +11,9 @@ import type { Call } from '../../../server/call/call.js';
 import { headerOf } from '../../../server/call/header.js';
 import { atLevel } from '../../../server/call/level.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
-import { nextDataKey } from '../../../server/config/seal.js';
+import { nextDataKey } from '../../../server/config/encrypt.js';
 import type { Handlers } from '../../../server/grpc/handlers.js';
-import { type Heard, Inquirer } from '../../../server/inquiry/inquirer.js';
+import { PeerQuerier, type PeerResponses } from '../../../server/peer-query/peer-querier.js';
 import { masterKeyName, masterKeyNameRule } from '../../../server/secrets/key-file.js';
 import {
   type RotateDataKeyRequest,
@@ -24,7 +24,7 @@ import {
 } from '../../../wire/proto/gen/quorate.js';
 
 type StatusCall = UnaryCall<SecretStatusResponseIn>;
-type KeyFiles = Heard<'masterKeys'>;
+type KeyFiles = PeerResponses<'masterKeys'>;
 
 export function serveSecrets(table: Handlers): void {
   table.unary(secretService.status, onSecretStatus);
@@ -40,11 +40,11 @@ function onUse({ name }: UseMasterKeyRequest, call: StatusCall): void {
   if (!masterKeyName.test(name))
     throw new QuorateError('INVALID_FIELD', `name must have ${masterKeyNameRule}`, { field: 'name' });
   withKeyFiles(call, (files) => {
-    const master = keyOfAll(name, files);
+    const master = requireKeyOnAllMembers(name, files);
     // Once this command is applied, the state machine rejects data keys wrapped by any other master key, so the rewrap
     // below misses none.
     call.apply({ kind: 'secretKeys', action: 'use', master }, '', 'configPublish', () => {
-      const commands = rewrapping(call, master);
+      const commands = rewrapCommands(call, master);
       const next = (): void => {
         const { done, value } = commands.next();
         if (done) call.reply(statusOf(call, files));
@@ -68,36 +68,38 @@ function onRotate({ namespace, requestId }: RotateDataKeyRequest, call: UnaryCal
   });
 }
 
-function asAdministrator<Answer>(call: Call<Answer>, step: () => void): void {
+function asAdministrator<Res>(call: Call<Res>, step: () => void): void {
   call.require(need.admin);
   call.readAt(undefined, () => atLevel(call, since.secrets, step));
 }
 
 function withKeyFiles(call: StatusCall, step: (files: KeyFiles) => void): void {
-  asAdministrator(call, () => call.after(new Inquirer(call.replica, 'masterKeys').askAll(null), step));
+  asAdministrator(call, () => call.after(new PeerQuerier(call.replica, 'masterKeys').queryAll(null), step));
 }
 
 /** @throws QuorateError NO_MASTER_KEY */
-function keyOfAll(name: string, files: KeyFiles): MasterKeyId {
-  const faults = problemsOf(files);
+function requireKeyOnAllMembers(name: string, files: KeyFiles): MasterKeyId {
+  const problems = problemsOf(files);
   let first: { readonly member: string; readonly key: MasterKeyId } | undefined;
   for (const [member, { keys, problem }] of files.answers) {
     const key = keys.find((each) => each.name === name);
     if (key) {
       first ??= { member, key };
       if (!isSameMaster(key, first.key))
-        faults.push(`${member} has a different key with that name than ${first.member}`);
-    } else if (!problem) faults.push(`${member} does not have it`);
+        problems.push(`${member} has a different key with that name than ${first.member}`);
+    } else if (!problem) problems.push(`${member} does not have it`);
   }
-  if (first && faults.length === 0) return first.key;
-  throw new QuorateError('NO_MASTER_KEY', `every member must have master key ${name}: ${faults.join('; ')}`, { name });
+  if (first && problems.length === 0) return first.key;
+  throw new QuorateError('NO_MASTER_KEY', `every member must have master key ${name}: ${problems.join('; ')}`, {
+    name,
+  });
 }
 
 /**
  * Data keys that this member cannot unwrap are skipped and show up in the status. A lost master key must not block
  * switching to a new one.
  */
-function* rewrapping({ keyring, machine }: Access, id: MasterKeyId): Generator<SecretKeysCommand, void> {
+function* rewrapCommands({ keyring, machine }: Access, id: MasterKeyId): Generator<SecretKeysCommand, void> {
   const master = keyring.master(id);
   const known = keyring.readFile().keys;
   const due = machine.secrets.dataKeys().filter((record) => !isSameMaster(record.master, id));
@@ -119,10 +121,10 @@ function statusOf({ replica, revision, machine }: Access, files: KeyFiles): Secr
   const keys = [...distinct]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([, id]) => {
-      const isIt = (other: MasterKeyId | undefined) => isSameMaster(id, other);
-      const lacking = members.flatMap(([member, file]) => (file.keys.some(isIt) ? [] : [member]));
+      const isThisKey = (other: MasterKeyId | undefined) => isSameMaster(id, other);
+      const lacking = members.flatMap(([member, file]) => (file.keys.some(isThisKey) ? [] : [member]));
       const missingOn = [...lacking, ...files.silent].sort();
-      return { ...id, inUse: isIt(master), dataKeys: wrapping.filter(isIt).length, missingOn };
+      return { ...id, inUse: isThisKey(master), dataKeys: wrapping.filter(isThisKey).length, missingOn };
     });
   return { header: headerOf(replica, revision), keys, problems: problemsOf(files) };
 }

@@ -4,7 +4,7 @@ import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { prefixRange } from '../../../base/ranges.js';
 import { configKey, configPrefix, historyPrefix } from '../../../core/model/config-keys.js';
-import { type Need, need } from '../../../core/model/grant.js';
+import { need, type RequiredPermission } from '../../../core/model/grant.js';
 import { checkAtMost, checkConfigKey, checkConfigPrefix, checkNamespace } from '../../../core/model/validate.js';
 import type { Span } from '../../../server/paging/key-pages.js';
 import type { WatchConfigRequest } from '../../../wire/proto/gen/quorate.js';
@@ -12,7 +12,7 @@ import type { WatchConfigRequest } from '../../../wire/proto/gen/quorate.js';
 export interface ConfigSelection {
   /** Identifies the selection: two selections have the same name only if they are equal. */
   readonly name: string;
-  readonly needs: readonly Need[];
+  readonly needs: readonly RequiredPermission[];
   readonly documents: readonly Span[];
   /** Ranges of the history keys. Each holds one version with all its metadata, which the document's own key lacks. */
   readonly history: readonly Span[];

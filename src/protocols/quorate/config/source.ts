@@ -21,7 +21,7 @@ export function onGetSource(request: GetSourceRequest, call: UnaryCall<GetSource
     const dependents = machine.rules
       .dependentsOf(found)
       .filter((each) => call.rights.allows(need.document('read', each.namespace, each.key)));
-    const answer = {
+    const response = {
       header: headerOf(call.replica, machine.revision),
       version: found.version,
       layers: found.source?.layers.slice(),
@@ -29,7 +29,7 @@ export function onGetSource(request: GetSourceRequest, call: UnaryCall<GetSource
       merge: found.source?.merge,
       dependents: dependents.map(fullName).sort(),
     };
-    if (!request.origins || !found.source) call.reply(answer);
-    else call.after(originsOf(call, found), (origins) => call.reply({ ...answer, origins }));
+    if (!request.origins || !found.source) call.reply(response);
+    else call.after(originsOf(call, found), (origins) => call.reply({ ...response, origins }));
   });
 }

@@ -3,7 +3,7 @@
 import type { Key, Revision } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { prefixRange } from '../../../base/ranges.js';
-import type { Machine } from '../../../core/machine/machine.js';
+import type { StateMachine } from '../../../core/machine/state-machine.js';
 import type { Change } from '../../../core/machine/types.js';
 import {
   type ConfigVersion,
@@ -21,8 +21,13 @@ import type { Documents } from '../../../replica/watch/subscriptions.js';
 import type { KeyRange } from '../../../replica/watch/types.js';
 import type { Running } from '../../../server/call/message-stream.js';
 import type { StreamingCall } from '../../../server/call/streaming-call.js';
-import { canResume, type GivenRecord, withMoves } from '../../../server/config/canary/changes.js';
-import { type Given, givenTo, type Reading, withReleased } from '../../../server/config/canary/given.js';
+import { canResume, type ServedRecord, withReleaseChanges } from '../../../server/config/canary/changes.js';
+import {
+  type DocumentReadScope,
+  type ServedVersion,
+  versionFor,
+  withReleased,
+} from '../../../server/config/canary/served-version.js';
 import { followGrants } from '../../../server/config/reveal.js';
 import { KeyPages, type Span } from '../../../server/paging/key-pages.js';
 import {
@@ -35,7 +40,7 @@ import {
 } from '../../../wire/proto/gen/quorate.js';
 import { subscribe } from '../subscribe.js';
 import { WatchStream } from '../watch-stream.js';
-import type { News, StateReader, WatchView } from '../watch-view.js';
+import type { KeyUpdate, StateReader, WatchView } from '../watch-view.js';
 import { documentOf, documentSize } from './document.js';
 import { type ConfigSelection, selectionOf } from './selection.js';
 
@@ -57,10 +62,10 @@ export function watchConfig(request: WatchConfigRequest, call: StreamingCall): R
 
 class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
   readonly ranges: readonly KeyRange[];
-  readonly remembers = false;
+  readonly tracksClientState = false;
   readonly nothing: DocumentIn[] = [];
   readonly selection: string;
-  readonly seesMore: () => boolean;
+  readonly hasGainedAccess: () => boolean;
   private readonly spans: readonly Span[];
 
   constructor(
@@ -69,7 +74,7 @@ class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
     { name, documents, history }: ConfigSelection,
   ) {
     this.selection = subject.reports ? `${name} with pace${subject.consumer ? ' of a consumer' : ''}` : name;
-    this.seesMore = followGrants(call, subject.namespace);
+    this.hasGainedAccess = followGrants(call, subject.namespace);
     this.spans = documents;
     this.ranges = subject.consumer ? [...history, prefixRange(releasePrefix(subject.namespace))] : history;
   }
@@ -83,10 +88,10 @@ class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
   }
 
   translate(revision: Revision, changes: readonly Change[]): readonly Change[] | undefined {
-    return withMoves(this.call.machine, this.subject, revision, changes);
+    return withReleaseChanges(this.call.machine, this.subject, revision, changes);
   }
 
-  heldAt(): undefined {}
+  clientStateAt(): undefined {}
 
   pass(): boolean {
     return true;
@@ -101,16 +106,16 @@ class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
   remember(): void {}
 
   nameOf(version: KeyVersion): Key | undefined {
-    const news = this.newsIn(version);
-    return news && configKey(news.namespace, news.key);
+    const updates = this.changedVersion(version);
+    return updates && configKey(updates.namespace, updates.key);
   }
 
-  contentOf(news: Iterable<News>): DocumentIn[] | undefined {
-    const versions = [...news].flatMap(({ current }) => this.newsIn(current) ?? []);
+  contentOf(updates: Iterable<KeyUpdate>): DocumentIn[] | undefined {
+    const versions = [...updates].flatMap(({ current }) => this.changedVersion(current) ?? []);
     return versions.length > 0 ? this.documentsOf(versions) : undefined;
   }
 
-  isPersonal(documents: DocumentIn[]): boolean {
+  isCallerSpecific(documents: DocumentIn[]): boolean {
     return documents.some(({ secret }) => secret);
   }
 
@@ -128,11 +133,11 @@ class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
     return WatchConfigResponse.encode({ header, progress, pace: this.pace() });
   }
 
-  private documentsOf(versions: readonly Given[]): DocumentIn[] {
+  private documentsOf(versions: readonly ServedVersion[]): DocumentIn[] {
     return versions.map((version) => documentOf(version, true, this.call));
   }
 
-  private newsIn(record: GivenRecord): Given | undefined {
+  private changedVersion(record: ServedRecord): ServedVersion | undefined {
     if (record.given) return record.given;
     // Deleting a history key only prunes an old version. The document itself has not changed.
     if (record.deleted) return undefined;
@@ -167,7 +172,7 @@ class DocumentReader implements StateReader<ConfigVersion> {
 
   constructor(
     spans: readonly Span[],
-    private readonly reading: Reading,
+    private readonly reading: DocumentReadScope,
     private readonly revision: Revision,
   ) {
     this.pages = new KeyPages(spans, revision, { keysOnly: true, pageKeys: keysPerPage, pageBytes: bytesPerRead });
@@ -177,14 +182,14 @@ class DocumentReader implements StateReader<ConfigVersion> {
     return this.next === this.keys.length && this.pages.done;
   }
 
-  read(machine: Machine): readonly ConfigVersion[] {
-    if (this.next === this.keys.length) this.turnPage(machine);
+  read(machine: StateMachine): readonly ConfigVersion[] {
+    if (this.next === this.keys.length) this.nextPage(machine);
     const found: ConfigVersion[] = [];
     let bytes = 0;
     while (this.next < this.keys.length && found.length < documentsPerRead && bytes < bytesPerRead) {
       const key = this.keys[this.next++];
       const name = key === undefined ? undefined : parseConfigKey(key);
-      const document = name && givenTo(machine, this.reading, name.key, this.revision);
+      const document = name && versionFor(machine, this.reading, name.key, this.revision);
       if (!document) continue;
       bytes += document.value.length;
       found.push(document);
@@ -192,7 +197,7 @@ class DocumentReader implements StateReader<ConfigVersion> {
     return found;
   }
 
-  private turnPage(machine: Machine): void {
+  private nextPage(machine: StateMachine): void {
     const keys = this.pages.next(machine).map(({ key }) => key);
     this.keys = withReleased(machine, this.reading, this.revision, { keys, after: this.after, more: !this.pages.done });
     this.after = keys.at(-1) ?? this.after;

@@ -7,7 +7,7 @@ import type { KeyVersion } from '../../../core/model/key-version.js';
 import { REGISTRY_ROOT, SERVICE_ROOT, serviceOf } from '../../../core/model/registry-keys.js';
 import type { Rights } from '../../../core/model/rights.js';
 import type { Replica } from '../../../replica/types.js';
-import { asItIs } from '../../../server/call/call.js';
+import { staleRead } from '../../../server/call/call.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import type { InstanceMirror, InstanceSubscriber, Newest } from '../../../server/registry/mirror.js';
 import type { ServiceName } from '../../../wire/http/services.js';
@@ -17,7 +17,7 @@ import { ListedService } from './listed-service.js';
 import { Unparsed } from './unparsed.js';
 
 /** How long the catalog is kept after its last use. */
-const keptMs = 60_000;
+const idleTimeoutMs = 60_000;
 /** The mirror lags only during a full reload, or when a batch is too large to deliver in one event loop turn. */
 const lagPollMs = 5;
 
@@ -69,11 +69,11 @@ export class Catalog implements InstanceSubscriber {
   }
 
   /** Returns the services that these permissions allow reading, sorted by name. */
-  shownTo(rights: Rights): ListedService[] {
+  visibleTo(rights: Rights): ListedService[] {
     return [...this.services.keys()]
       .sort()
       .flatMap((path) => this.services.get(path) ?? [])
-      .filter((service) => service.isShownTo(rights));
+      .filter((service) => service.isVisibleTo(rights));
   }
 
   onInstance(version: KeyVersion, newest: Newest): void {
@@ -128,7 +128,10 @@ export class SharedCatalog {
 
   /** Returns the catalog, building it if needed. Do not hold it across event loop turns. */
   use(): Catalog {
-    this.open ??= { catalog: new Catalog(this.replica, this.mirror), expiry: setTimeout(this.drop, keptMs).unref() };
+    this.open ??= {
+      catalog: new Catalog(this.replica, this.mirror),
+      expiry: setTimeout(this.drop, idleTimeoutMs).unref(),
+    };
     this.open.expiry.refresh();
     return this.open.catalog;
   }
@@ -140,12 +143,12 @@ export class SharedCatalog {
     read: (catalog: Catalog) => void,
   ): void {
     call.read(readOf(input), ({ revision }) => {
-      const look = (): void => {
+      const poll = (): void => {
         const catalog = this.use();
         if (catalog.revision >= revision) read(catalog);
-        else call.after(pause(lagPollMs), () => call.readAt(asItIs, look));
+        else call.after(pause(lagPollMs), () => call.readAt(staleRead, poll));
       };
-      look();
+      poll();
     });
   }
 

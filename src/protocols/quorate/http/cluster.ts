@@ -1,6 +1,6 @@
 import { need } from '../../../core/model/grant.js';
-import { needing } from '../../../server/grpc/handlers.js';
-import type { ClusterSurvey } from '../../../server/inquiry/cluster-survey.js';
+import { withPermission } from '../../../server/grpc/handlers.js';
+import type { ClusterSurvey } from '../../../server/peer-query/cluster-survey.js';
 import { clusterService } from '../../../wire/proto/gen/quorate.js';
 import { onTransferLeadership } from '../cluster.js';
 import { json, native, type RouteHandlers } from './router.js';
@@ -13,7 +13,7 @@ export function clusterRoutes(survey: ClusterSurvey) {
     }),
     'POST /cluster/leader': native(
       clusterService.transferLeadership,
-      needing(need.members, onTransferLeadership),
+      withPermission(need.members, onTransferLeadership),
       (input) => input,
       ({ leaderName }) => ({ leader: leaderName }),
     ),

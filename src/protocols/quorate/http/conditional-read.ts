@@ -2,21 +2,21 @@ import { durationHelp, parseDuration } from '../../../base/duration.js';
 import { QuorateError } from '../../../base/errors.js';
 import type { Revision } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
-import type { Machine } from '../../../core/machine/machine.js';
+import type { StateMachine } from '../../../core/machine/state-machine.js';
 import type { KeyRange } from '../../../replica/watch/types.js';
-import { asItIs } from '../../../server/call/call.js';
-import type { HttpAnswer, HttpCall } from '../../../server/http/http-call.js';
+import { staleRead } from '../../../server/call/call.js';
+import type { HttpCall, HttpResponse } from '../../../server/http/http-call.js';
 
 /** The current representation of a resource. */
 export interface Found {
   /** The ETag. It changes whenever the content changes. */
   readonly tag: string;
-  readonly headers: HttpAnswer['headers'];
-  readonly body: NonNullable<HttpAnswer['body']>;
+  readonly headers: HttpResponse['headers'];
+  readonly body: NonNullable<HttpResponse['body']>;
 }
 
 /** Looks up the resource and calls back, synchronously or later, with it or with undefined if it does not exist. */
-type Look = (machine: Machine, found: (found: Found | undefined) => void) => void;
+type Lookup = (machine: StateMachine, found: (found: Found | undefined) => void) => void;
 
 const common = ['wait', 'stale'];
 
@@ -45,7 +45,7 @@ export function flagOf(query: URLSearchParams, name: string): boolean {
  * unless `?stale` selects this member's local state.
  */
 export class ConditionalRead {
-  private readonly known: readonly string[];
+  private readonly clientTags: readonly string[];
   private readonly end: number;
 
   /**
@@ -56,31 +56,31 @@ export class ConditionalRead {
     private readonly call: HttpCall,
     private readonly range: KeyRange,
     private readonly missing: QuorateError | undefined,
-    private readonly look: Look,
+    private readonly lookup: Lookup,
   ) {
     const tags = call.metadata.get('if-none-match').join(',');
-    this.known = [...tags.matchAll(/\*|"([^"]*)"/g)].map(([all, tag]) => tag ?? all);
+    this.clientTags = [...tags.matchAll(/\*|"([^"]*)"/g)].map(([all, tag]) => tag ?? all);
     this.end = performance.now() + waitOf(call.query);
   }
 
   run(): void {
-    this.call.readAt(flagOf(this.call.query, 'stale') ? asItIs : undefined, this.read);
+    this.call.readAt(flagOf(this.call.query, 'stale') ? staleRead : undefined, this.read);
   }
 
-  private readonly read = (machine: Machine): void => {
+  private readonly read = (machine: StateMachine): void => {
     const { revision } = machine;
-    this.look(machine, (found) => {
-      const isNews = found ? !this.has(found.tag) : this.known.length > 0;
-      if (isNews || performance.now() >= this.end) this.answer(found);
+    this.lookup(machine, (found) => {
+      const hasChanged = found ? !this.has(found.tag) : this.clientTags.length > 0;
+      if (hasChanged || performance.now() >= this.end) this.respond(found);
       else this.awaitChange(revision);
     });
   };
 
   private has(tag: string): boolean {
-    return this.known.includes(tag) || this.known.includes('*');
+    return this.clientTags.includes(tag) || this.clientTags.includes('*');
   }
 
-  private answer(found: Found | undefined): void {
+  private respond(found: Found | undefined): void {
     const { call, missing } = this;
     if (!found) {
       call.fail(missing);
@@ -95,19 +95,19 @@ export class ConditionalRead {
   private awaitChange(after: Revision): void {
     const { call } = this;
     call.endsAtStop = true;
-    const again = (): void => {
+    const recheck = (): void => {
       stop();
       // Defer the read: the watch hub may be in the middle of delivering changes.
-      setImmediate(() => call.readAt(asItIs, this.read));
+      setImmediate(() => call.readAt(staleRead, this.read));
     };
     const watcher = call.watch([this.range], after, {
       onChanges: () => {
-        again();
+        recheck();
         return true;
       },
-      onCompacted: again,
+      onCompacted: recheck,
     });
-    const timer = setTimeout(again, Math.max(0, this.end - performance.now()));
+    const timer = setTimeout(recheck, Math.max(0, this.end - performance.now()));
     const stop = (): void => {
       clearTimeout(timer);
       watcher.cancel();

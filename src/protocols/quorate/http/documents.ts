@@ -1,7 +1,7 @@
 import { present } from '../../../base/assert.js';
 import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
-import type { Machine } from '../../../core/machine/machine.js';
+import type { StateMachine } from '../../../core/machine/state-machine.js';
 import type { ConfigVersion } from '../../../core/model/config-keys.js';
 import { CONFIG_ROOT, parseConfigKey } from '../../../core/model/config-keys.js';
 import { namesBelow, need } from '../../../core/model/grant.js';
@@ -21,8 +21,8 @@ import {
   authorOf,
   bytesFrom,
   bytesJson,
+  cursorOf,
   defaultPageSize,
-  placeOf,
   published,
   readOf,
   tokenOf,
@@ -42,15 +42,15 @@ export const documentRoutes = {
     configService.put,
     onPut,
     (input, call) => ({
-      ...signed(input, call),
+      ...withAuthor(input, call),
       value: bytesFrom(input.value, 'value'),
       ...contentTypeFrom(input),
       part: input.part && parts[input.part],
     }),
     published,
   ),
-  'DELETE /documents/{namespace}/{key...}': native(configService.delete, onDelete, signed, published),
-  'POST /rollback/{namespace}/{key...}': native(configService.rollback, onRollback, signed, published),
+  'DELETE /documents/{namespace}/{key...}': native(configService.delete, onDelete, withAuthor, published),
+  'POST /rollback/{namespace}/{key...}': native(configService.rollback, onRollback, withAuthor, published),
   'POST /purge/{namespace}': native(
     configService.purge,
     onPurge,
@@ -60,7 +60,7 @@ export const documentRoutes = {
   'GET /history/{namespace}/{key...}': json((input, call) => {
     const { namespace, key } = input;
     requireDocument(call, input);
-    const before = ({ version }: { readonly version: number }, machine: Machine) =>
+    const before = ({ version }: { readonly version: number }, machine: StateMachine) =>
       machine.configHistory(namespace, key, version, 1).map(documentSummary)[0];
     call.read(readOf(input), (machine) => {
       const { revision } = machine;
@@ -75,7 +75,7 @@ function onList(input: Input<'GET /documents'>, call: UnaryCall<Output<'GET /doc
   const { namespace, limit = defaultPageSize } = input;
   if (namespace) checkNamespace(namespace);
   const prefix = namespace ? `${namespace}/` : '';
-  const wanted = keysBelow(CONFIG_ROOT + prefix, placeOf(input.pageToken));
+  const wanted = keysBelow(CONFIG_ROOT + prefix, cursorOf(input.pageToken));
   call.require(need.some({ kind: 'config', verb: 'read', ...namesBelow(prefix) }));
   const keys: Key[] = [];
   const reply = (revision: number): void => {
@@ -94,7 +94,7 @@ function onList(input: Input<'GET /documents'>, call: UnaryCall<Output<'GET /doc
   );
 }
 
-function signed<In extends { readonly author?: string }>(input: In, call: Access): In {
+function withAuthor<In extends { readonly author?: string }>(input: In, call: Access): In {
   return { ...input, author: authorOf(input, call) };
 }
 
@@ -131,9 +131,9 @@ export function requireDocument(call: Access, { namespace, key }: Pick<DocumentS
 }
 
 /** Summarizes the stable version of the document stored under this key. That version may be a deletion. */
-export function newestSummary(key: Key, machine: Machine): DocumentSummary | undefined {
+export function newestSummary(key: Key, machine: StateMachine): DocumentSummary | undefined {
   const name = parseConfigKey(key);
-  const found = name && machine.configForAll(name.namespace, name.key);
+  const found = name && machine.stableConfig(name.namespace, name.key);
   return found && documentSummary(found);
 }
 

@@ -5,15 +5,15 @@ import { SharedWork } from '../../../base/shared-work.js';
 import { type Calls, internalError } from '../../../server/call/calls.js';
 import type { Running } from '../../../server/call/message-stream.js';
 import type { StreamingCall } from '../../../server/call/streaming-call.js';
-import type { ClusterSurvey } from '../../../server/inquiry/cluster-survey.js';
+import type { ClusterSurvey } from '../../../server/peer-query/cluster-survey.js';
 import type { SharedCatalog } from './catalog.js';
+import { ChangeEvent } from './change-event.js';
+import { ChangeTracker } from './change-tracker.js';
 import { EventReader } from './event-reader.js';
 import { eventBytes } from './event-stream.js';
-import { News } from './news.js';
-import { Touched } from './touched.js';
 
 /** Changes are batched for this long. */
-const gatherMs = 250;
+const batchMs = 250;
 const heartbeatMs = 2_000;
 /** Minimum interval between reset events, which make readers reload everything, during a burst of changes. */
 const resetPauseMs = 5_000;
@@ -22,29 +22,29 @@ const resetPauseMs = 5_000;
  * Events are throttled above this many changes per second. Each event makes console pages refetch, and at this rate
  * nobody can follow individual changes.
  */
-const stormPerSecond = 1_000;
-const stormRestMs = 3_000;
+const burstPerSecond = 1_000;
+const burstDelayMs = 3_000;
 /** This many changes in one event indicates a heavy, sustained burst. */
 const heavyChanges = 10_000;
-const heavyRestMs = 6_000;
+const heavyDelayMs = 6_000;
 
 /** Returns how long to delay the next event, given the number of changes in this one. */
-export function restAfter(changes: number, gatheredMs: number): number {
-  if (changes < (stormPerSecond * gatheredMs) / 1_000) return 0;
-  return changes < heavyChanges ? stormRestMs : heavyRestMs;
+export function delayAfter(changes: number, batchedMs: number): number {
+  if (changes < (burstPerSecond * batchedMs) / 1_000) return 0;
+  return changes < heavyChanges ? burstDelayMs : heavyDelayMs;
 }
 
 /** State shared by all event streams: one watch, one cluster survey and two timers. Idle while no stream is open. */
 export class EventFeed {
   private readonly readers = new Set<EventReader>();
-  private touched: Touched | undefined;
+  private touched: ChangeTracker | undefined;
   private heartbeats: NodeJS.Timeout | undefined;
-  private gathering: NodeJS.Timeout | undefined;
+  private batchTimer: NodeJS.Timeout | undefined;
   /** Serializes broadcasts so that events stay in order. */
-  private readonly telling = new SharedWork(() => this.tell());
+  private readonly broadcasting = new SharedWork(() => this.broadcast());
   private resetAt = Number.NEGATIVE_INFINITY;
   private subscribersTags = { services: '', documents: '' };
-  private restsUntil = 0;
+  private throttledUntil = 0;
   private readonly boundary: Boundary;
 
   constructor(
@@ -57,15 +57,15 @@ export class EventFeed {
 
   add(call: StreamingCall, after: number | undefined): Running {
     this.touched ??= this.follow(call.revision);
-    this.heartbeats ??= setInterval(() => void this.run('heartbeat', () => this.beat()), heartbeatMs).unref();
+    this.heartbeats ??= setInterval(() => void this.run('heartbeat', () => this.heartbeat()), heartbeatMs).unref();
     const reader = new EventReader(call, this.follow);
     this.readers.add(reader);
     reader.resume(after);
-    reader.beat();
+    reader.heartbeat();
     call.after(this.survey.read(), ({ cluster }) => reader.write(eventBytes('cluster', cluster)));
     // A resuming client may have missed subscriber changes while it was disconnected.
     if (after !== undefined) reader.write(eventBytes('subscribers', { services: true, documents: true }));
-    return { cancel: () => this.remove(reader), checkRights: () => reader.checkRights() };
+    return { cancel: () => this.remove(reader), checkPermissions: () => reader.checkPermissions() };
   }
 
   private remove(reader: EventReader): void {
@@ -78,53 +78,54 @@ export class EventFeed {
     this.heartbeats = undefined;
   }
 
-  private readonly follow = (after: Revision): Touched => {
-    this.tellSoon();
-    return new Touched(this.calls.replica.hub, after, this.tellSoon);
+  private readonly follow = (after: Revision): ChangeTracker => {
+    this.scheduleBroadcast();
+    return new ChangeTracker(this.calls.replica.hub, after, this.scheduleBroadcast);
   };
 
-  private readonly tellSoon = (): void => {
-    if (this.gathering) return;
-    const waitMs = Math.max(gatherMs, this.restsUntil - performance.now());
-    this.gathering = setTimeout(() => {
-      this.gathering = undefined;
-      this.restsUntil = performance.now() + restAfter(this.touched?.changes ?? 0, waitMs);
-      void this.run('changes', () => this.telling.result());
+  private readonly scheduleBroadcast = (): void => {
+    if (this.batchTimer) return;
+    const waitMs = Math.max(batchMs, this.throttledUntil - performance.now());
+    this.batchTimer = setTimeout(() => {
+      this.batchTimer = undefined;
+      this.throttledUntil = performance.now() + delayAfter(this.touched?.changes ?? 0, waitMs);
+      void this.run('changes', () => this.broadcasting.result());
     }, waitMs).unref();
   };
 
-  private async tell(): Promise<void> {
-    if (this.touched?.isLost) this.startOver();
+  private async broadcast(): Promise<void> {
+    if (this.touched?.isLost) this.restart();
     const { touched } = this;
     if (!touched) return;
-    const news = await this.newsOf(touched);
+    const news = await this.changeEventOf(touched);
     if (!news) return;
-    for (const reader of this.readers) if (reader.isLive) reader.tell(news);
+    for (const reader of this.readers) if (reader.isLive) reader.send(news);
     for (const reader of [...this.readers]) if (reader.missed) await this.catchUp(reader, reader.missed);
   }
 
   /**
    * A resuming reader joins the shared feed once it has caught up with everything the live readers may have received.
    */
-  private async catchUp(reader: EventReader, missed: Touched): Promise<void> {
+  private async catchUp(reader: EventReader, missed: ChangeTracker): Promise<void> {
     if (missed.isLost) return reader.reset();
-    if (missed.revision < this.calls.replica.machine.revision) return this.tellSoon();
-    const news = await this.newsOf(missed);
+    if (missed.revision < this.calls.replica.machine.revision) return this.scheduleBroadcast();
+    const news = await this.changeEventOf(missed);
     if (!news || reader.missed !== missed) return;
     reader.endCatchUp();
-    reader.tell(news);
+    reader.send(news);
   }
 
   /** Returns undefined if the catalog has not caught up yet. */
-  private newsOf(touched: Touched): Promise<News> | undefined {
+  private changeEventOf(touched: ChangeTracker): Promise<ChangeEvent> | undefined {
     const catalog = this.catalogs.use();
-    if (catalog.revision >= touched.servicesRevision) return News.of(touched.take(), catalog, this.calls.replica);
-    this.tellSoon();
+    if (catalog.revision >= touched.servicesRevision)
+      return ChangeEvent.of(touched.take(), catalog, this.calls.replica);
+    this.scheduleBroadcast();
     return undefined;
   }
 
-  private startOver(): void {
-    this.tellSoon();
+  private restart(): void {
+    this.scheduleBroadcast();
     if (performance.now() - this.resetAt < resetPauseMs) return;
     this.resetAt = performance.now();
     this.touched?.close();
@@ -132,16 +133,16 @@ export class EventFeed {
     for (const reader of this.readers) reader.reset();
   }
 
-  private async beat(): Promise<void> {
+  private async heartbeat(): Promise<void> {
     // Advances the readers' revisions past unrelated writes, and keeps the catalog from expiring.
-    this.tellSoon();
+    this.scheduleBroadcast();
     const { cluster, subscribersTags } = await this.survey.read();
     const events = [eventBytes('cluster', cluster)];
     const services = subscribersTags.services !== this.subscribersTags.services;
     const documents = subscribersTags.documents !== this.subscribersTags.documents;
     if (services || documents) events.push(eventBytes('subscribers', { services, documents }));
     this.subscribersTags = subscribersTags;
-    for (const reader of this.readers) reader.beat(...events);
+    for (const reader of this.readers) reader.heartbeat(...events);
   }
 
   /** A failure may have lost events, so it ends all streams. Their readers reconnect, which restarts the feed. */

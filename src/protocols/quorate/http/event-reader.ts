@@ -1,36 +1,36 @@
 import type { Revision } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
-import { invalidToken } from '../../../core/machine/auth/refusals.js';
+import { invalidToken } from '../../../core/machine/auth/errors.js';
 import { asError } from '../../../core/machine/failure.js';
 import type { Rights } from '../../../core/model/rights.js';
 import type { StreamingCall } from '../../../server/call/streaming-call.js';
+import type { ChangeEvent } from './change-event.js';
+import type { ChangeTracker } from './change-tracker.js';
 import { eventBytes } from './event-stream.js';
-import type { News } from './news.js';
-import type { Touched } from './touched.js';
 
 /** One server-sent event stream. While the client is not reading, no events are buffered; only its revision is kept. */
 export class EventReader {
   /** The changes that this reader missed. Set only while it catches up. */
-  missed: Touched | undefined;
+  missed: ChangeTracker | undefined;
   /** Every change up to this revision has been sent. */
-  told = 0;
+  sentRevision = 0;
   rights: Rights;
   private isFull = false;
-  private owesReset = false;
+  private needsReset = false;
   /** Expiry time of the session or token that opened the stream. */
-  private readonly endsAtMs: number;
+  private readonly expiresAtMs: number;
 
   constructor(
     readonly call: StreamingCall,
-    private readonly follow: (after: Revision) => Touched,
+    private readonly follow: (after: Revision) => ChangeTracker,
   ) {
-    const { proven } = call.caller.origin;
-    this.endsAtMs = proven?.principal === call.caller.principal ? proven.untilMs : Number.POSITIVE_INFINITY;
+    const { verified } = call.caller.origin;
+    this.expiresAtMs = verified?.principal === call.caller.principal ? verified.untilMs : Number.POSITIVE_INFINITY;
     this.rights = call.rights;
     call.onDrain(() => {
       if (!this.isFull) return;
       this.isFull = false;
-      this.resume(this.owesReset ? undefined : this.told);
+      this.resume(this.needsReset ? undefined : this.sentRevision);
     });
   }
 
@@ -43,7 +43,7 @@ export class EventReader {
     const gap = this.call.revision - (after ?? Number.NaN);
     if (!after || after < 0 || !Number.isInteger(gap) || gap < 0 || gap > limits.eventResumeRevisions) this.reset();
     else {
-      this.told = after;
+      this.sentRevision = after;
       if (gap > 0) this.missed = this.follow(after as Revision);
     }
   }
@@ -51,30 +51,32 @@ export class EventReader {
   reset(): void {
     const { revision } = this.call;
     this.endCatchUp();
-    this.told = revision;
-    this.owesReset = this.isFull;
+    this.sentRevision = revision;
+    this.needsReset = this.isFull;
     this.write(eventBytes('reset', { revision }, revision));
   }
 
-  checkRights(): void {
+  checkPermissions(): void {
     const before = this.rights;
     this.rights = this.call.rights;
     if (!this.rights.equals(before)) this.reset();
   }
 
-  tell(news: News): void {
+  send(changes: ChangeEvent): void {
     if (this.isFull) return;
-    this.told = Math.max(this.told, news.revision);
-    const event = news.eventFor(this.rights);
+    this.sentRevision = Math.max(this.sentRevision, changes.revision);
+    const event = changes.eventFor(this.rights);
     if (event) this.write(event);
   }
 
   /** @param more additional events to send with the heartbeat */
-  beat(...more: readonly Buffer[]): void {
+  heartbeat(...more: readonly Buffer[]): void {
     const atMs = Date.now();
-    if (atMs >= this.endsAtMs && this.call.machine.auth.enabled) this.call.stop(asError(invalidToken));
+    if (atMs >= this.expiresAtMs && this.call.machine.auth.enabled) this.call.stop(asError(invalidToken));
     else
-      this.write(Buffer.concat([eventBytes('heartbeat', { revision: this.call.revision, atMs }, this.told), ...more]));
+      this.write(
+        Buffer.concat([eventBytes('heartbeat', { revision: this.call.revision, atMs }, this.sentRevision), ...more]),
+      );
   }
 
   write(events: Buffer): void {
@@ -90,7 +92,7 @@ export class EventReader {
 
   close(): void {
     this.isFull = true;
-    this.owesReset = true;
+    this.needsReset = true;
     this.endCatchUp();
   }
 }

@@ -3,7 +3,7 @@
 import type { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
 import type { ClosableStream } from '../../../server/call/streaming-call.js';
-import { chargeStream } from '../../../server/http/unread.js';
+import { chargeStream } from '../../../server/http/unread-responses.js';
 import type { Events } from '../../../wire/http/events.js';
 import { type JsonTransport, privateHeaders } from './json-transport.js';
 
@@ -15,7 +15,7 @@ export function eventBytes<Name extends keyof Events>(name: Name, data: Events[N
 const reconnectMs = 1_000;
 
 export class EventStream implements ClosableStream {
-  private isOver = false;
+  private isClosed = false;
   private readonly chargeOutput: () => void;
 
   constructor(private readonly transport: JsonTransport) {
@@ -23,7 +23,7 @@ export class EventStream implements ClosableStream {
   }
 
   write(events: Buffer): boolean {
-    if (this.isOver) return false;
+    if (this.isClosed) return false;
     const { response } = this.transport;
     if (!response.headersSent) {
       // Closing the connection ends the stream. Chunked encoding would cost four writes per event instead of one.
@@ -45,15 +45,15 @@ export class EventStream implements ClosableStream {
   }
 
   end(error?: QuorateError): void {
-    if (this.isOver) return;
-    this.isOver = true;
+    if (this.isClosed) return;
+    this.isClosed = true;
     const { response } = this.transport;
     if (!error) response.end();
-    else if (!response.headersSent) this.transport.refuse(error);
+    else if (!response.headersSent) this.transport.reject(error);
     else response.end(eventBytes('end', { reason: error.reason, message: error.message, metadata: error.metadata }));
   }
 
   close(): void {
-    this.isOver = true;
+    this.isClosed = true;
   }
 }

@@ -1,5 +1,5 @@
 import { need } from '../../../core/model/grant.js';
-import { behind } from '../../../replica/membership/recovery-watch.js';
+import { catchingUpError } from '../../../replica/membership/recovery-watch.js';
 import { StreamingCall } from '../../../server/call/streaming-call.js';
 import type { EventFeed } from './event-feed.js';
 import { EventStream } from './event-stream.js';
@@ -17,7 +17,7 @@ export function eventRoutes(feed: EventFeed) {
       call.run(() => {
         call.require(need.status);
         // A lagging member would report old changes as new, and filter them by outdated permissions.
-        if (call.replica.isBehind) throw behind();
+        if (call.replica.isBehind) throw catchingUpError();
         return feed.add(call, lastId ? Number(lastId) : input.after);
       });
     },

@@ -4,7 +4,7 @@ import { isUtf8 } from 'node:buffer';
 import { asBuffer } from '../../../base/bytes.js';
 import { QuorateError } from '../../../base/errors.js';
 import type { LeaseId } from '../../../base/ids.js';
-import type { Machine } from '../../../core/machine/machine.js';
+import type { StateMachine } from '../../../core/machine/state-machine.js';
 import type { Access } from '../../../server/call/access.js';
 import type { Bytes, Merged } from '../../../wire/http/common.js';
 import type { Lease } from '../../../wire/http/services.js';
@@ -38,10 +38,10 @@ export function published(
 }
 
 /** @param maxBytes truncation limit; text is truncated at a character boundary */
-export function bytesJson(bytes: Uint8Array, most = bytes.length): Bytes {
+export function bytesJson(bytes: Uint8Array, maxBytes = bytes.length): Bytes {
   const buffer = asBuffer(bytes);
-  if (!isUtf8(buffer)) return { hex: buffer.toString('hex', 0, most) };
-  let end = most;
+  if (!isUtf8(buffer)) return { hex: buffer.toString('hex', 0, maxBytes) };
+  let end = maxBytes;
   while (((buffer[end] ?? 0) & 0xc0) === 0x80) end--;
   return { text: buffer.toString('utf8', 0, end) };
 }
@@ -62,14 +62,14 @@ export function idFrom({ id }: { readonly id: string }): number {
   throw new QuorateError('INVALID_FIELD', 'id must be a non-negative integer', { field: 'id' });
 }
 
-export function leaseJson(machine: Machine, id: LeaseId): Lease | undefined {
+export function leaseJson(machine: StateMachine, id: LeaseId): Lease | undefined {
   const times = machine.leaseTimes(id);
   return times && { id, ttlMs: times.ttlMs, remainingMs: Math.floor(times.remainingMs) };
 }
 
 /** Returns the token for the page that starts at this cursor. The cursor is a binary string. */
-export function tokenOf(place: string): string {
-  return Buffer.from(`at ${place}`, 'latin1').toString('base64url');
+export function tokenOf(cursor: string): string {
+  return Buffer.from(`at ${cursor}`, 'latin1').toString('base64url');
 }
 
 /**
@@ -77,11 +77,11 @@ export function tokenOf(place: string): string {
  * check permissions.
  * @throws QuorateError INVALID_PAGE_TOKEN
  */
-export function placeOf(token: string | undefined): string {
-  const place = Buffer.from(token ?? '', 'base64url')
+export function cursorOf(token: string | undefined): string {
+  const cursor = Buffer.from(token ?? '', 'base64url')
     .toString('latin1')
     .slice('at '.length);
-  if (!token || tokenOf(place) === token) return place;
+  if (!token || tokenOf(cursor) === token) return cursor;
   throw new QuorateError('INVALID_PAGE_TOKEN', 'pageToken is not a nextPageToken returned by this list request', {
     field: 'pageToken',
   });

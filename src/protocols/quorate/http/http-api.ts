@@ -1,8 +1,8 @@
 /** `/api/v1`: the native API as JSON, plus endpoints for the console. The route table defines the paths and schemas. */
 
 import type { Calls } from '../../../server/call/calls.js';
-import type { HttpSide } from '../../../server/http/http-side.js';
-import { ClusterSurvey } from '../../../server/inquiry/cluster-survey.js';
+import type { HttpServer } from '../../../server/http/http-server.js';
+import { ClusterSurvey } from '../../../server/peer-query/cluster-survey.js';
 import type { InstanceMirror } from '../../../server/registry/mirror.js';
 import { openApi } from '../../../wire/http/openapi.js';
 import { auditRoutes } from './audit.js';
@@ -27,7 +27,7 @@ import { sessionRoutes } from './session.js';
 import { subscriberRoutes } from './subscribers.js';
 import { userRoutes } from './users.js';
 
-export function serveHttpApi(side: HttpSide, calls: Calls, instances: InstanceMirror, clusterName: string): void {
+export function serveHttpApi(side: HttpServer, calls: Calls, instances: InstanceMirror, clusterName: string): void {
   const catalogs = new SharedCatalog(calls.replica, instances);
   const survey = new ClusterSurvey(calls.replica, clusterName);
   let description: ReturnType<typeof openApi> | undefined;

@@ -6,10 +6,10 @@ import type { BufferBudget } from '../../../base/buffer-budget.js';
 import { QuorateError } from '../../../base/errors.js';
 import { requestBuffersFull } from '../../../base/limit-errors.js';
 import { limits } from '../../../base/limits.js';
-import { readPeopleText } from '../../../base/people-text.js';
+import { decodeTextFile } from '../../../base/text-file.js';
 import { shown } from '../../../core/model/validate.js';
 import { type BodyProblem, readBody } from '../../../server/http/body.js';
-import type { Values } from '../../../server/http/routes.js';
+import type { PathParams } from '../../../server/http/routes.js';
 import { queryOf } from '../../../server/http/target.js';
 import { type Input, type Route, type RouteName, routes } from '../../../wire/http/routes.js';
 import { flagOf } from './conditional-read.js';
@@ -21,12 +21,12 @@ const contentFields = ['value', 'changes', 'text'];
 export async function readInput<Name extends RouteName>(
   name: Name,
   request: IncomingMessage,
-  values: Values,
+  values: PathParams,
   budget: BufferBudget,
 ): Promise<Input<Name>> {
   const { input }: Route = routes[name];
   const given = request.method === 'GET' ? fromQuery(queryOf(request), input) : await fromBody(request, input, budget);
-  const { data, error } = input.safeParse(given, { error: wordsFor });
+  const { data, error } = input.safeParse(given, { error: issueMessage });
   const issue = error?.issues[0];
   if (!issue) return { ...data, ...values } as Input<Name>;
   const field = issue.path.join('.');
@@ -34,7 +34,7 @@ export async function readInput<Name extends RouteName>(
 }
 
 /** Describes a validation error. Never includes the value, which may be a password. */
-function wordsFor(issue: z.core.$ZodRawIssue): string {
+function issueMessage(issue: z.core.$ZodRawIssue): string {
   if (issue.input === undefined) return 'is missing';
   switch (issue.code) {
     case 'unrecognized_keys': {
@@ -71,7 +71,7 @@ async function fromBody(request: IncomingMessage, { shape }: z.ZodObject, budget
       `${request.method} requests take their fields in a JSON body, not in the query string`,
     );
   const maxBytes = contentFields.some((field) => field in shape) ? limits.httpBodyBytes : limits.jsonBodyBytes;
-  const { text, problem } = readPeopleText(await bodyOf(request, budget, maxBytes));
+  const { text, problem } = decodeTextFile(await bodyOf(request, budget, maxBytes));
   if (problem) throw new QuorateError('INVALID_FIELD', `the request body ${problem}`);
   if (text.trim() === '') return {};
   if (structureLength(text) > limits.jsonBodyBytes)
@@ -95,18 +95,18 @@ function structureLength(text: string): number {
   return length;
 }
 
-function bodyOf(request: IncomingMessage, budget: BufferBudget, mostBytes: number): Promise<Buffer> {
+function bodyOf(request: IncomingMessage, budget: BufferBudget, maxBytes: number): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const done = (problem: BodyProblem | undefined, body: Buffer): void => {
       if (problem === undefined) resolve(body);
-      else if (problem === 'too large') reject(tooLarge(`${mostBytes} bytes`));
+      else if (problem === 'too large') reject(tooLarge(`${maxBytes} bytes`));
       else if (problem === 'no room') reject(requestBuffersFull(budget.maxBytes));
       else reject(new QuorateError('CANCELLED', 'timed out reading the request body'));
     };
-    readBody(request, budget, done, mostBytes);
+    readBody(request, budget, done, maxBytes);
   });
 }
 
-function tooLarge(most: string): QuorateError {
-  return new QuorateError('REQUEST_TOO_LARGE', `the request body must not exceed ${most}`);
+function tooLarge(limit: string): QuorateError {
+  return new QuorateError('REQUEST_TOO_LARGE', `the request body must not exceed ${limit}`);
 }

@@ -13,11 +13,11 @@ import type { KeyVersion } from '../../../core/model/key-version.js';
 import type { Instance, InstanceEvent } from '../../../wire/http/services.js';
 
 /** The catalog's entry for an instance. Excludes metadata, which can be large. */
-export interface Listed {
+export interface ListedInstance {
   readonly status: StatusName;
   readonly health: HealthName;
   /** The endpoint as `address:port`. */
-  readonly place: string;
+  readonly endpoint: string;
   readonly createRevision: number;
   /** The fields that do not depend on the service's other instances. */
   readonly own: Omit<Instance, 'called' | 'replacedBy' | 'ports' | 'metadata'>;
@@ -26,7 +26,7 @@ export interface Listed {
 const byHealth = { PASSING: 'usable', FAILING: 'failing', SUSPECT: 'suspect', UNCHECKED: 'unchecked' } as const;
 const byStatus = { DRAINING: 'draining', STARTING: 'starting', DOWN: 'down' } as const;
 
-export function listedOf(stored: KeyVersion): Listed {
+export function listedOf(stored: KeyVersion): ListedInstance {
   const instance = instanceFromVersion(stored);
   const { id, address, port, weight, zone, version, revision, createRevision, registeredAtMs } = instance;
   const { healthReason, healthChangedAtMs, statusReason, statusChangedAtMs } = instance;
@@ -37,7 +37,7 @@ export function listedOf(stored: KeyVersion): Listed {
     ? { status: nameOf(set.status), reason: set.reason, by: set.operatorName, atMs: set.setAtMs }
     : undefined;
   const isUp = status === 'UP';
-  const own: Listed['own'] = {
+  const own: ListedInstance['own'] = {
     id,
     address,
     port,
@@ -58,19 +58,19 @@ export function listedOf(stored: KeyVersion): Listed {
     mark,
     ownStatus: mark ? nameOf(instance.ownStatus) : status,
   };
-  return { status, health, place: `${address}:${port}`, createRevision, own };
+  return { status, health, endpoint: `${address}:${port}`, createRevision, own };
 }
 
 function nameOf(status: number): StatusName {
   return statusName(status) ?? defaultStatus;
 }
 
-export function changedAtMs({ own }: Listed): number {
+export function changedAtMs({ own }: ListedInstance): number {
   return Math.max(own.registeredAtMs, own.statusChangedAtMs, own.healthChangedAtMs);
 }
 
 /** Returns the instance's most recent event: a registration, a status change or a health change. */
-export function lastEventOf(listed: Listed): InstanceEvent {
+export function lastEventOf(listed: ListedInstance): InstanceEvent {
   const { revision, status, health, version, mark, registeredAtMs, statusChangedAtMs, statusReason, healthReason } =
     listed.own;
   const atMs = changedAtMs(listed);

@@ -2,8 +2,8 @@ import type { QuorateError } from '../../../base/errors.js';
 import type { LeaseId } from '../../../base/ids.js';
 import { asError } from '../../../core/machine/failure.js';
 import { current, previous } from '../../../core/machine/kv/range-query.js';
-import type { Machine } from '../../../core/machine/machine.js';
 import { instanceNotFound } from '../../../core/machine/registry/ownership.js';
+import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { instanceFromVersion } from '../../../core/model/instance.js';
 import { statusName, statusOfName } from '../../../core/model/instance-status.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
@@ -11,8 +11,8 @@ import { instanceKey } from '../../../core/model/registry-keys.js';
 import { checkInstanceName } from '../../../core/model/validate.js';
 import type { Call } from '../../../server/call/call.js';
 import type { Calls } from '../../../server/call/calls.js';
-import { type Heard, Inquirer } from '../../../server/inquiry/inquirer.js';
 import { type InTurns, readBack } from '../../../server/paging/walk.js';
+import { PeerQuerier, type PeerResponses } from '../../../server/peer-query/peer-querier.js';
 import type { Drain, InstanceDetails, InstanceEvent, ServiceName } from '../../../wire/http/services.js';
 import { registryService } from '../../../wire/proto/gen/quorate.js';
 import { awaitSubscribers, type DrainProgress, drain } from '../drain.js';
@@ -26,16 +26,16 @@ import { checkJson, requireService } from './services.js';
 
 type InstanceName = ServiceName & { readonly id: string };
 
-const mostEvents = 20;
-const drainLookMs = 500;
+const maxEvents = 20;
+const drainWaitMs = 500;
 
 export function instanceRoutes({ replica }: Calls, catalogs: SharedCatalog) {
-  const probes = new Inquirer(replica, 'probes');
+  const probes = new PeerQuerier(replica, 'probes');
   return {
     'GET /services/{namespace}/{service}/instances/{id}': json((input, call) => {
       checkInstanceName(input);
       requireService(call, input);
-      catalogs.read(call, input, (catalog) => answerDetails(call, input, catalog, probes));
+      catalogs.read(call, input, (catalog) => replyWithDetails(call, input, catalog, probes));
     }),
     'DELETE /services/{namespace}/{service}/instances/{id}': native(
       registryService.deregister,
@@ -67,17 +67,17 @@ export function instanceRoutes({ replica }: Calls, catalogs: SharedCatalog) {
         const stored = storedOf(machine, input);
         if (!stored) throw missing(input);
         const query = { namespace: input.namespace, service: input.service, revision: stored.modRevision };
-        awaitSubscribers(call, query, drainLookMs, (progress) => drainOf(call.machine, input, progress));
+        awaitSubscribers(call, query, drainWaitMs, (progress) => drainOf(call.machine, input, progress));
       });
     }),
   } satisfies Partial<RouteHandlers>;
 }
 
-function answerDetails(
+function replyWithDetails(
   call: Call<InstanceDetails>,
   name: InstanceName,
   catalog: Catalog,
-  probes: Inquirer<'probes'>,
+  probes: PeerQuerier<'probes'>,
 ): void {
   const { machine } = call;
   const service = catalog.service(name);
@@ -95,19 +95,19 @@ function answerDetails(
   };
   readHistory(call, stored, (history) => {
     if (checks.length === 0) return call.reply({ ...known, history, checks: [] });
-    call.after(probes.askAll(stored.key), (heard) =>
+    call.after(probes.queryAll(stored.key), (responses) =>
       call.reply({
         ...known,
         history,
-        checks: checks.map((check, at) => ({ ...checkJson(check), last: lastProbe(heard, at) })),
+        checks: checks.map((check, at) => ({ ...checkJson(check), last: lastProbe(responses, at) })),
       }),
     );
   });
 }
 
 function readHistory(call: InTurns, newest: KeyVersion, done: (history: InstanceEvent[]) => void): void {
-  const before = ({ key, modRevision }: KeyVersion, machine: Machine) => previous(machine, key, modRevision);
-  readBack(call, newest, mostEvents, before, (versions) => {
+  const before = ({ key, modRevision }: KeyVersion, machine: StateMachine) => previous(machine, key, modRevision);
+  readBack(call, newest, maxEvents, before, (versions) => {
     const events = versions.map(listedOf).map(lastEventOf);
     // Drop repeated events: a version may change only a field without a timestamp, such as the lease.
     done(events.filter(({ what, atMs }, at) => what !== events[at + 1]?.what || atMs !== events[at + 1]?.atMs));
@@ -115,18 +115,18 @@ function readHistory(call: InTurns, newest: KeyVersion, done: (history: Instance
 }
 
 /** Returns the newest probe result. Two members may both run a check during a handover. */
-function lastProbe({ answers }: Heard<'probes'>, check: number): InstanceDetails['checks'][number]['last'] {
+function lastProbe({ answers }: PeerResponses<'probes'>, check: number): InstanceDetails['checks'][number]['last'] {
   const found = [...answers].flatMap(([member, probes]) => (probes[check] ? { ...probes[check], member } : []));
   return found.sort((a, b) => b.atMs - a.atMs)[0];
 }
 
 /** The drain does not count as done if the instance has been set back to UP in the meantime. */
-function drainOf(machine: Machine, name: InstanceName, progress: DrainProgress): Drain {
+function drainOf(machine: StateMachine, name: InstanceName, progress: DrainProgress): Drain {
   const stored = storedOf(machine, name);
   return { ...progress, done: progress.done && (!stored || listedOf(stored).status !== 'UP') };
 }
 
-function storedOf(machine: Machine, { namespace, service, id }: InstanceName): KeyVersion | undefined {
+function storedOf(machine: StateMachine, { namespace, service, id }: InstanceName): KeyVersion | undefined {
   return current(machine, instanceKey(namespace, service, id));
 }
 

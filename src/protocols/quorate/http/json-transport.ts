@@ -6,24 +6,24 @@ import type { CallStatus } from '../../../net/grpc/status.js';
 import type { Calls } from '../../../server/call/calls.js';
 import type { Dialect } from '../../../server/call/dialect.js';
 import type { Failure } from '../../../server/call/status.js';
-import type { HttpAnswer } from '../../../server/http/http-call.js';
+import type { HttpResponse } from '../../../server/http/http-call.js';
 import { httpStatusOf } from '../../../server/http/http-status.js';
 import { HttpTransport } from '../../../server/http/http-transport.js';
-import { chargeResponse } from '../../../server/http/unread.js';
+import { chargeResponse } from '../../../server/http/unread-responses.js';
 import { SessionCookie } from './session-cookie.js';
 
 export function failureJson({ reason, message, metadata }: Failure): string {
   return JSON.stringify({ reason, message, metadata });
 }
 
-export function failureAnswer(failure: Failure): HttpAnswer {
+export function errorResponse(failure: Failure): HttpResponse {
   const status = httpStatusOf(reasons[failure.reason]);
   return { status, headers: { 'content-type': 'application/json' }, body: failureJson(failure) };
 }
 
 export const jsonDialect: Dialect = {
   statusOf: (failure) => ({ code: reasons[failure.reason], details: failureJson(failure) }),
-  answerBytes: Number.POSITIVE_INFINITY,
+  maxResponseBytes: Number.POSITIVE_INFINITY,
   waitMs: limits.etcdWaitMs,
 };
 
@@ -58,7 +58,7 @@ export class JsonTransport extends HttpTransport implements SingleCall {
    * CSRF protection. A page on another port of this host is same-site, so the browser sends the cookie with its
    * requests. Such a page cannot send a JSON content type without CORS, which is never enabled.
    */
-  checkIntent(): void {
+  checkCsrf(): void {
     const { method, headers } = this.request;
     if (method === 'GET' || /^application\/json\s*(?:;|$)/i.test(headers['content-type'] ?? '')) return;
     if (this.cookie.sessions.length > 0)
@@ -68,15 +68,15 @@ export class JsonTransport extends HttpTransport implements SingleCall {
       );
   }
 
-  refuse(failure: Failure): void {
+  reject(failure: Failure): void {
     this.respond(jsonDialect.statusOf(failure));
   }
 
-  respond(failure: CallStatus | null, answer?: Buffer): void {
+  respond(failure: CallStatus | null, payload?: Buffer): void {
     const { response } = this;
     if (response.headersSent || response.destroyed) return;
     const status = failure ? httpStatusOf(failure.code) : 200;
-    const body = failure?.details ?? answer ?? '';
+    const body = failure?.details ?? payload ?? '';
     // Use Bearer: a Basic challenge would make the browser show its own login dialog over the console.
     if (status === 401) response.setHeader('www-authenticate', 'Bearer realm="quorate"');
     chargeResponse(this.calls.budgets.responses, response, body.length);

@@ -2,7 +2,7 @@ import { QuorateError } from '../../../base/errors.js';
 import { type Key, keyBytes, keyOf, NO_LEASE } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { current, previous } from '../../../core/machine/kv/range-query.js';
-import type { Machine } from '../../../core/machine/machine.js';
+import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { publicValue } from '../../../core/model/check-secrets.js';
 import { need } from '../../../core/model/grant.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
@@ -15,13 +15,13 @@ import type { AuditEntry } from '../../../wire/http/access.js';
 import type { KeyDetails, KeyValue } from '../../../wire/http/keys.js';
 import type { Input, Output } from '../../../wire/http/routes.js';
 import { KeyWriters } from './audit.js';
-import { bytesFrom, bytesJson, defaultPageSize, leaseJson, placeOf, readOf, tokenOf } from './fields.js';
+import { bytesFrom, bytesJson, cursorOf, defaultPageSize, leaseJson, readOf, tokenOf } from './fields.js';
 import { json, type RouteHandlers } from './router.js';
 
 /** Value truncation limits for key listings and for a key's earlier versions. */
 const listedBytes = 256;
 const earlierBytes = 4_096;
-const mostEarlier = 20;
+const maxEarlierVersions = 20;
 
 export function keyRoutes(calls: Calls) {
   const writers = new KeyWriters(calls);
@@ -30,16 +30,16 @@ export function keyRoutes(calls: Calls) {
     'GET /key': json((input, call) => {
       const key = keyFrom(input.key, input.hex, 'key');
       call.require(need.keys('read', key));
-      call.read(readOf(input), (machine) => answerDetails(call, machine, key, writers));
+      call.read(readOf(input), (machine) => replyWithDetails(call, machine, key, writers));
     }),
   } satisfies Partial<RouteHandlers>;
 }
 
 function onList(input: Input<'GET /keys'>, call: UnaryCall<Output<'GET /keys'>>): void {
-  const wanted = keysBelow(keyFrom(input.prefix ?? '', input.hex, 'prefix'), placeOf(input.pageToken));
+  const wanted = keysBelow(keyFrom(input.prefix ?? '', input.hex, 'prefix'), cursorOf(input.pageToken));
   call.require(need.status);
   const page = new KeyPage(input);
-  const read = (key: Key, machine: Machine): KeyValue | undefined => {
+  const read = (key: Key, machine: StateMachine): KeyValue | undefined => {
     const version = current(machine, key);
     return version && keyValueOf(machine, version, listedBytes);
   };
@@ -62,19 +62,19 @@ class KeyPage {
 
   constructor(private readonly input: Input<'GET /keys'>) {}
 
-  readonly visit = (key: Key, machine: Machine): boolean => {
+  readonly visit = (key: Key, machine: StateMachine): boolean => {
     const { leased, limit = defaultPageSize, pageToken } = this.input;
-    const isSpent = ++this.seen > limits.keysCounted;
+    const isScanLimitReached = ++this.seen > limits.keysCounted;
     const matches = leased === undefined || leased === (machine.leaseOf(key) !== NO_LEASE);
     const isFull = this.keys.length === limit || this.bytes > limits.pageBytes;
-    if (isSpent || (matches && isFull)) this.next ??= tokenOf(separator(this.last, key));
+    if (isScanLimitReached || (matches && isFull)) this.next ??= tokenOf(separator(this.last, key));
     else if (matches) {
       this.keys.push(key);
       this.bytes += key.length;
     }
     if (matches) this.count++;
     this.last = key;
-    return !isSpent && !(pageToken && this.next);
+    return !isScanLimitReached && !(pageToken && this.next);
   };
 }
 
@@ -85,16 +85,16 @@ function separator(before: string, key: Key): string {
   return key.slice(0, common + 1);
 }
 
-function answerDetails(call: Call<KeyDetails>, machine: Machine, key: Key, writers: KeyWriters): void {
+function replyWithDetails(call: Call<KeyDetails>, machine: StateMachine, key: Key, writers: KeyWriters): void {
   const { revision, compactedRevision } = machine;
   const stored = current(machine, key);
   if (!stored) throw new QuorateError('KEY_NOT_FOUND', `key ${shown(keyBytes(key).toString())} not found`);
   const newest = keyValueOf(machine, stored, publicValue(stored).length);
-  const before = (later: KeyValue, now: Machine): KeyValue | undefined => {
+  const before = (later: KeyValue, now: StateMachine): KeyValue | undefined => {
     const version = previous(now, key, later.revision);
     return version && keyValueOf(now, version, earlierBytes);
   };
-  readBack(call, newest, 1 + mostEarlier, before, (all) => {
+  readBack(call, newest, 1 + maxEarlierVersions, before, (all) => {
     const reply = (writes: AuditEntry[]): void =>
       call.reply({ revision, compactedRevision, current: newest, earlier: all.slice(1), writes });
     if (call.rights.allows(need.audit))
@@ -109,14 +109,14 @@ function answerDetails(call: Call<KeyDetails>, machine: Machine, key: Key, write
   });
 }
 
-function keyValueOf(machine: Machine, stored: KeyVersion, mostBytes: number): KeyValue {
+function keyValueOf(machine: StateMachine, stored: KeyVersion, maxBytes: number): KeyValue {
   const { key, version, createRevision, modRevision, lease } = stored;
   const value = publicValue(stored);
   return {
     key: bytesJson(keyBytes(key)),
-    value: bytesJson(value, mostBytes),
+    value: bytesJson(value, maxBytes),
     size: value.length,
-    cut: value.length > mostBytes,
+    cut: value.length > maxBytes,
     version,
     createRevision,
     revision: modRevision,

@@ -1,17 +1,17 @@
 import type { Key } from '../../../base/ids.js';
 import { prefixRange } from '../../../base/ranges.js';
-import type { Machine } from '../../../core/machine/machine.js';
+import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { CONFIG_ROOT } from '../../../core/model/config-keys.js';
 import type { Rights } from '../../../core/model/rights.js';
 import type { Watcher } from '../../../replica/watch/types.js';
 import type { Calls } from '../../../server/call/calls.js';
 import { type InTurns, keysBelow, walkKeys } from '../../../server/paging/walk.js';
 
-const mostChanges = 20;
-const keptMs = 60_000;
+const maxChanges = 20;
+const cacheTtlMs = 60_000;
 
 export function newest<Item extends { readonly revision: number }>(items: readonly Item[]): Item[] {
-  return items.toSorted((a, b) => b.revision - a.revision).slice(0, mostChanges);
+  return items.toSorted((a, b) => b.revision - a.revision).slice(0, maxChanges);
 }
 
 /**
@@ -19,29 +19,29 @@ export function newest<Item extends { readonly revision: number }>(items: readon
  * the same permissions share one scan until a document changes.
  */
 export class NewestDocuments implements InTurns {
-  private readonly known = new Map<Rights, Promise<Key[]>>();
+  private readonly cache = new Map<Rights, Promise<Key[]>>();
   private watcher: Watcher | undefined;
   private expiry: NodeJS.Timeout | undefined;
 
   constructor(private readonly calls: Calls) {}
 
-  shownTo(rights: Rights): Promise<Key[]> {
+  visibleTo(rights: Rights): Promise<Key[]> {
     if (!this.watcher?.live) this.watch();
-    const keys = this.known.get(rights) ?? this.find(rights);
-    this.known.set(rights, keys);
+    const keys = this.cache.get(rights) ?? this.find(rights);
+    this.cache.set(rights, keys);
     return keys;
   }
 
   /** A shared scan can outlive the request that started it. It reads only the in-memory index, so it cannot fail. */
-  inTurns(step: (machine: Machine) => boolean): void {
+  inTurns(step: (machine: StateMachine) => boolean): void {
     this.calls.longWork.add(() => step(this.calls.replica.machine));
   }
 
   private async find(rights: Rights): Promise<Key[]> {
     let found: { readonly key: Key; readonly revision: number }[] = [];
-    const visit = (key: Key, machine: Machine): boolean => {
+    const visit = (key: Key, machine: StateMachine): boolean => {
       found.push({ key, revision: machine.lastChange({ key, end: undefined }) });
-      if (found.length > 10 * mostChanges) found = newest(found);
+      if (found.length > 10 * maxChanges) found = newest(found);
       return true;
     };
     await new Promise((done) => walkKeys(this, rights.readableKeys.intersection(keysBelow(CONFIG_ROOT)), visit, done));
@@ -50,16 +50,16 @@ export class NewestDocuments implements InTurns {
 
   private watch(): void {
     const { hub, machine } = this.calls.replica;
-    this.forget();
-    const sink = { isOwn: true, onChanges: this.forget, onCompacted: this.forget } as const;
+    this.invalidate();
+    const sink = { isOwn: true, onChanges: this.invalidate, onCompacted: this.invalidate } as const;
     this.watcher = hub.watch([prefixRange(CONFIG_ROOT as Key)], machine.revision, sink);
-    this.expiry = setTimeout(this.forget, keptMs).unref();
+    this.expiry = setTimeout(this.invalidate, cacheTtlMs).unref();
   }
 
-  private readonly forget = (): true => {
+  private readonly invalidate = (): true => {
     clearTimeout(this.expiry);
     this.watcher?.cancel();
-    this.known.clear();
+    this.cache.clear();
     return true;
   };
 }

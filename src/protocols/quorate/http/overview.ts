@@ -13,8 +13,8 @@ import { NewestDocuments, newest } from './newest-documents.js';
 import { json, native, type RouteHandlers } from './router.js';
 
 /** Identical events on several instances within this window are reported as one change. */
-const togetherMs = 60_000;
-const idsNamed = 3;
+const groupingWindowMs = 60_000;
+const maxIdsListed = 3;
 
 export function overviewRoutes(calls: Calls, catalogs: SharedCatalog) {
   const newestDocuments = new NewestDocuments(calls);
@@ -39,10 +39,10 @@ export function overviewRoutes(calls: Calls, catalogs: SharedCatalog) {
         const { revision } = catalog;
         const { rights } = call;
         const services = [...catalog.services.values()].filter(
-          (each) => each.instances.size > 0 && each.isShownTo(rights),
+          (each) => each.instances.size > 0 && each.isVisibleTo(rights),
         );
         const changes = newest(services).map(changeOf);
-        call.after(newestDocuments.shownTo(rights), (keys) =>
+        call.after(newestDocuments.visibleTo(rights), (keys) =>
           readEachKey(call, keys, newestSummary, (documents) => {
             for (const document of documents) changes.push({ kind: 'document', ...document });
             call.reply({ revision, changes: newest(changes) });
@@ -63,7 +63,7 @@ function changeOf({ name, instances }: ListedService): Change {
       event.what === last.what &&
       event[field] === last[field] &&
       event.by === last.by &&
-      last.atMs - event.atMs < togetherMs
+      last.atMs - event.atMs < groupingWindowMs
     );
   });
   return {
@@ -71,6 +71,6 @@ function changeOf({ name, instances }: ListedService): Change {
     ...name,
     ...last,
     count: alike.length,
-    ids: alike.slice(0, idsNamed).map(({ own }) => own.id),
+    ids: alike.slice(0, maxIdsListed).map(({ own }) => own.id),
   };
 }

@@ -6,7 +6,7 @@ import type { Input } from '../../../wire/http/routes.js';
 import { releaseService } from '../../../wire/proto/gen/quorate.js';
 import { moveNumbers, plainPreview, plainRelease, rolloutRequest } from '../../../wire/proto/plain-release.js';
 import { onPreviewRelease } from '../config/releases/preview.js';
-import { onGetRelease, onListReleases, readable, visibleFinding } from '../config/releases/reads.js';
+import { onGetRelease, onListReleases, readable, visibleExplanation } from '../config/releases/reads.js';
 import { onBeginRelease, onMoveRelease } from '../config/releases/releases.js';
 import { changesFrom } from './documents.js';
 import { authorOf, idFrom, readOf, written } from './fields.js';
@@ -68,7 +68,7 @@ function beginRequest(input: Input<'POST /releases/{namespace}'>, call: Access) 
 /** Returns undefined if the caller cannot read any of the release's documents. */
 function summaryOf(call: Access, release: Release): OpenRelease | undefined {
   const { namespace, id, state, author, movedAtMs, byGuard } = release;
-  const why = byGuard ? visibleFinding(call, release, release.why) : release.why;
+  const why = byGuard ? visibleExplanation(call, release, release.why) : release.why;
   const { 0: first, length: documents } = readable(call, release);
   const step = currentStep(release) + 1;
   return first && { namespace, id, state, step, author, movedAtMs, byGuard, why, key: first.key, documents };

@@ -6,14 +6,14 @@ import type { Access } from '../../../server/call/access.js';
 import type { Calls } from '../../../server/call/calls.js';
 import { UnaryCall } from '../../../server/call/unary-call.js';
 import { type HttpCall, HttpHandlers } from '../../../server/http/http-call.js';
-import type { HttpSide } from '../../../server/http/http-side.js';
-import type { Values } from '../../../server/http/routes.js';
-import { encodeJson } from '../../../server/inquiry/questions.js';
+import type { HttpServer } from '../../../server/http/http-server.js';
+import type { PathParams } from '../../../server/http/routes.js';
+import { encodeJson } from '../../../server/peer-query/queries.js';
 import type { Input } from '../../../wire/http/routes.js';
 import { type Output, partsOf, type RouteName, routeNames } from '../../../wire/http/routes.js';
 import type { Method } from '../../../wire/proto/schema.js';
 import { readInput } from './input.js';
-import { failureAnswer, JsonTransport, jsonDialect } from './json-transport.js';
+import { errorResponse, JsonTransport, jsonDialect } from './json-transport.js';
 
 /** The context of one request. */
 export interface Exchange<In> {
@@ -54,32 +54,32 @@ export function native<In, Out, Req extends object, ReqOut extends object, Res e
   return (exchange, encode) =>
     json<In, Res>((input, call) => onCall(request.decode(request.encode(requestOf(input, call))), call))(
       exchange,
-      (answer) => encode(outputOf(response.decode(response.encode(answer)), exchange.transport)),
+      (message) => encode(outputOf(response.decode(response.encode(message)), exchange.transport)),
     );
 }
 
-export function bindRoutes(side: HttpSide, calls: Calls, handlers: RouteHandlers): void {
+export function bindRoutes(side: HttpServer, calls: Calls, handlers: RouteHandlers): void {
   for (const name of routeNames) bind(side, calls, name, handlers[name]);
 }
 
-function bind<Name extends RouteName>(side: HttpSide, calls: Calls, name: Name, handler: RouteHandlers[Name]): void {
+function bind<Name extends RouteName>(side: HttpServer, calls: Calls, name: Name, handler: RouteHandlers[Name]): void {
   const { method, path } = partsOf(name);
   if (typeof handler !== 'function') {
-    new HttpHandlers(side, calls, failureAnswer).get(path, handler.plain);
+    new HttpHandlers(side, calls, errorResponse).get(path, handler.plain);
     return;
   }
-  const serve = async (request: IncomingMessage, response: ServerResponse, values: Values): Promise<void> => {
+  const serve = async (request: IncomingMessage, response: ServerResponse, values: PathParams): Promise<void> => {
     const transport = new JsonTransport(request, response, calls);
     try {
-      if (side.guard.isLinkedFromElsewhere(request))
+      if (side.originCheck.isLinkedFromElsewhere(request))
         throw new QuorateError('PERMISSION_DENIED', 'cross-site links may point to the console, but not to its API');
-      transport.checkIntent();
+      transport.checkCsrf();
       handler(
         { calls, transport, path, input: await readInput(name, request, values, calls.budgets.requests) },
         encodeJson,
       );
     } catch (thrown) {
-      transport.refuse(calls.errorOf(thrown, path));
+      transport.reject(calls.errorOf(thrown, path));
     }
   };
   side.route(method, path, serve);

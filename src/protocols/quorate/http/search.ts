@@ -11,9 +11,9 @@ import { bytesJson } from './fields.js';
 import type { ListedService } from './listed-service.js';
 import { json, type RouteHandlers } from './router.js';
 
-const mostHits = 20;
+const maxHits = 20;
 /** Longer keys are skipped because they would not fit in a URL. */
-const longestKey = 4_096;
+const maxKeyLength = 4_096;
 
 export function searchRoutes(catalogs: SharedCatalog) {
   return {
@@ -27,7 +27,7 @@ export function searchRoutes(catalogs: SharedCatalog) {
         const inDocuments = (): void =>
           walkKeys(call, readableKeys.intersection(keysBelow(CONFIG_ROOT)), search.inKey, inKeys);
         for (const { name } of call.replica.members) search.inMember(name);
-        readEach(call, catalog.shownTo(call.rights), search.inService, inDocuments);
+        readEach(call, catalog.visibleTo(call.rights), search.inService, inDocuments);
       });
     }),
   } satisfies Partial<RouteHandlers>;
@@ -59,16 +59,16 @@ class Search {
     // If the query matches the service name, do not also match all of its instances by that name.
     const before = this.offer(path, 'service', () => ({ kind: 'service', ...name })) ? '' : `${path}/`;
     for (const {
-      place,
+      endpoint,
       own: { id, address, port },
     } of instances.values())
-      this.offer(`${before}${id} ${place}`, 'instance', () => ({ kind: 'instance', ...name, id, address, port }));
+      this.offer(`${before}${id} ${endpoint}`, 'instance', () => ({ kind: 'instance', ...name, id, address, port }));
   };
 
   readonly inKey = (key: Key): boolean => {
     const document = parseConfigKey(key);
     if (document) this.offer(key.slice(CONFIG_ROOT.length), 'document', () => ({ kind: 'document', ...document }));
-    else if (key.length <= longestKey) {
+    else if (key.length <= maxKeyLength) {
       const name = /[\x80-\xff]/.test(key) ? keyBytes(key).toString() : key;
       this.offer(name, 'key', () => ({ kind: 'key', key: bytesJson(keyBytes(key)) }));
     }
@@ -78,10 +78,10 @@ class Search {
   /** Trims hits from the kind that has the most, so that one kind cannot crowd out the others. */
   result(): Output<'GET /search'> {
     const kinds = Object.values(this.found);
-    while (kinds.flat().length > mostHits) kinds.reduce((a, b) => (b.length >= a.length ? b : a)).pop();
+    while (kinds.flat().length > maxHits) kinds.reduce((a, b) => (b.length >= a.length ? b : a)).pop();
     return {
       hits: kinds.flat().map(({ hit }) => hit),
-      more: this.matches > mostHits || this.keys >= limits.keysSearched,
+      more: this.matches > maxHits || this.keys >= limits.keysSearched,
     };
   }
 
@@ -90,8 +90,8 @@ class Search {
     this.matches++;
     const best = this.found[kind];
     const at = best.findLastIndex(({ length }) => length <= name.length) + 1;
-    if (at < mostHits) best.splice(at, 0, { hit: hit(), length: name.length });
-    if (best.length > mostHits) best.pop();
+    if (at < maxHits) best.splice(at, 0, { hit: hit(), length: name.length });
+    if (best.length > maxHits) best.pop();
     return true;
   }
 }

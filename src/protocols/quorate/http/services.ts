@@ -1,6 +1,6 @@
 import { need } from '../../../core/model/grant.js';
 import { optionsOf } from '../../../core/model/health-check.js';
-import { guardDefaults } from '../../../core/model/service-settings.js';
+import { selfPreservationDefaults } from '../../../core/model/service-settings.js';
 import { checkNamespace, checkServiceName, invalidField } from '../../../core/model/validate.js';
 import type { Access } from '../../../server/call/access.js';
 import { readEach } from '../../../server/paging/walk.js';
@@ -19,7 +19,7 @@ export function serviceRoutes(catalogs: SharedCatalog) {
       call.require(need.some(need.services('read', namespace)));
       catalogs.read(call, input, (catalog) => {
         const { revision } = catalog;
-        const shown = catalog.shownTo(call.rights).filter(({ name }) => !namespace || name.namespace === namespace);
+        const shown = catalog.visibleTo(call.rights).filter(({ name }) => !namespace || name.namespace === namespace);
         readEach(
           call,
           shown,
@@ -41,7 +41,7 @@ export function serviceRoutes(catalogs: SharedCatalog) {
       requireService(call, input);
       call.read(readOf(input), (machine) => {
         const { version, policy, guard, checks } = editableSettings(call, machine, input.namespace, input.service);
-        call.reply({ version, policy, guard: guard ?? guardDefaults, checks: checks.map(checkJson) });
+        call.reply({ version, policy, guard: guard ?? selfPreservationDefaults, checks: checks.map(checkJson) });
       });
     }),
     'PUT /services/{namespace}/{service}/settings': native(

@@ -3,7 +3,7 @@ import { allNames, type NamedGrant, type NamedKind, need } from '../../../core/m
 import { namesText } from '../../../core/model/grant-text.js';
 import { ANONYMOUS_ROLE } from '../../../core/model/users.js';
 import type { Access } from '../../../server/call/access.js';
-import { asItIs } from '../../../server/call/call.js';
+import { staleRead } from '../../../server/call/call.js';
 import type { Session } from '../../../wire/http/access.js';
 import { authService } from '../../../wire/proto/gen/quorate.js';
 import { onLogin } from '../auth.js';
@@ -16,7 +16,7 @@ export function sessionRoutes(cluster: string) {
       const reply = (): void => call.reply(sessionOf(call, cluster));
       // This route needs no quorum, but an unknown session may have just been created on another member, so catch up.
       if (call.caller.principal === UNKNOWN_CALLER)
-        call.after(call.authenticator.catchUp(), () => call.readAt(asItIs, reply));
+        call.after(call.authenticator.catchUp(), () => call.readAt(staleRead, reply));
       else reply();
     }),
     'POST /session': native(

@@ -1,14 +1,14 @@
 import { prefixRange } from '../../../base/ranges.js';
 import { need } from '../../../core/model/grant.js';
 import { servicePrefix } from '../../../core/model/registry-keys.js';
-import { asItIs } from '../../../server/call/call.js';
+import { staleRead } from '../../../server/call/call.js';
 import type { Calls } from '../../../server/call/calls.js';
-import { lastMove } from '../../../server/config/uptake.js';
-import { type Heard, Inquirer } from '../../../server/inquiry/inquirer.js';
-import { laggingFirst } from '../../../server/inquiry/own-subscribers.js';
+import { lastServedChange } from '../../../server/config/adoption.js';
+import { laggingFirst } from '../../../server/peer-query/local-subscribers.js';
+import { PeerQuerier, type PeerResponses } from '../../../server/peer-query/peer-querier.js';
 import type { Output } from '../../../wire/http/routes.js';
 import type { Subscribers } from '../../../wire/http/subscribers.js';
-import { readUptake } from '../config/consumers.js';
+import { readAdoption } from '../config/consumers.js';
 import { type Catalog, type SharedCatalog, serviceNameOf } from './catalog.js';
 import { requireDocument } from './documents.js';
 import { mayReadService } from './listed-service.js';
@@ -16,36 +16,36 @@ import { json, type RouteHandlers } from './router.js';
 import { requireService } from './services.js';
 
 export function subscriberRoutes({ replica }: Calls, catalogs: SharedCatalog) {
-  const counts = new Inquirer(replica, 'subscriberCounts');
-  const lists = new Inquirer(replica, 'subscribers');
+  const counts = new PeerQuerier(replica, 'subscriberCounts');
+  const lists = new PeerQuerier(replica, 'subscribers');
   return {
     'GET /subscribers/services': json((_input, call) => {
       call.require(need.some(need.services('read')));
-      call.after(counts.askAll(null), (heard) =>
+      call.after(counts.queryAll(null), (responses) =>
         catalogs.read(call, { stale: true }, (catalog) => {
-          const services = countsOf(heard, catalog).filter((name) => mayReadService(call.rights, name));
-          call.reply({ services, silent: heard.silent });
+          const services = countsOf(responses, catalog).filter((name) => mayReadService(call.rights, name));
+          call.reply({ services, silent: responses.silent });
         }),
       );
     }),
     'GET /subscribers/services/{namespace}/{service}': json((input, call) => {
       requireService(call, input);
       const { namespace, service: name } = input;
-      call.readAt(asItIs, (machine) => {
+      call.readAt(staleRead, (machine) => {
         const revision = machine.lastChange(prefixRange(servicePrefix(namespace, name)));
-        call.settle(lists.askAll({ kind: 'services', namespace, name, revision }).then(joined));
+        call.settle(lists.queryAll({ kind: 'services', namespace, name, revision }).then(mergeSubscribers));
       });
     }),
     'GET /subscribers/documents/{namespace}/{key...}': json((input, call) => {
       requireDocument(call, input);
       const { namespace, key: name } = input;
-      call.readAt(asItIs, (machine) => {
-        const revision = lastMove(machine, input);
-        call.settle(lists.askAll({ kind: 'documents', namespace, name, revision }).then(joined));
+      call.readAt(staleRead, (machine) => {
+        const revision = lastServedChange(machine, input);
+        call.settle(lists.queryAll({ kind: 'documents', namespace, name, revision }).then(mergeSubscribers));
       });
     }),
     'GET /consumers/{namespace}/{key...}': json(({ waitMs = 0, ...name }, call) =>
-      readUptake({ ...name, waitMs }, call, ({ slowest, silentMembers, ...counts }) => ({
+      readAdoption({ ...name, waitMs }, call, ({ slowest, silentMembers, ...counts }) => ({
         ...counts,
         slowest: slowest ?? undefined,
         silent: silentMembers,
@@ -54,7 +54,7 @@ export function subscriberRoutes({ replica }: Calls, catalogs: SharedCatalog) {
   } satisfies Partial<RouteHandlers>;
 }
 
-function joined({ answers, silent }: Heard<'subscribers'>): Subscribers {
+function mergeSubscribers({ answers, silent }: PeerResponses<'subscribers'>): Subscribers {
   const parts = [...answers.values()];
   const sum = (field: 'total' | 'current'): number => parts.reduce((all, part) => all + part[field], 0);
   const subscribers = parts.flatMap((part) => part.subscribers).sort(laggingFirst);
@@ -62,7 +62,7 @@ function joined({ answers, silent }: Heard<'subscribers'>): Subscribers {
 }
 
 function countsOf(
-  { answers }: Heard<'subscriberCounts'>,
+  { answers }: PeerResponses<'subscriberCounts'>,
   catalog: Catalog,
 ): Output<'GET /subscribers/services'>['services'] {
   const counts = new Map<string, number>();

@@ -5,9 +5,9 @@ import type { Newest } from '../../../server/registry/mirror.js';
  * Maximum number of instances awaiting parsing; the queue holds up to twice as many versions. Parsing this many blocks
  * the event loop for a few milliseconds.
  */
-export const mostUnparsed = 1_024;
+export const maxUnparsed = 1_024;
 
-interface Noted {
+interface Queued {
   readonly version: KeyVersion;
   readonly newest: Newest;
 }
@@ -17,20 +17,20 @@ interface Noted {
  * Parsing every version would add about 7% to the cost of a write, and even a map by key would add 1%.
  */
 export class Unparsed {
-  private noted: Noted[] = [];
+  private queue: Queued[] = [];
 
   constructor(private readonly parse: (version: KeyVersion) => void) {}
 
   add(version: KeyVersion, newest: Newest): void {
-    if (this.noted.push({ version, newest }) === 2 * mostUnparsed) this.parseAllBut(mostUnparsed);
+    if (this.queue.push({ version, newest }) === 2 * maxUnparsed) this.parseAllBut(maxUnparsed);
   }
 
   flush(): void {
-    if (this.noted.length > 0) this.parseAllBut(0);
+    if (this.queue.length > 0) this.parseAllBut(0);
   }
 
   private parseAllBut(kept: number): void {
-    this.noted = this.noted.filter(({ version, newest }) => version.modRevision === newest.revision);
-    for (const { version } of this.noted.splice(0, this.noted.length - kept)) this.parse(version);
+    this.queue = this.queue.filter(({ version, newest }) => version.modRevision === newest.revision);
+    for (const { version } of this.queue.splice(0, this.queue.length - kept)) this.parse(version);
   }
 }

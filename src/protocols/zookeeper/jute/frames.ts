@@ -8,7 +8,7 @@ import { JuteError, JuteReader } from './reader.js';
 export class Frames {
   private readonly queue = new ByteQueue();
 
-  get heldBytes(): number {
+  get bufferedBytes(): number {
     return this.queue.length;
   }
 
@@ -20,13 +20,13 @@ export class Frames {
    * Returns the next message, or undefined if it is incomplete.
    * @throws JuteError as soon as an invalid length is read
    */
-  next(mostBytes: number): JuteReader | undefined {
-    if (this.heldBytes < 4) return undefined;
+  next(maxBytes: number): JuteReader | undefined {
+    if (this.bufferedBytes < 4) return undefined;
     const { memory, start } = this.queue;
     const length = memory.readInt32BE(start);
-    if (length < 0 || length > mostBytes)
-      throw new JuteError(`invalid message length ${length}: the limit is ${mostBytes} bytes`);
-    if (this.heldBytes < 4 + length) return undefined;
+    if (length < 0 || length > maxBytes)
+      throw new JuteError(`invalid message length ${length}: the limit is ${maxBytes} bytes`);
+    if (this.bufferedBytes < 4 + length) return undefined;
     this.queue.skip(4 + length);
     return new JuteReader(memory, start + 4, start + 4 + length);
   }

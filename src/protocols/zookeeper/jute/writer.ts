@@ -1,7 +1,7 @@
 import type { LeaseId } from '../../../base/ids.js';
 
 const noMemory = Buffer.alloc(0);
-const leastBytes = 256;
+const minBytes = 256;
 
 /** Writes a sequence of length-prefixed Jute messages. It holds no memory between take() and the next message. */
 export class JuteWriter {
@@ -95,7 +95,7 @@ export class JuteWriter {
     const at = this.length;
     this.length += bytes;
     if (this.length > this.memory.length) {
-      const larger = Buffer.allocUnsafe(Math.max(this.length + leastBytes, 2 * this.memory.length));
+      const larger = Buffer.allocUnsafe(Math.max(this.length + minBytes, 2 * this.memory.length));
       if (at > 0) this.memory.copy(larger, 0, 0, at);
       this.memory = larger;
     }

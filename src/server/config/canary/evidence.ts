@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { current, previous } from '../../../core/machine/kv/range-query.js';
-import type { Machine } from '../../../core/machine/machine.js';
+import type { StateMachine } from '../../../core/machine/state-machine.js';
 import type { Counts, Evidence } from '../../../core/model/canary-analysis.js';
 import type { ConsumerInstance } from '../../../core/model/consumer.js';
 import { instanceFromVersion } from '../../../core/model/instance.js';
@@ -16,7 +16,7 @@ import type { Group } from '../../../core/model/rollout.js';
 import { isSecret } from '../../../core/model/secret.js';
 import { settingsFromVersion } from '../../../core/model/service-settings.js';
 import type { Instance } from '../../../wire/proto/gen/quorate.js';
-import type { Follower } from './census.js';
+import type { ReleaseConsumer } from './consumer-list.js';
 
 /**
  * A consumer's health. `left`: it shut down gracefully and counts as neither canary nor control. `isOld`: it was
@@ -29,22 +29,25 @@ type Start = Pick<Release, 'id' | 'pinned'>;
 const consumersPerTurn = 256;
 
 /** Visits each consumer, yielding to the event loop periodically because every visit reads the registry. */
-export async function forEachFollower(followers: readonly Follower[], visit: (follower: Follower) => void) {
+export async function forEachConsumer(
+  consumers: readonly ReleaseConsumer[],
+  visit: (consumer: ReleaseConsumer) => void,
+) {
   let reads = 0;
-  for (const follower of followers) {
-    reads += 1 + (follower.instances?.length ?? 0);
+  for (const consumer of consumers) {
+    reads += 1 + (consumer.instances?.length ?? 0);
     if (reads >= consumersPerTurn) {
       reads = 0;
       await nextTurn();
     }
-    visit(follower);
+    visit(consumer);
   }
 }
 
 /** Accumulates the analysis input for a release, one consumer at a time. */
-export class Tally {
-  private readonly chosen = nobody();
-  private readonly rest = nobody();
+export class EvidenceCollector {
+  private readonly chosen = emptyCounts();
+  private readonly rest = emptyCounts();
   private readonly baseline = { chosenFailing: 0, restFailing: 0, calls: 0, errors: 0 };
   private failure = '';
   private refusal = '';
@@ -60,29 +63,29 @@ export class Tally {
     return { chosen, rest, failure, refusal, doubt, leastMs, baseline: this.release.pinned && this.baseline };
   }
 
-  add(machine: Machine, follower: Follower): void {
-    const { condition, instances } = examine(machine, this.release, follower);
-    if (hasLeft(follower, condition)) return;
-    for (const each of [follower, ...(follower.instances ?? [])])
+  add(machine: StateMachine, consumer: ReleaseConsumer): void {
+    const { condition, instances } = examine(machine, this.release, consumer);
+    if (hasLeft(consumer, condition)) return;
+    for (const each of [consumer, ...(consumer.instances ?? [])])
       if (serviceOf(machine, each)?.suspects) this.doubt ||= `instances of ${each.service} are SUSPECT`;
-    const counts = follower.has ? this.chosen : this.rest;
-    const processes = follower.processes?.length || 1;
+    const counts = consumer.has ? this.chosen : this.rest;
+    const processes = consumer.processes?.length || 1;
     counts.consumers += processes;
-    counts.calls += follower.calls;
-    counts.errors += follower.errors;
+    counts.calls += consumer.calls;
+    counts.errors += consumer.errors;
     if (condition === 'unchecked') counts.unchecked += processes;
     if (typeof condition === 'object') {
       counts.failing += processes;
-      if (condition.isOld) this.baseline[follower.has ? 'chosenFailing' : 'restFailing'] += processes;
-      else if (follower.has) this.failure ||= `${follower.name}: ${condition.failure}`;
+      if (condition.isOld) this.baseline[consumer.has ? 'chosenFailing' : 'restFailing'] += processes;
+      else if (consumer.has) this.failure ||= `${consumer.name}: ${condition.failure}`;
     }
-    if (!follower.has) return;
-    this.baseline.calls += follower.before?.calls ?? 0;
-    this.baseline.errors += follower.before?.errors ?? 0;
-    for (const instance of instances) this.leastMs = Math.max(this.leastMs, leastStepMs(machine, instance));
-    if (follower.refusal === undefined) return;
-    counts.refused += follower.refusing?.length || 1;
-    this.refusal ||= `${follower.name}: ${hasSecret(machine, this.release) ? '(secret)' : follower.refusal}`;
+    if (!consumer.has) return;
+    this.baseline.calls += consumer.before?.calls ?? 0;
+    this.baseline.errors += consumer.before?.errors ?? 0;
+    for (const instance of instances) this.leastMs = Math.max(this.leastMs, minStepMs(machine, instance));
+    if (consumer.refusal === undefined) return;
+    counts.refused += consumer.refusing?.length || 1;
+    this.refusal ||= `${consumer.name}: ${hasSecret(machine, this.release) ? '(secret)' : consumer.refusal}`;
   }
 }
 
@@ -90,14 +93,18 @@ export class Tally {
  * Returns the consumer groups that a step can select. A crashed canary keeps its slot, or a bad release would spread to
  * the next consumer.
  */
-export async function groupsOf(machine: Machine, release: Start, followers: readonly Follower[]): Promise<Group[]> {
+export async function groupsOf(
+  machine: StateMachine,
+  release: Start,
+  consumers: readonly ReleaseConsumer[],
+): Promise<Group[]> {
   const groups = new Map<number, Group>();
-  await forEachFollower(followers, (follower) => {
-    const { place } = follower;
-    const admitted = follower.enteredAt !== undefined;
-    if (place === undefined || !(follower.live || admitted)) return;
-    const { condition } = examine(machine, release, follower);
-    if (hasLeft(follower, condition)) return;
+  await forEachConsumer(consumers, (consumer) => {
+    const { place } = consumer;
+    const admitted = consumer.enteredAt !== undefined;
+    if (place === undefined || !(consumer.live || admitted)) return;
+    const { condition } = examine(machine, release, consumer);
+    if (hasLeft(consumer, condition)) return;
     const known = groups.get(place);
     const failing = known?.failing || typeof condition === 'object';
     groups.set(place, { place, admitted: known?.admitted || admitted, failing });
@@ -105,32 +112,33 @@ export async function groupsOf(machine: Machine, release: Start, followers: read
   return [...groups.values()];
 }
 
-function hasLeft({ refusal }: Follower, condition: Condition): boolean {
+function hasLeft({ refusal }: ReleaseConsumer, condition: Condition): boolean {
   return condition === 'left' && refusal === undefined;
 }
 
 /** A consumer counts as failing if any of its instances is failing. */
-function examine(machine: Machine, release: Start, follower: Follower) {
-  const own = instanceOf(machine, follower);
-  const others = (follower.instances ?? [])
-    .filter((each) => keyOf(each) !== keyOf(follower))
+function examine(machine: StateMachine, release: Start, consumer: ReleaseConsumer) {
+  const own = instanceOf(machine, consumer);
+  const others = (consumer.instances ?? [])
+    .filter((each) => keyOf(each) !== keyOf(consumer))
     .flatMap((each) => instanceOf(machine, each) ?? []);
   const instances = own ? [own, ...others] : others;
-  const first = conditionOf(machine, release, follower, own);
+  const first = conditionOf(machine, release, consumer, own);
   if (first === 'left') return { condition: first, instances };
   const failures = others.flatMap((instance) => {
-    const found = failureOf(machine, release, follower, instance);
+    const found = failureOf(machine, release, consumer, instance);
     return found
       ? { ...found, failure: `instance ${instance.namespace}/${instance.service}/${instance.id}: ${found.failure}` }
       : [];
   });
   if (typeof first === 'object') failures.unshift({ isOld: false, ...first });
-  const isWell = first === 'well' || (follower.live && others.some(isPassing));
-  const condition: Condition = failures.find(({ isOld }) => !isOld) ?? failures[0] ?? (isWell ? 'well' : 'unchecked');
+  const isHealthy = first === 'well' || (consumer.live && others.some(isPassing));
+  const condition: Condition =
+    failures.find(({ isOld }) => !isOld) ?? failures[0] ?? (isHealthy ? 'well' : 'unchecked');
   return { condition, instances };
 }
 
-function failureOf(machine: Machine, release: Start, { has, enteredAt }: Follower, instance: Instance) {
+function failureOf(machine: StateMachine, release: Start, { has, enteredAt }: ReleaseConsumer, instance: Instance) {
   if (healthName(instance.health) !== 'FAILING') return undefined;
   const key = instanceKey(instance.namespace, instance.service, instance.id);
   const version = release.pinned && previous(machine, key, (has && enteredAt) || release.id);
@@ -144,29 +152,35 @@ function isPassing({ health, status }: Instance): boolean {
 }
 
 /** A rejection reason may quote the secret value, and the analysis input is written to the Raft log. */
-function hasSecret(machine: Machine, { namespace, versions }: Release): boolean {
+function hasSecret(machine: StateMachine, { namespace, versions }: Release): boolean {
   return versions.some(({ key, version }) => isSecret(machine.configVersion(namespace, key, version)));
 }
 
-function nobody(): Record<keyof Counts, number> {
+function emptyCounts(): Record<keyof Counts, number> {
   return { consumers: 0, failing: 0, unchecked: 0, refused: 0, calls: 0, errors: 0 };
 }
 
-function conditionOf(machine: Machine, release: Start, follower: Follower, instance?: Instance): Condition {
+function conditionOf(machine: StateMachine, release: Start, consumer: ReleaseConsumer, instance?: Instance): Condition {
   const broken =
-    follower.brokenMs === undefined ? undefined : afterBreak(follower, instance, lastEnded(machine, release, follower));
-  const failure = instance && failureOf(machine, release, follower, instance);
+    consumer.brokenMs === undefined
+      ? undefined
+      : conditionAfterDisconnect(consumer, instance, lastEnded(machine, release, consumer));
+  const failure = instance && failureOf(machine, release, consumer, instance);
   if (failure && broken !== 'left' && !(failure.isOld && typeof broken === 'object')) return failure;
   if (broken) return broken;
   if (instance) return isPassing(instance) ? 'well' : 'unchecked';
   // Other instances of the consumer's service are registered, so this one may be failing to start.
-  return follower.instance !== '' && serviceOf(machine, follower)?.listed ? 'unchecked' : 'well';
+  return consumer.instance !== '' && serviceOf(machine, consumer)?.listed ? 'unchecked' : 'well';
 }
 
 /**
  * Classifies a consumer whose watch ended without a graceful close. Returns undefined if the break no longer matters.
  */
-function afterBreak({ live, brokenMs = 0 }: Follower, instance?: Instance, ended?: Instance): Condition | undefined {
+function conditionAfterDisconnect(
+  { live, brokenMs = 0 }: ReleaseConsumer,
+  instance?: Instance,
+  ended?: Instance,
+): Condition | undefined {
   // `quorate run` drains an instance before stopping its process, which the signal may then kill abruptly.
   if ([instance, ended].some((each) => each && statusName(each.status) === 'DRAINING'))
     return live ? undefined : 'left';
@@ -179,28 +193,27 @@ function afterBreak({ live, brokenMs = 0 }: Follower, instance?: Instance, ended
  * Returns the minimum step duration for the instance's health checks to fail and for canary analysis to observe that
  * twice.
  */
-export function leastStepMs(machine: Machine, { namespace, service, checks }: Instance): number {
-  const ofService = () => settingsFromVersion(namespace, service, current(machine, settingsKey(namespace, service)));
-  const all = checks.length > 0 ? checks : ofService().checks;
-  return (
-    limits.leastStepMs + Math.max(0, ...all.map(({ fall, intervalMs, timeoutMs }) => fall * intervalMs + timeoutMs))
-  );
+export function minStepMs(machine: StateMachine, { namespace, service, checks }: Instance): number {
+  const serviceSettings = () =>
+    settingsFromVersion(namespace, service, current(machine, settingsKey(namespace, service)));
+  const all = checks.length > 0 ? checks : serviceSettings().checks;
+  return limits.minStepMs + Math.max(0, ...all.map(({ fall, intervalMs, timeoutMs }) => fall * intervalMs + timeoutMs));
 }
 
-export function instanceOf(machine: Machine, consumer: ConsumerInstance): Instance | undefined {
+export function instanceOf(machine: StateMachine, consumer: ConsumerInstance): Instance | undefined {
   const version = current(machine, keyOf(consumer));
   return version && instanceFromVersion(version);
 }
 
 /** Returns the instance as it was when last deregistered, if that happened during the release. */
-function lastEnded(machine: Machine, { id }: Start, consumer: ConsumerInstance): Instance | undefined {
+function lastEnded(machine: StateMachine, { id }: Start, consumer: ConsumerInstance): Instance | undefined {
   const key = keyOf(consumer);
   const deleted = machine.lastDeletion(key);
   const version = deleted > id ? previous(machine, key, deleted) : undefined;
   return version && instanceFromVersion(version);
 }
 
-function serviceOf(machine: Machine, { service }: ConsumerInstance): ReturnType<Machine['service']> {
+function serviceOf(machine: StateMachine, { service }: ConsumerInstance): ReturnType<StateMachine['service']> {
   const [namespace = '', name = ''] = service.split('/');
   return machine.service(namespace, name);
 }

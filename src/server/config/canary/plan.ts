@@ -3,7 +3,7 @@ import { hash, randomUUID } from 'node:crypto';
 import { present } from '../../../base/assert.js';
 import { QuorateError } from '../../../base/errors.js';
 import { since } from '../../../base/levels.js';
-import type { Machine } from '../../../core/machine/machine.js';
+import type { StateMachine } from '../../../core/machine/state-machine.js';
 import type { DocumentName } from '../../../core/model/config-keys.js';
 import type { ConsumerInstance } from '../../../core/model/consumer.js';
 import {
@@ -15,11 +15,11 @@ import {
   type Step,
 } from '../../../core/model/release.js';
 import { limitFor, type ReleasePlan, type Rollout, select } from '../../../core/model/rollout.js';
-import type { Census, Coverage, Follower, PlanningCensus } from './census.js';
-import { forEachFollower, groupsOf, instanceOf, leastStepMs } from './evidence.js';
+import type { CandidateSource, ConsumerSource, Coverage, ReleaseConsumer } from './consumer-list.js';
+import { forEachConsumer, groupsOf, instanceOf, minStepMs } from './evidence.js';
 
 /** Installing a Raft snapshot replaces the state machine, so it is looked up on each use. */
-type Host = { readonly machine: Machine };
+type Host = { readonly machine: StateMachine };
 
 export interface Planned {
   readonly plan: ReleasePlan;
@@ -34,9 +34,9 @@ export interface Planned {
 }
 
 export interface PlannedStep {
-  readonly audience: readonly Follower[];
+  readonly audience: readonly ReleaseConsumer[];
   /** The consumers in the audience that receive the release in this step. */
-  readonly added: readonly Follower[];
+  readonly added: readonly ReleaseConsumer[];
   /** After this step, `chosen` out of the audience's `of` processes have the release. */
   readonly chosen: number;
   readonly of: number;
@@ -45,25 +45,26 @@ export interface PlannedStep {
 /** @throws QuorateError INVALID_FIELD if a step is too short for a health check to fail */
 export async function planRelease(
   host: Host,
-  census: PlanningCensus,
+  consumers: CandidateSource,
   documents: readonly DocumentName[],
   { steps, guard }: Rollout,
 ): Promise<Planned> {
   const { namespace } = present(documents[0], 'a release has at least one document');
   const keys = keysWithDependents(host.machine, namespace, documents);
-  if (host.machine.level < since.canaryAccuracy) return planByLimits(host, census, namespace, keys, { steps, guard });
+  if (host.machine.level < since.canaryAccuracy)
+    return planByLimits(host, consumers, namespace, keys, { steps, guard });
   const salt = saltOf(host.machine, namespace, documents);
   const draft = { id: host.machine.revision + 1, pinned: true } as const;
-  const ask = async (step: Step) => ({ step, ...(await census.candidates({ namespace, keys, salt, step })) });
-  const found = await Promise.all(steps.map(ask));
+  const query = async (step: Step) => ({ step, ...(await consumers.candidates({ namespace, keys, salt, step })) });
+  const found = await Promise.all(steps.map(query));
   const admissions: Admission[] = [];
   const planned: PlannedStep[] = [];
   const reached = new Set<string>();
-  const isReached = (follower: Follower) => processesOf([follower]).some((process) => reached.has(process));
+  const isReached = (consumer: ReleaseConsumer) => processesOf([consumer]).some((process) => reached.has(process));
   for (const [index, { step, followers, ...coverage }] of found.entries()) {
     if (guard)
-      await forEachFollower(followers, (each) =>
-        checkLength(host.machine, step, [each, ...(each.instances ?? [])], index),
+      await forEachConsumer(followers, (each) =>
+        checkDuration(host.machine, step, [each, ...(each.instances ?? [])], index),
       );
     const audience = followers.map((each) => (isReached(each) ? { ...each, enteredAt: draft.id } : each));
     const groups = await groupsOf(host.machine, draft, audience);
@@ -88,7 +89,7 @@ export async function planRelease(
   return { plan: { steps, guard, salt, limit, pins }, chosen, of, silent, keys, steps: planned };
 }
 
-function processesOf(followers: readonly Follower[]): string[] {
+function processesOf(followers: readonly ReleaseConsumer[]): string[] {
   return followers.flatMap(({ name, processes = [] }) => processes.map((process) => `${process} ${name}`));
 }
 
@@ -96,7 +97,7 @@ function processesOf(followers: readonly Follower[]): string[] {
  * Derives the salt from the documents' versions, so that it differs between releases but is the same for a preview and
  * the release that follows it.
  */
-function saltOf(machine: Machine, namespace: string, documents: readonly DocumentName[]): string {
+function saltOf(machine: StateMachine, namespace: string, documents: readonly DocumentName[]): string {
   const versions = documents.map(({ key }) => `${key} ${machine.configHistory(namespace, key, 0, 1)[0]?.version ?? 0}`);
   return hash('sha256', JSON.stringify([namespace, versions.sort()])).slice(0, 32);
 }
@@ -104,15 +105,16 @@ function saltOf(machine: Machine, namespace: string, documents: readonly Documen
 /** Fallback for feature levels without pinned canaries: selects by rank limit only. */
 async function planByLimits(
   host: Host,
-  census: Census,
+  consumers: ConsumerSource,
   namespace: string,
   keys: readonly string[],
   rollout: Rollout,
 ): Promise<Planned> {
   const salt = randomUUID();
-  const ask = async (step: Step) => ({ step, ...(await census.places({ namespace, keys, salt, step })) });
-  const found = await Promise.all((rollout.guard ? rollout.steps : rollout.steps.slice(0, 1)).map(ask));
-  if (rollout.guard) for (const [i, { step, samples }] of found.entries()) checkLength(host.machine, step, samples, i);
+  const query = async (step: Step) => ({ step, ...(await consumers.places({ namespace, keys, salt, step })) });
+  const found = await Promise.all((rollout.guard ? rollout.steps : rollout.steps.slice(0, 1)).map(query));
+  if (rollout.guard)
+    for (const [i, { step, samples }] of found.entries()) checkDuration(host.machine, step, samples, i);
   const { step, places, tooMany, silent } = present(found[0], 'a release has at least one step');
   const limit = limitFor(step, places, tooMany);
   const chosen = places.filter((place) => place <= limit).length;
@@ -120,15 +122,20 @@ async function planByLimits(
 }
 
 /** @param index the zero-based step index; past the last step, no consumers are selected */
-export async function selectStep(host: Host, census: Census, release: Release, index: number): Promise<Selection> {
+export async function selectStep(
+  host: Host,
+  consumers: ConsumerSource,
+  release: Release,
+  index: number,
+): Promise<Selection> {
   const { namespace, id, salt, versions } = release;
   const step = release.steps[index];
   if (!step) return { limit: NO_PLACE };
   if (!release.pinned) {
-    const { places, tooMany } = await census.places({ namespace, keys: versions.map(({ key }) => key), salt, step });
+    const { places, tooMany } = await consumers.places({ namespace, keys: versions.map(({ key }) => key), salt, step });
     return { limit: limitFor(step, places, tooMany) };
   }
-  const { followers, ...coverage } = await census.followers(namespace, id, index);
+  const { followers, ...coverage } = await consumers.followers(namespace, id, index);
   const groups = await groupsOf(host.machine, release, followers);
   return select(step, groups, pinnedPlaces(release, index), isComplete(coverage));
 }
@@ -138,7 +145,7 @@ export function isComplete({ tooMany, silent }: Coverage): boolean {
 }
 
 /** Adds the documents that depend on a layer, because their consumers are affected by it too. */
-function keysWithDependents({ rules }: Machine, namespace: string, documents: readonly DocumentName[]): string[] {
+function keysWithDependents({ rules }: StateMachine, namespace: string, documents: readonly DocumentName[]): string[] {
   const keys = new Set(documents.map(({ key }) => key));
   for (const key of keys)
     for (const dependent of rules.dependentsOf({ namespace, key }))
@@ -146,15 +153,20 @@ function keysWithDependents({ rules }: Machine, namespace: string, documents: re
   return [...keys];
 }
 
-function checkLength(machine: Machine, { forMs }: Step, samples: readonly ConsumerInstance[], index: number): void {
+function checkDuration(
+  machine: StateMachine,
+  { forMs }: Step,
+  samples: readonly ConsumerInstance[],
+  index: number,
+): void {
   const field = `steps[${index}]`;
   for (const sample of samples) {
     const instance = instanceOf(machine, sample);
-    const leastMs = instance ? leastStepMs(machine, instance) : 0;
-    if (forMs >= leastMs) continue;
+    const minMs = instance ? minStepMs(machine, instance) : 0;
+    if (forMs >= minMs) continue;
     const text =
       `${field} lasts ${forMs / 1_000} s, too short for a health check of ${sample.service} to fail; ` +
-      `use at least ${leastMs / 1_000} s`;
+      `use at least ${minMs / 1_000} s`;
     throw new QuorateError('INVALID_FIELD', text, { field });
   }
 }

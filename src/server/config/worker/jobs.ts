@@ -48,7 +48,7 @@ export interface Origin {
   readonly version: number;
 }
 
-export interface Refusal {
+export interface JobError {
   readonly reason: Reason;
   readonly message: string;
   readonly metadata: Readonly<Record<string, string>>;
@@ -61,7 +61,7 @@ export interface Jobs {
    */
   publication(documents: readonly Candidate[]): Map<string, MergeResult>;
   /** Validates each document individually, without merging. */
-  refusals(documents: ReadonlyMap<number, Candidate>): Map<number, Refusal>;
+  refusals(documents: ReadonlyMap<number, Candidate>): Map<number, JobError>;
   /** @returns an error message for each document that violates the schema */
   misfits(job: { readonly schema: JobSchema; readonly documents: readonly JobDocument[] }): string[];
   origins(document: Lineage): Origin[];
@@ -71,10 +71,10 @@ export type JobKind = keyof Jobs;
 export type JobInput<Kind extends JobKind> = Parameters<Jobs[Kind]>[0];
 export type JobOutput<Kind extends JobKind> = ReturnType<Jobs[Kind]>;
 
-export interface Question<Kind extends JobKind> {
+export interface JobRequest<Kind extends JobKind> {
   readonly kind: Kind;
   readonly input: JobInput<Kind>;
   readonly timeoutMs?: number;
 }
 
-export type Answer<Kind extends JobKind> = { readonly output: JobOutput<Kind> } | Refusal;
+export type JobResponse<Kind extends JobKind> = { readonly output: JobOutput<Kind> } | JobError;

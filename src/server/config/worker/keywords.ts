@@ -3,8 +3,8 @@
  * would silently accept every document.
  */
 
-import { cut, isBranch, preview, type Tree } from '../../../base/formats/tree.js';
-import { didYouMean } from './nearest.js';
+import { isBranch, preview, type Tree, truncate } from '../../../base/formats/tree.js';
+import { didYouMean } from './did-you-mean.js';
 
 export type Draft = '2020-12' | '7';
 
@@ -52,7 +52,7 @@ function patternProblem(source: Tree): string | undefined {
     new RegExp(source, 'u');
     return undefined;
   } catch (error) {
-    return `contains an invalid regular expression ${preview(source)}: ${cut(String(error).split(': ').at(-1) ?? '')}`;
+    return `contains an invalid regular expression ${preview(source)}: ${truncate(String(error).split(': ').at(-1) ?? '')}`;
   }
 }
 

@@ -1,7 +1,7 @@
 /** JSON Merge Patch (RFC 7396). */
 
 import { isMapping, isNull, type Mapping, type Node } from '../../../base/formats/node.js';
-import { below, cut } from '../../../base/formats/tree.js';
+import { childPointer, truncate } from '../../../base/formats/tree.js';
 import { limits } from '../../../base/limits.js';
 
 /** @param removed receives the JSON Pointers of the values that a null removes */
@@ -14,8 +14,9 @@ function patched(target: Node | undefined, patch: Node, pointer: string, removed
   const result: Mapping = new Map(isMapping(target) ? target : []);
   for (const [key, { value }] of patch) {
     if (!isNull(value))
-      result.set(key, { value: patched(result.get(key)?.value, value, below(pointer, key), removed) });
-    else if (result.delete(key) && removed.length < limits.removalsListed) removed.push(cut(below(pointer, key)));
+      result.set(key, { value: patched(result.get(key)?.value, value, childPointer(pointer, key), removed) });
+    else if (result.delete(key) && removed.length < limits.removalsListed)
+      removed.push(truncate(childPointer(pointer, key)));
   }
   return result;
 }

@@ -8,7 +8,7 @@ import { writeToml } from '../../../base/formats/toml.js';
 import { Malformed } from '../../../base/formats/tree.js';
 import type { JobDocument, MergeResult } from './jobs.js';
 import { mergePatches } from './merge-patch.js';
-import { blaming, formatOf, isStructured, keepParsed, nodesOf, textOf } from './reading.js';
+import { formatOf, isStructured, keepParsed, nodesOf, textOf, withDocumentName } from './reading.js';
 import { springDifferences } from './spring-differences.js';
 import { mergeForSpring } from './spring-merge.js';
 import { asSpringReads } from './spring-names.js';
@@ -20,12 +20,12 @@ type Outcome = Pick<MergeResult, 'removed' | 'springDiffers'> & { readonly text:
 export function merge(own: JobDocument, layers: readonly JobDocument[]): MergeResult {
   const parts = [...layers, own].filter((part) => !isBlank(part));
   const format = declaredFormat(own) ?? undeclaredFormat(parts.at(-1) ?? own);
-  for (const part of parts) checkKin(own, format, part);
+  for (const part of parts) checkCompatibleFormat(own, format, part);
   for (const part of parts) keepParsed(part);
-  const { text, ...notes } = blaming(own, (): Outcome => {
+  const { text, ...notes } = withDocumentName(own, (): Outcome => {
     if (format === 'text') return { text: parts.map(textOf).at(-1) ?? '', removed: [], springDiffers: [] };
-    if (own.merge !== 'spring' || format === 'env') return underPatchRules(parts, format);
-    return { text: written(springSections(parts, format), format), removed: [], springDiffers: [] };
+    if (own.merge !== 'spring' || format === 'env') return mergeWithPatchRules(parts, format);
+    return { text: serialize(springSections(parts, format), format), removed: [], springDiffers: [] };
   });
   return { value: new TextEncoder().encode(text), own: textOf(own), ...notes };
 }
@@ -40,25 +40,25 @@ function undeclaredFormat(top: JobDocument): Format {
   return isStructured(formatOf(top)) ? 'JSON' : 'text';
 }
 
-function checkKin({ name }: JobDocument, format: Format, part: JobDocument): void {
+function checkCompatibleFormat({ name }: JobDocument, format: Format, part: JobDocument): void {
   const other = formatOf(part);
   if (other === format || (isStructured(other) && isStructured(format))) return;
-  const sentence =
+  const message =
     `${name} is ${format} but its layer ${part.name} is ${other}; these formats cannot be merged, ` +
     'so check the content types';
-  throw new QuorateError('LAYERS_INVALID', sentence, { document: name });
+  throw new QuorateError('LAYERS_INVALID', message, { document: name });
 }
 
-function underPatchRules(parts: readonly JobDocument[], format: Format): Outcome {
+function mergeWithPatchRules(parts: readonly JobDocument[], format: Format): Outcome {
   const removed: string[] = [];
   const result = mergePatches(parts.flatMap(onlyDocumentOf), removed);
-  const text = written([result], format);
+  const text = serialize([result], format);
   return { text, removed, springDiffers: format === 'env' ? [] : differences(result, parts, format) };
 }
 
 function onlyDocumentOf(part: JobDocument): readonly Node[] {
   const nodes = nodesOf(part);
-  return blaming(part, () => {
+  return withDocumentName(part, () => {
     if (nodes.length > 1)
       throw new Malformed('contains multiple YAML documents, which only Spring merge rules support (--merge spring)');
     return nodes;
@@ -80,7 +80,7 @@ function springSections(parts: readonly JobDocument[], format: Format): Node[] {
   return mergeForSpring(layers);
 }
 
-function written(sections: readonly Node[], format: Format): string {
+function serialize(sections: readonly Node[], format: Format): string {
   const [first = new Map(), ...others] = sections;
   if (format === 'YAML') return writeYaml([first, ...others]);
   if (!isStructured(format)) return sections.map(assignmentsText).join('#---\n');

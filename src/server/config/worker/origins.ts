@@ -1,7 +1,7 @@
 /** Finds where each value of a layered document came from: the topmost part that defines it. */
 import { QuorateError } from '../../../base/errors.js';
 import { isMapping, type Node, previewNode, stringOf } from '../../../base/formats/node.js';
-import { below } from '../../../base/formats/tree.js';
+import { childPointer } from '../../../base/formats/tree.js';
 import { limits } from '../../../base/limits.js';
 import type { MergeRules } from '../../../base/merge-rules.js';
 import type { JobDocument, Lineage, Origin } from './jobs.js';
@@ -24,16 +24,16 @@ interface Index {
 }
 
 export function origins(document: Lineage): Origin[] {
-  const whole = {
-    patch: remembering((each) => indexOf(each, 'patch')),
-    spring: remembering((each) => indexOf(each, 'spring')),
+  const merged = {
+    patch: memoize((each) => indexOf(each, 'patch')),
+    spring: memoize((each) => indexOf(each, 'spring')),
   };
-  const own = remembering((each) => indexOf({ ...each, value: Buffer.from(each.source?.own ?? '') }, each.merge));
+  const own = memoize((each) => indexOf({ ...each, value: Buffer.from(each.source?.own ?? '') }, each.merge));
   const setterOf = (at: Lineage, leaf: Leaf, value: string): Lineage => {
     if (!at.source) return at;
     const parts = [...at.source.layers, at];
     const topmost = (has: (index: Index) => unknown) =>
-      parts.findLast((part) => has(part === at ? own(part) : whole[at.merge ?? 'patch'](part)));
+      parts.findLast((part) => has(part === at ? own(part) : merged[at.merge ?? 'patch'](part)));
     // Several sections may define a property, so a part with the same value is preferred.
     const setter =
       at.merge === 'spring'
@@ -42,7 +42,7 @@ export function origins(document: Lineage): Origin[] {
         : topmost(({ paths }) => paths.has(leaf.path));
     return setter && setter !== at ? setterOf(setter, leaf, value) : at;
   };
-  const { leaves } = whole[document.merge ?? 'patch'](document);
+  const { leaves } = merged[document.merge ?? 'patch'](document);
   let characters = 0;
   return (leaves.length > 0 ? leaves : [{ path: '', property: '', value: stringOf('') }]).map((leaf) => {
     const value = previewNode(leaf.value);
@@ -63,7 +63,7 @@ function indexOf(part: JobDocument, rules: MergeRules | undefined): Index {
     if (characters > limits.propertyNameCharacters) throw tooMany(part);
     paths.add(path);
     if (isMapping(value) && value.size > 0) {
-      for (const [key, entry] of value) visit(entry.value, below(path, key), childName(name, key), condition);
+      for (const [key, entry] of value) visit(entry.value, childPointer(path, key), childName(name, key), condition);
       return;
     }
     const property = `${condition}\n${name}`;
@@ -79,7 +79,7 @@ function tooMany({ name }: JobDocument): QuorateError {
   return new QuorateError('ANSWER_TOO_LARGE', `${name} has too many values to list their origins`);
 }
 
-function remembering(read: (document: Lineage) => Index): typeof read {
+function memoize(read: (document: Lineage) => Index): typeof read {
   const known = new Map<Lineage, Index>();
   return (document) => {
     const index = known.get(document) ?? read(document);

@@ -5,10 +5,10 @@ import { type Assignment, readEnv, readProperties } from '../../../base/formats/
 import { readJson } from '../../../base/formats/json.js';
 import { isMapping, isNull, type Mapping, type Node, stringOf } from '../../../base/formats/node.js';
 import { readToml } from '../../../base/formats/toml.js';
-import { cut, Malformed } from '../../../base/formats/tree.js';
+import { Malformed, truncate } from '../../../base/formats/tree.js';
 import { readYaml } from '../../../base/formats/yaml-reader.js';
 import type { MergeRules } from '../../../base/merge-rules.js';
-import { readPeopleText } from '../../../base/people-text.js';
+import { decodeTextFile } from '../../../base/text-file.js';
 import type { JobDocument } from './jobs.js';
 
 /**
@@ -24,7 +24,7 @@ export function isStructured(format: Format | undefined): boolean {
 }
 
 export function textOf(document: JobDocument): string {
-  const { text, problem } = readPeopleText(document.value);
+  const { text, problem } = decodeTextFile(document.value);
   if (problem) throw malformed(document, new Malformed(problem));
   return text;
 }
@@ -51,7 +51,7 @@ export function keepParsed(part: JobDocument): void {
 }
 
 function parse(document: JobDocument): Node[] {
-  return blaming(document, () => read(textOf(document), formatOf(document)));
+  return withDocumentName(document, () => read(textOf(document), formatOf(document)));
 }
 
 function read(text: string, format: Format): Node[] {
@@ -72,7 +72,7 @@ function mappingOf(assignments: readonly Assignment[], format: Format): Mapping 
 }
 
 /** Runs `step` and adds the document's name to any Malformed error. */
-export function blaming<T>(document: JobDocument, step: () => T): T {
+export function withDocumentName<T>(document: JobDocument, step: () => T): T {
   try {
     return step();
   } catch (error) {
@@ -81,6 +81,6 @@ export function blaming<T>(document: JobDocument, step: () => T): T {
 }
 
 function malformed({ name, confidential }: JobDocument, { message, detail }: Malformed): QuorateError {
-  const said = confidential || detail === '' ? '' : `: ${cut(detail)}`;
-  return new QuorateError('DOCUMENT_MALFORMED', `${name} ${message}${said}`, { document: name });
+  const suffix = confidential || detail === '' ? '' : `: ${truncate(detail)}`;
+  return new QuorateError('DOCUMENT_MALFORMED', `${name} ${message}${suffix}`, { document: name });
 }

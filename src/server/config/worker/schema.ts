@@ -5,18 +5,18 @@ import { readJson } from '../../../base/formats/json.js';
 import { doubleOf, type Node, treeOf } from '../../../base/formats/node.js';
 import {
   type Branch,
-  below,
   child,
-  cut,
+  childPointer,
   isBranch,
   keysOf,
   Malformed,
   preview,
   type Tree,
+  truncate,
 } from '../../../base/formats/tree.js';
+import { didYouMean } from './did-you-mean.js';
 import { hasRounded } from './exact-numbers.js';
 import { type Draft, keywords } from './keywords.js';
-import { didYouMean } from './nearest.js';
 
 /** Keywords whose subschemas apply to the same value, so a reference cycle through them never terminates. */
 const inPlace = new Set(['allOf', 'anyOf', 'oneOf', 'not', 'if', 'then', 'else', 'dependentSchemas', 'dependencies']);
@@ -45,8 +45,8 @@ export class CompiledSchema {
     this.checkKeywords(this.root, '');
     this.lookup = lookupOf(this.root);
     this.checkReferences();
-    const sound = new Set<Tree>();
-    for (const node of this.nodes.keys()) this.checkEnds(node, new Set(), sound);
+    const acyclic = new Set<Tree>();
+    for (const node of this.nodes.keys()) this.checkAcyclic(node, new Set(), acyclic);
   }
 
   /** Returns the errors from the outermost failing keyword to the innermost, or none if the value is valid. */
@@ -77,7 +77,10 @@ export class CompiledSchema {
       const problem = keyword ? keyword.problem(value) : this.unknown(name);
       if (problem) throw invalid(pointer, `${preview(name)} ${problem}`);
       for (const [key, inner] of keyword?.schemas?.(value) ?? []) {
-        this.checkKeywords(inner, key === undefined ? below(pointer, name) : below(below(pointer, name), key));
+        this.checkKeywords(
+          inner,
+          key === undefined ? childPointer(pointer, name) : childPointer(childPointer(pointer, name), key),
+        );
         if (inPlace.has(name)) applies.push(inner);
       }
     }
@@ -103,13 +106,13 @@ export class CompiledSchema {
     }
   }
 
-  private checkEnds(node: Tree, begun: Set<Tree>, sound: Set<Tree>): void {
-    const known = isBranch(node) && !sound.has(node) && this.nodes.get(node);
+  private checkAcyclic(node: Tree, visited: Set<Tree>, acyclic: Set<Tree>): void {
+    const known = isBranch(node) && !acyclic.has(node) && this.nodes.get(node);
     if (!known) return;
-    if (begun.has(node)) throw invalid(known.pointer, '"$ref" forms a cycle');
-    begun.add(node);
-    for (const next of known.applies) this.checkEnds(next, begun, sound);
-    sound.add(node);
+    if (visited.has(node)) throw invalid(known.pointer, '"$ref" forms a cycle');
+    visited.add(node);
+    for (const next of known.applies) this.checkAcyclic(next, visited, acyclic);
+    acyclic.add(node);
   }
 }
 
@@ -118,7 +121,7 @@ function parsed(text: string): Node {
     return readJson(text.replace(/^\uFEFF/, ''));
   } catch (error) {
     if (!(error instanceof Malformed)) throw error;
-    throw invalid('', `the schema ${error.message}${error.detail && `: ${cut(error.detail)}`}`);
+    throw invalid('', `the schema ${error.message}${error.detail && `: ${truncate(error.detail)}`}`);
   }
 }
 
@@ -133,11 +136,11 @@ function lookupOf(root: Tree): ReturnType<typeof dereference> {
   try {
     return dereference(root as Schema);
   } catch (error) {
-    throw invalid('', `invalid "$id", "$anchor" or "$ref": ${cut((error as Error).message)}`);
+    throw invalid('', `invalid "$id", "$anchor" or "$ref": ${truncate((error as Error).message)}`);
   }
 }
 
 function invalid(pointer: string, problem: string): QuorateError {
-  const path = cut(pointer);
+  const path = truncate(pointer);
   return new QuorateError('SCHEMA_INVALID', path === '' ? problem : `at ${path}: ${problem}`, { path });
 }

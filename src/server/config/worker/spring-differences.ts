@@ -3,7 +3,7 @@
  */
 
 import type { Node, Scalar } from '../../../base/formats/node.js';
-import { cut } from '../../../base/formats/tree.js';
+import { truncate } from '../../../base/formats/tree.js';
 import { limits } from '../../../base/limits.js';
 import { configurationsOf } from './spring-merge.js';
 import { Names, propertiesOf, relaxedName, textOfProperty } from './spring-names.js';
@@ -36,7 +36,7 @@ export function springDifferences(patched: Node, sections: readonly Node[]): str
   for (const section of sections.length > 1 ? sections : [])
     for (const [relaxed, property] of readingOf(propertiesOf(section)))
       if (cumulative.test(relaxed)) compare(relaxed, property, actual.get(relaxed));
-  return [...names.values()].slice(0, limits.removalsListed).map((name) => cut(name));
+  return [...names.values()].slice(0, limits.removalsListed).map((name) => truncate(name));
 }
 
 /** Fast path for the common case, which needs no relaxed binding of names. */

@@ -8,28 +8,28 @@ import { type Node, NULL, stringOf } from '../../../base/formats/node.js';
 import { limits } from '../../../base/limits.js';
 import { RecentMap } from '../../../base/recent-map.js';
 import type {
-  Answer,
   Candidate,
   JobDocument,
+  JobError,
   JobInput,
   JobKind,
   JobOutput,
+  JobRequest,
+  JobResponse,
   JobSchema,
   MergeResult,
-  Question,
-  Refusal,
 } from './jobs.js';
 import { merge } from './merge.js';
-import { misfitOf } from './misfit.js';
 import { origins } from './origins.js';
-import { blaming, formatOf, isStructured, keepParsed, nodesOf, textOf } from './reading.js';
+import { formatOf, isStructured, keepParsed, nodesOf, textOf, withDocumentName } from './reading.js';
 import { CompiledSchema } from './schema.js';
+import { findViolation } from './schema-violation.js';
 import { configurationsOf } from './spring-merge.js';
 
 /** Keyed by schema text. */
 const compiledSchemas = new RecentMap<string, CompiledSchema>(32);
 /** The current activity, for the error message if the job fails or times out. */
-let doing = '';
+let activity = '';
 
 /**
  * Not a sandbox; no user code runs here. A script timeout is the only way to interrupt a regular expression without
@@ -38,27 +38,27 @@ let doing = '';
 const timed = new Script('job()');
 const context = createContext();
 
-export function answer<Kind extends JobKind>(
-  { kind, input }: Question<Kind>,
+export function runJob<Kind extends JobKind>(
+  { kind, input }: JobRequest<Kind>,
   timeout: number = limits.contentJobMs,
-): Answer<Kind> {
+): JobResponse<Kind> {
   try {
-    doing = 'parsing the documents';
+    activity = 'parsing the documents';
     context.job = () => jobs[kind](input);
     return { output: timed.runInContext(context, { timeout }) };
   } catch (error) {
-    const { reason, message, metadata } = isTimeout(error) ? tooSlow(timeout) : refusalOf(error);
+    const { reason, message, metadata } = isTimeout(error) ? timeoutError(timeout) : toJobError(error);
     return { reason, message, metadata };
   } finally {
     context.job = undefined;
   }
 }
 
-function refusalOf(error: unknown): QuorateError {
+function toJobError(error: unknown): QuorateError {
   if (error instanceof QuorateError) return error;
-  if (error instanceof RangeError) return new QuorateError('CHECK_TOO_COSTLY', `${doing} needs too much memory`);
+  if (error instanceof RangeError) return new QuorateError('CHECK_TOO_COSTLY', `${activity} needs too much memory`);
   if (error instanceof URIError)
-    return new QuorateError('DOCUMENT_MALFORMED', `found a name that is not valid Unicode while ${doing}`);
+    return new QuorateError('DOCUMENT_MALFORMED', `found a name that is not valid Unicode while ${activity}`);
   throw error;
 }
 
@@ -66,10 +66,10 @@ function isTimeout(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT';
 }
 
-function tooSlow(timeout: number): QuorateError {
+function timeoutError(timeout: number): QuorateError {
   return new QuorateError(
     'CHECK_TOO_COSTLY',
-    `${doing} timed out after ${timeout / 1000} s; check for a slow regular expression, or publish less at once`,
+    `${activity} timed out after ${timeout / 1000} s; check for a slow regular expression, or publish less at once`,
   );
 }
 
@@ -86,7 +86,7 @@ function publication(candidates: readonly Candidate[]): Map<string, MergeResult>
   const isLayer = new Set(candidates.flatMap(({ layers = [] }) => layers));
   for (const candidate of candidates) {
     const { name, layers, schemas } = candidate;
-    doing = `merging ${name}`;
+    activity = `merging ${name}`;
     const result =
       layers &&
       merge(
@@ -109,19 +109,19 @@ function publication(candidates: readonly Candidate[]): Map<string, MergeResult>
 }
 
 function misfits({ schema, documents }: JobInput<'misfits'>): string[] {
-  doing = `parsing schema ${schema.name}`;
+  activity = `parsing schema ${schema.name}`;
   compiled(schema);
   const found = refusals(new Map(documents.map((document, i) => [i, { ...document, schemas: [schema] }])));
   return [...found.values()].map(({ message }) => message.replace(` (schema ${schema.name})`, ''));
 }
 
-function refusals(candidates: ReadonlyMap<number, Candidate>): Map<number, Refusal> {
-  const found = new Map<number, Refusal>();
+function refusals(candidates: ReadonlyMap<number, Candidate>): Map<number, JobError> {
+  const found = new Map<number, JobError>();
   for (const [id, candidate] of candidates) {
     try {
       if (candidate.schemas) check(candidate, candidate.schemas);
     } catch (error) {
-      const { reason, message, metadata } = refusalOf(error);
+      const { reason, message, metadata } = toJobError(error);
       found.set(id, { reason, message, metadata });
     }
   }
@@ -135,16 +135,16 @@ function isChecked(document: JobDocument, schemas: readonly JobSchema[]): boolea
 function check(document: JobDocument, schemas: readonly JobSchema[]): void {
   if (!isChecked(document, schemas)) return;
   const { name, confidential } = document;
-  doing = `parsing ${name}`;
+  activity = `parsing ${name}`;
   const values = valuesOf(document);
   for (const schema of schemas) {
-    doing = `validating ${name} against schema ${schema.name}`;
+    activity = `validating ${name} against schema ${schema.name}`;
     for (const value of values) {
-      const misfit = blaming(document, () => misfitOf(compiled(schema), value, confidential));
-      if (!misfit) continue;
-      const { path, problem } = misfit;
-      const sentence = `${name}${path && ` at ${path}`}: ${problem} (schema ${schema.name})`;
-      throw new QuorateError('SCHEMA_MISMATCH', sentence, { document: name, schema: schema.name, path });
+      const violation = withDocumentName(document, () => findViolation(compiled(schema), value, confidential));
+      if (!violation) continue;
+      const { path, problem } = violation;
+      const message = `${name}${path && ` at ${path}`}: ${problem} (schema ${schema.name})`;
+      throw new QuorateError('SCHEMA_MISMATCH', message, { document: name, schema: schema.name, path });
     }
   }
 }
@@ -158,7 +158,7 @@ function valuesOf(document: JobDocument): readonly Node[] {
   const nodes = nodesOf(document, document.merge);
   if (nodes.length === 0) return formatOf(document) === 'properties' ? [new Map()] : [NULL];
   // A profile section is not a complete configuration by itself.
-  return document.merge === 'spring' ? blaming(document, () => [...configurationsOf(nodes)]) : nodes;
+  return document.merge === 'spring' ? withDocumentName(document, () => [...configurationsOf(nodes)]) : nodes;
 }
 
 function jsonOrText(text: string): Node {

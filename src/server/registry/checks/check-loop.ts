@@ -3,8 +3,8 @@ import type { Boundary } from '../../../base/faults.js';
 import { limits } from '../../../base/limits.js';
 import type { Timing } from './check.js';
 import type { Clock } from './clock.js';
-import type { Gate } from './gate.js';
 import { failed, type Guard, type Probe, type ProbeResult } from './probe.js';
+import type { ProbeLimiter } from './probe-limiter.js';
 
 /** Each interval is randomly shortened by up to this fraction, so that checks started together drift apart. */
 const jitter = 0.1;
@@ -19,7 +19,7 @@ export interface CheckLoopOptions {
   readonly check: Timing;
   readonly probe: Probe;
   readonly clock: Clock;
-  readonly gate: Gate;
+  readonly limiter: ProbeLimiter;
   /** An exception fails one probe and is reported under the name in `subject`. */
   readonly boundary: Boundary;
   readonly subject: string;
@@ -42,7 +42,7 @@ export class CheckLoop {
   }
 
   /** Probes immediately, unless a probe is already in flight. */
-  hurry(): void {
+  probeNow(): void {
     if (this.probing || this.stopped) return;
     this.cancel();
     this.wait();
@@ -53,19 +53,19 @@ export class CheckLoop {
     this.stopped = true;
     const { boundary, subject } = this.options;
     boundary.clear(subject);
-    boundary.guard(subject, this.cancel);
-    if (this.probing) this.options.gate.leave(this.isSlow);
+    boundary.attempt(subject, this.cancel);
+    if (this.probing) this.options.limiter.leave(this.isSlow);
     this.options.probe.close();
   }
 
   private readonly wait = (): void => {
     let entered = false;
     this.isSlow = this.hasTimedOut || this.options.check.timeoutMs > limits.maxCheckTimeoutMs;
-    const leaveLine = this.options.gate.enter(() => {
+    const dequeue = this.options.limiter.enter(() => {
       entered = true;
       this.attempt();
     }, this.isSlow);
-    if (!entered) this.cancel = leaveLine;
+    if (!entered) this.cancel = dequeue;
   };
 
   private attempt(): void {
@@ -81,13 +81,13 @@ export class CheckLoop {
       this.onDone(begin, result);
     };
     const giveUp = (result: ProbeResult): void => {
-      boundary.guard(subject, abort);
+      boundary.attempt(subject, abort);
       finish(result);
     };
     const guard: Guard =
       (listener) =>
       (...args) => {
-        if (boundary.guard(subject, () => listener(...args)) || isOver) return;
+        if (boundary.attempt(subject, () => listener(...args)) || isOver) return;
         giveUp(crashed);
       };
     const timeOut = (): void => {
@@ -102,7 +102,7 @@ export class CheckLoop {
       stopTimer();
       abort();
     };
-    const started = boundary.guard(subject, () => {
+    const started = boundary.attempt(subject, () => {
       abort = probe.run(finish, guard);
     });
     // A probe that cannot start fails asynchronously, or the limiter would start all queued probes recursively.
@@ -115,12 +115,12 @@ export class CheckLoop {
   }
 
   private onDone(begin: number, result: ProbeResult): void {
-    const { check, clock, gate, onResult, boundary, subject } = this.options;
+    const { check, clock, limiter, onResult, boundary, subject } = this.options;
     this.probing = false;
     this.cancel = () => {};
     const pause = check.intervalMs * (1 - jitter * clock.random()) - (clock.now() - begin);
     this.cancel = clock.after(Math.max(0, pause), this.wait);
-    gate.leave(this.isSlow);
-    if (boundary.guard(subject, () => onResult(result)) && result !== crashed) boundary.clear(subject);
+    limiter.leave(this.isSlow);
+    if (boundary.attempt(subject, () => onResult(result)) && result !== crashed) boundary.clear(subject);
   }
 }

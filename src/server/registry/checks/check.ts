@@ -5,8 +5,8 @@ import type { CheckRecord } from '../../../core/model/agent-record.js';
 import { checkDefaults } from '../../../core/model/health-check.js';
 import type { HealthCheck, Instance } from '../../../wire/proto/gen/quorate.js';
 import type { HttpRequest } from './http-request.js';
-import type { Thresholds } from './tally.js';
 import { isThisHost } from './this-host.js';
+import type { Thresholds } from './threshold-counter.js';
 
 export interface Timing extends Thresholds {
   /** Time from the start of one probe to the start of the next. */

@@ -5,7 +5,7 @@
 import { present } from '../../../base/assert.js';
 import { limits } from '../../../base/limits.js';
 import { load } from '../../../base/load.js';
-import { type CallEnd, ownEnd, textOf } from '../../../net/grpc/call-headers.js';
+import { type CallEnd, localStatus, textOf } from '../../../net/grpc/call-headers.js';
 import { Channel } from '../../../net/grpc/channel.js';
 import { OK, RESOURCE_EXHAUSTED, statusName } from '../../../net/grpc/status.js';
 import { type Check, checkedAddress } from './check.js';
@@ -39,11 +39,11 @@ export class GrpcProbe implements Probe {
       }
       this.close();
       // Retry on a new connection: servers close idle connections, which says nothing about their health.
-      if (used) ask();
+      if (used) send();
       else done(error ? this.dialer.resultOf(error) : connectionEnded);
     };
-    const ask = () => this.call(guard, (end, response) => aborted || onResult(resultIn(end, response)));
-    ask();
+    const send = () => this.call(guard, (end, response) => aborted || onResult(resultIn(end, response)));
+    send();
     return () => {
       aborted = true;
       this.close();
@@ -63,7 +63,7 @@ export class GrpcProbe implements Probe {
       { path, metadata },
       {
         onMessage: (message) => {
-          if (response) call.finish(ownEnd(RESOURCE_EXHAUSTED, 'more than one response'));
+          if (response) call.finish(localStatus(RESOURCE_EXHAUSTED, 'more than one response'));
           else response = Buffer.from(message);
         },
         onEnded: guard((end) => done(end, response)),
@@ -119,8 +119,10 @@ function resultIn({ code, details, metadata }: CallEnd, response: Buffer | undef
 /** Returns the name of the serving status in the response. */
 function servingStatus(response: Buffer | undefined): string {
   try {
-    const answer: unknown = response && protocol().responseDeserialize(response);
-    return typeof answer === 'object' && answer && 'status' in answer ? String(answer.status) : 'an invalid response';
+    const decoded: unknown = response && protocol().responseDeserialize(response);
+    return typeof decoded === 'object' && decoded && 'status' in decoded
+      ? String(decoded.status)
+      : 'an invalid response';
   } catch {
     return 'an invalid response';
   }

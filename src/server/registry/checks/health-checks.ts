@@ -12,21 +12,21 @@ import { CommandQueue } from '../../../replica/writes/command-queue.js';
 import { Health } from '../../../wire/proto/gen/quorate/v1/Health.js';
 import type { Instance } from '../../../wire/proto/gen/quorate.js';
 import { InstanceMirror } from '../mirror.js';
-import { Catalogue, type CatalogueListener } from './catalogue.js';
 import type { AnyCheck, Check } from './check.js';
+import { CheckCatalog, type CheckCatalogListener } from './check-catalog.js';
 import { CheckedInstance } from './checked-instance.js';
 import { type Clock, systemClock } from './clock.js';
-import { Gate } from './gate.js';
+import { ProbeLimiter } from './probe-limiter.js';
 import { openProbe, type Probe } from './probes.js';
 import type { CheckRuntime, LastProbe } from './running-check.js';
-import { type Pool, Shares } from './shares.js';
 import { type CheckPlan, type CheckState, type CheckStore, StoredCheck } from './stored-check.js';
-import type { Verdict } from './tally.js';
 import { TargetPolicy, type TargetRules } from './target-policy.js';
 import { isThisHost } from './this-host.js';
+import type { Verdict } from './threshold-counter.js';
+import { type Pool, WorkAssignments } from './work-assignments.js';
 
 /** Minimum interval between warnings that probes cannot be run. */
-const complainMs = 60_000;
+const warnIntervalMs = 60_000;
 
 export interface HealthChecksOptions {
   readonly replica: Pick<Replica, 'memberId' | 'members' | 'machine' | 'hub' | 'status' | 'submit' | 'faults'>;
@@ -66,7 +66,7 @@ interface Subject {
   checked: CheckedInstance | undefined;
 }
 
-export class HealthChecks implements CatalogueListener {
+export class HealthChecks implements CheckCatalogListener {
   private readonly subjects = new Map<Key, Subject>();
   readonly clock: Clock;
   private readonly runtime: CheckRuntime;
@@ -74,9 +74,9 @@ export class HealthChecks implements CatalogueListener {
   private readonly pool: Pool;
   /** A priority queue, so that client writes cannot delay health reports. */
   private readonly queue = new CommandQueue(true);
-  private readonly catalogue: Catalogue;
-  private readonly shares: Shares;
-  private complainedAt = Number.NEGATIVE_INFINITY;
+  private readonly catalog: CheckCatalog;
+  private readonly assignments: WorkAssignments;
+  private warnedAt = Number.NEGATIVE_INFINITY;
 
   constructor(private readonly options: HealthChecksOptions) {
     this.clock = options.clock ?? systemClock;
@@ -86,31 +86,31 @@ export class HealthChecks implements CatalogueListener {
     this.pool = { boundary };
     this.runtime = {
       clock: this.clock,
-      gate: new Gate(options.probes ?? limits.healthProbesAtOnce),
+      limiter: new ProbeLimiter(options.probes ?? limits.concurrentHealthProbes),
       boundary,
       openProbe: options.openProbe ?? ((check) => openProbe(check, policy)),
-      onUnable: (subject, why) => this.complain(subject, why),
+      onUnable: (subject, why) => this.warnUnable(subject, why),
     };
-    this.shares = new Shares({ replica, isConnected, clock: this.clock, boundary });
+    this.assignments = new WorkAssignments({ replica, isConnected, clock: this.clock, boundary });
     const { instances = new InstanceMirror(replica, (callback) => this.clock.after(0, callback)) } = options;
-    this.catalogue = new Catalogue(instances, this);
+    this.catalog = new CheckCatalog(instances, this);
   }
 
   /** Call after the replica has started. */
   start(): void {
-    this.catalogue.start();
+    this.catalog.start();
   }
 
   /** Stops all probes. Other members take over once they notice that this member is gone. */
   stop(): void {
-    this.catalogue.stop();
-    this.shares.stop();
+    this.catalog.stop();
+    this.assignments.stop();
     this.subjects.clear();
   }
 
   /** Returns the number of instances with checks, and how many of them this member checks. */
   status(): { readonly instances: number; readonly own: number } {
-    const { all, own } = this.shares.count(this.pool);
+    const { all, own } = this.assignments.count(this.pool);
     return { instances: all, own };
   }
 
@@ -127,7 +127,7 @@ export class HealthChecks implements CatalogueListener {
     if (!known) {
       const subject = { key, instance, checks, signature, checked: undefined };
       this.subjects.set(key, subject);
-      this.shares.add(key, { begin: () => this.begin(subject), end: () => this.end(subject) }, this.pool);
+      this.assignments.add(key, { begin: () => this.begin(subject), end: () => this.end(subject) }, this.pool);
       return;
     }
     known.instance = instance;
@@ -143,7 +143,7 @@ export class HealthChecks implements CatalogueListener {
   }
 
   onUnchecked(key: Key): void {
-    this.shares.delete(key);
+    this.assignments.delete(key);
     this.subjects.delete(key);
   }
 
@@ -154,12 +154,12 @@ export class HealthChecks implements CatalogueListener {
     const stored = new StoredCheck(located, state, store, { ...this.runtime, boundary: pool.boundary });
     // Only a member on the same host can reach a service that is bound to loopback.
     const preferredHost = 'host' in check && isThisHost(check.host) ? host : undefined;
-    this.shares.add(storedName(key, id), stored, pool, preferredHost);
+    this.assignments.add(storedName(key, id), stored, pool, preferredHost);
     return stored;
   }
 
   delete(key: Key, id: string): void {
-    this.shares.delete(storedName(key, id));
+    this.assignments.delete(storedName(key, id));
   }
 
   /** Resolves "localhost" to the host that registered the check. */
@@ -216,10 +216,10 @@ export class HealthChecks implements CatalogueListener {
     );
   }
 
-  private complain(subject: string, why: string): void {
+  private warnUnable(subject: string, why: string): void {
     const now = this.clock.now();
-    if (now - this.complainedAt < complainMs) return;
-    this.complainedAt = now;
+    if (now - this.warnedAt < warnIntervalMs) return;
+    this.warnedAt = now;
     this.options.log.warn({ subject, why }, 'this member cannot run health check probes');
   }
 }

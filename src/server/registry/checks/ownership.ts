@@ -13,12 +13,12 @@ import type { MemberId } from '../../../base/ids.js';
  */
 export function ownerOf(hash: number, members: readonly MemberId[]): MemberId | undefined {
   let owner: MemberId | undefined;
-  let most = -1;
+  let maxWeight = -1;
   for (const member of members) {
     const weight = weightOf(hash, member);
-    if (weight < most || (weight === most && owner !== undefined && member > owner)) continue;
+    if (weight < maxWeight || (weight === maxWeight && owner !== undefined && member > owner)) continue;
     owner = member;
-    most = weight;
+    maxWeight = weight;
   }
   return owner;
 }

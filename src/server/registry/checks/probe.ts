@@ -41,14 +41,14 @@ export const connectionEnded = failed('the connection closed without a response'
 /** Converts a system error to a probe result. */
 export function resultOf(error: unknown): ProbeResult {
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
-  const why = words.get(code) ?? (error instanceof Error ? error.message || code : String(error));
-  return { kind: ownFaults.has(code) ? 'unable' : 'failed', why };
+  const why = errorMessages.get(code) ?? (error instanceof Error ? error.message || code : String(error));
+  return { kind: localErrors.has(code) ? 'unable' : 'failed', why };
 }
 
 /** Errors that mean that this member has run out of a resource, not that the target is unhealthy. */
-const ownFaults = new Set(['EMFILE', 'ENFILE', 'ENOBUFS', 'ENOMEM', 'EADDRNOTAVAIL', lookupBusy]);
+const localErrors = new Set(['EMFILE', 'ENFILE', 'ENOBUFS', 'ENOMEM', 'EADDRNOTAVAIL', lookupBusy]);
 
-const words = new Map([
+const errorMessages = new Map([
   ['ECONNREFUSED', 'connection refused'],
   ['ECONNRESET', 'connection reset'],
   ['EHOSTUNREACH', 'host unreachable'],

@@ -12,10 +12,10 @@ import { UdpProbe } from './udp-probe.js';
 
 /** Creates the probe for a check. The probe always fails if the host is invalid or the port is 0. */
 export function openProbe(check: AnyCheck, policy = TargetPolicy.unrestricted): Probe {
-  if (check.kind === 'invalid') return new Impossible(check.why);
+  if (check.kind === 'invalid') return new FailingProbe(check.why);
   if (check.kind === 'alias') return new AliasProbe(check);
   const address = checkedAddress(check);
-  if (!parseAddress(address.replace(/\.(?=:\d+$)/, ''))) return new Impossible(`${address} is not a valid address`);
+  if (!parseAddress(address.replace(/\.(?=:\d+$)/, ''))) return new FailingProbe(`${address} is not a valid address`);
   const dialer = new Dialer(check, policy);
   switch (check.kind) {
     case 'grpc':
@@ -31,7 +31,7 @@ export function openProbe(check: AnyCheck, policy = TargetPolicy.unrestricted): 
   }
 }
 
-class Impossible implements Probe {
+class FailingProbe implements Probe {
   constructor(private readonly why: string) {}
 
   run(done: (result: ProbeResult) => void, guard = unguarded): () => void {

@@ -3,14 +3,14 @@ import type { Boundary } from '../../../base/faults.js';
 import type { AnyCheck } from './check.js';
 import { CheckLoop } from './check-loop.js';
 import type { Clock } from './clock.js';
-import type { Gate } from './gate.js';
 import type { Probe, ProbeResult } from './probe.js';
-import { Tally, type Verdict } from './tally.js';
+import type { ProbeLimiter } from './probe-limiter.js';
+import { ThresholdCounter, type Verdict } from './threshold-counter.js';
 
 /** Dependencies shared by all checks on a member. */
 export interface CheckRuntime {
   readonly clock: Clock;
-  readonly gate: Gate;
+  readonly limiter: ProbeLimiter;
   readonly boundary: Boundary;
   readonly openProbe: (check: AnyCheck) => Probe;
   /** Called when this member could not run a probe, which says nothing about the target's health. */
@@ -31,7 +31,7 @@ export interface LastProbe {
 const recentProbes = 24;
 
 export class RunningCheck<Kind extends AnyCheck = AnyCheck> {
-  tally: Tally;
+  tally: ThresholdCounter;
   last: LastProbe | undefined;
   private readonly loop: CheckLoop;
 
@@ -46,13 +46,13 @@ export class RunningCheck<Kind extends AnyCheck = AnyCheck> {
     private readonly runtime: CheckRuntime,
     onResult: (result: ProbeResult) => void,
   ) {
-    const { clock, gate, boundary, openProbe, onUnable } = runtime;
-    this.tally = new Tally(check, known);
+    const { clock, limiter, boundary, openProbe, onUnable } = runtime;
+    this.tally = new ThresholdCounter(check, known);
     this.loop = new CheckLoop({
       check,
       probe: openProbe(check),
       clock,
-      gate,
+      limiter,
       boundary,
       subject,
       onResult: (result) => {
@@ -70,8 +70,8 @@ export class RunningCheck<Kind extends AnyCheck = AnyCheck> {
 
   /** Restarts counting from a verdict that came from elsewhere. */
   reset(verdict: Verdict): void {
-    this.tally = new Tally(this.check, verdict);
-    if (verdict === 'unknown') this.loop.hurry();
+    this.tally = new ThresholdCounter(this.check, verdict);
+    if (verdict === 'unknown') this.loop.probeNow();
   }
 
   stop(): void {

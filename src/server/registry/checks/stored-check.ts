@@ -8,7 +8,7 @@ import type { AnyCheck } from './check.js';
 import { outputOf } from './output.js';
 import type { ProbeResult } from './probe.js';
 import { type CheckRuntime, RunningCheck } from './running-check.js';
-import type { Work } from './shares.js';
+import type { Work } from './work-assignments.js';
 
 /** A check's output can change with every probe, so it is stored at most this often unless the status changes. */
 export const outputEveryMs = 300_000;
@@ -35,7 +35,11 @@ export interface CheckPlan {
 }
 
 /** Returns true if a result should be stored. A status change always is; an output change is rate-limited. */
-export function isNews(stored: CheckState, result: { status: CheckStatus; output: string }, nowMs: number): boolean {
+export function shouldStore(
+  stored: CheckState,
+  result: { status: CheckStatus; output: string },
+  nowMs: number,
+): boolean {
   if (result.status !== stored.status || stored.reportedAtMs === undefined) return true;
   return result.output !== stored.output && nowMs - stored.reportedAtMs >= outputEveryMs;
 }
@@ -99,7 +103,7 @@ export class StoredCheck implements Work {
     const { verdict } = running.tally;
     const status = verdict === 'passing' || verdict === 'warning' ? verdict : 'critical';
     const output = outputOf(running.check, result);
-    if (!isNews(state, { status, output }, this.runtime.clock.wallMs())) return;
+    if (!shouldStore(state, { status, output }, this.runtime.clock.wallMs())) return;
     this.isWriting = true;
     this.store.report(status, output, () => {
       this.isWriting = false;
@@ -110,9 +114,9 @@ export class StoredCheck implements Work {
     this.cancelDeregistration();
     const { deregisterAfterMs: afterMs } = this.plan;
     if (afterMs === undefined || this.state.status !== 'critical') return;
-    const leftMs = Math.max(0, this.state.changedAtMs + afterMs - this.runtime.clock.wallMs());
+    const remainingMs = Math.max(0, this.state.changedAtMs + afterMs - this.runtime.clock.wallMs());
     // A timer may fire a millisecond early.
-    this.cancelDeregistration = this.after(leftMs + 10, () => {
+    this.cancelDeregistration = this.after(remainingMs + 10, () => {
       this.cancelDeregistration = this.after(afterMs, () => this.scheduleDeregistration());
       this.store.deregister(afterMs);
     });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { index } from '../../../../src/base/ids.js';
 import { PendingVersions } from '../../../../src/core/machine/kv/pending-versions.js';
-import { Machine } from '../../../../src/core/machine/machine.js';
+import { StateMachine } from '../../../../src/core/machine/state-machine.js';
 import { batchFor } from '../driver.js';
 import { MemoryReader } from '../memory-reader.js';
 import { at, key, leaseId, put, range, text } from '../words.js';
@@ -46,7 +46,7 @@ test('a long queue stays in order while both ends move', () => {
 
 test('what is not yet persisted is never asked of storage, however small the cache', () => {
   const image = new MemoryReader();
-  const machine = new Machine({ reader: image, cacheBytes: 0 });
+  const machine = new StateMachine({ reader: image, cacheBytes: 0 });
   machine.finishLoad(undefined);
   const unwritten = ['1', '2', '3'].map((value) => {
     const batch = batchFor(machine, [{ command: put('a', value), requestId: '' }]);

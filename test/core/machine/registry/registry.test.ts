@@ -177,7 +177,7 @@ test('keys of instances', () => {
 describe('the newest registration has the instance', () => {
   function succeeding(): Driver {
     const driver = new Driver(0);
-    driver.level = since.succession;
+    driver.level = since.instanceTakeover;
     return driver;
   }
   const holder = (driver: Driver) => driver.machine.leaseOf(key(I1));

@@ -310,7 +310,7 @@ test('many on one lease stay listed, in revisions that a watch can send', () => 
 
 test('many on one lease all stay listed in every revision, and are marked in turn', () => {
   const driver = new Driver();
-  driver.level = since.patientGuard;
+  driver.level = since.deferredSelfPreservation;
   const lease = driver.ok(register('i0000', { id: 'i0000' }, ''), 'register').lease;
   const ids = Array.from({ length: 1_500 }, (_, i) => `i${String(i).padStart(4, '0')}`);
   driver.requests(ids.map((id) => ({ command: register(id, { id }, lease), requestId: '' })));

@@ -10,7 +10,7 @@ import type { Call } from './script.js';
 
 const patienceMs = 20_000;
 /** The longest takes 90 s: a service that stays critical. */
-const slowPatienceMs = 120_000;
+const slowGraceMs = 120_000;
 const pauseMs = 100;
 /** A server on a busy machine may be late; one that was early once does not wait. */
 const blockedTries = 2;
@@ -91,7 +91,7 @@ export class Side {
     }
     if (mode.kind === 'until' || mode.kind === 'while') {
       const isEnough = ({ body }: Answer) => body.includes(mode.text) === (mode.kind === 'until');
-      return { path, answer: await repeat(once, isEnough, call.slow ? slowPatienceMs : patienceMs) };
+      return { path, answer: await repeat(once, isEnough, call.slow ? slowGraceMs : patienceMs) };
     }
     const waitMs = blockedFor(path);
     let answer = await once();

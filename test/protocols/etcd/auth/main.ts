@@ -22,7 +22,7 @@ const program = buildEtcd();
 const scenarios = readScenarios().filter(({ name }) => name.includes(positionals.join(' ')));
 const directory = await mkdtemp(path.join(tmpdir(), 'etcd-auth-'));
 const certificates = new CertificateFolder(path.join(directory, 'certs'));
-await certificates.found('test');
+await certificates.createAuthority('test');
 const { cert, key } = await certificates.addMember('n1');
 const trusted = certificates.file('ca.crt');
 let unexpected = 0;

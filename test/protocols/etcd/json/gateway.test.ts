@@ -250,7 +250,7 @@ describe('a stream', () => {
   });
 
   test('that fails before its first message has the failure as its status', async () => {
-    api.replica.openImage = () => Promise.reject(new TypeError('a slip'));
+    api.replica.openSnapshot = () => Promise.reject(new TypeError('a slip'));
     const { status, text } = await call('/v3/maintenance/snapshot');
     expect([status, JSON.parse(text)]).toEqual([500, expect.objectContaining({ code: 13 })]);
   });
@@ -258,8 +258,8 @@ describe('a stream', () => {
   test('whose caller does not read is held up, and goes on when it does', async () => {
     const chunk = Buffer.alloc(256 * 1024, 'x');
     let given = 0;
-    const image = await api.replica.openImage();
-    api.replica.openImage = () =>
+    const image = await api.replica.openSnapshot();
+    api.replica.openSnapshot = () =>
       Promise.resolve({
         ...image,
         async *chunks() {

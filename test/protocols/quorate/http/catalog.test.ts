@@ -1,8 +1,8 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { Catalog } from '../../../../src/protocols/quorate/http/catalog.js';
+import { ChangeTracker } from '../../../../src/protocols/quorate/http/change-tracker.js';
 import { ListedService } from '../../../../src/protocols/quorate/http/listed-service.js';
-import { Touched } from '../../../../src/protocols/quorate/http/touched.js';
-import { mostUnparsed } from '../../../../src/protocols/quorate/http/unparsed.js';
+import { maxUnparsed } from '../../../../src/protocols/quorate/http/unparsed.js';
 import { InstanceMirror } from '../../../../src/server/registry/mirror.js';
 import { deregister, register } from '../../../support/registered.js';
 import { until } from '../../../support/until.js';
@@ -26,7 +26,7 @@ async function open() {
 
 it('parses an instance once, however often it has changed since the last look', async () => {
   const { catalog, parsed, heard, ports } = await open();
-  const last = 2 * mostUnparsed + 5;
+  const last = 2 * maxUnparsed + 5;
   for (let port = 1; port <= last; port++) register(replica, { port });
   await heard();
   expect(ports()).toEqual([last]);
@@ -36,10 +36,10 @@ it('parses an instance once, however often it has changed since the last look', 
 
 it('lets only so many instances wait, and loses none', async () => {
   const { parsed, heard, ports } = await open();
-  for (let port = 2; port <= 2 * mostUnparsed; port++) register(replica, { id: `i${port}`, port });
+  for (let port = 2; port <= 2 * maxUnparsed; port++) register(replica, { id: `i${port}`, port });
   await heard();
-  expect(parsed).toHaveBeenCalledTimes(mostUnparsed);
-  expect(new Set(ports()).size).toBe(2 * mostUnparsed);
+  expect(parsed).toHaveBeenCalledTimes(maxUnparsed);
+  expect(new Set(ports()).size).toBe(2 * maxUnparsed);
 });
 
 it('does not bring back an instance that went before anybody looked', async () => {
@@ -55,7 +55,7 @@ it('does not bring back an instance that went before anybody looked', async () =
 });
 
 it('is told of a service again after each taking, and of the revision at which an instance went', async () => {
-  const touched = new Touched(replica.hub, replica.machine.revision, () => {});
+  const touched = new ChangeTracker(replica.hub, replica.machine.revision, () => {});
   onTestFinished(() => touched.close());
   const taken = async () => {
     await until('it has heard of all', () => touched.revision === replica.machine.revision);

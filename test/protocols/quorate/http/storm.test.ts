@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { restAfter } from '../../../../src/protocols/quorate/http/event-feed.js';
+import { delayAfter } from '../../../../src/protocols/quorate/http/event-feed.js';
 
 it.each([
   [249, 250, 0],
@@ -11,5 +11,5 @@ it.each([
   [9_999, 6_000, 3_000],
   [5_999, 6_000, 0],
 ])('after %i changes in %i ms the next event waits for %i ms', (changes, gatheredMs, restMs) => {
-  expect(restAfter(changes, gatheredMs)).toBe(restMs);
+  expect(delayAfter(changes, gatheredMs)).toBe(restMs);
 });

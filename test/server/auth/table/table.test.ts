@@ -5,7 +5,7 @@ import { plainKinds } from '../../../../src/core/model/grant.js';
 import { GrpcServer } from '../../../../src/net/grpc/server.js';
 import { Router } from '../../../../src/protocols/consul/router.js';
 import { eurekaEndpoints } from '../../../../src/protocols/eureka/eureka.js';
-import { HttpSide } from '../../../../src/server/http/http-side.js';
+import { HttpServer } from '../../../../src/server/http/http-server.js';
 import { until } from '../../../support/until.js';
 import { consulRows } from './consul-rows.js';
 import { etcdRows } from './etcd-rows.js';
@@ -68,7 +68,7 @@ async function expectRefused(what: string, outcome: () => Promise<string>): Prom
 
 it('has a row for every method and route, and for no other', async () => {
   const methods = vi.spyOn(GrpcServer.prototype, 'register');
-  const routes = vi.spyOn(HttpSide.prototype, 'route');
+  const routes = vi.spyOn(HttpServer.prototype, 'route');
   const endpoints = vi.spyOn(Router.prototype, 'add');
   world = await newWorld();
   // These routes are added when the first is asked for.

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import * as yaml from 'yaml';
 import { mergeRules } from '../../../../src/base/merge-rules.js';
 import { checkYaml } from '../../../../src/console/documents/check-yaml.js';
-import { answer } from '../../../../src/server/config/worker/work.js';
+import { runJob } from '../../../../src/server/config/worker/work.js';
 import { propertiesSection, yamlSection } from './generated-layers.js';
 import { document, merged, outcome, partsOf } from './jobs.js';
 import { lenientYaml } from './spring-cases.js';
@@ -115,7 +115,7 @@ it("reads all of TOML's syntax", () => {
 it.each(Object.entries(numbers))('origins show the numbers of %s in full', (ending, text) => {
   const layer = { ...document(`l.${ending}`, text), version: 1 };
   const input = { ...document(`d.${ending}`, text), version: 1, source: { own: '', layers: [layer] } };
-  expect(answer({ kind: 'origins', input }, 30_000)).toMatchObject({
+  expect(runJob({ kind: 'origins', input }, 30_000)).toMatchObject({
     output: [ID, RATE, '1.0'].map((value) => ({ value, name: layer.name })),
   });
 });

@@ -1,7 +1,7 @@
 /** The jobs of the content thread, done in this one. */
 import type { MergeRules } from '../../../../src/base/merge-rules.js';
 import type { Candidate, MergeResult } from '../../../../src/server/config/worker/jobs.js';
-import { answer } from '../../../../src/server/config/worker/work.js';
+import { runJob } from '../../../../src/server/config/worker/work.js';
 
 export function document(key: string, value: string | Uint8Array, more: Partial<Candidate> = {}): Candidate {
   return { name: key, key, contentType: '', value: Buffer.from(value), confidential: false, ...more };
@@ -9,7 +9,7 @@ export function document(key: string, value: string | Uint8Array, more: Partial<
 
 /** The text of the last result, `ok` if nothing is merged, or the sentence of the refusal. */
 export function outcome(input: readonly Candidate[], timeoutMs = 30_000): string {
-  const answered = answer({ kind: 'publication', input }, timeoutMs);
+  const answered = runJob({ kind: 'publication', input }, timeoutMs);
   if (!('output' in answered)) return answered.message;
   return Buffer.from([...answered.output.values()].at(-1)?.value ?? 'ok').toString();
 }
@@ -30,7 +30,7 @@ export function merged(parts: Parts, rules?: MergeRules): string {
 
 /** Returns undefined if the parts are rejected. */
 export function mergeResult(parts: Parts, rules?: MergeRules): MergeResult | undefined {
-  const answered = answer({ kind: 'publication', input: candidatesOf(parts, rules) }, 30_000);
+  const answered = runJob({ kind: 'publication', input: candidatesOf(parts, rules) }, 30_000);
   return 'output' in answered ? [...answered.output.values()].at(-1) : undefined;
 }
 

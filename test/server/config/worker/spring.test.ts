@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { answer } from '../../../../src/server/config/worker/work.js';
+import { runJob } from '../../../../src/server/config/worker/work.js';
 import { document, merged, mergeResult, outcome, partsOf } from './jobs.js';
 import { springCases } from './spring-cases.js';
 
@@ -56,7 +56,7 @@ it('lists the origins of every section and of keys that became dotted', () => {
     ['#2/db', 'b.yaml'],
     ['#3/db', 'd.yaml'],
   ];
-  expect(answer({ kind: 'origins', input }, 30_000)).toMatchObject({
+  expect(runJob({ kind: 'origins', input }, 30_000)).toMatchObject({
     output: rows.map(([path, name]) => ({ path, name })),
   });
 });

@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import type { Check } from '../../../../src/server/registry/checks/check.js';
 import { CheckedInstance } from '../../../../src/server/registry/checks/checked-instance.js';
-import { Gate } from '../../../../src/server/registry/checks/gate.js';
 import { type Probe, unguarded } from '../../../../src/server/registry/checks/probe.js';
-import type { Verdict } from '../../../../src/server/registry/checks/tally.js';
+import { ProbeLimiter } from '../../../../src/server/registry/checks/probe-limiter.js';
+import type { Verdict } from '../../../../src/server/registry/checks/threshold-counter.js';
 import { FakeReplica } from '../../../support/fake-replica.js';
 import { FakeClock } from './fake-clock.js';
 import { FakeProbe } from './fake-probe.js';
@@ -19,7 +19,7 @@ const check: Check = {
 };
 
 let clock: FakeClock;
-let gate: Gate;
+let gate: ProbeLimiter;
 let probes: FakeProbe[];
 /** What was told to the cluster. */
 let told: string[];
@@ -30,7 +30,7 @@ let unable: number;
 
 beforeEach(() => {
   clock = new FakeClock();
-  gate = new Gate(10);
+  gate = new ProbeLimiter(10);
   replica = new FakeReplica();
   probes = [];
   told = [];
@@ -50,7 +50,7 @@ function begin(known: Verdict, checks: readonly Check[] = [check]): CheckedInsta
     checks,
     known,
     clock,
-    gate,
+    limiter: gate,
     boundary: replica.faults.boundary('health-checks'),
     key: 'web/a',
     openProbe: () => {
@@ -222,7 +222,7 @@ describe('an instance that is checked', () => {
   });
 
   it('waits for its turn when too many are probed', () => {
-    gate = new Gate(1);
+    gate = new ProbeLimiter(1);
     const first = begin('unknown');
     begin('unknown');
     probe(0).answerMs = 300;

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { confirmed } from '../../../auth/questions.js';
+import { confirmed } from '../../../auth/prompts.js';
 import { callCommand } from '../../../call.js';
 import { positive } from '../../../parse.js';
 import { withClient } from '../../../session.js';
@@ -20,15 +20,15 @@ Example:
   quorate config approve 41310 --user root`,
     )
     .action((id: number, { yes }: { yes?: boolean }, self: Command) =>
-      withClient(self, terminal, async ({ client: { config }, format, tellCluster, answer }) => {
+      withClient(self, terminal, async ({ client: { config }, format, announceCluster, printResult }) => {
         const shown = terminal.interactive && !yes && !format && (await config.proposals.get(id));
         if (shown && shown.state === 'WAITING') {
-          await tellCluster();
+          await announceCluster();
           terminal.write(`${proposalText(shown)}\n\n${await differences(config, shown, terminal)}\n\n`);
           await confirmed('Approve?', terminal);
         }
         const proposal = await config.proposals.approve(id);
-        answer(proposalJson(proposal), () => proposalText(proposal));
+        printResult(proposalJson(proposal), () => proposalText(proposal));
       }),
     );
 }

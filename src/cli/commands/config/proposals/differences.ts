@@ -1,7 +1,7 @@
 import type { ConfigClient, ConfigDocument, Proposal } from '../../../../client/index.js';
 import { fullName } from '../../../../core/model/config-keys.js';
 import { difference, diffText } from '../../../diff-text.js';
-import { standIn } from '../../../document-shape.js';
+import { placeholderFor } from '../../../document-format.js';
 import { escapeControls } from '../../../table.js';
 import type { Terminal } from '../../../terminal.js';
 
@@ -11,11 +11,11 @@ type Change = Proposal['changes'][number];
 export async function differences(config: ConfigClient, proposal: Proposal, terminal: Terminal): Promise<string> {
   const texts = proposal.changes.map(async (change) => {
     const { document, deleted, baseVersion } = change;
-    const hidden = document || deleted ? standIn(document) : '(content not retained)';
+    const hidden = document || deleted ? placeholderFor(document) : '(content not retained)';
     if (hidden) return `${fullName(change)}\n${hidden}`;
     const version = proposal.state === 'OUTDATED' ? undefined : baseVersion;
     const before = version === 0 ? undefined : await config.get(change, { version });
-    const lines = standIn(before) ?? diffText(difference(before?.value, document?.value), terminal);
+    const lines = placeholderFor(before) ?? diffText(difference(before?.value, document?.value), terminal);
     return `${escapeControls(title(change, before))}\n${lines}`;
   });
   return (await Promise.all(texts)).join('\n\n');

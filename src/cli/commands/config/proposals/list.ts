@@ -21,10 +21,10 @@ Examples:
   quorate config proposals prod --all`,
     )
     .action((namespace: string | undefined, { all }: { all?: boolean }, self: Command) =>
-      withClient(self, terminal, async ({ client, answer }) => {
+      withClient(self, terminal, async ({ client, printResult }) => {
         const proposals: Proposal[] = [];
         for await (const proposal of client.config.proposals.list({ namespace, all })) proposals.push(proposal);
-        answer({ proposals }, () => table(header, proposals.map(rowOf)));
+        printResult({ proposals }, () => table(header, proposals.map(rowOf)));
       }),
     );
 }

@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { confirmed } from '../../../auth/questions.js';
+import { confirmed } from '../../../auth/prompts.js';
 import { callCommand } from '../../../call.js';
 import { CommandError, CommandExit } from '../../../exit-codes.js';
 import { type DocumentName, documentName, positive } from '../../../parse.js';
@@ -9,9 +9,9 @@ import { addChangeOptions, type ChangeOptions } from '../change-options.js';
 import { addContentOptions, type ContentOptions, changeOf, givenContent } from '../content-options.js';
 import { addRolloutOptions, hasRollout, rolloutOptions, type StepOptions } from '../releases/rollout-options.js';
 import { differences } from './differences.js';
-import { addTermOptions, propose, type TermOptions } from './terms.js';
+import { addScheduleOptions, type ProposalOptions, propose } from './proposal-options.js';
 
-interface Options extends ContentOptions, TermOptions, StepOptions, ChangeOptions {
+interface Options extends ContentOptions, ProposalOptions, StepOptions, ChangeOptions {
   readonly delete?: boolean;
   readonly approvals?: number;
   readonly renew?: number;
@@ -33,7 +33,7 @@ export function proposeCommand(terminal: Terminal): Command {
     )
     .option('--renew <id>', 'supersede this proposal; without a document, propose the same changes again', positive)
     .option('--yes', 'skip the confirmation prompt');
-  return addChangeOptions(addRolloutOptions(addTermOptions(command)))
+  return addChangeOptions(addRolloutOptions(addScheduleOptions(command)))
     .addHelpText(
       'after',
       `
@@ -46,8 +46,8 @@ Examples:
   quorate config propose --renew 41310`,
     )
     .action(async (name: DocumentName | undefined, value: string | undefined, options: Options, self: Command) => {
-      const mistake = mistakeIn(name, value, options);
-      if (mistake) throw new CommandError(mistake, CommandExit.USAGE);
+      const problem = usageError(name, value, options);
+      if (problem) throw new CommandError(problem, CommandExit.USAGE);
       const content = name && !options.delete ? await givenContent(name, value, options, terminal) : undefined;
       const rollout = hasRollout(options) ? rolloutOptions(options) : undefined;
       await withClient(self, terminal, async (session) => {
@@ -58,19 +58,19 @@ Examples:
     });
 }
 
-function mistakeIn(name: DocumentName | undefined, value: string | undefined, options: Options): string | undefined {
+function usageError(name: DocumentName | undefined, value: string | undefined, options: Options): string | undefined {
   if (options.replace) return 'a proposal cannot replace a release: abort the release first, which needs no approval';
   if (options.delete && value !== undefined) return 'specify either a value or --delete, not both';
   if (name) return undefined;
   if (!options.renew) return 'specify a document, or a proposal with --renew';
-  const ofDocument = options.file ?? options.delete ?? options.secret ?? options.contentType ?? options.ifVersion;
-  return ofDocument === undefined ? undefined : 'specify the document that these options apply to';
+  const documentOption = options.file ?? options.delete ?? options.secret ?? options.contentType ?? options.ifVersion;
+  return documentOption === undefined ? undefined : 'specify the document that these options apply to';
 }
 
 async function confirmRenewal(id: number, { yes }: Options, session: Session, terminal: Terminal): Promise<void> {
   if (session.format) return;
   const { config } = session.client;
   terminal.write(`${await differences(config, await config.proposals.get(id), terminal)}\n\n`);
-  await session.tellCluster();
+  await session.announceCluster();
   if (!yes) await confirmed('Propose these changes?', terminal);
 }

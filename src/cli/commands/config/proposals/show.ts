@@ -16,10 +16,10 @@ Example:
   quorate config proposal 41310`,
     )
     .action((id: number, _options: object, self: Command) =>
-      withClient(self, terminal, async ({ client: { config }, format, answer }) => {
+      withClient(self, terminal, async ({ client: { config }, format, printResult }) => {
         const proposal = await config.proposals.get(id);
         const lines = format ? '' : await differences(config, proposal, terminal);
-        answer(proposalJson(proposal), () => `${proposalText(proposal)}\n\n${lines}`);
+        printResult(proposalJson(proposal), () => `${proposalText(proposal)}\n\n${lines}`);
       }),
     );
 }

@@ -2,8 +2,8 @@
 import { describeInstant } from '../../../../base/instant.js';
 import type { Proposal, ReleaseStep } from '../../../../client/index.js';
 import { fullName } from '../../../../core/model/config-keys.js';
-import { documentWithValueJson } from '../../../document-shape.js';
-import { share, span } from '../../../release-text.js';
+import { documentWithValueJson } from '../../../document-format.js';
+import { formatSpan, formatStepSize } from '../../../release-text.js';
 import { counted, escapeControls } from '../../../table.js';
 
 export function proposalJson(proposal: Proposal): object {
@@ -54,12 +54,12 @@ function stateText(proposal: Proposal): string {
 }
 
 function rolloutText({ steps, byHand, acceptRefusals }: NonNullable<Proposal['rollout']>): string {
-  const each = steps.map((step) => `to ${audienceText(step)}${byHand ? '' : ` for ${span(step.forMs ?? 0)}`}`);
+  const each = steps.map((step) => `to ${audienceText(step)}${byHand ? '' : ` for ${formatSpan(step.forMs ?? 0)}`}`);
   const accepts = acceptRefusals > 0 ? `; accepts ${counted(acceptRefusals, 'rejection')}` : '';
   return `${each.join(', ')}, then to all${byHand ? '; manual' : accepts}`;
 }
 
 function audienceText(step: ReleaseStep): string {
   const among = [step.services, step.zones, step.versions, step.expressions].flatMap((list) => list ?? []).join(' ');
-  return `${share(step)}${among && ` among ${among}`}${step.by ? ` by ${step.by}` : ''}`;
+  return `${formatStepSize(step)}${among && ` among ${among}`}${step.by ? ` by ${step.by}` : ''}`;
 }

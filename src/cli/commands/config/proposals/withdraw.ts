@@ -17,9 +17,9 @@ Example:
   quorate config withdraw 41310 --comment "the sale is off"`,
     )
     .action((id: number, options: ChangeOptions, self: Command) =>
-      withClient(self, terminal, async ({ client, ownName, answer }) => {
-        const proposal = await client.config.proposals.withdraw(id, await changeOptions(options, ownName));
-        answer(proposalJson(proposal), () => proposalText(proposal));
+      withClient(self, terminal, async ({ client, currentUser, printResult }) => {
+        const proposal = await client.config.proposals.withdraw(id, await changeOptions(options, currentUser));
+        printResult(proposalJson(proposal), () => proposalText(proposal));
         if (proposal.state === 'PUBLISHED')
           throw new CommandError(
             'nothing was reverted: use "quorate config rollback" to restore an older version',

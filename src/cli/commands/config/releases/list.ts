@@ -24,11 +24,11 @@ Examples:
   quorate config releases prod/web/limits.json --limit 1 --json`,
     )
     .action(({ namespace, key }: DocumentName, { open, limit }: { open?: boolean; limit: number }, self: Command) =>
-      withClient(self, terminal, async ({ client, answer }) => {
+      withClient(self, terminal, async ({ client, printResult }) => {
         const releases: Release[] = [];
         for await (const release of client.config.releases.list(namespace, { key, open }))
           if (releases.push(release) === limit) break;
-        answer({ releases }, () =>
+        printResult({ releases }, () =>
           table(['RELEASE', 'DOCUMENT', 'VERSION', 'STARTED', 'AUTHOR', 'STATE'], releases.flatMap(rowsOf)),
         );
       }),

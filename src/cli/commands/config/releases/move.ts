@@ -24,16 +24,16 @@ export function moveCommand(move: ReleaseMove): (terminal: Terminal) => Command 
       .option('--if-step <n>', 'apply only if the release is at this step', positive)
       .addHelpText('after', `\nExample:\n  quorate config ${name} prod/web/limits.json`)
       .action(({ namespace, key }: DocumentName, options: ChangeOptions & { ifStep?: number }, self: Command) =>
-        withClient(self, terminal, async ({ client, ownName, answer }) => {
+        withClient(self, terminal, async ({ client, currentUser, printResult }) => {
           const { releases } = client.config;
           // Includes ended releases, so that the server's error can explain how the release ended.
           const { value: newest } = await releases.list(namespace, { key }).next();
           if (!newest) throw new CommandError(`${namespace}/${key} is not part of any release`, CommandExit.NOT_FOUND);
           const moved = await releases.move(newest, move, {
-            ...(await changeOptions(options, ownName)),
+            ...(await changeOptions(options, currentUser)),
             ifStep: options.ifStep,
           });
-          answer(moved, () => releaseLine(moved));
+          printResult(moved, () => releaseLine(moved));
         }),
       );
 }

@@ -21,7 +21,7 @@ export function addRolloutOptions(command: Command): Command {
     .option(
       '--to <share>',
       'add a canary step: a maximum number of consumers, or a percentage such as 25% (repeatable; default: 1, 25%)',
-      shares,
+      parseSteps,
     )
     .option('--for <duration>', 'how long a step must stay healthy before the release advances (default: 5m)', duration)
     .option('--service <list>', 'choose consumers only from these services: namespace/service', list)
@@ -67,7 +67,7 @@ export function rolloutOptions(options: StepOptions): RolloutOptions {
   };
 }
 
-function shares(text: string, previous: readonly ReleaseStep[] = []): ReleaseStep[] {
+function parseSteps(text: string, previous: readonly ReleaseStep[] = []): ReleaseStep[] {
   const steps = text.split(',').map((part) => {
     const [, digits, percent] = /^(\d{1,9}) ?(%?)$/.exec(part.trim()) ?? [];
     if (!digits)
@@ -77,13 +77,13 @@ function shares(text: string, previous: readonly ReleaseStep[] = []): ReleaseSte
     return percent ? { percent: Number(digits) } : { count: Number(digits) };
   });
   const all = [...previous, ...steps];
-  if (falls(all, 'count') || falls(all, 'percent'))
+  if (decreases(all, 'count') || decreases(all, 'percent'))
     throw new InvalidArgumentError(
       'Steps are cumulative, so a step cannot be smaller than the previous one: --to 10% --to 50%.',
     );
   return all;
 }
 
-function falls(steps: readonly ReleaseStep[], measure: 'count' | 'percent'): boolean {
+function decreases(steps: readonly ReleaseStep[], measure: 'count' | 'percent'): boolean {
   return steps.flatMap((step) => step[measure] ?? []).some((size, i, sizes) => size < (sizes[i - 1] ?? 0));
 }

@@ -14,13 +14,13 @@ export function proposalMessage(call: Access, proposal: Proposal, detail: Detail
   const { machine } = call;
   const { id, namespace, state, terms, author, comment, proposedAtMs } = proposal;
   // Publishing does not update pending proposals, so the stored proposal is marked outdated only when it comes due.
-  const overtaken = state === 'WAITING' || state === 'TEMPORARY' ? machine.proposals.overtaken(proposal) : undefined;
-  const waits = isUnpublished(proposal);
+  const overtaken = state === 'WAITING' || state === 'TEMPORARY' ? machine.proposals.findConflict(proposal) : undefined;
+  const isPending = isUnpublished(proposal);
   return {
     id,
     namespace,
-    state: ProposalState[`PROPOSAL_${overtaken && waits ? 'OUTDATED' : state}`],
-    why: overtaken && !waits ? `it will not be reverted: ${overtaken}` : (overtaken ?? proposal.why),
+    state: ProposalState[`PROPOSAL_${overtaken && isPending ? 'OUTDATED' : state}`],
+    why: overtaken && !isPending ? `it will not be reverted: ${overtaken}` : (overtaken ?? proposal.why),
     changes: changeMessages(call, proposal, detail),
     author,
     comment,
@@ -28,8 +28,8 @@ export function proposalMessage(call: Access, proposal: Proposal, detail: Detail
     atMs: terms.atMs,
     untilMs: terms.untilMs,
     authors: proposal.authors.map(({ user }) => user),
-    approvers: (waits ? approversOf(machine, proposal) : proposal.approvers).map(({ user }) => user),
-    approvalsNeeded: waits ? approvalsNeeded(machine, proposal) : terms.approvals,
+    approvers: (isPending ? approversOf(machine, proposal) : proposal.approvers).map(({ user }) => user),
+    approvalsNeeded: isPending ? approvalsNeeded(machine, proposal) : terms.approvals,
     override: terms.override,
     rollout: terms.plan && rolloutMessage(terms.plan),
     revision: proposal.publishedAt,

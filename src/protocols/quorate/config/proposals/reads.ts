@@ -3,7 +3,7 @@ import { limits } from '../../../../base/limits.js';
 import { proposalNotFound } from '../../../../core/machine/config/proposing.js';
 import { asError } from '../../../../core/machine/failure.js';
 import { namesBelow, need } from '../../../../core/model/grant.js';
-import { needsFor, type Proposal } from '../../../../core/model/proposal.js';
+import { type Proposal, permissionsFor } from '../../../../core/model/proposal.js';
 import { checkLimit, checkNamespace } from '../../../../core/model/validate.js';
 import type { Access } from '../../../../server/call/access.js';
 import { headerOf } from '../../../../server/call/header.js';
@@ -21,7 +21,7 @@ import { type Detail, proposalMessage } from './message.js';
 export type ProposalCall = UnaryCall<ProposalResponseIn>;
 
 export function onGetProposal({ id, read, reveal }: GetProposalRequest, call: ProposalCall): void {
-  call.require(...needsFor('read', undefined));
+  call.require(...permissionsFor('read', undefined));
   call.read(read, () => replyWith(call, id, reveal ? 'secrets' : 'contents'));
 }
 
@@ -33,12 +33,12 @@ export function proposalOf(call: Access, id: number, verb: 'read' | 'write'): Pr
   if (!proposal) throw asError(proposalNotFound(id));
   // Check the namespace first: a per-document permission error would leak the document names.
   if (!mayRead(call, proposal)) call.require(need.documents(verb, proposal.namespace, ''));
-  call.require(...needsFor(verb, proposal));
+  call.require(...permissionsFor(verb, proposal));
   return proposal;
 }
 
 function mayRead({ rights }: Access, proposal: Proposal): boolean {
-  return needsFor('read', proposal).every((each) => rights.allows(each));
+  return permissionsFor('read', proposal).every((each) => rights.allows(each));
 }
 
 export function replyWith(call: ProposalCall, id: number, detail: Detail = 'names'): void {
@@ -54,21 +54,21 @@ export function onListProposals(request: ListProposalsRequest, call: UnaryCall<L
   call.require(need.some({ kind: 'config', verb: 'read', ...namesBelow(namespace && `${namespace}/`) }));
   call.read(request.read, (machine) => {
     const header = headerOf(call.replica, machine.revision);
-    const left = machine.proposals
+    const remaining = machine.proposals
       .heads(namespace)
       .filter(({ id, isOpen }) => id <= first && (all || isOpen))
       .reverse();
     const proposals: ProposalIn[] = [];
     let bytes = 0;
     call.inTurns((current) => {
-      const proposal = current.proposals.get(left.pop()?.id ?? 0);
+      const proposal = current.proposals.get(remaining.pop()?.id ?? 0);
       if (proposal && mayRead(call, proposal)) {
         proposals.push(proposalMessage(call, proposal, 'names'));
         bytes += Buffer.byteLength(JSON.stringify(proposal));
       }
-      const isOver = left.length === 0 || proposals.length === size || bytes >= limits.pageBytes;
-      if (isOver) call.reply({ header, proposals, nextPageToken: String(left.at(-1)?.id ?? '') });
-      return isOver;
+      const done = remaining.length === 0 || proposals.length === size || bytes >= limits.pageBytes;
+      if (done) call.reply({ header, proposals, nextPageToken: String(remaining.at(-1)?.id ?? '') });
+      return done;
     });
   });
 }

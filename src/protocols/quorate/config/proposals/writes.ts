@@ -5,19 +5,19 @@ import type { ProposalMove } from '../../../../core/machine/commands/proposal-mo
 import type { ProposeCommand } from '../../../../core/machine/commands/propose.js';
 import { proposalEnded, proposalNotFound } from '../../../../core/machine/config/proposing.js';
 import { asError } from '../../../../core/machine/failure.js';
-import type { Machine } from '../../../../core/machine/machine.js';
+import type { StateMachine } from '../../../../core/machine/state-machine.js';
 import { fullName } from '../../../../core/model/config-keys.js';
-import { isUnpublished, needsFor, type Proposal, type Terms } from '../../../../core/model/proposal.js';
+import { isUnpublished, type Proposal, permissionsFor, type Terms } from '../../../../core/model/proposal.js';
 import type { Publication } from '../../../../core/model/publication.js';
 import { NO_PLACE } from '../../../../core/model/release.js';
 import { isSecret } from '../../../../core/model/secret.js';
-import { checkLabel, checkRequestId, checkSpan, invalidField, shown } from '../../../../core/model/validate.js';
+import { checkLabel, checkRange, checkRequestId, invalidField, shown } from '../../../../core/model/validate.js';
 import { readBarrier, runAsync, waitForLevel } from '../../../../server/call/async-call.js';
 import { planRelease } from '../../../../server/config/canary/plan.js';
 import { publish, tryApply } from '../../../../server/config/publish.js';
 import { asRequested, type RequestedChange } from '../../../../server/config/publish-request.js';
 import { remerge } from '../../../../server/config/remerge.js';
-import { censusOf } from '../../../../server/inquiry/census.js';
+import { clusterConsumers } from '../../../../server/peer-query/cluster-consumers.js';
 import type { ApproveRequest, ProposeRequest, WithdrawRequest } from '../../../../wire/proto/gen/quorate.js';
 import { checkProvenance, labelOf, publishRequestOf } from '../publish.js';
 import { rolloutOf } from '../releases/rollout.js';
@@ -31,11 +31,11 @@ export function onPropose(request: ProposeRequest, call: ProposalCall): void {
   const requested = isRenewal ? undefined : publishRequestOf({ changes: request.changes, preconditions: [] });
   if (new Set(requested?.changes.map(({ namespace }) => namespace)).size > 1)
     throw invalidField('changes', 'must all be in the same namespace');
-  call.require(...needsFor(request.override ? 'override' : 'write', requested));
+  call.require(...permissionsFor(request.override ? 'override' : 'write', requested));
   runAsync(call, async () => {
     await waitForLevel(call, since.proposals);
     await readBarrier(call);
-    if (call.machine.remembers(request.requestId, call.caller.principal)) repeat(request, call);
+    if (call.machine.hasCachedOutcome(request.requestId, call.caller.principal)) replyToDuplicate(request, call);
     else replyWith(call, await propose(request, requested?.changes, call));
   });
 }
@@ -43,9 +43,9 @@ export function onPropose(request: ProposeRequest, call: ProposalCall): void {
 /**
  * A duplicate gets the first response, even if its scheduled time has passed or the proposal that it replaces is gone.
  */
-function repeat(request: ProposeRequest, call: ProposalCall): void {
-  const nothing: Publication = { changes: [], preconditions: [], preparedAt: call.revision };
-  const command = { kind: 'propose', ...nothing, ...labelOf(request), terms: noTerms, replaces: 0 } as const;
+function replyToDuplicate(request: ProposeRequest, call: ProposalCall): void {
+  const empty: Publication = { changes: [], preconditions: [], preparedAt: call.revision };
+  const command = { kind: 'propose', ...empty, ...labelOf(request), terms: noTerms, replaces: 0 } as const;
   call.apply(command, request.requestId, 'configPublish', (_result, id) => replyWith(call, id));
 }
 
@@ -59,9 +59,9 @@ async function propose(
   const former = replaces === 0 ? undefined : proposalOf(call, replaces, 'write');
   if (former && !isUnpublished(former)) throw asError(proposalEnded(former));
   const terms = termsOf(request, Date.now(), former?.terms);
-  const changes = former ? amended(changesAgain(call.machine, former), given) : (given ?? []);
+  const changes = former ? amended(changesToResubmit(call.machine, former), given) : (given ?? []);
   const rollout = request.rollout ? rolloutOf(request.rollout) : former?.terms.plan;
-  const planned = rollout && (await planRelease(call, censusOf(call.replica), changes, rollout));
+  const planned = rollout && (await planRelease(call, clusterConsumers(call.replica), changes, rollout));
   // The leader selects the canaries when the release starts, from the consumers that exist then.
   const plan = planned && { ...planned.plan, limit: NO_PLACE, pins: undefined };
   const command: ProposeCommand = {
@@ -83,20 +83,20 @@ async function propose(
  */
 function termsOf(request: ProposeRequest, nowMs: number, former = noTerms): Terms {
   const { at, until, approvals, override, rollout } = request;
-  checkSpan(approvals, 'approvals', 1, limits.approvals);
+  checkRange(approvals, 'approvals', 1, limits.approvals);
   checkLabel(override, 'override');
   if (override !== '' && override.trim() === '') throw invalidField('override', 'must state a reason');
-  const atMs = at ? timeAhead(at, 'at', nowMs) : former.atMs;
-  const untilMs = until ? timeAhead(until, 'until', nowMs) : former.untilMs;
+  const atMs = at ? parseFutureTime(at, 'at', nowMs) : former.atMs;
+  const untilMs = until ? parseFutureTime(until, 'until', nowMs) : former.untilMs;
   if (untilMs > 0 && untilMs <= Math.max(atMs, nowMs))
     throw invalidField('until', `${describeInstant(untilMs, nowMs)} must be after the publish time`);
   if (untilMs > 0 && (rollout || former.plan))
     throw invalidField('until', 'cannot be combined with a rollout, which might still be in progress at that time');
-  const least = atMs === 0 && untilMs === 0 ? 1 : 0;
-  return { atMs, untilMs, approvals: Math.max(approvals || former.approvals, least), override };
+  const minApprovals = atMs === 0 && untilMs === 0 ? 1 : 0;
+  return { atMs, untilMs, approvals: Math.max(approvals || former.approvals, minApprovals), override };
 }
 
-function timeAhead(text: string, field: string, nowMs: number): number {
+function parseFutureTime(text: string, field: string, nowMs: number): number {
   const ms = parseInstant(text, field, nowMs);
   if (ms < nowMs)
     throw invalidField(field, `${shown(text)} is in the past (current time: ${new Date(nowMs).toISOString()})`);
@@ -115,7 +115,7 @@ function amended(before: readonly RequestedChange[], given = before): RequestedC
   );
 }
 
-function changesAgain({ proposals }: Machine, former: Proposal): RequestedChange[] {
+function changesToResubmit({ proposals }: StateMachine, former: Proposal): RequestedChange[] {
   return former.changes.flatMap(({ namespace, key, derived }, position) => {
     if (derived) return [];
     const content = proposals.proposed(former, position);
@@ -125,7 +125,7 @@ function changesAgain({ proposals }: Machine, former: Proposal): RequestedChange
 }
 
 export function onApprove(request: ApproveRequest, call: ProposalCall): void {
-  call.require(...needsFor('approve', undefined));
+  call.require(...permissionsFor('approve', undefined));
   move(request, { move: 'approve' }, call);
 }
 
@@ -133,8 +133,10 @@ export function onWithdraw(request: WithdrawRequest, call: ProposalCall): void {
   const { author, reason } = request;
   checkLabel(author, 'author');
   checkLabel(reason, 'reason');
-  const ofApprovers = needsFor('approve', undefined);
-  call.require(...(call.caller.denialOf(ofApprovers) ? needsFor('write', undefined) : ofApprovers));
+  const approverPermissions = permissionsFor('approve', undefined);
+  call.require(
+    ...(call.caller.denialOf(approverPermissions) ? permissionsFor('write', undefined) : approverPermissions),
+  );
   move(request, { move: 'withdraw', author, reason }, call);
 }
 

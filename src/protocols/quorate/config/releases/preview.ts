@@ -5,18 +5,18 @@ import { since } from '../../../../base/levels.js';
 import { limits } from '../../../../base/limits.js';
 import { asError } from '../../../../core/machine/failure.js';
 import { need } from '../../../../core/model/grant.js';
-import { insistenceOf, needsOf, withKeptTypes } from '../../../../core/model/publication.js';
+import { forceFlagsOf, requiredPermissions, withKeptTypes } from '../../../../core/model/publication.js';
 import { invalidField } from '../../../../core/model/validate.js';
 import type { Access } from '../../../../server/call/access.js';
 import { readBarrier, runAsync, waitForLevel } from '../../../../server/call/async-call.js';
 import { headerOf } from '../../../../server/call/header.js';
-import { levelNotKnown } from '../../../../server/call/level.js';
+import { featureLevelError } from '../../../../server/call/level.js';
 import type { UnaryCall } from '../../../../server/call/unary-call.js';
-import type { Follower } from '../../../../server/config/canary/census.js';
+import type { ReleaseConsumer } from '../../../../server/config/canary/consumer-list.js';
 import { type Planned, planRelease } from '../../../../server/config/canary/plan.js';
 import { needsPreparing, prepare } from '../../../../server/config/prepare.js';
 import type { PublishRequest } from '../../../../server/config/publish-request.js';
-import { censusOf } from '../../../../server/inquiry/census.js';
+import { clusterConsumers } from '../../../../server/peer-query/cluster-consumers.js';
 import type { PreviewReleaseRequest, PreviewReleaseResponseIn } from '../../../../wire/proto/gen/quorate.js';
 import type { PreviewedConsumer } from '../../../../wire/proto/plain-release.js';
 import { checkProvenance, publishRequestOf } from '../publish.js';
@@ -28,18 +28,18 @@ export function onPreviewRelease(
 ): void {
   if (!request) throw invalidField('release', 'is missing');
   checkProvenance(request);
-  const requested = { ...publishRequestOf(request), ...insistenceOf(request) };
+  const requested = { ...publishRequestOf(request), ...forceFlagsOf(request) };
   const { changes } = requested;
   const rollout = rolloutOf(request.rollout);
   const namespace = changes[0]?.namespace ?? '';
-  call.require(...needsOf(requested));
+  call.require(...requiredPermissions(requested));
   runAsync(call, async () => {
-    await waitForLevel(call, since.releaseGuard);
+    await waitForLevel(call, since.canaryAnalysis);
     await readBarrier(call);
     // The CLI requests a preview before every release, so fail immediately instead of waiting for a cluster upgrade.
-    if (call.machine.level < since.canaryAccuracy) throw levelNotKnown();
+    if (call.machine.level < since.canaryAccuracy) throw featureLevelError();
     if (!skipChecks) await checkRelease(call, requested);
-    const planned = await planRelease(call, censusOf(call.replica), changes, rollout);
+    const planned = await planRelease(call, clusterConsumers(call.replica), changes, rollout);
     const mayRead = planned.keys.every((key) => call.rights.allows(need.document('read', namespace, key)));
     const header = headerOf(call.replica, call.revision);
     call.reply({ header, rollout: rolloutMessage(rollout), ...previewOf(planned, mayRead) });
@@ -55,15 +55,15 @@ async function checkRelease(call: Access, requested: PublishRequest): Promise<vo
 }
 
 function previewOf({ steps, silent }: Planned, mayRead: boolean): PreviewReleaseResponseIn {
-  const listed = (consumers: PreviewedConsumer[], most: number) =>
-    mayRead ? consumers.sort((a, b) => (a.name < b.name ? -1 : 1)).slice(0, most) : [];
+  const listed = (consumers: PreviewedConsumer[], max: number) =>
+    mayRead ? consumers.sort((a, b) => (a.name < b.name ? -1 : 1)).slice(0, max) : [];
   const shared = steps.flatMap(({ audience }) => audience.map(previewed)).filter(isShared);
   return {
     steps: steps.map(({ chosen, of, added }) => {
       const consumers = listed(added.map(previewed), limits.previewedConsumers);
       return { chosen, of, consumers, unlisted: added.length - consumers.length };
     }),
-    shared: listed([...new Map(shared.map((each) => [each.name, each])).values()], limits.subscribersNamed),
+    shared: listed([...new Map(shared.map((each) => [each.name, each])).values()], limits.drainSubscribersListed),
     silent,
   };
 }
@@ -72,9 +72,9 @@ function isShared({ processes, instances }: PreviewedConsumer): boolean {
   return processes > 1 || instances > 1;
 }
 
-function previewed({ name, processes = [], instances = [] }: Follower): PreviewedConsumer {
+function previewed({ name, processes = [], instances = [] }: ReleaseConsumer): PreviewedConsumer {
   const byService = new Map<string, number>();
   for (const { service } of instances) byService.set(service, (byService.get(service) ?? 0) + 1);
-  const most = [...byService.values()].reduce((a, b) => Math.max(a, b), 0);
-  return { name, processes: processes.length, instances: most };
+  const max = [...byService.values()].reduce((a, b) => Math.max(a, b), 0);
+  return { name, processes: processes.length, instances: max };
 }

@@ -2,8 +2,8 @@
 import { limits } from '../../../../base/limits.js';
 import { releaseNotFound } from '../../../../core/machine/commands/release-move.js';
 import { asError } from '../../../../core/machine/failure.js';
-import type { Machine } from '../../../../core/machine/machine.js';
-import { type Counts, type Judgement, withoutQuote } from '../../../../core/model/canary-analysis.js';
+import type { StateMachine } from '../../../../core/machine/state-machine.js';
+import { type AnalysisResult, type Counts, withoutQuote } from '../../../../core/model/canary-analysis.js';
 import { need } from '../../../../core/model/grant.js';
 import { currentStep, isOpen, type Release, type ReleasedVersion } from '../../../../core/model/release.js';
 import { checkConfigKey, checkLimit, checkNamespace, checkNotNegative } from '../../../../core/model/validate.js';
@@ -28,7 +28,7 @@ export function onGetRelease({ namespace, id, read }: GetReleaseRequest, call: U
   call.read(read, ({ revision }) =>
     call.reply({
       header: headerOf(call.replica, revision),
-      release: releaseMessage(call, keptRelease(call, namespace, id)),
+      release: releaseMessage(call, requireRelease(call, namespace, id)),
     }),
   );
 }
@@ -53,17 +53,17 @@ export function onListReleases(request: ListReleasesRequest, call: UnaryCall<Lis
         releases.push(releaseMessage(call, release));
         bytes += Buffer.byteLength(JSON.stringify(release));
       }
-      const isOver = seen >= Math.min(limit, ids.length) || bytes >= limits.pageBytes;
-      if (isOver) call.reply({ header, releases, nextBeforeId: seen < ids.length ? id : 0 });
-      return isOver;
+      const done = seen >= Math.min(limit, ids.length) || bytes >= limits.pageBytes;
+      if (done) call.reply({ header, releases, nextBeforeId: seen < ids.length ? id : 0 });
+      return done;
     });
   });
 }
 
-function idsFor({ releases, revision }: Machine, request: ListReleasesRequest, most: number): readonly number[] {
+function idsFor({ releases, revision }: StateMachine, request: ListReleasesRequest, max: number): readonly number[] {
   const { namespace, key, open } = request;
   const before = Math.min(request.beforeId || Number.POSITIVE_INFINITY, revision + 1);
-  if (key === '' && !open) return releases.idsBefore(namespace, before, most);
+  if (key === '' && !open) return releases.idsBefore(namespace, before, max);
   const ids =
     key === ''
       ? releases
@@ -75,35 +75,35 @@ function idsFor({ releases, revision }: Machine, request: ListReleasesRequest, m
 }
 
 /** @throws QuorateError RELEASE_NOT_FOUND, also if the caller cannot read any of the release's documents */
-export function keptRelease(call: Access, namespace: string, id: number): Release {
+export function requireRelease(call: Access, namespace: string, id: number): Release {
   const release = call.machine.releases.get(namespace, id);
   if (!release || readable(call, release).length === 0) throw asError(releaseNotFound(namespace, id));
   return release;
 }
 
 export function releaseMessage(call: Access, release: Release): ReleaseIn {
-  const judgement = call.machine.releases.judgementOf(release);
-  const isOfThisStep = judgement?.movedAt === release.movedAt;
+  const judgement = call.machine.releases.analysisResultOf(release);
+  const isCurrentStep = judgement?.movedAt === release.movedAt;
   const versions = readable(call, release);
-  const told = (why: string) => visibleFinding(call, release, why);
+  const redact = (why: string) => visibleExplanation(call, release, why);
   return {
     ...release,
-    why: release.byGuard ? told(release.why) : release.why,
+    why: release.byGuard ? redact(release.why) : release.why,
     state: State[release.state],
     versions,
     rollout: rolloutMessage(release),
     step: currentStep(release) + 1,
     judgement: judgement && {
       ...judgement,
-      why: told(judgement.why),
-      before: beforeOf(judgement),
+      why: redact(judgement.why),
+      before: baselineCounts(judgement),
       verdict: Verdict[judgement.verdict],
-      goodMs: isOfThisStep ? judgement.goodMs : 0,
+      goodMs: isCurrentStep ? judgement.goodMs : 0,
     },
   };
 }
 
-function beforeOf({ chosen, rest, baseline }: Judgement): Counts | undefined {
+function baselineCounts({ chosen, rest, baseline }: AnalysisResult): Counts | undefined {
   if (!baseline || rest.consumers > 0) return undefined;
   const { chosenFailing: failing, calls, errors } = baseline;
   return { consumers: chosen.consumers, failing, unchecked: 0, refused: 0, calls, errors };
@@ -113,14 +113,14 @@ function beforeOf({ chosen, rest, baseline }: Judgement): Counts | undefined {
  * An analysis explanation may quote any document version in the release. The quote is removed unless the caller can
  * read all of those versions and none has been redacted.
  */
-export function visibleFinding(call: Access, release: Release, why: string): string {
+export function visibleExplanation(call: Access, release: Release, why: string): string {
   const { namespace, versions } = release;
   const redacted = withoutQuote(why);
   if (redacted === why || readable(call, release).length < versions.length) return redacted;
-  const isForgotten = versions.some(
+  const isRedacted = versions.some(
     ({ key, version }) => call.machine.configVersion(namespace, key, version)?.forgotten,
   );
-  return isForgotten ? redacted : why;
+  return isRedacted ? redacted : why;
 }
 
 export function readable({ rights }: Access, { namespace, versions }: Release): ReleasedVersion[] {

@@ -3,7 +3,7 @@ import { QuorateError } from '../../../../base/errors.js';
 import { since } from '../../../../base/levels.js';
 import type { ReleaseMoveCommand } from '../../../../core/machine/commands/release-move.js';
 import { need } from '../../../../core/model/grant.js';
-import { insistenceOf, needsOf } from '../../../../core/model/publication.js';
+import { forceFlagsOf, requiredPermissions } from '../../../../core/model/publication.js';
 import { currentStep, NO_PLACE } from '../../../../core/model/release.js';
 import { checkNamespace, checkNotNegative } from '../../../../core/model/validate.js';
 import { readBarrier, runAsync, waitForLevel } from '../../../../server/call/async-call.js';
@@ -12,7 +12,7 @@ import type { UnaryCall } from '../../../../server/call/unary-call.js';
 import { planRelease, selectStep } from '../../../../server/config/canary/plan.js';
 import { publish } from '../../../../server/config/publish.js';
 import type { Handlers } from '../../../../server/grpc/handlers.js';
-import { censusOf } from '../../../../server/inquiry/census.js';
+import { clusterConsumers } from '../../../../server/peer-query/cluster-consumers.js';
 import {
   type BeginReleaseRequest,
   type BeginReleaseResponseIn,
@@ -23,7 +23,7 @@ import {
 import { releaseMoves } from '../../../../wire/proto/plain-release.js';
 import { checkProvenance, labelOf, publishRequestOf } from '../publish.js';
 import { onPreviewRelease } from './preview.js';
-import { keptRelease, onGetRelease, onListReleases, releaseMessage } from './reads.js';
+import { onGetRelease, onListReleases, releaseMessage, requireRelease } from './reads.js';
 import { rolloutOf } from './rollout.js';
 
 export function serveReleases(table: Handlers): void {
@@ -36,16 +36,21 @@ export function serveReleases(table: Handlers): void {
 
 export function onBeginRelease(request: BeginReleaseRequest, call: UnaryCall<BeginReleaseResponseIn>): void {
   checkProvenance(request);
-  const requested = { ...publishRequestOf(request), ...insistenceOf(request) };
+  const requested = { ...publishRequestOf(request), ...forceFlagsOf(request) };
   const rollout = rolloutOf(request.rollout);
-  call.require(...needsOf(requested));
+  call.require(...requiredPermissions(requested));
   runAsync(call, async () => {
-    await waitForLevel(call, since.releaseGuard);
+    await waitForLevel(call, since.canaryAnalysis);
     await readBarrier(call);
-    const { plan, chosen, of, silent } = await planRelease(call, censusOf(call.replica), requested.changes, rollout);
+    const { plan, chosen, of, silent } = await planRelease(
+      call,
+      clusterConsumers(call.replica),
+      requested.changes,
+      rollout,
+    );
     const command = { kind: 'releaseBegin', ...requested, ...labelOf(request), plan } as const;
     const { revision: id } = await publish(call, command, request.requestId);
-    const release = keptRelease(call, requested.changes[0]?.namespace ?? '', id);
+    const release = requireRelease(call, requested.changes[0]?.namespace ?? '', id);
     call.reply({ header: headerOf(call.replica, id), release: releaseMessage(call, release), chosen, of, silent });
   });
 }
@@ -54,19 +59,19 @@ export function onMoveRelease(request: MoveReleaseRequest, call: UnaryCall<MoveR
   const command = moveOf(request);
   const { namespace, id } = command;
   call.require(need.some(need.documents('write', namespace, '')));
-  const submit = (whole: ReleaseMoveCommand): void =>
-    call.submit(whole, request.requestId, 'configPublish', (_result, header) => ({
+  const submit = (complete: ReleaseMoveCommand): void =>
+    call.submit(complete, request.requestId, 'configPublish', (_result, header) => ({
       header,
-      release: releaseMessage(call, keptRelease(call, namespace, id)),
+      release: releaseMessage(call, requireRelease(call, namespace, id)),
     }));
   // No feature level check is needed: an existing release implies the required level.
   call.readAt(undefined, () => {
-    const release = keptRelease(call, namespace, id);
+    const release = requireRelease(call, namespace, id);
     // The canary selection is valid for one step only, and canary analysis may advance the release first.
     const ifStep = command.ifStep || currentStep(release) + 1;
     if (command.move !== 'NEXT') submit(command);
     else
-      call.after(selectStep(call, censusOf(call.replica), release, ifStep), (selection) =>
+      call.after(selectStep(call, clusterConsumers(call.replica), release, ifStep), (selection) =>
         submit({ ...command, ifStep, ...selection }),
       );
   });

@@ -25,7 +25,7 @@ export function rolloutOf(message: RolloutMessage | null): Rollout {
   const { steps: given = [], byHand = false, acceptRefusals = 0 } = message ?? {};
   checkAtMost('steps', given.length, 'entries', limits.stepsPerRelease);
   checkNotNegative(acceptRefusals, 'accept_refusals');
-  if (byHand && acceptRefusals > 0) throw needsGuard('accept_refusals');
+  if (byHand && acceptRefusals > 0) throw requiresAnalysis('accept_refusals');
   const steps = (given.length > 0 ? given : defaultSteps).map((step, i) => stepOf(step, byHand, `steps[${i}]`));
   const bytes = Buffer.byteLength(JSON.stringify(steps));
   checkAtMost('steps', bytes, 'bytes', limits.rolloutBytes);
@@ -53,10 +53,10 @@ function stepOf({ who, count, percent, by, forMs }: StepMessage, byHand: boolean
   if (percent !== undefined && (percent < 1 || percent > 100))
     throw invalidField(`${field}.percent`, `must be between 1 and 100 (got ${percent})`);
   checkLabel(by, `${field}.by`);
-  if (byHand && forMs !== 0) throw needsGuard(`${field}.for_ms`);
-  if (forMs !== 0 && (forMs < limits.leastStepMs || forMs > limits.mostStepMs)) {
-    const [given, least, most] = [forMs, limits.leastStepMs, limits.mostStepMs].map(formatDuration);
-    throw invalidField(field, `must last between ${least} and ${most} (got ${given})`);
+  if (byHand && forMs !== 0) throw requiresAnalysis(`${field}.for_ms`);
+  if (forMs !== 0 && (forMs < limits.minStepMs || forMs > limits.maxStepMs)) {
+    const [given, min, max] = [forMs, limits.minStepMs, limits.maxStepMs].map(formatDuration);
+    throw invalidField(field, `must last between ${min} and ${max} (got ${given})`);
   }
   return {
     who: audienceOf(who, `${field}.who`),
@@ -82,6 +82,6 @@ function audienceOf(who: StepMessage['who'], field: string): Audience {
   };
 }
 
-function needsGuard(field: string): QuorateError {
+function requiresAnalysis(field: string): QuorateError {
   return invalidField(field, 'requires canary analysis, which is disabled for a manual release');
 }

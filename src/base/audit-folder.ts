@@ -1,2 +1,0 @@
-/** The default audit log directory, relative to a member's data directory. */
-export const AUDIT_FOLDER = 'audit';

@@ -1,0 +1,53 @@
+import { Argument, type Command } from 'commander';
+import type { ConsumerState, Uptake } from '../../../client/uptake.js';
+import { callCommand } from '../../call.js';
+import { type DocumentName, documentName } from '../../parse.js';
+import { withClient } from '../../session.js';
+import { escapeControls, table } from '../../table.js';
+import type { Terminal } from '../../terminal.js';
+import { adoptionText, assertAllUpToDate, waitOption } from './adoption-text.js';
+
+export function consumersCommand(terminal: Terminal): Command {
+  return callCommand('consumers', 'list the consumers of a document and the version that each one has')
+    .addArgument(new Argument('<document>', 'document name (namespace/key)').argParser(documentName))
+    .addOption(waitOption())
+    .addHelpText(
+      'after',
+      `
+Counts the open watches, views and bindings on all members, and lists up to 100 consumers: first those that
+rejected the document, then those that are behind. Clients that read without watching, or that use another
+protocol, are not tracked.
+
+Examples:
+  quorate config consumers prod/db/url
+  quorate config consumers prod/db/url --wait 30s && ./drop-old-database`,
+    )
+    .action((name: DocumentName, { wait }: { wait?: number }, command: Command) =>
+      withClient(command, terminal, async ({ client, printResult }) => {
+        const uptake = await client.config.consumers(name, { waitMs: wait });
+        // Throws if the document does not exist, so that a misspelled name is not reported as fully adopted.
+        if (uptake.total === 0) await client.config.history(name, { limit: 1, withoutValues: true });
+        printResult({ ...name, ...uptake }, () => `${name.namespace}/${name.key}: ${linesOf(uptake).join('\n')}`);
+        if (wait !== undefined) assertAllUpToDate(uptake);
+      }),
+    );
+}
+
+function linesOf(uptake: Uptake): string[] {
+  const { total, versions, consumers, slowest } = uptake;
+  if (total === 0) return [adoptionText(uptake)];
+  const rows = consumers.map((each) => [each.name, each.member, each.version || undefined, stateText(each)]);
+  return [
+    adoptionText(uptake),
+    versions.map((each) => `${each.consumers} with ${each.version ? `version ${each.version}` : 'none'}`).join(', '),
+    ...(slowest ? [`slowest: ${escapeControls(slowest.name)}, ${slowest.tookMs} ms`] : []),
+    '',
+    table(['CONSUMER', 'MEMBER', 'VERSION', 'STATE'], rows),
+    ...(total > rows.length ? [`and ${total - rows.length} more`] : []),
+  ];
+}
+
+function stateText({ current, refusal, release }: ConsumerState): string {
+  if (!current) return refusal === '' ? 'behind' : `rejected: ${refusal}`;
+  return release === 0 ? 'up to date' : `in release ${release}`;
+}

@@ -1,0 +1,29 @@
+import type { Command } from 'commander';
+import { callCommand } from '../../call.js';
+import { type DocumentName, documentName, positive } from '../../parse.js';
+import { withClient } from '../../session.js';
+import type { Terminal } from '../../terminal.js';
+
+export function redactCommand(terminal: Terminal): Command {
+  return callCommand('redact', 'erase the value of an old version, such as a secret that was published in plain text')
+    .argument('<document>', 'document name (namespace/key)', documentName)
+    .requiredOption('--version <n>', 'version to redact; it must not be in use', positive)
+    .addHelpText(
+      'after',
+      `
+This cannot be undone, and requires an administrator. The history still shows who published the version and
+when.
+
+Example:
+  quorate config redact prod/db/url --version 1`,
+    )
+    .action((name: DocumentName, { version }: { version: number }, command: Command) =>
+      withClient(command, terminal, async ({ client, printResult }) => {
+        const redacted = await client.config.forget(name, version);
+        printResult({ ...name, ...redacted }, () => `${name.namespace}/${name.key}: version ${version} is redacted`);
+        terminal.writeError(
+          'warning: the value remains in older revisions until "quorate cluster compact", in the members\' data files for longer, and in backups permanently: rotate the secret',
+        );
+      }),
+    );
+}

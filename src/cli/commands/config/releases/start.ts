@@ -1,0 +1,120 @@
+import { Argument, type Command, Option } from 'commander';
+import { reasonOf } from '../../../../client/errors.js';
+import type { BegunRelease, ReleasePreview } from '../../../../client/index.js';
+import { callCommand } from '../../../call.js';
+import { CommandError, CommandExit } from '../../../exit-codes.js';
+import { type DocumentName, documentName } from '../../../parse.js';
+import { formatSpan, formatStepSize, releaseLine } from '../../../release-text.js';
+import { type Session, withClient } from '../../../session.js';
+import { hint, type Terminal } from '../../../terminal.js';
+import { addChangeOptions, type ChangeOptions, changeOptions } from '../change-options.js';
+import { addContentOptions, type ContentOptions, changeOf, givenContent } from '../content-options.js';
+import { checkForSpringDifferences } from '../layering.js';
+import { previewText, warningsOf } from './preview.js';
+import { addRolloutOptions, rolloutOptions, type StepOptions } from './rollout-options.js';
+
+interface ReleaseOptions extends ContentOptions, StepOptions, ChangeOptions {
+  readonly delete?: boolean;
+  readonly follow?: boolean;
+  readonly dryRun?: boolean;
+}
+
+export function releaseCommand(terminal: Terminal): Command {
+  const command = callCommand(
+    'release',
+    'start a canary release: roll out a change in steps, with automatic rollback if consumers fail',
+  ).addArgument(new Argument('<document>', 'document name (namespace/key)').argParser(documentName));
+  addContentOptions(command).addOption(
+    new Option('--delete', 'release the deletion of the document').conflicts(['file', 'contentType']),
+  );
+  return addChangeOptions(addRolloutOptions(command))
+    .option('--follow', 'wait until the release ends, and fail unless it is promoted')
+    .option('--dry-run', 'list the consumers that each step would reach, without releasing anything')
+    .addHelpText(
+      'after',
+      `
+After the last step, the release is promoted to the stable version. The content type is unchanged unless you
+specify one.
+--where and --service only narrow the candidates: add --to 100% to reach all matching consumers. To start a
+release at a scheduled time or after approval, use "config propose --to".
+
+Examples:
+  quorate config release prod/web/limits.json '{"limit": 5}'
+  quorate config release prod/web/limits.json --file limits.json --to 2 --to 25% --for 10m --follow
+  quorate config release prod/web/limits.json --file limits.json --to 1 --by zone --dry-run
+  quorate config release prod/web/banner.txt --delete --to 100% --where zone=eu-1 --manual`,
+    )
+    .action(async (name: DocumentName, value: string | undefined, options: ReleaseOptions, self: Command) => {
+      if (options.delete && value !== undefined)
+        throw new CommandError('specify either a value or --delete, not both', CommandExit.USAGE);
+      const content = options.delete ? undefined : await givenContent(name, value, options, terminal);
+      await withClient(self, terminal, async (session) => {
+        const { config } = session.client;
+        const change = { ...(await changeOf(config, name, content, terminal)), ifVersion: options.ifVersion };
+        const releaseOptions = { ...(await changeOptions(options, session.currentUser)), ...rolloutOptions(options) };
+        await checkForSpringDifferences([change], session);
+        const previewing = config.releases.preview([change], releaseOptions);
+        const preview = await (options.dryRun ? previewing : previewing.catch(ignoreUnsupported));
+        for (const warning of preview ? warningsOf(preview) : []) terminal.writeError(warning);
+        if (preview && options.dryRun) printPreview(preview, session, terminal);
+        else await reportRelease(await config.releases.begin([change], releaseOptions), options, session, terminal);
+      });
+    });
+}
+
+/** Members running 0.2.0 support releases but not previews. */
+function ignoreUnsupported(error: unknown): undefined {
+  const reason = reasonOf(error);
+  if (reason !== 'UNIMPLEMENTED' && reason !== 'LEVEL_NOT_KNOWN') throw error;
+}
+
+function printPreview(preview: ReleasePreview, session: Session, terminal: Terminal): void {
+  warnAboutAudience(preview.silent, preview.steps[0]?.of ?? 0, session, terminal);
+  session.printResult(preview, () => previewText(preview));
+}
+
+function warnAboutAudience(silent: readonly string[], audience: number, { format }: Session, terminal: Terminal): void {
+  if (silent.length > 0)
+    terminal.writeError(
+      `warning: no response from ${silent.join(', ')}: the release may reach more consumers, and until then canary analysis acts only on rejections`,
+    );
+  if (audience === 0 && !format)
+    hint(
+      terminal,
+      'no consumer matches: check the document name, --where, --service and --by; "quorate config put" publishes to all consumers at once',
+    );
+}
+
+async function reportRelease(
+  { ended, ...begun }: BegunRelease,
+  { follow }: ReleaseOptions,
+  session: Session,
+  terminal: Terminal,
+): Promise<void> {
+  const { printResult, format } = session;
+  warnAboutAudience(begun.silent, begun.of, session, terminal);
+  if (!follow || !format) printResult(begun, () => planText(begun));
+  if (!follow) return;
+  const release = await ended();
+  printResult(release, () => releaseLine(release));
+  if (release.state !== 'FOR_ALL') throw new CommandError(`release ${release.id} was not promoted`);
+}
+
+function planText({
+  id,
+  namespace,
+  versions: [first],
+  steps,
+  byHand,
+  chosen,
+  of,
+}: Omit<BegunRelease, 'ended'>): string {
+  const name = `${namespace}/${first?.key}`;
+  const now = of > 0 ? `goes to ${chosen} of ${of} now` : 'is waiting for a consumer';
+  const later = steps.map(({ forMs = 0 }, i) => {
+    const next = steps[i + 1];
+    return `${byHand ? 'then' : `${formatSpan(forMs)} later`} to ${next ? formatStepSize(next) : 'all'}`;
+  });
+  const advanceHint = byHand ? `\nAdvance: quorate config advance ${name}` : '';
+  return `release ${id}: version ${first?.version} ${[now, ...later].join(', ')}${advanceHint}\nAbort:   quorate config abort ${name}`;
+}

@@ -1,0 +1,44 @@
+/** Generates the initial settings from the package's cluster.yml, whose comments explain every field. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { parseDocument } from 'yaml';
+import { packageFile } from '../base/package.js';
+import { CommandError, CommandExit } from './exit-codes.js';
+
+export interface InitialSettings {
+  readonly cluster: string;
+  readonly members: number;
+  /** The client port of the first member. */
+  readonly port: number;
+}
+
+export const defaultSettings: InitialSettings = { cluster: 'quorate', members: 3, port: 7101 };
+export const peerPortOffset = 100;
+
+export function settingsText({ cluster, members, port }: InitialSettings): string {
+  const document = parseDocument(readFileSync(packageFile('cluster.yml'), 'utf8'));
+  const member = (i: number) => ({
+    name: `n${i + 1}`,
+    client: `127.0.0.1:${port + i}`,
+    peer: `127.0.0.1:${port + peerPortOffset + i}`,
+  });
+  document.set('cluster', cluster);
+  document.set(
+    'members',
+    Array.from({ length: members }, (_, i) => member(i)),
+  );
+  return document.toString();
+}
+
+/** Never overwrites an existing settings file, because its members may have data. */
+export function writeSettings(file: string, text: string): void {
+  try {
+    writeFileSync(file, text, { flag: 'wx' });
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    const exists = code === 'EEXIST';
+    throw new CommandError(
+      `${file} ${exists ? 'already exists' : `cannot be written (${code})`}; use "quorate init --settings FILE" to write another file`,
+      exists ? CommandExit.PRECONDITION : CommandExit.FAILED,
+    );
+  }
+}

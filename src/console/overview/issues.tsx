@@ -1,0 +1,149 @@
+/**
+ * The issues that need attention, most severe first. Used by the overview, the navigation badges and screen readers.
+ */
+import type { ComponentChildren } from 'preact';
+import type { Cluster, Member } from '../../wire/http/cluster.js';
+import { cluster, traffic } from '../data/cluster.js';
+import { type InProgress, inProgress } from '../data/in-progress.js';
+import { nameOf, type Service, services } from '../data/services.js';
+import { Store } from '../data/store.js';
+import { fullName, proposalHref, releaseHref } from '../documents/names.js';
+import { href } from '../frame/router.js';
+import {
+  alarmsOf,
+  catchUpText,
+  connectionText,
+  faultToleranceText,
+  isUnhealthy,
+  memberHeading,
+  memberName,
+  quorumText,
+  quotaWarning,
+  slowDiskText,
+} from '../members/status-text.js';
+import { attentionOf, callersText, rankOf, troubleText } from '../services/states.js';
+import { sentence, size } from '../text/words.js';
+import { Name } from '../ui/name.js';
+import { Time } from '../ui/time.js';
+
+export interface Issue {
+  /** What the issue is about. Stays the same while the issue lasts, so it also serves as a key. */
+  readonly subject: string;
+  readonly area: 'services' | 'config' | 'members';
+  readonly tone: 'bad' | 'warn';
+  readonly title: ComponentChildren;
+  readonly text: ComponentChildren;
+  readonly href: string;
+  readonly action: string;
+}
+
+/** The current issues, or undefined until both members and services have loaded. */
+export const issues = new Store<readonly Issue[] | undefined>(undefined);
+
+function update(): void {
+  const { data, error } = services.value;
+  if (!cluster.value || !(data || error)) {
+    issues.set(undefined);
+    return;
+  }
+  const troubled = (data ?? []).filter(attentionOf).sort((a, b) => rankOf(a) - rankOf(b));
+  const all = [...ofCluster(cluster.value), ...troubled.map(ofService), ...ofConfiguration(inProgress.value)];
+  issues.set(all.sort((a, b) => Number(a.tone === 'warn') - Number(b.tone === 'warn')));
+}
+cluster.subscribe(update);
+services.subscribe(update);
+inProgress.subscribe(update);
+
+function* ofCluster(known: Cluster): Generator<Issue> {
+  const where = { area: 'members', href: '/members', action: 'View members' } as const;
+  if (!known.hasQuorum)
+    yield {
+      ...where,
+      subject: 'the cluster',
+      tone: 'bad',
+      title: 'The cluster has no quorum',
+      text: quorumText(known),
+    };
+  for (const { key, title, message } of alarmsOf(known))
+    yield { ...where, subject: key, tone: 'bad', title, text: sentence(message) };
+  for (const member of known.members.filter(isUnhealthy)) yield ofMember(member, known);
+
+  const used = known.members.find(({ name }) => name === known.servedBy)?.report?.dataBytes ?? 0;
+  if (
+    known.quotaBytes &&
+    used >= quotaWarning * known.quotaBytes &&
+    !known.alarms.some(({ kind }) => kind === 'nospace')
+  )
+    yield {
+      ...where,
+      subject: 'the quota',
+      tone: 'warn',
+      title: `Data size is ${size(used)} of the ${size(known.quotaBytes)} memory quota`,
+      text: 'At the quota, writes that add data are rejected. Delete unneeded data, or give the members more memory.',
+    };
+}
+
+/** Yields the automatic releases and scheduled proposals that are stuck. */
+function* ofConfiguration({ releases, proposals }: InProgress): Generator<Issue> {
+  const kind = { area: 'config', tone: 'warn', action: 'Review' } as const;
+  for (const release of releases.filter(({ state, byGuard }) => state === 'WAITING' && byGuard))
+    yield {
+      ...kind,
+      subject: `release ${release.id}`,
+      title: `The release of ${fullName(release)} is paused and needs a decision`,
+      text: sentence(release.why),
+      href: releaseHref(release),
+    };
+  for (const proposal of proposals.filter(({ state, atMs }) => state === 'OUTDATED' && atMs))
+    yield {
+      ...kind,
+      subject: `proposal ${proposal.id}`,
+      title: `Proposal ${proposal.id} is scheduled, but cannot be published`,
+      text: sentence(proposal.why),
+      href: proposalHref(proposal),
+    };
+}
+
+function ofMember(member: Member, known: Cluster): Issue {
+  const subject = memberName(member);
+  const silent = member.state === 'silent';
+  const lag = `${slowDiskText(member, known)} ${catchUpText(member, traffic.value.at(-1)?.gains.get(member.id))}`;
+  return {
+    subject,
+    area: 'members',
+    tone: silent ? 'bad' : 'warn',
+    title: memberHeading(member),
+    text: silent
+      ? `${connectionText(member, known)} ${member.learner ? 'It does not vote.' : faultToleranceText(known)}`
+      : lag,
+    href: href(['members', subject]),
+    action: `View ${subject}`,
+  };
+}
+
+function ofService(service: Service): Issue {
+  const { namespace, problem } = service;
+  return {
+    subject: nameOf(service),
+    area: 'services',
+    tone: attentionOf(service) ?? 'warn',
+    title: (
+      <>
+        <Name namespace={namespace} name={service.service} />: {troubleText(service)}
+      </>
+    ),
+    text: (
+      <>
+        {problem && (
+          <>
+            Since <Time at={problem.sinceMs} as="clock" />
+            {problem.reason && ` on ${problem.id}: ${problem.reason}`}.{' '}
+          </>
+        )}
+        {callersText(service)}
+      </>
+    ),
+    href: href(['services', namespace, service.service]),
+    action: 'View details',
+  };
+}

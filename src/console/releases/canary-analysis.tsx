@@ -1,0 +1,63 @@
+import type { Release } from '../../wire/http/releases.js';
+import { ahead } from '../text/times.js';
+import { count, number, sentence } from '../text/words.js';
+import { Section } from '../ui/layout.js';
+import { State } from '../ui/state.js';
+import { Table } from '../ui/table.js';
+import type { Column } from '../ui/table-head.js';
+import { Time } from '../ui/time.js';
+
+type Side = NonNullable<Release['judgement']>['chosen'] & { readonly who: string };
+
+const verdicts = {
+  GOOD: { tone: 'ok', text: 'healthy' },
+  BAD: { tone: 'bad', text: 'unhealthy' },
+  UNSURE: { tone: 'warn', text: 'inconclusive' },
+} as const;
+
+const columns: Column<Side>[] = [
+  { title: 'Group', names: true, cell: ({ who }) => who },
+  { title: 'Consumers', class: 'num', cell: ({ consumers }) => number(consumers) },
+  { title: 'Failing', class: 'num', cell: ({ failing }) => number(failing) },
+  { title: 'Rejected', class: 'num', cell: ({ refused }) => number(refused) },
+  { title: 'Unchecked', class: 'num opt', cell: ({ unchecked }) => number(unchecked) },
+  {
+    title: 'Errors',
+    class: 'num opt',
+    cell: ({ calls, errors }) => (calls > 0 ? `${number(errors)} in ${count(calls, 'request')}` : 'not reported'),
+  },
+];
+
+/** Shows the latest canary analysis result and the counts that it compared. */
+export function CanaryAnalysis({ of: { judgement, state, steps, step } }: { of: Release }) {
+  const runs = state === 'RUNNING';
+  if (!judgement)
+    return runs ? (
+      <Section title="Canary analysis">
+        <p class="lead">No result yet.</p>
+      </Section>
+    ) : null;
+  const { verdict, why, chosen, rest, before, goodMs, atMs } = judgement;
+  const leftMs = (steps[step - 1]?.forMs ?? 0) - goodMs;
+  const outlook = {
+    GOOD: `If the canaries stay healthy, the release advances ${ahead(leftMs)}.`,
+    BAD: 'If the canaries stay unhealthy, the release is rolled back.',
+    UNSURE: 'Until there is a result, the release does not advance, and only a rejection by a consumer rolls it back.',
+  };
+  return (
+    <Section title="Canary analysis" beside={<State tone={verdicts[verdict].tone}>{verdicts[verdict].text}</State>}>
+      <p class="lead breaks">
+        Analyzed <Time at={atMs} />. {runs && `${sentence(why)} ${outlook[verdict]}`}
+      </p>
+      <Table
+        label="Canary analysis counts"
+        columns={columns}
+        rows={[
+          { ...chosen, who: 'Canaries' },
+          before ? { ...before, who: 'Canaries before this step' } : { ...rest, who: 'Control group' },
+        ]}
+        keyOf={({ who }) => who}
+      />
+    </Section>
+  );
+}

@@ -1,0 +1,534 @@
+/**
+ * The replicated state machine. It consumes batches and produces results, watch events and storage writes. It is
+ * deterministic: the same batches always produce the same state, byte for byte.
+ */
+
+import { assert, unreachable } from '../../base/assert.js';
+import { isDenial, isProvisional } from '../../base/errors.js';
+import {
+  ANONYMOUS,
+  clusterTime,
+  type Index,
+  index as indexOf,
+  type Key,
+  type LeaseId,
+  type MemberId,
+  type Principal,
+  type Revision,
+  revision as revisionOf,
+  type Term,
+  term as termOf,
+} from '../../base/ids.js';
+import { since } from '../../base/levels.js';
+import type { ConfigVersion } from '../model/config-keys.js';
+import type { KeyVersion } from '../model/key-version.js';
+import type { Publication } from '../model/publication.js';
+import { isForeignLease } from './auth/lease-rights.js';
+import { authorize, scopeToUser } from './auth/permission.js';
+import { AuthTable } from './auth/table.js';
+import type { Batch, Request, Run } from './batch.js';
+import { type BoundsAt, boundsAt } from './bounds.js';
+import { BulkStreams, checkFreshPacket, type RunOperation } from './bulk-streams.js';
+import { applyCommand, type Command, growthOf, type SingleCommand } from './commands/all.js';
+import { readTxn } from './commands/txn.js';
+import { configAt, configHistory, configVersion } from './config/config-view.js';
+import { DocumentVersions } from './config/document-versions.js';
+import { ProposalTable } from './config/proposal-table.js';
+import { checkPublication } from './config/publication.js';
+import { ReleaseTable } from './config/release-table.js';
+import { checkRelease } from './config/releasing.js';
+import { ConfigRules } from './config/rules.js';
+import { SecretView } from './config/secret-view.js';
+import { RequestDeduplication } from './deduplication.js';
+import { asError, failure } from './failure.js';
+import { type Contents, historyOf, memoryOf } from './footprint.js';
+import type { Growth } from './growth.js';
+import { Compaction } from './kv/compaction.js';
+import { Journal } from './kv/journal.js';
+import { KeySpace } from './kv/key-space.js';
+import { checkRevision, keysOf, lastChangeIn, rangeOf } from './kv/range.js';
+import { expire } from './leases/expiry.js';
+import { LeaseTable } from './leases/leases.js';
+import { OriginTable } from './origins.js';
+import type { Parts } from './parts.js';
+import { continueHealthResets } from './registry/passing.js';
+import { type ServiceState, ServiceTable } from './registry/services.js';
+import type {
+  Applied,
+  ErrorResult,
+  KeysQuery,
+  KeysResult,
+  OriginState,
+  Outcome,
+  RangeQuery,
+  RangeResult,
+  Result,
+  SessionState,
+  StateMachineMeta,
+  StateMachineStatus,
+  TxnCommand,
+  TxnResult,
+  VersionReader,
+  VersionRef,
+  Write,
+} from './types.js';
+import { ZnodeTree } from './znodes/tree.js';
+
+/** A record in a snapshot of the state machine. */
+type SnapshotRecord = Exclude<Write, { kind: 'dropVersion' }>;
+
+export interface StateMachineOptions {
+  /** Reads versions from storage once persisted() has reported them as written. */
+  readonly reader: VersionReader;
+  /** The size of the value cache. */
+  readonly cacheBytes: number;
+  /** Overrides the limits. For tests only. */
+  readonly boundsAt?: BoundsAt;
+}
+
+export class StateMachine {
+  private readonly journal = new Journal();
+  /** Read-only outside the state machine. */
+  readonly auth = new AuthTable(this.journal);
+  private readonly deduplication: RequestDeduplication;
+  private readonly bulk: BulkStreams;
+  private readonly origins = new OriginTable(this.journal);
+  private readonly keys: KeySpace;
+  private readonly compaction: Compaction;
+  private readonly parts: Parts;
+  private readonly boundsAt: BoundsAt;
+  private appliedTerm: Term = termOf(0);
+  private remembered = 0;
+
+  constructor(options: StateMachineOptions) {
+    this.boundsAt = options.boundsAt ?? boundsAt;
+    const bounds = { ...this.boundsAt(since.first) };
+    const leases = new LeaseTable(this.journal);
+    this.deduplication = new RequestDeduplication(this.journal, bounds);
+    const services = new ServiceTable(leases);
+    this.keys = new KeySpace(options.reader, options.cacheBytes, leases, services, this.journal);
+    this.bulk = new BulkStreams(this.keys, this.journal, bounds);
+    this.compaction = new Compaction(this.keys, this.journal, bounds);
+    const documents = new DocumentVersions(this.keys);
+    this.parts = {
+      keys: this.keys,
+      znodes: new ZnodeTree(this.keys, this.journal, () => this.parts),
+      leases,
+      services,
+      secrets: new SecretView(this.keys, documents),
+      compaction: this.compaction,
+      documents,
+      releases: new ReleaseTable(this.keys, documents),
+      proposals: new ProposalTable(this.keys, documents, () => this.parts.level),
+      auth: this.auth,
+      rules: new ConfigRules(this.keys),
+      principal: ANONYMOUS,
+      level: since.first,
+      bounds,
+      clock: clusterTime(0),
+      wallMs: 0,
+      batchIndex: indexOf(0),
+      chosenIds: 0,
+    };
+  }
+
+  get revision(): Revision {
+    return this.keys.revision;
+  }
+  /** The oldest revision that can be read, or 0 if nothing has been compacted. */
+  get compactedRevision(): Revision {
+    return this.keys.compactedRevision;
+  }
+  /** The cluster's feature level (base/levels.ts). */
+  get level(): number {
+    return this.parts.level;
+  }
+  /** The accounted memory of the state in bytes. It is the same on all members (footprint.ts). */
+  get memoryBytes(): number {
+    return memoryOf(this.contents) + this.znodes.memoryBytes;
+  }
+  /** The memory of large records, in addition to memoryBytes (surcharge.ts). */
+  get surchargeBytes(): number {
+    return this.keys.surcharges.total + this.auth.surchargeBytes;
+  }
+  get historyBytes(): number {
+    return historyOf(this.contents);
+  }
+  private get contents(): Contents {
+    const { leases, services } = this.parts;
+    const { size: keys, live, characters, older } = this.keys.index;
+    return { keys, live, characters, older, leases: leases.size, leased: leases.keys, instances: services.listed };
+  }
+  /** Read-only outside the state machine. Revisions passed to it must not be compacted. */
+  get releases(): ReleaseTable {
+    return this.parts.releases;
+  }
+  get proposals(): Omit<ProposalTable, 'write' | 'writeContent' | 'load'> {
+    return this.parts.proposals;
+  }
+  get documents(): Omit<DocumentVersions, 'added' | 'released' | 'pruned' | 'purged' | 'load' | 'finishLoad'> {
+    return this.parts.documents;
+  }
+  get rules(): Omit<ConfigRules, 'write' | 'load'> {
+    return this.parts.rules;
+  }
+  /** Read-only outside the state machine. */
+  get znodes(): ZnodeTree {
+    return this.parts.znodes;
+  }
+  get clock(): Parts['clock'] {
+    return this.parts.clock;
+  }
+  get secrets(): SecretView {
+    return this.parts.secrets;
+  }
+  get appliedIndex(): Index {
+    return this.parts.batchIndex;
+  }
+
+  /** Loads one snapshot record into a new state machine. Key versions must come last, in revision order. */
+  load(record: SnapshotRecord): void {
+    switch (record.kind) {
+      case 'version':
+        this.keys.load(record.version);
+        this.parts.rules.load(record.version);
+        this.parts.documents.load(record.version);
+        this.parts.releases.load(record.version);
+        this.parts.proposals.load(record.version);
+        return;
+      case 'lease':
+        if (record.lease !== undefined) this.parts.leases.load(record.id, record.lease);
+        return;
+      case 'znode':
+        if (record.record !== undefined) this.znodes.records.load(record.path, record.record);
+        return;
+      case 'request':
+        if (record.record !== undefined) this.deduplication.load(record.id, record.record);
+        return;
+      case 'origin':
+        this.origins.load(record.member, record.state);
+        return;
+      case 'auth':
+        if (record.json !== undefined) this.auth.load(record.name, record.json);
+        return;
+      case 'bulk':
+        if (record.state !== undefined) this.bulk.load(record.stream, record.state);
+        return;
+      default:
+        unreachable(record);
+    }
+  }
+
+  /** Finishes loading a snapshot. `meta` is undefined if there was no snapshot and the state is empty. */
+  finishLoad(meta: StateMachineMeta | undefined): void {
+    if (meta !== undefined) this.raiseLevel(meta.level);
+    this.deduplication.finishLoad();
+    this.znodes.finishLoad();
+    this.parts.documents.finishLoad();
+    this.bulk.finishLoad();
+    this.parts.services.finishLoad();
+    if (meta === undefined) return;
+    this.keys.revision = meta.revision;
+    this.keys.compactedRevision = meta.compactedRevision;
+    this.compaction.cursor = meta.compactionCursor;
+    this.parts.clock = meta.clock;
+    this.parts.batchIndex = meta.appliedIndex;
+    this.appliedTerm = meta.appliedTerm;
+  }
+
+  /**
+   * Applies a committed entry. It advances the clock, runs the commands, and then does a bounded amount of background
+   * work: lease expiry, resetting the health of instances that lost their checks, and compaction. Commands run before
+   * expiry, so a keep-alive in the entry saves a lease that the entry's clock would expire.
+   * @param own returns true if this member has callers waiting for that origin's commands. Only those get outcomes.
+   */
+  apply(batch: Batch, own: (member: MemberId, incarnation: number) => boolean): Applied {
+    const { parts } = this;
+    assert(
+      batch.index === parts.batchIndex + 1,
+      `entries must be applied in order, but got ${batch.index} after ${parts.batchIndex}`,
+    );
+    parts.batchIndex = batch.index;
+    parts.chosenIds = 0;
+    this.appliedTerm = batch.term;
+    this.remembered = 0;
+    if (batch.level !== undefined && batch.level > parts.level) this.raiseLevel(batch.level);
+    if (batch.clock > parts.clock) parts.clock = batch.clock;
+    parts.wallMs = batch.wallMs;
+    this.deduplication.expire(parts.clock);
+    this.bulk.begin(batch.index, parts.clock);
+    const outcomes: { sequence: number; outcome: Outcome }[] = [];
+    for (const run of batch.runs) this.applyRun(run, own(run.member, run.incarnation) ? outcomes : undefined);
+    expire(parts);
+    continueHealthResets(parts);
+    const znodeEvents = parts.znodes.endBatch(parts.bounds.expiriesPerEntry);
+    this.compaction.scrub();
+    this.keys.pending.endBatch(batch.index);
+    const { writes, changes } = this.journal.take();
+    return { meta: this.meta(), outcomes, changes, znodeEvents, writes };
+  }
+
+  private raiseLevel(level: number): void {
+    this.parts.level = level;
+    Object.assign(this.parts.bounds, this.boundsAt(level));
+  }
+
+  private applyRun(run: Run, outcomes: { sequence: number; outcome: Outcome }[] | undefined): void {
+    const { requests } = run;
+    for (let i = this.origins.accept(run); i < requests.length; i++) {
+      const request = requests[i];
+      if (request === undefined) continue;
+      this.parts.principal = request.principal ?? ANONYMOUS;
+      if (request.requestId !== '' && request.command.kind !== 'leaseKeepAlive') {
+        const outcome = this.applyOnce(request);
+        outcomes?.push({ sequence: run.firstSequence + i, outcome });
+      } else {
+        const result = this.run(request.command, outcomes !== undefined);
+        outcomes?.push({ sequence: run.firstSequence + i, outcome: { result, revision: this.revision } });
+      }
+    }
+  }
+
+  /** Runs a request that has an id, or returns the cached outcome if it has already been applied. */
+  private applyOnce({ requestId, command }: Request): Outcome {
+    const name = scopeToUser(this.auth, this.parts.principal, requestId);
+    const known = this.deduplication.find(name);
+    if (known !== undefined) {
+      if (known.command === command.kind) return known.outcome;
+      const result = failure('REQUEST_ID_REUSED', `request id ${requestId} was already used for a different request`, {
+        requestId,
+      });
+      return { result, revision: this.revision };
+    }
+    const result = this.run(command, true);
+    const outcome = { result, revision: this.revision };
+    // Do not cache errors that are retried under the same id: a denial (after a login) or a provisional error (by the
+    // member).
+    if (result.kind === 'error' && (isDenial(result.reason) || isProvisional(result.reason))) return outcome;
+    this.deduplication.remember(name, {
+      index: this.parts.batchIndex,
+      position: this.remembered++,
+      appliedAt: this.parts.clock,
+      command: command.kind,
+      outcome,
+    });
+    return outcome;
+  }
+
+  /** See CommandType.apply. */
+  private run(command: Command, detail: boolean): Result {
+    const { parts } = this;
+    const denial = authorize(parts, command, parts.principal, parts.wallMs);
+    if (denial) return denial;
+    if (command.kind !== 'bulk') return applyCommand(parts, command, detail);
+    const stream = scopeToUser(this.auth, parts.principal, command.stream);
+    return checkFreshPacket(parts, command) ?? this.bulk.apply({ ...command, stream }, this.runOperation);
+  }
+
+  /** Runs one operation of a bulk packet like any other command, but without a detailed result. */
+  private readonly runOperation: RunOperation = (operation) => this.run(operation, false);
+
+  private meta(): StateMachineMeta {
+    return {
+      appliedIndex: this.parts.batchIndex,
+      appliedTerm: this.appliedTerm,
+      revision: this.keys.revision,
+      compactedRevision: this.keys.compactedRevision,
+      compactionCursor: this.compaction.cursor,
+      clock: this.parts.clock,
+      level: this.parts.level,
+    };
+  }
+
+  /** Reports that the writes of all batches up to `upTo` can now be read through the VersionReader. */
+  persisted(upTo: Index): void {
+    this.keys.pending.persisted(upTo);
+  }
+
+  /**
+   * Executes a range query. Supports all of etcd's options.
+   * @param maxBytes limits the size of a plain query's keys and values. At least one item is returned, and `more` is
+   * set if the result was truncated.
+   * @param counting if false, a plain query stops counting at the end of the page instead of scanning the whole range
+   * @throws QuorateError REVISION_COMPACTED, REVISION_IN_FUTURE
+   */
+  range(query: RangeQuery, maxBytes: number = Number.POSITIVE_INFINITY, counting = true): RangeResult {
+    this.assertReadable(query.revision);
+    return rangeOf(this.keys, query, maxBytes, counting);
+  }
+
+  /**
+   * Lists the keys of a range from the index. Unlike range(), it never reads old versions from storage.
+   * @throws QuorateError REVISION_COMPACTED, REVISION_IN_FUTURE
+   */
+  keysAt(query: KeysQuery): KeysResult {
+    this.assertReadable(query.revision);
+    return keysOf(this.keys, query);
+  }
+
+  /**
+   * Returns the last revision that put or deleted a key in the range, or 0 if none is known. Compacted deletes are
+   * lost.
+   */
+  lastChange(range: Pick<KeysQuery, 'key' | 'end'>): Revision {
+    return lastChangeIn(this.keys, range);
+  }
+
+  /**
+   * Executes a read-only txn.
+   * @throws QuorateError TOO_MANY_CHANGES, REVISION_COMPACTED, REVISION_IN_FUTURE
+   */
+  readTxn(txn: TxnCommand): TxnResult {
+    const result = readTxn(this.parts, txn);
+    if (result.kind === 'error') throw asError(result);
+    return result;
+  }
+
+  /**
+   * Reads a version by reference, such as `Change.previous`. The version is available in the event loop turn that
+   * produced the change, and afterward until it is compacted.
+   */
+  read(ref: VersionRef): KeyVersion {
+    return this.keys.read(ref);
+  }
+
+  /**
+   * Returns the live version of `key` just before `revision`, unless compacted. Used for prev_kv in replayed events.
+   */
+  versionBefore(key: Key, revision: Revision): VersionRef | undefined {
+    const before = revisionOf(revision - 1);
+    if (before < this.keys.compactedRevision) return undefined;
+    return this.keys.index.get(key)?.liveAt(before);
+  }
+
+  /**
+   * Returns the revision of the key's last delete, even if it was recreated. Returns 0 if there was none or it is
+   * compacted.
+   */
+  lastDeletion(key: Key): Revision {
+    return this.keys.index.get(key)?.lastDeletion ?? revisionOf(0);
+  }
+
+  lease(id: LeaseId): { ttlMs: number; remainingMs: number; keys: readonly Key[] } | undefined {
+    const times = this.leaseTimes(id);
+    return times && { ...times, keys: [...(this.parts.leases.get(id)?.keys ?? [])].sort() };
+  }
+
+  /** Like lease(), but without the list of keys, which can be long. */
+  leaseTimes(id: LeaseId): { ttlMs: number; remainingMs: number } | undefined {
+    const lease = this.parts.leases.get(id);
+    return lease && { ttlMs: lease.ttlMs, remainingMs: Math.max(0, lease.deadline - this.clock) };
+  }
+
+  /** Returns undefined if the lease does not exist or is not a ZooKeeper session. */
+  sessionOf(id: LeaseId): SessionState | undefined {
+    return this.parts.leases.get(id)?.session;
+  }
+
+  /** Returns true if the lease is reserved for a user other than the caller. */
+  isForeignLease(id: LeaseId, principal: Principal): boolean {
+    return isForeignLease(this.parts, id, principal);
+  }
+
+  countSessions(): ReturnType<LeaseTable['countSessions']> {
+    return this.parts.leases.countSessions();
+  }
+
+  /** Estimates the change in the state's size if the command were applied now. */
+  growthOf(command: SingleCommand): Growth {
+    return growthOf(this.parts, command);
+  }
+
+  /** Returns true if the request's outcome is cached, so that a retry would get the original response. */
+  hasCachedOutcome(requestId: string, principal = ANONYMOUS): boolean {
+    return this.deduplication.find(scopeToUser(this.auth, principal, requestId)) !== undefined;
+  }
+
+  /** Returns the error that starting a release of the publication would cause now, or undefined if it would start. */
+  checkRelease(publication: Publication): ErrorResult | undefined {
+    return checkPublication(this.parts, publication) ?? checkRelease(this.parts, publication);
+  }
+
+  /** Returns the authorization error that the command would cause now, or undefined if it would be allowed. */
+  authorize(command: Command, principal: Principal, wallMs: number): ErrorResult | undefined {
+    return authorize(this.parts, command, principal, wallMs);
+  }
+
+  /** Returns the lease attached to the key, or undefined if the key does not exist. */
+  leaseOf(key: Key): LeaseId | undefined {
+    const entry = this.keys.index.get(key);
+    return entry?.live ? entry.lease : undefined;
+  }
+
+  /** Returns true if the lease exists and was created by a client or a registration, rather than internally. */
+  isClientLease(id: LeaseId): boolean {
+    return this.parts.leases.getClientLease(id) !== undefined;
+  }
+
+  /** Returns a service's instance counts and settings, or undefined if the service has no state. */
+  service(
+    namespace: string,
+    name: string,
+  ): Pick<ServiceState, 'listed' | 'suspects' | 'ended' | 'settings'> | undefined {
+    return this.parts.services.get(`${namespace}/${name}`);
+  }
+
+  leaseIds(): readonly LeaseId[] {
+    return this.parts.leases.ids();
+  }
+
+  /** Returns all lease ids, earliest deadline first. */
+  leaseIdsByDeadline(): readonly LeaseId[] {
+    return this.parts.leases.idsByDeadline();
+  }
+
+  /** True while a compaction is still removing old versions. */
+  get compacting(): boolean {
+    return this.compaction.cursor !== undefined;
+  }
+
+  originState(member: MemberId): OriginState | undefined {
+    return this.origins.get(member);
+  }
+
+  status(): StateMachineStatus {
+    const { leases, services } = this.parts;
+    const [lease, znode] = [leases.next, this.znodes.next];
+    const next = (znode && !(lease && lease.deadline < znode.deadline) ? znode : lease)?.deadline;
+    return {
+      keys: this.keys.index.live,
+      leases: leases.size,
+      nextDeadline: next,
+      backlog: this.compacting || services.hasWork || (next !== undefined && next <= this.clock),
+    };
+  }
+
+  /**
+   * Returns the document at `revision` (0 for the latest), or undefined if it did not exist then.
+   * @throws QuorateError REVISION_COMPACTED, REVISION_IN_FUTURE
+   */
+  config(namespace: string, key: string, revision: Revision = revisionOf(0)): ConfigVersion | undefined {
+    this.assertReadable(revision);
+    return configAt(this.parts, namespace, key, revision);
+  }
+
+  /** Returns the stable version, which may be a deletion. Any newer versions are in an open or aborted release. */
+  stableConfig(namespace: string, key: string): ConfigVersion | undefined {
+    return this.configVersion(namespace, key, this.parts.documents.stableVersion(namespace, key));
+  }
+
+  /** Returns one version from a document's history. The version may be a deletion. */
+  configVersion(namespace: string, key: string, version: number): ConfigVersion | undefined {
+    return configVersion(this.keys, namespace, key, version);
+  }
+
+  /** Returns the retained versions below `beforeVersion` (0 for all versions), newest first. */
+  configHistory(namespace: string, key: string, beforeVersion: number, limit: number): readonly ConfigVersion[] {
+    return configHistory(this.keys, this.parts.documents, namespace, key, beforeVersion, limit);
+  }
+
+  private assertReadable(revision: Revision): void {
+    const error = checkRevision(this.keys, revision);
+    if (error !== undefined) throw asError(error);
+  }
+}

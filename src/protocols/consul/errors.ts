@@ -1,0 +1,28 @@
+import { isDenial, QuorateError } from '../../base/errors.js';
+import type { Failure } from '../../server/call/status.js';
+import type { HttpResponse } from '../../server/http/http-call.js';
+
+/** Creates an error with the HTTP status and message that Consul would return. */
+export function consulError(
+  status: number,
+  text: string,
+  metadata: Readonly<Record<string, string>> = {},
+): QuorateError {
+  return new QuorateError('INVALID_FIELD', text, { ...metadata, status: String(status) });
+}
+
+/**
+ * Converts a failure to Consul's plain-text error response. Clients treat 500 as retryable (see IsRetryableError in the
+ * Go client).
+ */
+export function errorResponse({ reason, message, metadata }: Failure): HttpResponse {
+  const text = reason === 'NO_QUORUM' ? 'No cluster leader' : message;
+  const headers = { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' };
+  if (reason === 'INVALID_TOKEN') return { status: 403, headers, body: 'ACL not found' };
+  if (isDenial(reason)) return { status: 403, headers, body: 'Permission denied' };
+  if (reason === 'OVERLOADED' && metadata.limit !== undefined) return { status: 429, headers, body: text };
+  // Consul has no status code for a full store, so a header tells our importer not to retry.
+  if (reason === 'NO_SPACE') return { status: 500, headers: { ...headers, 'x-quorate-reason': reason }, body: text };
+  const anonymous = metadata.anonymous && { 'x-quorate-anonymous': metadata.anonymous };
+  return { status: Number(metadata.status ?? 500), headers: { ...headers, ...anonymous }, body: text };
+}

@@ -1,0 +1,139 @@
+/**
+ * Permissions for services, checks and nodes. IDs are scoped to a node, while grants name services, so the required
+ * permission depends on which service currently owns an ID.
+ */
+import type { Key } from '../../base/ids.js';
+import type { CheckRecord } from '../../core/model/agent-record.js';
+import { need, type RequiredPermission, type VerbOf } from '../../core/model/grant.js';
+import { instancePermission } from '../../core/model/instance-permission.js';
+import type { RecordTxn } from '../../server/call/record-txn.js';
+import { sanitizeName } from '../../server/registry/sanitize-name.js';
+import type { ServiceDefinition } from './definitions.js';
+import { indexTarget } from './index-records.js';
+import { checkKey } from './names.js';
+import { nodeIn, ownerOfInvalidCheck, type Registration, registrationOf } from './registrations.js';
+import type { ConsulRequest } from './request.js';
+import { instancesOn } from './service-writes.js';
+import { nodeMaintenance } from './views.js';
+
+/**
+ * The permission to change nodes. A node's address and checks affect all its current and future services in every
+ * namespace.
+ */
+export const toChangeNodes = need.services('manage');
+
+export function someService(verb: VerbOf<'service'>): RequiredPermission {
+  return need.some(need.services(verb));
+}
+
+export function serviceNamed({ namespace }: ConsulRequest, verb: VerbOf<'service'>, name: string): RequiredPermission {
+  return need.service(verb, namespace, sanitizeName(name));
+}
+
+/**
+ * The permission for resources without a namespace (nodes and events). It uses the default namespace, so `?ns=` cannot
+ * change which grants apply.
+ */
+export function entireCatalog({ settings }: ConsulRequest, verb: VerbOf<'service'>): RequiredPermission {
+  return need.services(verb, sanitizeName(settings.namespace));
+}
+
+/** Authorizes the steps of a txn. Call each method before its step, because afterward the txn sees the new owner. */
+export class ServicePermissions {
+  constructor(
+    private readonly request: ConsulRequest,
+    private readonly txn: RecordTxn,
+  ) {}
+
+  /** Authorizes a registration, including the removal of any service that has the same ID. */
+  register({ agent }: ServiceDefinition, checks: readonly CheckRecord[]): void {
+    this.request.call.require(serviceNamed(this.request, 'register', agent.name));
+    const known = registrationOf(this.txn, agent.node, agent.id);
+    if (known) this.remove(known);
+    this.defineChecks(agent.node, checks);
+  }
+
+  remove({ key, json: { agent } }: Registration): void {
+    const ofChecks = (agent.checks ?? []).flatMap(({ id }) => this.toChangeCheck(agent.node, id));
+    this.request.call.require(instancePermission('register', key), ...ofChecks);
+  }
+
+  /** @param registration the service that gets the checks, or undefined for node checks */
+  addChecks(node: string, registration: Registration | undefined, checks: readonly CheckRecord[]): void {
+    this.request.call.require(registration ? instancePermission('register', registration.key) : toChangeNodes);
+    this.defineChecks(node, checks);
+  }
+
+  changeCheck(node: string, id: string): void {
+    this.request.call.require(...this.toChangeCheck(node, id, this.findOwner(node, id)));
+  }
+
+  readCheck(node: string, id: string): void {
+    const owner = this.ownerOf(node, id);
+    if (owner !== undefined)
+      this.request.call.require(owner ? instancePermission('read', owner) : this.toReadNode(node));
+  }
+
+  readNode(node: string): void {
+    this.request.call.require(this.toReadNode(node));
+  }
+
+  /**
+   * Returns the address to store for the caller's node. An address set through the catalog is kept, unless the caller
+   * may change nodes.
+   */
+  ownAddress(): string {
+    const { call, clientHost } = this.request;
+    const known = nodeIn(this.txn, clientHost.node);
+    if (!known || known.external || known.address === clientHost.address) return clientHost.address;
+    if (!call.rights.allows(toChangeNodes)) return known.address;
+    call.require(toChangeNodes);
+    return clientHost.address;
+  }
+
+  private defineChecks(node: string, checks: readonly CheckRecord[]): void {
+    this.request.call.require(
+      ...checks.flatMap((check) => [...this.toChangeCheck(node, check.id), ...this.toAlias(node, check)]),
+    );
+  }
+
+  /** Returns the permissions needed to change a check. An unused ID needs none. */
+  private toChangeCheck(node: string, id: string, owner = this.ownerOf(node, id)): readonly RequiredPermission[] {
+    // Sessions depend on `serfHealth` by default, so failing it would invalidate other users' sessions.
+    if (id === 'serfHealth') return [need.admin];
+    if (owner === '' || id === nodeMaintenance) return [toChangeNodes];
+    return owner === undefined ? [] : [instancePermission('register', owner)];
+  }
+
+  private toAlias(own: string, { definition = {} }: CheckRecord): readonly RequiredPermission[] {
+    const { aliasNode, aliasService } = definition;
+    if (aliasService === undefined) return aliasNode === undefined ? [] : [this.toReadNode(aliasNode)];
+    const target = registrationOf(this.txn, aliasNode ?? own, aliasService);
+    // If the target does not exist yet, any service could register with its ID later.
+    return [target ? instancePermission('read', target.key) : need.services('read')];
+  }
+
+  /** Returns the permission to read a node. Read access to any of its services is enough. */
+  private toReadNode(node: string): RequiredPermission {
+    const { rights } = this.request.call;
+    const catalog = entireCatalog(this.request, 'read');
+    if (rights.allows(catalog)) return catalog;
+    const ofServices = instancesOn(this.txn, node).map((key) => instancePermission('read', key));
+    return ofServices.find((each) => rights.allows(each)) ?? catalog;
+  }
+
+  /**
+   * Returns the key of the instance that owns a check, or '' for the node. It uses the index record that would be
+   * overwritten, because different IDs can map to the same key.
+   */
+  private ownerOf(node: string, id: string): Key | '' | undefined {
+    const pointer = this.txn.get(checkKey(node, id));
+    const key = pointer && indexTarget(pointer);
+    return key && !this.txn.get(key) ? undefined : key;
+  }
+
+  /** Like ownerOf, but also finds an invalid check that has no index record, as findAnyCheck does. */
+  private findOwner(node: string, id: string): Key | '' | undefined {
+    return this.ownerOf(node, id) ?? ownerOfInvalidCheck(this.txn.machine, node, id);
+  }
+}

@@ -1,0 +1,81 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Key } from '../../../base/ids.js';
+import type { StateMachine } from '../../../core/machine/state-machine.js';
+import { need } from '../../../core/model/grant.js';
+import type { Rights } from '../../../core/model/rights.js';
+import type { Replica } from '../../../replica/types.js';
+import type { DocumentSummary } from '../../../wire/http/documents.js';
+import type { ServiceName, ServiceSummary } from '../../../wire/http/services.js';
+import { type Catalog, serviceNameOf } from './catalog.js';
+import type { ChangeBatch } from './change-tracker.js';
+import { newestSummary } from './documents.js';
+import { eventBytes } from './event-stream.js';
+import { mayReadService } from './listed-service.js';
+
+/** Maximum time that lookups may block the event loop before yielding. */
+const sliceMs = 4;
+
+/** One `changes` event, encoded once for all readers with the same permissions. */
+export class ChangeEvent {
+  private readonly services: ServiceSummary[] = [];
+  private readonly removedServices: ServiceName[] = [];
+  private readonly documents: DocumentSummary[] = [];
+  private readonly encoded = new Map<Rights, Buffer | undefined>();
+
+  private constructor(
+    readonly revision: number,
+    private readonly namespaces: readonly string[],
+  ) {}
+
+  /** Looks up the current state of every changed service and document. */
+  static async of(taken: ChangeBatch, catalog: Catalog, replica: Pick<Replica, 'machine'>): Promise<ChangeEvent> {
+    const event = new ChangeEvent(taken.revision, taken.namespaces);
+    const steps = [
+      ...[...taken.services].map(
+        ([path, revision]) =>
+          () =>
+            event.addService(catalog, path, revision),
+      ),
+      ...taken.documents.map((key) => () => event.addDocument(replica.machine, key)),
+    ];
+    let sliceStart = performance.now();
+    for (const step of steps) {
+      step();
+      if (performance.now() - sliceStart < sliceMs) continue;
+      await nextTurn();
+      sliceStart = performance.now();
+    }
+    return event;
+  }
+
+  /** Returns undefined if these permissions allow seeing none of the changes. */
+  eventFor(rights: Rights): Buffer | undefined {
+    if (!this.encoded.has(rights)) this.encoded.set(rights, this.encode(rights));
+    return this.encoded.get(rights);
+  }
+
+  private addService(catalog: Catalog, path: string, revision: number): void {
+    const service = catalog.services.get(path);
+    // The catalog may have been built after an instance was removed, and so may have missed that revision.
+    if (service && service.revision < revision) service.onChanged(revision);
+    if (service) this.services.push(service.summary);
+    else this.removedServices.push(serviceNameOf(path));
+  }
+
+  private addDocument(machine: StateMachine, key: Key): void {
+    const document = newestSummary(key, machine);
+    if (document) this.documents.push(document);
+  }
+
+  private encode(rights: Rights): Buffer | undefined {
+    const { revision } = this;
+    const services = this.services.filter((name) => mayReadService(rights, name));
+    const removedServices = this.removedServices.filter((name) => mayReadService(rights, name));
+    const documents = this.documents.filter(({ namespace, key }) =>
+      rights.allows(need.document('read', namespace, key)),
+    );
+    const namespaces = this.namespaces.filter((name) => rights.allows(need.some(need.documents('read', name, ''))));
+    if (services.length + removedServices.length + documents.length + namespaces.length === 0) return undefined;
+    return eventBytes('changes', { revision, services, removedServices, documents, namespaces }, revision);
+  }
+}

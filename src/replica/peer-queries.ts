@@ -1,0 +1,98 @@
+/**
+ * Peer queries: request/response messages for data that only one member has, such as its subscribers. The payloads are
+ * opaque to this layer.
+ */
+import type { MemberId } from '../base/ids.js';
+import { since } from '../base/levels.js';
+import type { PeerQueryMessage, Transport } from './transport/transport.js';
+
+export interface PeerQueriesOptions {
+  readonly memberId: MemberId;
+  readonly incarnation: number;
+  readonly transport: Pick<Transport, 'isConnected' | 'send'>;
+  readonly level: () => number;
+  readonly clock: { now(): number; wall(): number };
+}
+
+/** The state of this member's connection to a peer. */
+export interface Link {
+  /** `refused` means that the peer's process is not running. */
+  readonly connection: 'open' | 'refused' | 'none';
+  /** When the connection was lost, by the wall clock. */
+  readonly lostAtMs?: number;
+}
+
+interface Pending {
+  readonly to: MemberId;
+  readonly deadline: number;
+  readonly resolve: (answer: Uint8Array | undefined) => void;
+}
+
+export class PeerQueries {
+  /** Handles incoming queries and must not reject. Queries are ignored until it is set. */
+  handler: ((request: Uint8Array) => Promise<Uint8Array>) | undefined;
+  private readonly pending = new Map<number, Pending>();
+  private readonly lost = new Map<MemberId, Link>();
+  private token: number;
+
+  constructor(private readonly options: PeerQueriesOptions) {
+    // Tokens include the incarnation, so a late response to a previous process never matches a new query.
+    this.token = (options.incarnation % 2 ** 20) * 2 ** 32;
+  }
+
+  /** False if the feature level is too low to guarantee that all members support peer queries. */
+  get isSupported(): boolean {
+    return this.options.level() >= since.peerQueries;
+  }
+
+  linkTo(member: MemberId): Link {
+    const { memberId, transport } = this.options;
+    if (member === memberId || transport.isConnected(member)) return { connection: 'open' };
+    return this.lost.get(member) ?? { connection: 'none' };
+  }
+
+  /**
+   * Queries a member, which may be this one. Resolves to undefined if it is unreachable or does not respond in time.
+   */
+  query(to: MemberId, data: Uint8Array, waitMs: number): Promise<Uint8Array | undefined> {
+    const { memberId, transport, clock } = this.options;
+    if (to !== memberId && !(this.isSupported && transport.isConnected(to))) return Promise.resolve(undefined);
+    return new Promise((resolve) => {
+      const token = ++this.token;
+      this.pending.set(token, { to, deadline: clock.now() + waitMs, resolve });
+      this.send(to, token, false, data);
+    });
+  }
+
+  onMessage({ from, token, answer, data }: PeerQueryMessage): void {
+    if (!answer) void this.handler?.(data).then((reply) => this.send(from, token, true, reply));
+    // Copy the data, because it is a view of the transport's buffer.
+    else if (this.pending.get(token)?.to === from) this.settle(token, Buffer.from(data));
+  }
+
+  onConnected(peer: MemberId): void {
+    this.lost.delete(peer);
+  }
+
+  onDisconnected(peer: MemberId, refused: boolean): void {
+    const lostAtMs = this.lost.get(peer)?.lostAtMs ?? this.options.clock.wall();
+    this.lost.set(peer, { connection: refused ? 'refused' : 'none', lostAtMs });
+    for (const [token, { to }] of this.pending) if (to === peer) this.settle(token, undefined);
+  }
+
+  expire(now: number): void {
+    for (const [token, { deadline }] of this.pending) if (deadline <= now) this.settle(token, undefined);
+  }
+
+  private settle(token: number, handler: Uint8Array | undefined): void {
+    this.pending.get(token)?.resolve(handler);
+    this.pending.delete(token);
+  }
+
+  private send(to: MemberId, token: number, handler: boolean, data: Uint8Array): void {
+    const { memberId: from, transport } = this.options;
+    const message: PeerQueryMessage = { kind: 'inquiry', from, to, token, answer: handler, data };
+    if (to === from) this.onMessage(message);
+    else transport.send(message);
+  }
+}

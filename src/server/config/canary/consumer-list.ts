@@ -1,0 +1,241 @@
+/**
+ * Lists the consumers of a release. Each member reports the watches that it serves, and the querying member merges each
+ * consumer's watches into one row.
+ */
+import { limits } from '../../../base/limits.js';
+import { type Consumer, type ConsumerInstance, consumerName } from '../../../core/model/consumer.js';
+import { inAudience, pinnedPlaces, type Release, type Step } from '../../../core/model/release.js';
+import { type CallCounts, sumOfCounts } from '../../../replica/watch/reports.js';
+import {
+  type Documents,
+  isDocumentSubscription,
+  type Subscription,
+  type Subscriptions,
+} from '../../../replica/watch/subscriptions.js';
+import { enteredAt, rankOf } from './rank.js';
+import { concerns } from './served-version.js';
+
+export interface ConsumerSource {
+  /**
+   * Returns the distinct ranks, in ascending order, of the consumers that watch one of the keys and are in the step's
+   * audience. Only for releases that are not `pinned`.
+   */
+  places(query: RanksQuery): Promise<Ranks & Coverage>;
+  /** @param step the index of the step used to rank the consumers; only for `pinned` releases */
+  followers(namespace: string, release: number, step?: number): Promise<ConsumerList>;
+}
+
+export interface CandidateSource extends ConsumerSource {
+  /**
+   * Returns the consumers that watch one of the keys and are eligible for the step, for a release that has not started.
+   */
+  candidates(query: RanksQuery): Promise<ConsumerList>;
+}
+
+export interface ConsumerList extends Coverage {
+  readonly followers: ReleaseConsumer[];
+  /** The ranks of all watches that any member knows about, including watches that have ended. */
+  readonly knownRanks?: ReadonlySet<number | undefined>;
+}
+
+export interface Coverage {
+  /** True if the list was truncated because there are too many consumers. */
+  readonly tooMany: boolean;
+  /** Members that did not respond. Their consumers are missing from the list. */
+  readonly silent: string[];
+}
+
+export interface Ranks {
+  readonly places: number[];
+  /** One instance from each of the consumers' services, used to look up the service's health checks. */
+  readonly samples: ConsumerInstance[];
+}
+
+export interface RanksQuery {
+  readonly namespace: string;
+  readonly keys: readonly string[];
+  readonly salt: string;
+  readonly step: Pick<Step, 'who' | 'by'>;
+}
+
+/**
+ * A consumer of a release's documents, with its recent request counts. For a canary, the counts cover only the time
+ * since it received the release.
+ */
+export interface ReleaseConsumer extends Pick<Consumer, 'name' | 'service' | 'instance'>, CallCounts, Partial<Details> {
+  /** True if the consumer was sent the release. */
+  readonly has: boolean;
+  /** True if the consumer has an open watch. */
+  readonly live: boolean;
+  /**
+   * Time since one of the consumer's watches broke during the release without being resumed. If the consumer is also
+   * `live`, its process has restarted.
+   */
+  readonly brokenMs?: number;
+  /** The reason why the consumer rejected the release. */
+  readonly refusal?: string;
+}
+
+/** Collected only for `pinned` releases. */
+interface Details {
+  /** The consumer's rank in the canary order, or undefined if it is not in the step's audience. */
+  readonly place: number | undefined;
+  /** The revision at which the consumer became a canary, or undefined if it is not one. */
+  readonly enteredAt: number | undefined;
+  /** IDs of the consumer's processes that have an open watch. Several processes can share a consumer name. */
+  readonly processes: readonly string[];
+  /** IDs of the processes that rejected the release. */
+  readonly refusing: readonly string[];
+  /** The service instances that the consumer's clients have registered. */
+  readonly instances: readonly ConsumerInstance[];
+  /** The consumer's request counts from just before it received the release. */
+  readonly before: CallCounts | undefined;
+}
+
+/** One watch, as reported by the member that serves or served it. */
+export interface WatchRow extends Omit<ReleaseConsumer, 'live' | 'brokenMs'> {
+  /** The watch's name, which stays the same when it reconnects to another member. */
+  readonly watch: string;
+  /** Time since the watch ended on this member. */
+  readonly endedMs?: number;
+  readonly leaving: boolean;
+}
+
+/** One row more than the limit signals that the list is truncated. */
+const maxRows = limits.consumersPerRelease + 1;
+const noCalls: CallCounts = { calls: 0, errors: 0 };
+
+export function localRanks(subscriptions: Subscriptions, { namespace, keys, salt, step }: RanksQuery): Ranks {
+  const samples = new Map<string, string>();
+  const places = new Set<number>();
+  for (const { subject } of subscriptions) {
+    if (subject.kind !== 'documents' || subject.namespace !== namespace || !subject.consumer) continue;
+    if (!keys.some(subject.selects) || !inAudience(step.who, subject.consumer)) continue;
+    if (subject.consumer.instance !== '') samples.set(subject.consumer.service, subject.consumer.instance);
+    const place = rankOf(salt, subject.consumer, step.by);
+    if (place !== undefined && places.add(place).size === maxRows) break;
+  }
+  return { places: [...places], samples: [...samples].map(([service, instance]) => ({ service, instance })) };
+}
+
+export function localCandidates(subscriptions: Subscriptions, { namespace, keys, salt, step }: RanksQuery): WatchRow[] {
+  const rows: WatchRow[] = [];
+  for (const subscription of [...subscriptions].filter(isDocumentSubscription)) {
+    const { consumer, selects, reports } = subscription.subject;
+    if (!consumer || subscription.subject.namespace !== namespace || reports?.leaving) continue;
+    if (!keys.some(selects) || !inAudience(step.who, consumer)) continue;
+    const place = rankOf(salt, consumer, step.by, true);
+    if (place === undefined) continue;
+    const row = { ...identityOf(subscription, consumer), ...clientOf(subscription, consumer), place };
+    if (rows.push({ ...row, has: false, leaving: false, ...noCalls }) === maxRows) break;
+  }
+  return rows;
+}
+
+/** @param step see ConsumerSource.followers */
+export function localWatches(subscriptions: Subscriptions, release: Release, step?: number): WatchRow[] {
+  const nowMs = subscriptions.now();
+  const rankInStep = step === undefined ? undefined : ranksIn(release, step);
+  const rows: WatchRow[] = [];
+  for (const subscription of [...subscriptions, ...subscriptions.ended].filter(isDocumentSubscription)) {
+    const { subject, end } = subscription;
+    const { consumer, reports } = subject;
+    if (!consumer || !concerns(release, subject) || (end && end.revision < release.id)) continue;
+    const entered = enteredAt(release, consumer);
+    const row = rowOf(subscription, consumer, release, entered ?? Number.POSITIVE_INFINITY, nowMs);
+    const client = rankInStep && clientOf(subscription, consumer);
+    const details = client && {
+      ...client,
+      refusing: row.refusal === undefined ? undefined : client.processes,
+      place: rankInStep(consumer, entered !== undefined),
+      enteredAt: entered,
+      before: entered !== undefined && row.has ? reports?.countsBefore(entered, nowMs) : undefined,
+    };
+    if (rows.push({ ...row, ...details }) === maxRows) break;
+  }
+  return rows;
+}
+
+/** A pinned canary whose labels no longer match the audience still has the release, so it keeps its rank. */
+function ranksIn(release: Release, index: number): (consumer: Consumer, isIn: boolean) => number | undefined {
+  const step = release.steps[index];
+  const pinned = pinnedPlaces(release, index);
+  return (consumer, isIn) => {
+    const place = step && rankOf(release.salt, consumer, step.by, release.pinned);
+    if (!step || place === undefined) return undefined;
+    return inAudience(step.who, consumer) || (isIn && pinned.has(place)) ? place : undefined;
+  };
+}
+
+function identityOf({ name: watch }: Subscription, consumer: Consumer) {
+  const name = consumerName(consumer);
+  return { watch: watch || name, name, service: consumer.service, instance: consumer.instance };
+}
+
+function clientOf({ name, address, end, subject }: Subscription<Documents>, consumer: Consumer) {
+  // Older clients name their watches `{host}:{pid}:{random}:config`.
+  const id = consumer.clientId || (/^[^:]*:\d+(?=:)/.exec(name)?.[0] ?? (name || address));
+  return { processes: end ? [] : [id], instances: subject.reports?.instances ?? [] };
+}
+
+function rowOf(
+  subscription: Subscription<Documents>,
+  consumer: Consumer,
+  release: Release,
+  entered: number,
+  nowMs: number,
+): WatchRow {
+  const { position, end } = subscription;
+  const { reports } = subscription.subject;
+  const has = position.lastChange >= entered;
+  const heldBack = reports && reports.revision >= entered ? reports.heldBack : [];
+  return {
+    ...identityOf(subscription, consumer),
+    has,
+    refusal: heldBack.find((held) => release.versions.some(({ key }) => key === held.key))?.reason,
+    endedMs: end && Math.round(nowMs - end.atMs),
+    leaving: reports?.leaving ?? false,
+    ...(reports?.countsFrom(has ? entered : 0, nowMs) ?? noCalls),
+  };
+}
+
+/**
+ * Merges watches into consumers. A watch that was closed gracefully is ignored, unless it rejected the release first.
+ */
+export function mergeWatches(rows: readonly WatchRow[]): ReleaseConsumer[] {
+  const newestFirst = [...rows].sort((a, b) => (a.endedMs ?? -1) - (b.endedMs ?? -1));
+  const seen = new Set<string>();
+  const byConsumer = new Map<string, [WatchRow, ...WatchRow[]]>();
+  for (const row of newestFirst) {
+    if (seen.has(row.watch)) continue;
+    seen.add(row.watch);
+    if (row.leaving && row.refusal === undefined) continue;
+    // Processes that share a name can fall into different groups (canary or control) if their other attributes differ.
+    const key = `${row.place} ${row.enteredAt !== undefined} ${row.name}`;
+    if (!byConsumer.get(key)?.push(row)) byConsumer.set(key, [row]);
+  }
+  return [...byConsumer.values()].map(mergeConsumer);
+}
+
+/** @param rows newest first */
+function mergeConsumer(rows: readonly [WatchRow, ...WatchRow[]]): ReleaseConsumer {
+  const { name, service, instance, place, enteredAt } = rows[0];
+  const instances = rows.flatMap((row) => row.instances ?? []);
+  return {
+    name,
+    service,
+    instance,
+    has: rows.some(({ has }) => has),
+    live: rows.some(({ endedMs }) => endedMs === undefined),
+    // Use the oldest broken watch: a crash-looping process has been failing since then.
+    brokenMs: rows.findLast(({ leaving, endedMs }) => !leaving && endedMs !== undefined)?.endedMs,
+    refusal: rows.find(({ refusal }) => refusal !== undefined)?.refusal,
+    ...sumOfCounts(rows),
+    place,
+    enteredAt,
+    processes: [...new Set(rows.flatMap(({ processes }) => processes ?? []))],
+    refusing: [...new Set(rows.flatMap(({ refusing }) => refusing ?? []))],
+    instances: [...new Map(instances.map((each) => [`${each.service}/${each.instance}`, each])).values()],
+    before: sumOfCounts(rows.flatMap(({ before }) => before ?? [])),
+  };
+}

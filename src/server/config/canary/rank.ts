@@ -1,0 +1,41 @@
+/** A consumer's rank in a release's canary order, and whether the release has reached it. */
+import { hash } from 'node:crypto';
+import { type Consumer, consumerName } from '../../../core/model/consumer.js';
+import { attributesOf, type Membership, membershipOf, type Release } from '../../../core/model/release.js';
+
+/** 12 hex digits are 48 bits. */
+const rankDigits = 12;
+
+/**
+ * Returns the consumer's rank. All members must compute the same value, so changing this requires a new feature level.
+ * @param by the attribute to hash instead of the consumer's name; a consumer without that attribute has no rank
+ * @param pinned see Release.pinned
+ */
+export function rankOf(salt: string, consumer: Consumer, by = '', pinned = false): number | undefined {
+  let name: string | undefined = consumerName(consumer);
+  if (by !== '') {
+    const facts = pinned ? attributesOf(consumer) : consumer.labels;
+    name = Object.hasOwn(facts, by) ? facts[by] : undefined;
+  }
+  if (name === undefined) return undefined;
+  return Number.parseInt(hash('sha256', `${salt}\0${name}`).slice(0, rankDigits), 16);
+}
+
+/**
+ * A consumer that already has the release stays in it even if its attributes change, unless it was replaced as a
+ * canary.
+ */
+export function membership(release: Release, consumer: Consumer): Membership {
+  const found = membershipOf(release, consumer, (by) => rankOf(release.salt, consumer, by, release.pinned));
+  const isSettled = release.pinned && (found.enteredAt ?? found.removedAt) !== undefined;
+  if (!isSettled && consumer.holds.includes(release.id)) return { enteredAt: release.id };
+  return found;
+}
+
+/**
+ * Returns the revision at which the consumer entered the release (also after it has ended), or undefined if it is not a
+ * canary.
+ */
+export function enteredAt(release: Release, consumer: Consumer): number | undefined {
+  return membership(release, consumer).enteredAt;
+}

@@ -1,0 +1,117 @@
+/** The first and last steps of preparing a publication with secrets: marking them and encrypting them. */
+import { present } from '../../base/assert.js';
+import { QuorateError } from '../../base/errors.js';
+import type { SecretKeysCommand } from '../../core/machine/commands/secret-keys.js';
+import { asError } from '../../core/machine/failure.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
+import { type DocumentName, fullName } from '../../core/model/config-keys.js';
+import { need } from '../../core/model/grant.js';
+import type { ConfigChange } from '../../core/model/publication.js';
+import { isSecret, looksEncrypted } from '../../core/model/secret.js';
+import type { Access } from '../call/access.js';
+import { type DataKey, newKey } from '../secrets/cipher.js';
+import type { RequestedChange } from './publish-request.js';
+
+/**
+ * Errs on the safe side for any namespace with secrets. A lagging member may not know that a document is a secret, and
+ * the state machine would reject it only after the plaintext was in the Raft log.
+ */
+export function mayBeSecret({ secrets }: StateMachine, { namespace, content }: RequestedChange): boolean {
+  return content !== 'delete' && (content.secret === true || secrets.areUsedIn(namespace));
+}
+
+/**
+ * Sets `secret` on the changes to encrypt. Their values are plaintext for validation, so a rollback's stored value is
+ * decrypted.
+ */
+export function markSecrets(call: Access, changes: readonly RequestedChange[]): RequestedChange[] {
+  const marked = changes.map((change) => markSecret(call, change));
+  checkNoLayers(call, marked);
+  return marked;
+}
+
+/** Secrets cannot be layered: a merge would copy the secret into an unencrypted document. */
+function checkNoLayers({ machine: { rules, secrets }, rights }: Access, changes: readonly RequestedChange[]): void {
+  const marked = new Set(changes.filter(({ content }) => content !== 'delete' && content.secret).map(fullName));
+  for (const change of changes) {
+    const { content } = change;
+    if (content === 'delete') continue;
+    if (content.secret && (content.part === 'own' || rules.dependentsOf(change).length > 0))
+      throw secretLayerError(change);
+    // Check only readable layers. An unreadable layer is denied later, and the error must not reveal that it is a
+    // secret.
+    const readable = content.layers?.filter((each) => rights.allows(need.document('read', each.namespace, each.key)));
+    const layer = readable?.find((each) => marked.has(fullName(each)) || secrets.has(each.namespace, each.key));
+    if (layer) throw secretLayerError(layer);
+  }
+}
+
+function secretLayerError(secret: DocumentName): QuorateError {
+  const message =
+    `${fullName(secret)} is a secret, so it cannot be a layer or have layers; ` +
+    'store the secret in its own document and reference it with "$secret"';
+  return new QuorateError('INVALID_FIELD', message, { field: 'secret' });
+}
+
+function markSecret({ machine, keyring }: Access, change: RequestedChange): RequestedChange {
+  const { namespace, key, content } = change;
+  if (content === 'delete' || !(content.secret || isSecret(content) || machine.secrets.has(namespace, key)))
+    return change;
+  const value = keyring.open({ namespace, key, ...content });
+  if (looksEncrypted(value))
+    throw new QuorateError(
+      'INVALID_FIELD',
+      `the value of ${fullName(change)} is already encrypted; publish the plaintext`,
+      {
+        field: 'value',
+      },
+    );
+  return { ...change, content: { ...content, value, secret: true } };
+}
+
+/** @throws QuorateError NO_MASTER_KEY, MASTER_KEY_MISSING */
+export async function encryptSecrets(call: Access, changes: readonly RequestedChange[]): Promise<ConfigChange[]> {
+  const encrypted: ConfigChange[] = [];
+  for (const change of changes) {
+    const { content } = change;
+    if (content !== 'delete' && content.secret) {
+      const key = await dataKeyOf(call, change.namespace);
+      encrypted.push({
+        ...change,
+        content: { ...key.seal(fullName(change), content.value), contentType: content.contentType },
+      });
+    } else encrypted.push(change);
+  }
+  return encrypted;
+}
+
+/** @throws QuorateError NO_MASTER_KEY, MASTER_KEY_MISSING */
+export function nextDataKey(
+  { machine: { secrets }, keyring }: Pick<Access, 'machine' | 'keyring'>,
+  namespace: string,
+): SecretKeysCommand {
+  const { master } = secrets;
+  if (!master)
+    throw new QuorateError(
+      'NO_MASTER_KEY',
+      'secrets require a master key; run "quorate secrets keygen k1", copy the key file to every member, ' +
+        'then run "quorate secrets use k1"',
+    );
+  const number = (secrets.newestDataKey(namespace)?.number ?? 0) + 1;
+  return { kind: 'secretKeys', action: 'add', key: keyring.master(master).wrap({ namespace, number }, newKey()) };
+}
+
+async function dataKeyOf(call: Access, namespace: string): Promise<DataKey> {
+  if (!call.machine.secrets.areUsedIn(namespace)) await addDataKey(call, namespace);
+  return call.keyring.dataKey(present(call.machine.secrets.newestDataKey(namespace), 'a data key was added'));
+}
+
+function addDataKey(call: Access, namespace: string): Promise<void> {
+  return new Promise((resolve, reject) => {
+    call.replicate(nextDataKey(call, namespace), '', call.waitUntil, (error, outcome) => {
+      if (!outcome) reject(error);
+      else if (outcome.result.kind === 'error') reject(asError(outcome.result));
+      else resolve();
+    });
+  });
+}

@@ -1,0 +1,71 @@
+import { limits } from '../../base/limits.js';
+import { need } from '../../core/model/grant.js';
+import type { Snapshot } from '../../storage/store.js';
+import type { Running } from '../call/message-stream.js';
+import type { StreamingCall } from '../call/streaming-call.js';
+
+/** Streams a snapshot of the member's state in chunks, with backpressure. Subclasses encode the protocol's messages. */
+export abstract class SnapshotStreamer implements Running {
+  private cancelled = false;
+  private resume: () => void = () => {};
+
+  constructor(protected readonly call: StreamingCall) {
+    call.onDrain(() => this.resume());
+  }
+
+  /** Called once the snapshot is open. */
+  protected abstract onOpen(): Promise<void>;
+  protected abstract chunkMessage(chunk: Uint8Array): Buffer;
+  /** Returns the messages to send after the last chunk. */
+  protected abstract lastMessages(snapshot: Snapshot): Promise<readonly Buffer[]>;
+
+  start(): this {
+    this.call.require(need.snapshot);
+    void this.run().catch(this.call.fail);
+    return this;
+  }
+
+  cancel(): void {
+    this.cancelled = true;
+    this.resume();
+  }
+
+  private async run(): Promise<void> {
+    await this.catchUp();
+    if (this.cancelled) return;
+    const snapshot = await this.call.openSnapshot();
+    try {
+      await this.onOpen();
+      for await (const chunk of snapshot.chunks('file')) {
+        if (this.cancelled) return;
+        if (!this.call.write(this.chunkMessage(chunk))) await this.untilWritable();
+      }
+      if (this.cancelled) return;
+      for (const message of await this.lastMessages(snapshot)) this.call.write(message);
+      this.call.end();
+    } finally {
+      await snapshot.close();
+    }
+  }
+
+  /**
+   * Waits for a read barrier, so that the backup includes all acknowledged writes. Without quorum the backup is taken
+   * anyway, because this member may be the only one left.
+   */
+  private catchUp(): Promise<void> {
+    return new Promise((resolve) => {
+      const waiting = this.call.readBarrier(this.call.waitAtMost(limits.snapshotBarrierMs), () => resolve());
+      this.resume = () => {
+        waiting.cancel();
+        resolve();
+      };
+    });
+  }
+
+  private untilWritable(): Promise<void> {
+    return new Promise((resolve) => {
+      this.resume = resolve;
+      if (this.cancelled) resolve();
+    });
+  }
+}

@@ -1,0 +1,123 @@
+import type { MemberInfo, Replica } from '../../replica/types.js';
+import type { Cluster, Member, MemberReport } from '../../wire/http/cluster.js';
+import { PeerQuerier } from './peer-querier.js';
+import type { PeerQueryResults } from './queries.js';
+
+export interface Survey {
+  readonly cluster: Cluster;
+  /** Tags that change whenever a subscriber on any member connects, disconnects or makes progress. */
+  readonly subscribersTags: PeerQueryResults['status']['subscribersTags'];
+}
+
+/** Cache lifetime: the members are queried at most once per interval, however many callers there are. */
+const freshMs = 1_000;
+/**
+ * Lag tolerated before a member counts as behind. Reports are not simultaneous, so under load even a healthy member
+ * appears to trail.
+ */
+const toleratedEntries = 500;
+
+/** Collects the status of all members with a peer query. */
+export class ClusterSurvey {
+  readonly maxTrailingEntries = toleratedEntries;
+  private readonly querier: PeerQuerier<'status'>;
+  private latest: Promise<Survey> | undefined;
+  private staleAt = 0;
+  private before: readonly Member[] = [];
+  /** The leader and membership when the cached survey started. A change invalidates the cache. */
+  private clusterState = '';
+
+  constructor(
+    private readonly replica: Replica,
+    private readonly name: string,
+  ) {
+    this.querier = new PeerQuerier(replica, 'status');
+  }
+
+  read(): Promise<Survey> {
+    const clusterState = `${this.replica.status().leader} ${this.replica.membersHash}`;
+    if (this.latest && performance.now() < this.staleAt && clusterState === this.clusterState) return this.latest;
+    this.clusterState = clusterState;
+    this.staleAt = performance.now() + freshMs;
+    this.latest = this.survey();
+    return this.latest;
+  }
+
+  private async survey(): Promise<Survey> {
+    const { replica } = this;
+    const atMs = Date.now();
+    const { answers } = await this.querier.queryEach(() => null);
+    const responses = [...answers.values()];
+    const committed = committedBy(responses);
+    const members = replica.members.map((member) => {
+      const report = answers.get(member.name)?.report;
+      return report ? this.responsiveMember(member, { ...report, atMs }, committed) : this.silent(member, atMs);
+    });
+    this.before = members.sort((a, b) => (a.name < b.name ? -1 : 1));
+    const alarms = new Map(
+      responses.flatMap((each) => each.alarms).map((each) => [`${each.kind} ${each.member} ${each.message}`, each]),
+    );
+    const { revision, compactedRevision, level } = replica.machine;
+    const cluster = {
+      name: this.name,
+      servedBy: replica.memberName,
+      atMs,
+      revision,
+      compactedRevision,
+      level,
+      ...quorumOf(members, replica),
+      quotaBytes: replica.space.quotaBytes,
+      alarms: [...alarms.values()],
+      members,
+    };
+    const tagOf = (kind: keyof Survey['subscribersTags']) => responses.map((each) => each.subscribersTags[kind]).join();
+    return { cluster, subscribersTags: { services: tagOf('services'), documents: tagOf('documents') } };
+  }
+
+  private responsiveMember(member: MemberInfo, report: MemberReport, committed: number): Member {
+    const lag = Math.max(0, committed - report.appliedIndex);
+    const earlier = this.before.filter((each) => (each.report?.atMs ?? 0) <= report.atMs - freshMs);
+    const isBehind = report.recovering || lag > toleratedEntries || report.appliedIndex < committedBy(earlier);
+    return {
+      ...identityOf(member),
+      state: isBehind ? 'behind' : 'upToDate',
+      behind: isBehind ? lag : 0,
+      connection: 'open',
+      report,
+    };
+  }
+
+  private silent(member: MemberInfo, atMs: number): Member {
+    const { peerQueries } = this.replica;
+    const { connection, lostAtMs } = peerQueries.linkTo(member.id);
+    const known = { ...identityOf(member), behind: 0, connection };
+    if (connection === 'open' && !peerQueries.isSupported) return { ...known, state: 'unknown' };
+    const before = this.before.find(({ id }) => id === member.id);
+    return {
+      ...known,
+      state: 'silent',
+      silentSinceMs: lostAtMs ?? before?.silentSinceMs ?? atMs,
+      report: before?.report,
+    };
+  }
+}
+
+function identityOf({ id, name, clientAddress, peerAddress, learner = false }: MemberInfo) {
+  return { id, name, clientAddress, peerAddress, learner };
+}
+
+function committedBy(members: readonly { readonly report?: Pick<MemberReport, 'commitIndex'> }[]): number {
+  return Math.max(0, ...members.map(({ report }) => report?.commitIndex ?? 0));
+}
+
+function quorumOf(members: readonly Member[], replica: Replica) {
+  const status = replica.status();
+  const voters = members.filter(({ learner }) => !learner);
+  const majority = Math.floor(voters.length / 2) + 1;
+  const spare = voters.filter(({ state, report }) => state !== 'silent' && !report?.recovering).length - majority;
+  const leader = members.find(({ id, state }) => id === status.leader && state !== 'silent');
+  // A leader takes an election timeout to notice that it has lost quorum. A follower may reach fewer members than its
+  // leader.
+  const hasQuorum = leader !== undefined && (status.role !== 'leader' || spare >= 0);
+  return { leader: leader?.name, hasQuorum, voters: voters.length, majority, canLose: Math.max(0, spare) };
+}

@@ -1,0 +1,51 @@
+import { decodeJson } from '../../base/bytes.js';
+import type { Calls } from '../call/calls.js';
+import { localAdoption } from '../config/adoption.js';
+import { localCandidates, localRanks, localWatches } from '../config/canary/consumer-list.js';
+import type { HealthChecks } from '../registry/checks/health-checks.js';
+import { LocalStatus } from './local-status.js';
+import { localSubscriberCounts, localSubscribers } from './local-subscribers.js';
+import { encodeJson, type PeerQueries, type PeerQuery, type PeerQueryResults, type Topic } from './queries.js';
+
+type QueryHandlers = {
+  readonly [T in Topic]: (question: PeerQueries[T]) => PeerQueryResults[T] | Promise<PeerQueryResults[T]>;
+};
+
+/** Starts serving peer queries from other members and from this one. */
+export function servePeerQueries(
+  calls: Calls,
+  checks: Pick<HealthChecks, 'lastProbes'> | undefined,
+  consulDisabled = false,
+): void {
+  const { replica, audit } = calls;
+  const status = new LocalStatus(calls);
+  const handlers: QueryHandlers = {
+    status: async () => ({ ...(await status.read()), consulDisabled }),
+    subscribers: (question) => localSubscribers(replica, question),
+    subscriberCounts: () => localSubscriberCounts(replica),
+    uptake: (query) => localAdoption(replica, query),
+    places: (query) => localRanks(replica.subscribers.all, query),
+    candidates: (query) => localCandidates(replica.subscribers.all, query),
+    releaseWatches: ({ namespace, id, step }) => {
+      const release = replica.machine.releases.get(namespace, id);
+      return release ? localWatches(replica.subscribers.all, release, step) : null;
+    },
+    probes: (key) => checks?.lastProbes(key).map((probe) => probe ?? null) ?? [],
+    wallClock: () => Date.now(),
+    masterKeys() {
+      const { keys, problem } = calls.keyring.readFile();
+      return { keys: keys.map(({ id }) => id), problem };
+    },
+    audit: async ({ request, scanBytes }) => ({ ...(await audit.list(request, scanBytes)), recording: audit.isOn }),
+  };
+  const handle = <T extends Topic>({ topic, question }: PeerQuery<T>) => handlers[topic](question);
+  replica.peerQueries.handler = async (data) => {
+    try {
+      return encodeJson(await handle(decodeJson<PeerQuery>(data)));
+    } catch (thrown) {
+      // errorOf logs unexpected exceptions. The querying member treats a null response as no response.
+      calls.errorOf(thrown, 'an inquiry');
+      return encodeJson(null);
+    }
+  };
+}

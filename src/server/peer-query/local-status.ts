@@ -1,0 +1,88 @@
+import { Histogram } from '../../base/histogram.js';
+import type { MemberId } from '../../base/ids.js';
+import { KNOWN_LEVEL } from '../../base/levels.js';
+import type { Member } from '../call/access.js';
+import type { Calls } from '../call/calls.js';
+import { localSubscribersTag } from './local-subscribers.js';
+import type { PeerQueryResults } from './queries.js';
+
+/** The fsync latency is computed over the last one to two windows of this length. */
+const syncWindowMs = 30_000;
+
+/** Builds this member's status report. */
+export class LocalStatus {
+  /** The fsync histogram buckets at the start of the current window and of the previous one. */
+  private window = { atMs: 0, begin: [] as readonly number[], before: [] as readonly number[] };
+  private syncMs: number | undefined;
+
+  constructor(private readonly calls: Calls) {}
+
+  async read(): Promise<PeerQueryResults['status']> {
+    const { replica } = this.calls;
+    const report = this.report(await replica.diskBytes());
+    const alarms = replica.alarms.map(({ kind, member, since, message }) => ({
+      kind,
+      member: memberName(replica, member),
+      sinceMs: since,
+      message,
+    }));
+    return {
+      report,
+      alarms,
+      subscribersTags: {
+        services: localSubscribersTag(replica, 'services'),
+        documents: localSubscribersTag(replica, 'documents'),
+      },
+    };
+  }
+
+  private report(diskBytes: number): PeerQueryResults['status']['report'] {
+    const { replica, version, reads } = this.calls;
+    const { machine, hub } = replica;
+    const { role, term, commitIndex, appliedIndex, recovering } = replica.status();
+    const { keys, leases } = machine.status();
+    const { writesApplied, shedCalls, stages } = replica.load();
+    const { reads: refusedReads, ...refusedWrites } = shedCalls;
+    return {
+      role: role === 'preCandidate' ? 'candidate' : role,
+      term,
+      commitIndex,
+      appliedIndex,
+      revision: machine.revision,
+      recovering,
+      version,
+      knownLevel: KNOWN_LEVEL,
+      startedAtMs: Math.round(performance.timeOrigin),
+      leadsSinceMs: replica.leadsSinceMs,
+      diskBytes,
+      memoryBytes: process.memoryUsage.rss(),
+      dataBytes: replica.space.usedBytes,
+      syncMs: this.recentSyncMs(stages.sync.bucketCounts),
+      keys,
+      leases,
+      watchers: hub.size,
+      writes: { total: writesApplied, refused: Object.values(refusedWrites).reduce((a, b) => a + b, 0) },
+      reads: { total: reads, refused: refusedReads },
+      changesSent: hub.sent,
+    };
+  }
+
+  /** Returns the recent p99 fsync latency, or the last known value if there were no recent fsyncs. */
+  private recentSyncMs(buckets: readonly number[]): number | undefined {
+    const atMs = performance.now();
+    if (atMs - this.window.atMs > syncWindowMs) this.window = { atMs, begin: buckets, before: this.window.begin };
+    let total = 0;
+    const upTo = buckets.map((count, at) => {
+      total += count - (this.window.before[at] ?? 0);
+      return total;
+    });
+    const { boundsMs } = Histogram;
+    if (total > 0) this.syncMs = boundsMs[upTo.findIndex((count) => count >= total * 0.99)] ?? boundsMs.at(-1);
+    return this.syncMs;
+  }
+}
+
+/** Returns an empty string for an unknown member. */
+export function memberName(replica: Member, id: MemberId | undefined): string {
+  return replica.members.find((member) => member.id === id)?.name ?? '';
+}

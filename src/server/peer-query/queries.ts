@@ -1,0 +1,66 @@
+/**
+ * The JSON peer queries that members send each other, for client requests and canary analysis. The querying member has
+ * already checked the caller's permissions. Changing these types requires a new feature level.
+ */
+
+import type { Key } from '../../base/ids.js';
+import type { MasterKeyId } from '../../core/model/secret.js';
+import type { Subject } from '../../replica/watch/subscriptions.js';
+import type { Cluster, MemberReport } from '../../wire/http/cluster.js';
+import type { Subscribers } from '../../wire/http/subscribers.js';
+import type { ListAuditRequest, Uptake } from '../../wire/proto/gen/quorate.js';
+import type { Page } from '../audit/list.js';
+import type { UptakeQuery } from '../config/adoption.js';
+import type { Ranks, RanksQuery, WatchRow } from '../config/canary/consumer-list.js';
+import type { LastProbe } from '../registry/checks/running-check.js';
+
+export interface PeerQueries {
+  status: null;
+  /** `revision` is the revision of the last change to the service or document. */
+  subscribers: { kind: Subject['kind']; namespace: string; name: string; revision: number };
+  subscriberCounts: null;
+  uptake: UptakeQuery;
+  places: RanksQuery;
+  /** Requires feature level `canaryAccuracy`, as does `step` in `releaseWatches`. */
+  candidates: RanksQuery;
+  releaseWatches: { namespace: string; id: number; step?: number | undefined };
+  probes: Key;
+  masterKeys: null;
+  wallClock: null;
+  audit: { request: ListAuditRequest; scanBytes?: number };
+}
+
+export interface PeerQueryResults {
+  status: {
+    report: Omit<MemberReport, 'atMs'>;
+    alarms: Cluster['alarms'];
+    /** Tags that change whenever a subscriber connects, disconnects or makes progress. */
+    subscribersTags: Record<Subject['kind'], string>;
+    /** Omitted by members of version 0.2.0. */
+    consulDisabled?: boolean;
+  };
+  subscribers: Omit<Subscribers, 'silent'>;
+  /** Counts keyed by `namespace/service`, or by `namespace/` for subscribers to all services of a namespace. */
+  subscriberCounts: [string, number][];
+  uptake: Uptake;
+  places: Ranks;
+  candidates: WatchRow[];
+  /** Null if the member lags and does not know the release yet. That counts as no response. */
+  releaseWatches: WatchRow[] | null;
+  probes: (LastProbe | null)[];
+  masterKeys: { keys: MasterKeyId[]; problem: string };
+  /** Unix time in milliseconds. */
+  wallClock: number;
+  audit: Page & { recording: boolean };
+}
+
+export type Topic = keyof PeerQueries;
+
+export interface PeerQuery<T extends Topic = Topic> {
+  readonly topic: T;
+  readonly question: PeerQueries[T];
+}
+
+export function encodeJson(value: unknown): Buffer {
+  return Buffer.from(JSON.stringify(value));
+}

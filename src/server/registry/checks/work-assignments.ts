@@ -1,0 +1,198 @@
+/**
+ * Distributes work among the members. Each item is assigned by hashing to one live member, which runs it only while in
+ * contact with a leader. If that member fails, another takes over.
+ */
+import { parseAddress } from '../../../base/address.js';
+import type { Boundary } from '../../../base/faults.js';
+import { fnv1a } from '../../../base/hash.js';
+import type { MemberId } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
+import type { Replica } from '../../../replica/types.js';
+import type { Clock } from './clock.js';
+import { ownerOf } from './ownership.js';
+
+/** Interval between checks of which members are alive. The timer runs only while there is work. */
+const refreshIntervalMs = 250;
+/**
+ * A member stops its work after this long without a leader. It continues through a normal election, which would
+ * otherwise reset all threshold counters.
+ */
+const leaderlessMs = 3_000;
+/** Work items reassigned per event loop turn. */
+const sweepPerTurn = 500;
+
+/** A work item. It may be started and stopped any number of times. */
+export interface Work {
+  begin(): void;
+  end(): void;
+}
+
+/** A group of work items shared by the same set of members. */
+export interface Pool {
+  /** Work that fails to start is retried with backoff. */
+  readonly boundary: Boundary;
+  /** Returns true if another member takes part in the pool. By default all members do. */
+  readonly isEligible?: (member: MemberId) => boolean;
+}
+
+interface Owner {
+  readonly id: MemberId;
+  /** Undefined below the feature level that supports preferred hosts. */
+  readonly host: string | undefined;
+}
+
+interface WorkItem {
+  readonly name: string;
+  readonly hash: number;
+  readonly work: Work;
+  readonly pool: Pool;
+  readonly preferredHost: string | undefined;
+  isOwn: boolean;
+}
+
+export interface WorkAssignmentsOptions {
+  readonly replica: Pick<Replica, 'memberId' | 'members' | 'status' | 'machine'>;
+  /** Returns true if this member can reach the given member. */
+  readonly isConnected: (member: MemberId) => boolean;
+  readonly clock: Clock;
+  readonly boundary: Boundary;
+}
+
+export class WorkAssignments {
+  private readonly items = new Map<string, WorkItem>();
+  /** The live voters. Empty while this member takes no work. */
+  private voters: readonly Owner[] = [];
+  /** The members that share each non-empty pool. */
+  private readonly pools = new Map<Pool, { owners: readonly Owner[]; items: number }>();
+  private leaderSeenAt = Number.NEGATIVE_INFINITY;
+  private sweep: Iterator<WorkItem> | undefined;
+  private stopTimer: (() => void) | undefined;
+  private stopped = false;
+
+  constructor(private readonly options: WorkAssignmentsOptions) {}
+
+  /** Returns the number of items in a pool, and how many of them this member owns. */
+  count(pool: Pool): { readonly all: number; readonly own: number } {
+    const items = [...this.items.values()].filter((item) => item.pool === pool);
+    return { all: items.length, own: items.filter(({ isOwn }) => isOwn).length };
+  }
+
+  /**
+   * @param name must be the same on all members and in all versions
+   * @param preferredHost if any live members are on this host, one of them gets the work
+   */
+  add(name: string, work: Work, pool: Pool, preferredHost?: string): void {
+    const item = { name, hash: fnv1a(name), work, pool, preferredHost, isOwn: false };
+    const shared = this.pools.get(pool) ?? { owners: this.ownersOf(pool), items: 0 };
+    shared.items++;
+    this.pools.set(pool, shared);
+    this.items.set(name, item);
+    if (!this.stopTimer) this.refreshOwners();
+    this.reconcile(item);
+  }
+
+  /** Removes an item, and stops it if this member owns it. */
+  delete(name: string): void {
+    const item = this.items.get(name);
+    if (!item) return;
+    this.items.delete(name);
+    const shared = this.pools.get(item.pool);
+    if (shared && --shared.items === 0) this.pools.delete(item.pool);
+    if (item.isOwn) this.end(item);
+  }
+
+  /** Stops all work. Other members take over once they notice that this member is gone. */
+  stop(): void {
+    this.stopped = true;
+    this.stopTimer?.();
+    for (const name of [...this.items.keys()]) this.delete(name);
+    this.options.boundary.clearAll();
+  }
+
+  /** Periodically refreshes the set of owners. Stops rescheduling itself when there is no work. */
+  private readonly refreshOwners = (): void => {
+    this.stopTimer = undefined;
+    if (this.items.size === 0 || this.stopped) return;
+    this.stopTimer = this.options.clock.after(refreshIntervalMs, this.refreshOwners);
+    void this.options.boundary.round('assigning checks to members', () => this.updateOwners());
+  };
+
+  private updateOwners(): void {
+    this.voters = this.alive();
+    let hasChanged = false;
+    for (const [pool, shared] of this.pools) {
+      const owners = this.ownersOf(pool);
+      hasChanged ||= JSON.stringify(owners) !== JSON.stringify(shared.owners);
+      shared.owners = owners;
+    }
+    if (!hasChanged) return;
+    const sweeping = this.sweep !== undefined;
+    this.sweep = this.items.values();
+    if (!sweeping) this.continueSweep();
+  }
+
+  private ownersOf({ isEligible }: Pool): readonly Owner[] {
+    return this.voters.filter(({ id }) => id === this.options.replica.memberId || (isEligible?.(id) ?? true));
+  }
+
+  /**
+   * Returns the voters that this member considers alive, including itself. Returns none while it cannot report results.
+   */
+  private alive(): readonly Owner[] {
+    const { replica, isConnected, clock } = this.options;
+    const { leader, recovering } = replica.status();
+    const now = clock.now();
+    if (leader === undefined) return now - this.leaderSeenAt < leaderlessMs ? this.voters : [];
+    this.leaderSeenAt = now;
+    if (recovering) return [];
+    const alive = replica.members.filter(({ id, learner }) => !learner && (id === replica.memberId || isConnected(id)));
+    if (!alive.some(({ id }) => id === replica.memberId)) return [];
+    const knowsHosts = replica.machine.level >= since.checkOptions;
+    return alive.map(({ id, clientAddress }) => ({
+      id,
+      host: knowsHosts ? parseAddress(clientAddress)?.host : undefined,
+    }));
+  }
+
+  private readonly continueSweep = (): void => {
+    if (this.stopped) return;
+    for (let i = 0; i < sweepPerTurn; i++) {
+      const next = this.sweep?.next();
+      if (!next || next.done) {
+        this.sweep = undefined;
+        return;
+      }
+      this.reconcile(next.value);
+    }
+    this.options.clock.after(0, this.continueSweep);
+  };
+
+  /** Starts or stops an item according to its current owner. */
+  private reconcile(item: WorkItem): void {
+    const { hash, pool, preferredHost } = item;
+    const owners = this.pools.get(pool)?.owners ?? [];
+    const preferred = preferredHost === undefined ? [] : owners.filter(({ host }) => host === preferredHost);
+    const candidates = (preferred.length > 0 ? preferred : owners).map(({ id }) => id);
+    const isOwn = ownerOf(hash, candidates) === this.options.replica.memberId;
+    if (isOwn === item.isOwn) return;
+    item.isOwn = isOwn;
+    if (isOwn) this.begin(item);
+    else this.end(item);
+  }
+
+  private begin({ name, work, pool }: WorkItem): void {
+    pool.boundary.retry(name, () => {
+      try {
+        work.begin();
+      } catch (error) {
+        work.end();
+        throw error;
+      }
+    });
+  }
+
+  private end({ name, work, pool }: WorkItem): void {
+    pool.boundary.clear(name);
+    pool.boundary.attempt(name, () => work.end());
+  }
+}

@@ -1,0 +1,17 @@
+/** Maps service and instance names from protocols with looser naming rules to valid Quorate names. */
+import { createHash } from 'node:crypto';
+import { limits } from '../../base/limits.js';
+
+const plainName = new RegExp(`^[A-Za-z0-9][A-Za-z0-9._-]{0,${limits.nameLength - 1}}$`);
+const generatedPrefix = 'x--';
+const readableLength = 80;
+
+/**
+ * Returns a valid name, deterministically. Text that is already valid is returned unchanged, unless it starts with
+ * `x--`.
+ */
+export function sanitizeName(text: string): string {
+  if (plainName.test(text) && !text.startsWith(generatedPrefix)) return text;
+  const readable = text.replace(/[^A-Za-z0-9]+/g, '-').slice(0, readableLength);
+  return `${generatedPrefix}${readable}-${createHash('sha256').update(text).digest('hex').slice(0, 16)}`;
+}

@@ -1,0 +1,108 @@
+/** Errors for problems with a data directory. Each message says what is wrong, where, and what to do. */
+import { ExitCode, FatalError } from '../base/errors.js';
+import { raiseFileLimitHint } from '../base/open-files.js';
+
+const recover =
+  'stop this member, move its data directory aside and restart it: it will rejoin empty and catch up from the other members before it votes again';
+
+/**
+ * The data on disk is corrupt and cannot be repaired to any earlier consistent state. The directory was not modified.
+ */
+export class CorruptDirectory extends FatalError {
+  /**
+   * @param what the affected file or record and what is wrong with it, phrased as the first clause of the message
+   * @param advice how to recover. That depends on whether other members have the data, which storage does not know.
+   */
+  constructor(
+    readonly directory: string,
+    readonly what: string,
+    cause?: unknown,
+    advice: string = recover,
+  ) {
+    super(`data directory ${directory}: ${what}; ${advice}`, ExitCode.DATA, { cause });
+  }
+
+  /** Returns a copy of this error with different recovery advice. */
+  withAdvice(advice: string): CorruptDirectory {
+    return new CorruptDirectory(this.directory, this.what, this.cause, advice);
+  }
+}
+
+export function corruption(directory: string, what: string, cause?: unknown): CorruptDirectory {
+  return new CorruptDirectory(directory, what, cause);
+}
+
+/** The error for a directory that is intact but belongs to another member or another version of Quorate. */
+export function foreign(directory: string, message: string): FatalError {
+  return new FatalError(`data directory ${directory} ${message}`, ExitCode.DATA);
+}
+
+interface Details {
+  readonly codes: readonly string[];
+  readonly text: string;
+}
+
+/**
+ * Converts a database or file system error to a FatalError. `doing` is the failed action, such as "write to" or "open".
+ */
+export function diskFailure(directory: string, doing: string, error: unknown): FatalError {
+  if (error instanceof FatalError) return error;
+  const { codes, text } = details(error);
+  const has = (code: string): boolean => codes.includes(code);
+  if (has('LEVEL_LOCKED'))
+    return new FatalError(
+      `data directory ${directory} is in use by another process: stop the member that is using it, or give this member its own directory`,
+      ExitCode.DATA,
+      { cause: error },
+    );
+  if (has('ENOSPC') || has('EDQUOT') || /no space left|quota exceeded/i.test(text))
+    return new FatalError(
+      `cannot ${doing} data directory ${directory}: the disk is full; free some space and restart this member`,
+      ExitCode.DISK,
+      { cause: error },
+    );
+  if (has('EMFILE') || has('ENFILE') || /too many open files/i.test(text))
+    return new FatalError(
+      `cannot ${doing} data directory ${directory}: too many open files (the disk itself is fine); ${raiseFileLimitHint}, and restart it`,
+      ExitCode.DISK,
+      { cause: error },
+    );
+  if (has('EACCES') || has('EPERM') || has('EROFS') || /permission denied|read-only file system/i.test(text))
+    return new FatalError(
+      `cannot ${doing} data directory ${directory}: permission denied; make it readable and writable for the user that runs this member`,
+      ExitCode.DISK,
+      { cause: error },
+    );
+  if (has('ENOENT') && doing === 'list')
+    return new FatalError(
+      `data directory ${directory} disappeared while this member was running, so further writes would be lost; restore the directory, or restart the member to catch up from the others`,
+      ExitCode.DISK,
+      { cause: error },
+    );
+  if (has('ENOTDIR') || has('EEXIST'))
+    return new FatalError(
+      `cannot ${doing} data directory ${directory}: the path, or a part of it, is a file; remove the file or choose another directory`,
+      ExitCode.DISK,
+      { cause: error },
+    );
+  if (has('LEVEL_CORRUPTION') || /corruption|corrupted/i.test(text))
+    return corruption(directory, `the database is corrupt (${text})`, error);
+  return new FatalError(
+    `cannot ${doing} data directory ${directory}: ${text}; check the disk, then restart this member; if that does not help, ${recover}`,
+    ExitCode.DISK,
+    { cause: error },
+  );
+}
+
+/** Collects the error codes and the innermost message from the database's nested causes. */
+function details(error: unknown): Details {
+  const codes: string[] = [];
+  let text = String(error);
+  let current: unknown = error;
+  for (let depth = 0; depth < 5 && current instanceof Error; depth++) {
+    if ('code' in current && typeof current.code === 'string') codes.push(current.code);
+    text = current.message;
+    current = current.cause;
+  }
+  return { codes, text };
+}

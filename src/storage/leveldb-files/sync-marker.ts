@@ -1,0 +1,155 @@
+/**
+ * Maintains the sync marker (synced-lengths.ts) while the database runs. It is on the hot path of every batch. The
+ * marker is written after a short delay and covers all batches since, because writing it each time would add 5% to the
+ * CPU time of a single put.
+ */
+import { fstatSync, writeSync } from 'node:fs';
+import { type FileHandle, open, readdir, stat } from 'node:fs/promises';
+import path from 'node:path';
+import type { HardLinks } from './hard-links.js';
+import { nameOf, numbered } from './names.js';
+import { MARKER_BYTES, SYNC_MARKER, type SyncedLog, writeMarker } from './synced-lengths.js';
+import { isMissing } from './unreadable.js';
+
+const NONE: SyncedLog = { number: 0, length: 0 };
+/** The write delay. If the process is killed, truncation of data synced within this last interval goes undetected. */
+const writeDelayMs = 50;
+
+export class SyncMarker {
+  private readonly bytes = Buffer.alloc(MARKER_BYTES);
+  private previous = NONE;
+  /** The size of the current log after the last batch. */
+  private size = 0;
+  /** The size of the current log after the last synced batch. */
+  private synced = 0;
+  private due: NodeJS.Timeout | undefined;
+  private failure: unknown;
+  /** True if the current log has unsynced data. */
+  private hasUnsynced = false;
+
+  private constructor(
+    private readonly directory: string,
+    private readonly links: HardLinks,
+    private file: FileHandle,
+    private log: FileHandle,
+    private number: number,
+  ) {}
+
+  /** Call this right after LevelDB has opened. The existing marker stays until the first synced batch. */
+  static async open(directory: string, links: HardLinks): Promise<SyncMarker> {
+    const [[number, name] = [0, '']] = [...(await logsIn(directory))].slice(-1);
+    const log = await open(path.join(directory, name));
+    await links.create(name);
+    return new SyncMarker(directory, links, await openMarker(directory), log, number);
+  }
+
+  /** The active write-ahead log as of the last batch. */
+  get current(): SyncedLog {
+    return { number: this.number, length: this.size };
+  }
+
+  /**
+   * Called after each batch. Returns false if LevelDB has rotated the log, in which case the caller must call follow().
+   */
+  wrote(synced: boolean): boolean {
+    const { size } = fstatSync(this.log.fd);
+    if (size === this.size) return false;
+    this.size = size;
+    this.hasUnsynced = !synced;
+    if (synced) this.scheduleWrite();
+    return true;
+  }
+
+  /** Switches to the log that received the last batch. Returns false if there is no newer log. */
+  async follow(synced: boolean): Promise<boolean> {
+    const newer = [...(await logsIn(this.directory))].filter(([number]) => number > this.number);
+    for (const [number, name] of newer) {
+      const log = await open(path.join(this.directory, name)).catch((error: unknown) => {
+        // This log has already been flushed to a table and deleted.
+        if (isMissing(error)) return undefined;
+        throw error;
+      });
+      if (!log) continue;
+      await this.links.create(name);
+      // LevelDB rotates a log without syncing it. A power loss could then drop writes that precede a synced batch.
+      if (this.hasUnsynced) await this.log.datasync();
+      // LevelDB starts a third log only after the first has been flushed to a table.
+      await this.links.remove(nameOf('log', this.previous.number));
+      const { size } = await log.stat();
+      await this.switchLog(log, { number, length: size }, synced).close();
+    }
+    if (newer.length === 0) return false;
+    if (synced) this.scheduleWrite();
+    return true;
+  }
+
+  /** Recreates the marker file if it was deleted. */
+  async ensureMarker(): Promise<void> {
+    const there = await stat(path.join(this.directory, SYNC_MARKER)).catch(() => undefined);
+    const { file } = this;
+    if (there?.ino === (await file.stat()).ino) return;
+    this.file = await openMarker(this.directory);
+    // The last marker contents are still valid.
+    writeSync(this.file.fd, this.bytes, 0, MARKER_BYTES, 0);
+    await file.close();
+  }
+
+  async close(): Promise<void> {
+    if (this.due) this.writeNow();
+    await this.log.close();
+    await this.file.close();
+  }
+
+  /**
+   * Switches logs synchronously, so that no reader sees one log's length with another's number. Returns the old handle.
+   */
+  private switchLog(log: FileHandle, { number, length }: SyncedLog, synced: boolean): FileHandle {
+    const old = this.log;
+    this.previous = this.current;
+    this.log = log;
+    this.number = number;
+    this.size = length;
+    this.synced = 0;
+    this.hasUnsynced = !synced;
+    return old;
+  }
+
+  private scheduleWrite(): void {
+    if (this.failure !== undefined) throw this.failure;
+    this.synced = this.size;
+    this.due ??= setTimeout(() => {
+      try {
+        this.writeNow();
+      } catch (error) {
+        this.failure = error;
+      }
+    }, writeDelayMs);
+  }
+
+  private writeNow(): void {
+    clearTimeout(this.due);
+    this.due = undefined;
+    writeMarker(this.bytes, { number: this.number, length: this.synced }, this.previous);
+    writeSync(this.file.fd, this.bytes, 0, MARKER_BYTES, 0);
+  }
+}
+
+async function logsIn(directory: string): Promise<ReadonlyMap<number, string>> {
+  return numbered('log', await readdir(directory));
+}
+
+/** Opens the marker file. A new file is synced once, so that later in-place writes are sufficient. */
+async function openMarker(directory: string): Promise<FileHandle> {
+  const file = path.join(directory, SYNC_MARKER);
+  try {
+    return await open(file, 'r+');
+  } catch (error) {
+    if (!isMissing(error)) throw error;
+  }
+  const note = await open(file, 'w+', 0o600);
+  const bytes = Buffer.alloc(MARKER_BYTES);
+  writeMarker(bytes, NONE, NONE);
+  await note.write(bytes, 0, MARKER_BYTES, 0);
+  await note.sync();
+  return note;
+}

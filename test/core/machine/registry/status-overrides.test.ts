@@ -1,0 +1,279 @@
+import { expect, test } from 'vitest';
+import { since } from '../../../../src/base/levels.js';
+import { Driver } from '../driver.js';
+import { deregister, keepAlive, leaseId, putService, range, register, revoke, setStatus, text } from '../words.js';
+
+const DAY = 86_400_000;
+const TTL = 5_000;
+const I1 = '/quorate/registry/prod/web/i1';
+const operator = { operatorName: 'ann' };
+
+function marking(): Driver {
+  const driver = new Driver(0);
+  driver.level = since.statusOverrides;
+  return driver;
+}
+
+function fields(driver: Driver, key = I1): Record<string, unknown> | undefined {
+  const item = driver.machine.range(range(key)).items[0];
+  return item && (JSON.parse(text(item.value)) as Record<string, unknown>);
+}
+
+function join(driver: Driver, status = 'UP', lease = ''): string {
+  return driver.ok(register('i1', { id: 'i1', status, registeredAtMs: '1' }, lease), 'register').lease;
+}
+
+/** The owner, by its lease; an operator; somebody; a new registration: each says a status. */
+type Say = readonly ['owner' | 'operator' | 'somebody' | 'registers', string];
+
+test.each<{ said: readonly Say[]; counts: string; mark?: string; own?: string }>([
+  { said: [['operator', 'DOWN']], counts: 'DOWN', mark: 'DOWN' },
+  {
+    said: [
+      ['operator', 'DOWN'],
+      ['registers', 'UP'],
+    ],
+    counts: 'DOWN',
+    mark: 'DOWN',
+  },
+  {
+    said: [
+      ['operator', 'DRAINING'],
+      ['owner', 'UP'],
+    ],
+    counts: 'DRAINING',
+    mark: 'DRAINING',
+  },
+  {
+    said: [
+      ['operator', 'DRAINING'],
+      ['owner', 'DOWN'],
+    ],
+    counts: 'DOWN',
+    mark: 'DRAINING',
+    own: 'DOWN',
+  },
+  {
+    said: [
+      ['operator', 'DRAINING'],
+      ['registers', 'STARTING'],
+    ],
+    counts: 'DRAINING',
+    mark: 'DRAINING',
+    own: 'STARTING',
+  },
+  {
+    said: [
+      ['operator', 'DOWN'],
+      ['registers', 'UP'],
+      ['operator', 'UP'],
+    ],
+    counts: 'UP',
+  },
+  {
+    said: [
+      ['operator', 'DOWN'],
+      ['owner', 'DRAINING'],
+      ['operator', 'UP'],
+    ],
+    counts: 'DRAINING',
+    own: 'DRAINING',
+  },
+  {
+    said: [
+      ['owner', 'DOWN'],
+      ['operator', 'UP'],
+    ],
+    counts: 'DOWN',
+    own: 'DOWN',
+  },
+  {
+    said: [
+      ['registers', 'DOWN'],
+      ['operator', 'UP'],
+    ],
+    counts: 'DOWN',
+    own: 'DOWN',
+  },
+  {
+    said: [
+      ['owner', 'DOWN'],
+      ['owner', 'UP'],
+    ],
+    counts: 'UP',
+  },
+  {
+    said: [
+      ['owner', 'DOWN'],
+      ['registers', 'UP'],
+    ],
+    counts: 'UP',
+  },
+  { said: [['somebody', 'DOWN']], counts: 'DOWN' },
+  {
+    said: [
+      ['somebody', 'DOWN'],
+      ['registers', 'UP'],
+    ],
+    counts: 'UP',
+  },
+  {
+    said: [
+      ['somebody', 'DOWN'],
+      ['operator', 'UP'],
+    ],
+    counts: 'UP',
+  },
+  {
+    said: [
+      ['owner', 'DOWN'],
+      ['somebody', 'UP'],
+    ],
+    counts: 'UP',
+  },
+  {
+    said: [
+      ['operator', 'DRAINING'],
+      ['somebody', 'UP'],
+    ],
+    counts: 'DRAINING',
+    mark: 'DRAINING',
+  },
+  {
+    said: [
+      ['operator', 'DRAINING'],
+      ['somebody', 'DOWN'],
+    ],
+    counts: 'DOWN',
+    mark: 'DRAINING',
+  },
+  {
+    said: [
+      ['operator', 'DOWN'],
+      ['operator', 'DRAINING'],
+    ],
+    counts: 'DRAINING',
+    mark: 'DRAINING',
+  },
+])('$said: $counts', ({ said, counts, mark, own }) => {
+  const driver = marking();
+  let lease = leaseId(join(driver));
+  for (const [who, status] of said) {
+    if (who === 'registers') lease = leaseId(join(driver, status));
+    else if (who === 'owner') driver.ok(setStatus('i1', status, { lease }), 'setStatus');
+    else driver.ok(setStatus('i1', status, who === 'operator' ? operator : {}), 'setStatus');
+  }
+  const { status, mark: marked, ownStatus } = fields(driver) ?? {};
+  expect({ status, mark: (marked as { status?: string } | undefined)?.status, own: ownStatus }).toEqual({
+    status: counts,
+    mark,
+    own,
+  });
+  expect(driver.machine.range(range('/quorate/mark/prod/web/i1')).count).toBe(mark === undefined ? 0 : 1);
+});
+
+test('who set it, why and when are told; the reason is that of the word that counts', () => {
+  const driver = marking();
+  const lease = leaseId(join(driver));
+  driver.run(setStatus('i1', 'DRAINING', operator, 'new kernel'));
+  const mark = { status: 'DRAINING', reason: 'new kernel', operatorName: 'ann', setAtMs: '7' };
+  expect(fields(driver)).toMatchObject({
+    status: 'DRAINING',
+    statusReason: 'new kernel',
+    statusChangedAtMs: '7',
+    mark,
+  });
+  driver.run(setStatus('i1', 'DOWN', { lease }, 'disk full'));
+  expect(fields(driver)).toMatchObject({ status: 'DOWN', statusReason: 'disk full', mark });
+  driver.run(setStatus('i1', 'UP', operator));
+  expect(fields(driver)).toMatchObject({ status: 'DOWN', statusReason: 'disk full' });
+  join(driver, 'DOWN');
+  expect(fields(driver)).toMatchObject({ status: 'DOWN', statusReason: 'disk full', statusChangedAtMs: '7' });
+});
+
+test('an owner says it by the lease that the instance hangs on, or hung on until the guard held it', () => {
+  const driver = marking();
+  driver.run(putService({ guard: { percent: 10, atLeast: 1 } }));
+  const lease = leaseId(join(driver));
+  expect(driver.refused(setStatus('i1', 'DOWN', { lease: leaseId('abc') }))).toMatchObject({
+    reason: 'LEASE_MISMATCH',
+    metadata: { expected: 'abc', actual: lease },
+  });
+  driver.advance(TTL);
+  expect(fields(driver)).toMatchObject({ health: 'SUSPECT', status: 'UP' });
+  driver.ok(setStatus('i1', 'DRAINING', { lease }), 'setStatus');
+  expect(fields(driver)).toMatchObject({ health: 'SUSPECT', status: 'DRAINING' });
+});
+
+test.each([
+  ['is deregistered', (driver: Driver) => driver.run(deregister('i1'))],
+  ['ends with its lease', (driver: Driver) => driver.advance(driver.clock + TTL)],
+  [
+    'ends with its lease, and the guard is off',
+    (driver: Driver) => {
+      driver.run(putService({ guard: { off: true } }));
+      driver.advance(driver.clock + TTL);
+    },
+  ],
+  ['is revoked', (driver: Driver) => driver.run(revoke(driver.machine.range(range(I1)).items[0]?.lease ?? ''))],
+])('a mark outlives an instance that %s, by a day and no more', (_how, end) => {
+  for (const [passes, counts] of [
+    [DAY - 1, 'DOWN'],
+    [DAY, 'UP'],
+  ] as const) {
+    const driver = marking();
+    const lease = join(driver);
+    driver.run(setStatus('i1', 'DOWN', operator));
+    // Listed for longer than a day: the mark stays, though nobody touches it.
+    for (let days = 0; days < 5; days++) {
+      for (let at = 0; at < 30; at++) {
+        driver.clock += 4_000;
+        driver.run(keepAlive(lease));
+      }
+      driver.clock += DAY;
+      driver.run(keepAlive(lease));
+    }
+    end(driver);
+    expect(fields(driver)).toBeUndefined();
+    const gone = driver.clock;
+    driver.advance(gone + passes);
+    expect(driver.rebuilt().status()).toEqual(driver.machine.status());
+    join(driver);
+    expect(fields(driver)).toMatchObject({ status: counts });
+  }
+});
+
+test('what is remembered by the guard, or gone and marked, can be marked; what is neither is not there', () => {
+  const driver = marking();
+  expect(driver.refused(setStatus('i1', 'DOWN', operator)).reason).toBe('INSTANCE_NOT_FOUND');
+  join(driver);
+  driver.advance(TTL);
+  driver.ok(setStatus('i1', 'DOWN', operator), 'setStatus');
+  expect(fields(driver, '/quorate/guard/prod/web/i1')).toMatchObject({ status: 'DOWN', health: 'SUSPECT' });
+  driver.advance(DAY / 2);
+  driver.ok(setStatus('i1', 'DRAINING', operator), 'setStatus');
+  join(driver);
+  expect(fields(driver)).toMatchObject({ status: 'DRAINING' });
+  driver.run(deregister('i1'));
+  driver.ok(setStatus('i1', 'UP', operator), 'setStatus');
+  expect(driver.machine.status()).toMatchObject({ keys: 0, leases: 0 });
+  expect(driver.refused(setStatus('i1', 'UP', operator)).reason).toBe('INSTANCE_NOT_FOUND');
+});
+
+test('below the level an operator and an owner are as anybody', () => {
+  const driver = new Driver(0);
+  join(driver);
+  driver.run(setStatus('i1', 'DOWN', operator));
+  driver.run(setStatus('i1', 'DRAINING', { lease: leaseId('abc') }));
+  expect(fields(driver)).toEqual({
+    id: 'i1',
+    status: 'DRAINING',
+    registeredAtMs: '1',
+    health: 'PASSING',
+    healthChangedAtMs: '1',
+    statusChangedAtMs: '7',
+  });
+  join(driver);
+  expect(fields(driver)).toMatchObject({ status: 'UP' });
+  expect(driver.machine.status()).toMatchObject({ keys: 1, leases: 1 });
+});

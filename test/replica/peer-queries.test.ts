@@ -1,0 +1,39 @@
+import { expect, it } from 'vitest';
+import type { MemberId } from '../../src/base/ids.js';
+import { since } from '../../src/base/levels.js';
+import { PeerQueries } from '../../src/replica/peer-queries.js';
+import type { PeerMessage, PeerQueryMessage } from '../../src/replica/transport/transport.js';
+
+const [self, peer] = [1 as MemberId, 2 as MemberId];
+
+function asking(incarnation = 1, level: number = since.peerQueries) {
+  const sent: PeerQueryMessage[] = [];
+  const send = (message: PeerMessage) => message.kind === 'inquiry' && sent.push(message);
+  const inquiries = new PeerQueries({
+    memberId: self,
+    incarnation,
+    transport: { isConnected: () => true, send },
+    level: () => level,
+    clock: { now: () => 0, wall: () => 0 },
+  });
+  return { inquiries, sent, answer: inquiries.query(peer, Buffer.from('?'), 100) };
+}
+
+it('sends nothing while members may be of a version that does not know the message', async () => {
+  const { answer, sent } = asking(1, since.first);
+  expect([await answer, sent]).toEqual([undefined, []]);
+});
+
+it('gives up when the time is over, or the connection', async () => {
+  const [late, lost] = [asking(), asking()];
+  late.inquiries.expire(100);
+  lost.inquiries.onDisconnected(peer, false);
+  expect([await late.answer, await lost.answer]).toEqual([undefined, undefined]);
+});
+
+it('takes no answer to a question of an earlier run', async () => {
+  const [earlier, now] = [asking(1), asking(2)];
+  for (const [at, question] of [...earlier.sent, ...now.sent].entries())
+    now.inquiries.onMessage({ ...question, from: peer, to: self, answer: true, data: Buffer.of(at) });
+  expect(await now.answer).toEqual(Buffer.of(1));
+});

@@ -1,0 +1,58 @@
+/** The note never tells more than was synced, whenever its timer fires: a start would take the difference for a loss. */
+import { appendFile, mkdir, open } from 'node:fs/promises';
+import path from 'node:path';
+import { setImmediate as turn } from 'node:timers/promises';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { HardLinks } from '../../../src/storage/leveldb-files/hard-links.js';
+import { nameOf } from '../../../src/storage/leveldb-files/names.js';
+import { SyncMarker } from '../../../src/storage/leveldb-files/sync-marker.js';
+import { readMarker } from '../../../src/storage/leveldb-files/synced-lengths.js';
+import { Directories } from '../directories.js';
+
+const directories = new Directories();
+let directory: string;
+let note: SyncMarker;
+
+const fileOf = (log: number) => path.join(directory, nameOf('log', log));
+const write = (log: number, bytes: number) => appendFile(fileOf(log), Buffer.alloc(bytes));
+
+beforeEach(async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  directory = await directories.make();
+  await mkdir(directory);
+  await write(3, 0);
+  note = await SyncMarker.open(directory, new HardLinks(directory));
+  await write(3, 500);
+  note.wrote(true);
+});
+afterEach(async () => {
+  await note.close();
+  vi.useRealTimers();
+  vi.restoreAllMocks();
+  await directories.remove();
+});
+
+test.each([true, false])('a new log never has the length of the old one (synced: %s)', async (synced) => {
+  await write(7, 100);
+  const following = note.follow(synced);
+  while (note.current.number !== 7) await turn();
+  const { length } = note.current;
+  vi.runAllTimers();
+  const noted = await readMarker(directory);
+  await following;
+  expect(length).toBe(100);
+  expect(noted?.get(3)).toBe(500);
+  expect(noted?.get(7) ?? 0).toBeLessThanOrEqual(synced ? 100 : 0);
+});
+
+test('a log that was put aside before it was seen is synced before it is noted', async () => {
+  await write(7, 100);
+  await write(9, 0);
+  const handle = await open(fileOf(7));
+  const datasync = vi.spyOn(Object.getPrototypeOf(handle), 'datasync');
+  await handle.close();
+  await note.follow(false);
+  vi.runAllTimers();
+  expect(await readMarker(directory)).toEqual(new Map([[7, 100]]));
+  expect(datasync).toHaveBeenCalledOnce();
+});
