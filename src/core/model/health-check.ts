@@ -59,12 +59,12 @@ export function checkHealthChecksSupported(checks: readonly HealthCheck[], level
   )
     throw new QuorateError(
       'LEVEL_NOT_KNOWN',
-      `the method, headers, body, redirects and TLS verification of health checks require feature level ${since.checkOptions}: upgrade all members, then run "quorate cluster upgrade"`,
+      `the method, headers, body, redirects and TLS verification of health checks need feature level ${since.checkOptions}: upgrade all members, then run "quorate cluster upgrade"`,
     );
   if (level >= since.tlsChecks || !checks.some(({ grpc, http }) => grpc?.tls || http?.tls)) return;
   throw new QuorateError(
     'LEVEL_NOT_KNOWN',
-    `health checks over TLS require feature level ${since.tlsChecks}: upgrade all members, then run "quorate cluster upgrade"`,
+    `health checks over TLS need feature level ${since.tlsChecks}: upgrade all members, then run "quorate cluster upgrade"`,
   );
 }
 

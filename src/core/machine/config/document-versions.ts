@@ -103,14 +103,14 @@ export class DocumentVersions {
     const versions = this.findOrAdd(namespace, key);
     versions.kept = including(versions.kept, version);
     if (!isStable) versions.unstable = including(versions.unstable, version);
-    else if (version > versions.last) Object.assign(versions, { last: version, forAll: version });
+    else if (version > versions.last) Object.assign(versions, { last: version, stable: version });
   }
 
   /** Called with the stable version according to the record of the release that contains `version`. */
   released(namespace: string, key: string, version: number, stable: number): void {
     const versions = this.findOrAdd(namespace, key);
     versions.unstable = (stable === version ? excluding : including)(versions.unstable, version);
-    if (version >= versions.last) Object.assign(versions, { last: version, forAll: stable });
+    if (version >= versions.last) Object.assign(versions, { last: version, stable });
   }
 
   /** Called after a history record is deleted. */
