@@ -9,7 +9,7 @@ const puts = (first: number, last: number): BulkOperation[] =>
   Array.from({ length: last - first + 1 }, (_, i) => put(`k${first + i}`, `v${first + i}`));
 const refused: ErrorResult = { kind: 'error', reason: 'INVALID_KEY', message: 'why', metadata: { field: 'key' } };
 
-test('each operation has a revision of its own, in order, as etcd gives each put', () => {
+test('gives each operation its own revision, in order, like separate etcd puts', () => {
   const driver = new Driver();
   const { result, revision } = driver.outcome(bulk('s', 1, [put('a', '1'), put('b', '2'), put('a', '3'), del('b')]));
   expect(result).toEqual({ kind: 'bulk', revision: 5, refusals: [] });
@@ -27,12 +27,12 @@ test('each operation has a revision of its own, in order, as etcd gives each put
   expect(driver.machine.range(range('', '\0')).items.map(shown)).toEqual(['a=3']);
 });
 
-test('an operation without effect makes no revision', () => {
+test('does not advance the revision for a no-op', () => {
   const driver = new Driver();
   expect(driver.run(bulk('s', 1, [del('nothing'), put('a', '1'), del('nothing')]))).toMatchObject({ revision: 2 });
 });
 
-test('what is refused is told with its position, and the rest goes on', () => {
+test('reports each failed operation with its position and applies the others', () => {
   const driver = new Driver();
   const operations = [
     put('a', '1'),
@@ -56,7 +56,7 @@ test('what is refused is told with its position, and the rest goes on', () => {
   expect(driver.machine.config('app', 'x')?.version).toBe(1);
 });
 
-test('a packet that comes again is not applied again and gets its first answer', () => {
+test('deduplicates a retransmitted packet and returns its original result', () => {
   const driver = new Driver();
   const packet = bulk('s', 1, [put('a', '1'), refused]);
   const first = driver.run(packet);
@@ -66,7 +66,7 @@ test('a packet that comes again is not applied again and gets its first answer',
   expect(driver.last?.writes.map(({ kind }) => kind)).toEqual(['origin']);
 });
 
-test('also within one entry, and on a member that was rebuilt', () => {
+test('deduplicates packets within one entry and after a restart', () => {
   const driver = new Driver(0);
   const request = { command: bulk('s', 1, puts(1, 3)), requestId: '' };
   const [first, second] = driver.requests([request, request]);
@@ -78,7 +78,7 @@ test('also within one entry, and on a member that was rebuilt', () => {
   expect(rebuilt.revision).toBe(4);
 });
 
-test('a packet that overtook another one is not applied', () => {
+test('rejects an out-of-order packet', () => {
   const driver = new Driver();
   driver.run(bulk('s', 1, puts(1, 2)));
   const result = driver.refused(bulk('s', 4, puts(4, 5)));
@@ -88,27 +88,27 @@ test('a packet that overtook another one is not applied', () => {
   driver.ok(bulk('s', 4, puts(4, 5)), 'bulk');
 });
 
-test('a stream that is not known begins with its first operation, or not at all', () => {
+test('requires a new stream to start at operation 1', () => {
   const driver = new Driver();
   expect(driver.refused(bulk('s', 2, puts(2, 2))).reason).toBe('STREAM_EXPIRED');
   driver.ok(bulk('s', 1, puts(1, 1)), 'bulk');
 });
 
-test('answers are remembered until the client has them, 20 packets at most', () => {
+test('keeps results until the client acknowledges them, for at most 20 packets', () => {
   const driver = new Driver();
   for (let at = 1; at <= 4; at++) driver.run(bulk('s', at, puts(at, at)));
   driver.run(bulk('s', 5, puts(5, 5), 3));
   expect(driver.image.streams.get('s')?.packets.map(({ first }) => first)).toEqual([4, 5]);
   expect(driver.refused(bulk('s', 3, puts(3, 3))).reason).toBe('STREAM_EXPIRED');
   driver.ok(bulk('s', 4, puts(4, 4)), 'bulk');
-  // Other operations than those that were sent under this number.
+  // The packet differs from the one originally sent with this sequence number.
   expect(driver.refused(bulk('s', 4, puts(4, 5))).reason).toBe('STREAM_EXPIRED');
   for (let at = 6; at <= 50; at++) driver.run(bulk('s', at, puts(at, at), 3));
   expect(driver.image.streams.get('s')?.packets).toHaveLength(limits.bulkPackets);
   expect(driver.machine.revision).toBe(51);
 });
 
-test('the last packet is remembered even when its answer has arrived: it says where the stream stands', () => {
+test('keeps the last packet even if acknowledged, because it records the stream position', () => {
   const driver = new Driver();
   driver.run(bulk('s', 1, puts(1, 2)));
   driver.run(bulk('s', 3, puts(3, 4), 2));
@@ -116,7 +116,7 @@ test('the last packet is remembered even when its answer has arrived: it says wh
   expect(driver.machine.revision).toBe(5);
 });
 
-test('streams are forgotten when their last packet is older than the retention, by the cluster clock', () => {
+test('evicts a stream whose last packet is older than the retention period on the cluster clock', () => {
   const driver = new Driver(0, { ...limits, requestRetentionMs: 1000 });
   driver.run(bulk('old', 1, puts(1, 1)));
   driver.run(bulk('kept', 1, puts(1, 1)));
@@ -127,7 +127,7 @@ test('streams are forgotten when their last packet is older than the retention, 
   expect(driver.refused(bulk('old', 2, puts(2, 2))).reason).toBe('STREAM_EXPIRED');
 });
 
-test('the number of streams is bounded; those that are quiet for longest go first', () => {
+test('limits the number of streams and evicts the longest idle first', () => {
   const driver = new Driver(0, { ...limits, bulkStreamsKept: 3 });
   for (const stream of ['z', 'b', 'y']) driver.run(bulk(stream, 1, puts(1, 1)));
   driver.run(bulk('z', 2, puts(2, 2)));
@@ -135,17 +135,17 @@ test('the number of streams is bounded; those that are quiet for longest go firs
   expect([...driver.image.streams.keys()].sort()).toEqual(['a', 'y', 'z']);
 });
 
-test('so are the bytes of unheard answers', () => {
+test('limits the total size of unacknowledged results', () => {
   const driver = new Driver(0, { ...limits, bulkResultBytes: 5_100 });
   const long = { ...refused, message: 'x'.repeat(2_000) };
   for (const stream of ['1', '2', '3']) driver.run(bulk(stream, 1, [long]));
   expect([...driver.image.streams.keys()]).toEqual(['2', '3']);
-  // A stream alone may be over the bound.
+  // A single stream may exceed the limit.
   driver.run(bulk('4', 1, [long, long, long]));
   expect([...driver.image.streams.keys()]).toEqual(['4']);
 });
 
-test('a rebuilt member forgets in the same order', () => {
+test('evicts streams in the same order after a restart', () => {
   const bounds = { ...limits, bulkStreamsKept: 3 };
   const driver = new Driver(0, bounds);
   driver.requests(['z', 'a', 'm'].map((stream) => ({ command: bulk(stream, 1, puts(1, 1)), requestId: '' })));
@@ -155,7 +155,7 @@ test('a rebuilt member forgets in the same order', () => {
   expect(forgotten).toEqual([{ kind: 'bulk', stream: 'z', state: undefined }]);
 });
 
-test('keys hang on leases as those of single puts do', () => {
+test('attaches keys to leases like a single put', () => {
   const driver = new Driver();
   driver.run(grant('1', 5000));
   driver.run(bulk('s', 1, [put('a', '1', { lease: '1' as never })]));

@@ -9,7 +9,7 @@ function put(driver: Driver, name: string, value: string, ifVersion?: number): r
   return driver.ok(publish([document(name, value, ifVersion)]), 'configPublish').versions;
 }
 
-test('a publication writes the bytes and a history record in one revision', () => {
+test('a publish writes the value and a history record in one revision', () => {
   const driver = new Driver(0);
   expect(driver.outcome(publish([document('prod/db/url', 'x')]))).toEqual({
     result: { kind: 'configPublish', versions: [1] },
@@ -25,7 +25,7 @@ test('a publication writes the bytes and a history record in one revision', () =
   expect(record?.modRevision).toBe(2);
 });
 
-test('the view shows the newest version with everything about it', () => {
+test('a read returns the latest version with its metadata', () => {
   const driver = new Driver(0);
   put(driver, 'prod/url', 'one');
   put(driver, 'prod/url', 'two');
@@ -46,7 +46,7 @@ test('the view shows the newest version with everything about it', () => {
   expect(driver.machine.config('prod', 'other')).toBeUndefined();
 });
 
-test('a deletion is a version; the numbers go on after it', () => {
+test('a deletion creates a version, and numbering continues after it', () => {
   const driver = new Driver(0);
   put(driver, 'prod/url', 'one');
   expect(put(driver, 'prod/url', 'delete')).toEqual([2]);
@@ -58,7 +58,7 @@ test('a deletion is a version; the numbers go on after it', () => {
   expect(put(driver, 'prod/url', 'three')).toEqual([3]);
 });
 
-test('if_version: the current version, or 0 for a document that does not exist', () => {
+test('if_version must be the current version, or 0 if the document does not exist', () => {
   const driver = new Driver();
   expect(put(driver, 'prod/url', 'one', 0)).toEqual([1]);
   expect(driver.refused(publish([document('prod/url', 'x', 0)]))).toEqual({
@@ -77,7 +77,7 @@ test('if_version: the current version, or 0 for a document that does not exist',
   expect(put(driver, 'prod/url', 'back', 0)).toEqual([4]);
 });
 
-test('a publication is all or nothing', () => {
+test('a publish is atomic', () => {
   const driver = new Driver();
   put(driver, 'prod/a', '1');
   const changes = [document('prod/b', 'new'), document('prod/a', 'x', 9)];
@@ -95,7 +95,7 @@ test('a publication is all or nothing', () => {
   expect(driver.outcome(all)).toMatchObject({ result: { versions: [1, 2] }, revision: 3 });
 });
 
-test('a document that is not there cannot be deleted', () => {
+test('rejects deleting a missing document', () => {
   const driver = new Driver();
   expect(driver.refused(publish([document('prod/url', 'delete')]))).toMatchObject({
     reason: 'CONFIG_NOT_FOUND',
@@ -106,7 +106,7 @@ test('a document that is not there cannot be deleted', () => {
   expect(driver.refused(publish([document('prod/url', 'delete')])).reason).toBe('CONFIG_NOT_FOUND');
 });
 
-test('one change per document, and at most 128', () => {
+test('a publish allows one change per document and 128 changes in total', () => {
   const driver = new Driver();
   expect(driver.refused(publish([document('prod/a', '1'), document('prod/a', '2')])).reason).toBe('DUPLICATE_KEY');
   const many = Array.from({ length: 129 }, (_, i) => document(`prod/k${i}`, '1'));
@@ -114,7 +114,7 @@ test('one change per document, and at most 128', () => {
   expect(driver.ok(publish(many.slice(1)), 'configPublish').versions).toHaveLength(128);
 });
 
-test('preconditions alone are checked and make no revision', () => {
+test('a publish with only preconditions does not advance the revision', () => {
   const driver = new Driver();
   expect(driver.outcome(publish([], [{ namespace: 'prod', key: 'a', version: 0 }]))).toMatchObject({
     result: { versions: [] },
@@ -122,7 +122,7 @@ test('preconditions alone are checked and make no revision', () => {
   });
 });
 
-test('the oldest version beyond the limit goes in the same revision', () => {
+test('prunes the oldest version beyond the limit in the same revision', () => {
   const driver = new Driver(0, bounds);
   for (const value of ['1', '2', '3', '4']) put(driver, 'prod/url', value);
   expect(driver.last?.changes[0]?.changes.map(({ current }) => [current.key, current.deleted])).toEqual([
@@ -134,7 +134,7 @@ test('the oldest version beyond the limit goes in the same revision', () => {
   expect(driver.machine.configVersion('prod', 'url', 1)).toBeUndefined();
 });
 
-test('kept versions survive any compaction', () => {
+test('retained versions survive compaction', () => {
   const driver = new Driver(0, bounds);
   for (const value of ['1', '2', 'delete', '4']) put(driver, 'prod/url', value);
   driver.run(compact(0));
@@ -146,7 +146,7 @@ test('kept versions survive any compaction', () => {
   ]);
 });
 
-test('history pages: below a version, newest first, up to a limit', () => {
+test('paginates history, newest first', () => {
   const driver = new Driver();
   for (const value of ['1', '2', '3', '4', '5']) put(driver, 'prod/url', value);
   const page = (before: number, limit: number) =>
@@ -158,7 +158,7 @@ test('history pages: below a version, newest first, up to a limit', () => {
   expect(driver.machine.configHistory('prod', 'none', 0, 5)).toEqual([]);
 });
 
-test('histories of documents whose names look like history keys do not mix', () => {
+test('keeps histories separate when a document name looks like a history key', () => {
   const driver = new Driver();
   put(driver, 'prod/a', 'outer');
   put(driver, 'prod/a/0000000001', 'inner');
@@ -173,7 +173,7 @@ test('histories of documents whose names look like history keys do not mix', () 
   }
 });
 
-test('a document as of an old revision', () => {
+test('reads a document at an old revision', () => {
   const driver = new Driver(0, bounds);
   for (const value of ['1', '2', 'delete', '4', '5', '6']) put(driver, 'prod/url', value);
   const then = (revision: number) => {
@@ -204,7 +204,7 @@ test('a rollback publishes the content of an older version as a new one', () => 
   });
 });
 
-test('a rollback brings a deleted document back', () => {
+test('a rollback restores a deleted document', () => {
   const driver = new Driver();
   put(driver, 'prod/url', 'one');
   put(driver, 'prod/url', 'delete');
@@ -212,7 +212,7 @@ test('a rollback brings a deleted document back', () => {
   expect(driver.machine.config('prod', 'url')?.version).toBe(3);
 });
 
-test('a rollback to a version that is unknown, pruned or a deletion is refused', () => {
+test('rejects a rollback to an unknown, pruned or deleted version', () => {
   const driver = new Driver(0, bounds);
   for (const value of ['1', 'delete', '3', '4']) put(driver, 'prod/url', value);
   for (const version of [0, 1, 2, 5]) {
@@ -228,7 +228,7 @@ test('a rollback to a version that is unknown, pruned or a deletion is refused',
   });
 });
 
-test('version numbers go on after a rebuild, deleted documents included', () => {
+test('version numbering continues after a restart, including for deleted documents', () => {
   const driver = new Driver(0, bounds);
   for (const value of ['1', '2', '3', '4', 'delete']) put(driver, 'prod/url', value);
   driver.run(compact(0));

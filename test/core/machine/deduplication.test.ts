@@ -3,7 +3,7 @@ import { limits } from '../../../src/base/limits.js';
 import { batchFor, Driver } from './driver.js';
 import { document, grant, keepAlive, leaseId, publish, put, range, register, txn } from './words.js';
 
-test('a repeat is not applied again and gets the same answer with the same revision', () => {
+test('a retry is not applied again and returns the same result and revision', () => {
   const driver = new Driver();
   const first = driver.outcome(publish([document('prod/url', 'x')]), 'id-1');
   driver.run(put('other', '1'));
@@ -13,14 +13,14 @@ test('a repeat is not applied again and gets the same answer with the same revis
   expect(driver.machine.config('prod', 'url')?.version).toBe(1);
 });
 
-test('the content of the repeat does not matter, only id and kind', () => {
+test('identifies a retry by request ID and command kind, not by content', () => {
   const driver = new Driver();
   const first = driver.outcome(put('a', '1'), 'id-1');
   expect(driver.outcome(put('b', '2'), 'id-1')).toEqual(first);
   expect(driver.machine.range(range('b')).count).toBe(0);
 });
 
-test('an id that was used for another kind of request is refused, and stays with the first', () => {
+test('rejects a request ID reused for another kind of command and keeps the original result', () => {
   const driver = new Driver();
   const first = driver.outcome(put('a', '1'), 'id-1');
   expect(driver.outcome(grant('1', 5000), 'id-1').result).toMatchObject({
@@ -31,7 +31,7 @@ test('an id that was used for another kind of request is refused, and stays with
   expect(driver.outcome(put('a', '1'), 'id-1')).toEqual(first);
 });
 
-test('a refusal is remembered too, so that a repeat gets it again when it would succeed now', () => {
+test('a retry returns the original error even if the command would now succeed', () => {
   const driver = new Driver();
   const first = driver.outcome(register('i1', {}, '77'), 'id-1');
   expect(first.result).toMatchObject({ reason: 'LEASE_NOT_FOUND' });
@@ -39,7 +39,7 @@ test('a refusal is remembered too, so that a repeat gets it again when it would 
   expect(driver.outcome(register('i1', {}, '77'), 'id-1')).toEqual(first);
 });
 
-test('keep-alives are never remembered', () => {
+test('does not deduplicate keep-alives', () => {
   const driver = new Driver();
   driver.run(grant('1', 5000));
   driver.run(keepAlive('1'), 'id-1');
@@ -47,7 +47,7 @@ test('keep-alives are never remembered', () => {
   expect(driver.run(put('a', '1'), 'id-1').kind).toBe('put');
 });
 
-test('a repeat within one entry', () => {
+test('deduplicates within one entry', () => {
   const driver = new Driver();
   const request = { command: txn([], [put('a', '1', { prevKv: true })]), requestId: 'id-1' };
   const [first, second] = driver.requests([request, request]);
@@ -55,7 +55,7 @@ test('a repeat within one entry', () => {
   expect(driver.machine.revision).toBe(2);
 });
 
-test('a member on which nobody waited remembers the whole answer too, and so does a rebuilt one', () => {
+test('stores the full result on members that did not receive the request, and across restarts', () => {
   const driver = new Driver(0);
   driver.run(put('a', 'old'));
   const request = { command: put('a', 'new', { prevKv: true }), requestId: 'id-1' };
@@ -67,7 +67,7 @@ test('a member on which nobody waited remembers the whole answer too, and so doe
   }
 });
 
-test('requests are forgotten after the retention, by the cluster clock', () => {
+test('evicts request IDs after the retention period on the cluster clock', () => {
   const driver = new Driver(0, { ...limits, requestRetentionMs: 1000 });
   driver.run(put('a', '1'), 'id-1');
   driver.clock = 600;
@@ -79,27 +79,27 @@ test('requests are forgotten after the retention, by the cluster clock', () => {
   expect(driver.outcome(put('a', '3'), 'id-1').revision).toBe(4);
 });
 
-test('the number of requests is bounded; the oldest go first', () => {
+test('limits the number of request IDs and evicts the oldest first', () => {
   const driver = new Driver(0, { ...limits, requestsKept: 3 });
   for (const id of ['z', 'b', 'y', 'a']) driver.run(put('a', id), id);
   expect([...driver.image.requests.keys()]).toEqual(['b', 'y', 'a']);
 });
 
-test('the bytes of results are bounded', () => {
+test('limits the total size of stored results', () => {
   const driver = new Driver(0, { ...limits, requestResultBytes: 5_000 });
   driver.run(put('a', 'x'.repeat(2_000)));
   for (const id of ['1', '2', '3']) driver.run(put('a', 'x'.repeat(2_000), { prevKv: true }), id);
   expect([...driver.image.requests.keys()]).toEqual(['2', '3']);
 });
 
-test('a bounded number is forgotten with one entry', () => {
+test('limits the evictions per entry', () => {
   const driver = new Driver(0, { ...limits, requestRetentionMs: 10, requestsEvictedPerEntry: 2 });
   for (const id of ['1', '2', '3']) driver.run(put('a', '1'), id);
   driver.advance(100);
   expect([...driver.image.requests.keys()]).toEqual(['3']);
 });
 
-test('after a rebuild requests of one entry are forgotten in the order in which they came', () => {
+test('evicts the requests of one entry in arrival order after a restart', () => {
   const driver = new Driver(0, { ...limits, requestsKept: 3 });
   driver.requests(['z', 'a', 'm'].map((requestId) => ({ command: put(requestId, '1'), requestId })));
   const rebuilt = driver.rebuilt();
@@ -110,7 +110,7 @@ test('after a rebuild requests of one entry are forgotten in the order in which 
   expect(forgotten).toEqual([{ kind: 'request', id: 'z', record: undefined }]);
 });
 
-test('a registration repeated with its id gets the lease of the first', () => {
+test('a retried registration returns the original lease', () => {
   const driver = new Driver();
   const first = driver.run(register('i1', {}, ''), 'id-1');
   expect(driver.run(register('i1', {}, ''), 'id-1')).toEqual(first);

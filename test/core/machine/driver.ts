@@ -1,4 +1,4 @@
-/** A machine with the storage that it writes to, driven command by command. */
+/** A test driver that applies commands to a state machine backed by in-memory storage. */
 import { assert, present } from '../../../src/base/assert.js';
 import { clusterTime, index, type MemberId, term } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
@@ -9,11 +9,11 @@ import { StateMachine } from '../../../src/core/machine/state-machine.js';
 import type { Applied, ErrorResult, Outcome, Result } from '../../../src/core/machine/types.js';
 import { MemoryReader } from './memory-reader.js';
 
-/** The wall clock when the cluster clock stands at 0. */
+/** The wall-clock time at cluster time 0. */
 export const WALL = 1_700_000_000_000;
 export const SELF = 7 as MemberId;
 
-/** A batch of one run of another member, for the entry that `machine` expects next. */
+/** Builds the next batch for `machine`, with one run of requests from another member. */
 export function batchFor(machine: StateMachine, requests: readonly Request[], member = 3 as MemberId): Batch {
   const firstSequence = (machine.originState(member)?.lastSequence ?? 0) + 1;
   const run = { member, incarnation: 1, firstSequence, requests };
@@ -24,13 +24,13 @@ export class Driver {
   readonly image: MemoryReader;
   readonly machine: StateMachine;
   clock = 0;
-  /** Of the cluster, from the next batch on. */
+  /** The cluster's feature level, effective from the next batch. */
   level: number | undefined;
-  /** What the last batch did. */
+  /** The effects of the last batch. */
   last: Applied | undefined;
   private sequence = 0;
 
-  /** @param cacheBytes 0: every value is read from the image */
+  /** @param cacheBytes the value cache size; with 0, every value is read from storage */
   constructor(
     cacheBytes = 1_000_000,
     private readonly bounds: Bounds = limits,
@@ -49,7 +49,7 @@ export class Driver {
     return applied;
   }
 
-  /** Applies requests in one batch of this member. */
+  /** Applies the requests as one batch that originates on this member. */
   requests(requests: readonly Request[]): Outcome[] {
     const run = { member: SELF, incarnation: 1, firstSequence: this.sequence + 1, requests };
     this.sequence += requests.length;
@@ -65,7 +65,7 @@ export class Driver {
     return applied.outcomes.map(({ outcome }) => outcome);
   }
 
-  /** Applies one command in a batch of its own. */
+  /** Applies one command in its own batch. */
   outcome(command: Command, requestId = ''): Outcome {
     return present(this.requests([{ command, requestId }])[0], 'one outcome');
   }
@@ -74,7 +74,7 @@ export class Driver {
     return this.outcome(command, requestId).result;
   }
 
-  /** The command must come to a result of this kind. */
+  /** Applies the command and asserts that its result has the given kind. */
   ok<K extends Result['kind']>(command: Command, kind: K): Extract<Result, { kind: K }> {
     const result = this.run(command);
     assert(isKind(result, kind), `expected ${kind}, got ${JSON.stringify(result)}`);
@@ -85,14 +85,14 @@ export class Driver {
     return this.ok(command, 'error');
   }
 
-  /** Batches without commands until the clock stands at `ms`. */
+  /** Advances the cluster clock to `ms` by applying an empty batch. */
   advance(ms: number): Applied {
     this.clock = ms;
     this.requests([]);
     return present(this.last, 'a batch was applied');
   }
 
-  /** A new machine from the image as it is now. */
+  /** Simulates a restart by loading a new state machine from the current storage. */
   rebuilt(cacheBytes = 1_000_000): StateMachine {
     const machine = new StateMachine({ reader: this.image, cacheBytes, boundsAt: () => this.bounds });
     for (const record of this.image.records()) machine.load(record);

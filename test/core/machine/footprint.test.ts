@@ -1,4 +1,4 @@
-/** What the machine reckons that its state takes is never less than what V8 needs for it. */
+/** Checks that the state machine's memory estimate is never below its actual V8 heap usage. */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
@@ -13,9 +13,9 @@ import { Driver, WALL } from './driver.js';
 import { compact, del, document, grant, key, leaseId, publish, put, revoke } from './words.js';
 
 setFlagsFromString('--expose-gc');
-// Code that has not run for some collections is dropped, which would be taken off the bytes of the state that is measured just then.
+// V8 flushes bytecode that has not run for a few GC cycles, which would be subtracted from the state being measured.
 setFlagsFromString('--no-flush-bytecode');
-// The optimizing compiler holds on to garbage for as long as its thread takes.
+// The optimizing compiler keeps garbage alive until its background thread finishes.
 setFlagsFromString('--no-opt');
 const collect: unknown = runInNewContext('gc');
 
@@ -26,7 +26,7 @@ function heapBytes(): number {
   return process.memoryUsage().heapUsed;
 }
 
-/** Enough that what else comes and goes on the heap, some hundred KB, decides nothing. */
+/** Large enough that a few hundred KB of heap noise does not affect the result. */
 const count = 40_000;
 const spread = (i: number): string => String((i * 7_919) % 1_000_003).padStart(7, '0');
 const json = Buffer.from(JSON.stringify({ address: '10.0.0.1', port: 80, metadata: { text: 'x'.repeat(800) } }));
@@ -61,7 +61,7 @@ const largeRole = (i: number): Command => {
     },
   };
 };
-/** For large records a few are enough. */
+/** Large records need fewer samples. */
 const few = (i: number, command: () => Command): Command[] => (i % 40 === 1 ? [command()] : []);
 const workloads: Record<string, (i: number) => readonly Command[]> = {
   'short keys': (i) => [put(spread(i), '')],
@@ -85,10 +85,12 @@ const workloads: Record<string, (i: number) => readonly Command[]> = {
   'versions of documents': (i) => [publish([document(`prod/apps/${spread(i % (count / 20))}`, 'v')])],
 };
 
-/** V8 may hold on to one a while after its test; freed during the next, it would be taken off that one's bytes. */
+/**
+ * Keeps every measured state machine alive. V8 might otherwise free one during the next test and skew its measurement.
+ */
 const measured: StateMachine[] = [];
 
-test.each(Object.entries(workloads))('%s', (_name, commandsOf) => {
+test.each(Object.entries(workloads))('the memory estimate covers the heap usage of %s', (_name, commandsOf) => {
   const reader = {
     read(): never {
       throw new Error('nothing is read');
@@ -115,16 +117,16 @@ test.each(Object.entries(workloads))('%s', (_name, commandsOf) => {
   const taken = heapBytes() - before;
   const charged = machine.memoryBytes + machine.surchargeBytes;
   expect(taken).toBeLessThan(charged);
-  // Nor is it reckoned far too high.
+  // The estimate must not be far too high either.
   expect(charged).toBeLessThan(taken * 8);
   if (process.env.SHOW_BYTES) process.stdout.write(`${_name} ${taken / count} ${charged / count}\n`);
 });
 
-test('a deletion takes no room, and a compaction gives back what it held', () => {
+test('a deletion uses no extra memory, and compaction frees the deleted keys', () => {
   const driver = new Driver();
   const { machine } = driver;
   const compactAll = () => {
-    // What the compacted revision itself changed is kept.
+    // Compaction keeps the changes made at the compacted revision itself.
     driver.outcome(put('last', 'v'));
     driver.outcome(compact(machine.revision));
   };

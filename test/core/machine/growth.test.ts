@@ -1,4 +1,4 @@
-/** The memory that records are charged, and the estimates by which commands are admitted. */
+/** Tests the memory accounting of records and the growth estimates used for admission control. */
 import { describe, expect, test } from 'vitest';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import type { SingleCommand } from '../../../src/core/machine/commands/all.js';
@@ -86,7 +86,7 @@ const cases: Record<string, readonly SingleCommand[]> = {
   ],
 };
 
-test.each(Object.entries(cases))('the estimate for %s is what the command adds', (_name, commands) => {
+test.each(Object.entries(cases))('the estimate for %s matches the actual growth', (_name, commands) => {
   const driver = driverAfter(commands.slice(0, -1));
   const { machine } = driver;
   for (const command of commands.slice(-1)) {
@@ -106,12 +106,12 @@ describe('surcharges', () => {
     ['no metadata', {}],
     ['4 KiB of metadata', metadata(20, 200)],
     ['2 KiB of metadata and two checks', { ...metadata(10, 200), agent: { checks: checks(2) } }],
-  ])('an instance with %s costs what it did in 0.2.0', (_name, json) => {
+  ])('an instance with %s costs the same as in 0.2.0', (_name, json) => {
     const { machine } = driverAfter([register('i', json, '')]);
     expect([machine.memoryBytes, machine.surchargeBytes]).toEqual([2_840, 0]);
   });
 
-  test('values that stay on disk have none', () => {
+  test('do not apply to values that stay on disk', () => {
     const text = 'x'.repeat(500_000);
     expect(driverAfter([put('k', text), publish([document('prod/d', text)])]).machine.surchargeBytes).toBe(0);
   });
@@ -124,7 +124,7 @@ describe('surcharges', () => {
     expect(of([`€${'x'.repeat(50_000)}`])).toBeGreaterThan(2 * plain);
   });
 
-  test('are the same after a restart, and end with their records', () => {
+  test('survive a restart and are released with their records', () => {
     const driver = driverAfter([
       register('a', metadata(64, 250), ''),
       register('b', metadata(64, 250), ''),

@@ -37,7 +37,7 @@ const versionsOf = (machine: StateMachine, key = 'a') =>
   machine.configHistory('prod', key, 0, 1_000).map(({ version }) => version);
 
 describe('aborted versions', () => {
-  it('never push out stable ones, and are bounded', () => {
+  it('never evict stable versions, and are limited in number', () => {
     const driver = new HistoryDriver();
     driver.put({ a: 'good' });
     driver.abort(2 * keptVersions);
@@ -52,7 +52,7 @@ describe('aborted versions', () => {
     expect(text(driver.machine.config('prod', 'a')?.value ?? Buffer.of())).toBe('good');
   });
 
-  it('do not push out a stable one in a full history, and go when they are older than all of those', () => {
+  it('evict no stable version from a full history, and are pruned once older than all stable versions', () => {
     const driver = new HistoryDriver();
     for (let i = 0; i < keptVersions; i++) driver.put({ a: `${i}` });
     driver.abort(3);
@@ -64,7 +64,7 @@ describe('aborted versions', () => {
     expect(driver.machine.releases.idsOf('prod', 'a')).toHaveLength(1);
   });
 
-  it('count like stable ones below the feature level', () => {
+  it('count as stable versions below the required feature level', () => {
     const driver = Object.assign(new HistoryDriver(), { level: since.stableHistory - 1 });
     driver.put({ a: 'good' });
     driver.abort(keptVersions);
@@ -75,7 +75,7 @@ describe('aborted versions', () => {
 });
 
 describe('a purge', () => {
-  it('leaves one record for the namespace, and no version number is reused', () => {
+  it('leaves one record per namespace and never reuses a version number', () => {
     const driver = new HistoryDriver();
     driver.put({ a: '1', b: '1' });
     driver.abort(1);
@@ -87,7 +87,7 @@ describe('a purge', () => {
     expect(driver.put({ a: 'again' })).toEqual([4]);
   });
 
-  it('skips documents that exist, were changed meanwhile, or are in a release or a proposal', () => {
+  it('skips documents that exist, changed concurrently, or are in a release or proposal', () => {
     const driver = new HistoryDriver();
     driver.put({ live: '1', changed: '1', released: '1', proposed: '1' });
     driver.put({ changed: null, released: null, proposed: null });
@@ -102,7 +102,7 @@ describe('a purge', () => {
     expect(driver.machine.revision).toBe(revision);
   });
 
-  it.each([1, 2, 3, 4, 5])('keeps old revisions readable and snapshots equal, seed %i', (seed) => {
+  it.each([1, 2, 3, 4, 5])('keeps old revisions readable and restored state identical (seed %i)', (seed) => {
     const random = seededRandom(seed);
     const driver = new HistoryDriver();
     const keys = ['a', 'a/0000000002', 'b'];

@@ -1,4 +1,7 @@
-/** A machine's image in memory: fed with its writes, read by version, and given back in the order of Store.loadMachine. */
+/**
+ * In-memory storage for a state machine. It accepts writes, reads versions, and lists records in the order that the
+ * real store loads them.
+ */
 import { present } from '../../../src/base/assert.js';
 import type { Key, LeaseId, MemberId } from '../../../src/base/ids.js';
 import type {
@@ -23,7 +26,7 @@ export class MemoryReader implements VersionReader {
   readonly origins = new Map<MemberId, OriginState>();
   readonly streams = new Map<string, BulkState>();
   readonly auth = new Map<string, string>();
-  /** Reads so far. */
+  /** The number of reads so far. */
   reads = 0;
 
   feed(writes: readonly Write[]): void {
@@ -37,7 +40,7 @@ export class MemoryReader implements VersionReader {
         return;
       case 'dropVersion':
         if (!this.versions.delete(nameOf(write.ref)))
-          throw new Error(`dropped ${nameOf(write.ref)}, which is not there`);
+          throw new Error(`cannot drop missing version ${nameOf(write.ref)}`);
         return;
       case 'lease':
         if (write.lease === undefined) this.leases.delete(write.id);
@@ -67,10 +70,10 @@ export class MemoryReader implements VersionReader {
 
   read(ref: VersionRef): KeyVersion {
     this.reads++;
-    return present(this.versions.get(nameOf(ref)), `version ${nameOf(ref)} is there`);
+    return present(this.versions.get(nameOf(ref)), `version ${nameOf(ref)} exists`);
   }
 
-  /** Versions in revision order, after all others; the others in the order of their ids, as a sorted store has them. */
+  /** Lists records as a sorted store would: all other kinds by ID, followed by key versions in revision order. */
   records(): ImageRecord[] {
     const others: ImageRecord[] = [
       ...sorted(this.streams).map(([stream, state]) => ({ kind: 'bulk', stream, state }) as const),

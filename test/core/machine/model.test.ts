@@ -1,4 +1,4 @@
-/** Random raw commands and reads: the machine must answer as the model does. */
+/** Model-based test: the state machine must match the reference model for random KV commands and reads. */
 import { expect, test } from 'vitest';
 import { QuorateError } from '../../../src/base/errors.js';
 import { seededRandom } from '../../../src/base/random.js';
@@ -21,7 +21,7 @@ function cell(version: KeyVersion): Cell {
   };
 }
 
-/** The machine's result in the model's words. */
+/** Converts a state machine result to the model's format. */
 function plain(result: Result): Answer {
   switch (result.kind) {
     case 'error':
@@ -50,7 +50,7 @@ function ranged(driver: Driver, query: RangeQuery): Answer {
   }
 }
 
-/** A lease of the model does not end by itself: keep the machine's clock still. */
+/** The model has no lease expiry, so the cluster clock must not advance here. */
 function play(seed: number, steps: number, cacheBytes: number): void {
   const commands = new RandomCommands(seededRandom(seed));
   const driver = new Driver(cacheBytes);
@@ -75,10 +75,10 @@ function play(seed: number, steps: number, cacheBytes: number): void {
   }
 }
 
-test.each([1, 2, 3, 4, 5, 6])('the machine answers as the model does (seed %i)', (seed) => {
+test.each([1, 2, 3, 4, 5, 6])('the state machine matches the model (seed %i)', (seed) => {
   play(seed, 700, 1_000_000);
 });
 
-test.each([11, 12, 13])('and so it does when values are read from storage (seed %i)', (seed) => {
+test.each([11, 12, 13])('the state machine matches the model when values are read from storage (seed %i)', (seed) => {
   play(seed, 500, seed === 11 ? 0 : 1500);
 });

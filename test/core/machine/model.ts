@@ -1,6 +1,6 @@
 /**
- * The key space as its rules say it, without any cleverness: every state that ever was is kept as a list of sorted pairs. It knows raw commands,
- * compaction and leases without expiry; what it answers must be what the machine answers.
+ * A naive reference model of the KV store, which keeps every past state as a sorted list. It supports raw KV commands,
+ * compaction and leases without expiry.
  */
 import type { Key, LeaseId } from '../../../src/base/ids.js';
 import { inRange } from '../../../src/base/ranges.js';
@@ -26,7 +26,7 @@ type State = readonly Cell[];
 export type Answer = unknown;
 
 export class Model {
-  /** By revision; 0 is unused and 1 the empty store. */
+  /** Indexed by revision. Revision 0 is unused, and revision 1 is the empty store. */
   private readonly states: State[] = [[], []];
   private now: State = [];
   compacted = 0;
@@ -36,7 +36,7 @@ export class Model {
     return this.states.length - 1;
   }
 
-  /** Applies a command: the error's reason, or the answer in plain data. */
+  /** Applies a command and returns the error reason or the result as plain data. */
   apply(command: Command): Answer {
     const answer = this.run(command);
     if (typeof answer === 'string') this.now = this.states[this.revision] ?? [];
@@ -74,7 +74,7 @@ export class Model {
         this.now = this.now.filter((cell) => cell.lease !== command.id);
         return {};
       default:
-        throw new Error(`the model does not know ${command.kind}`);
+        throw new Error(`the model does not support ${command.kind}`);
     }
   }
 
@@ -128,7 +128,7 @@ export class Model {
     });
   }
 
-  /** The operations that will run, without the txns around them. */
+  /** Returns the operations that will execute, with nested txns flattened. */
   private path(txn: TxnCommand, start: State): Operation[] {
     const operations = this.takes(txn, start) ? txn.success : txn.failure;
     return operations.flatMap((operation) => (operation.kind === 'txn' ? this.path(operation, start) : [operation]));

@@ -1,4 +1,6 @@
-/** Design §5: each sequence of an origin is applied once and in order, so a member may send again what it is not sure about. */
+/**
+ * Commands from each origin member are applied exactly once and in sequence order, so a member can safely retransmit.
+ */
 import { expect, test } from 'vitest';
 import { clusterTime, index, type MemberId, term } from '../../../src/base/ids.js';
 import { Driver } from './driver.js';
@@ -9,7 +11,7 @@ const ORIGIN = 5 as MemberId;
 class Sender {
   private readonly driver = new Driver();
 
-  /** Sends requests with these sequences; gives the sequences that were applied. */
+  /** Sends `count` consecutive commands and returns the sequence numbers that were applied. */
   send(incarnation: number, firstSequence: number, count: number): number[] {
     const requests = Array.from({ length: count }, () => ({ command: put('a', '1'), requestId: '' }));
     const { machine } = this.driver;
@@ -33,7 +35,7 @@ class Sender {
   }
 }
 
-test('sequences go on from run to run', () => {
+test('sequence numbers continue across runs', () => {
   const sender = new Sender();
   expect(sender.state).toBeUndefined();
   expect(sender.send(1, 1, 2)).toEqual([1, 2]);
@@ -41,7 +43,7 @@ test('sequences go on from run to run', () => {
   expect(sender.state).toEqual({ incarnation: 1, lastSequence: 3 });
 });
 
-test('repeats are passed over, what is new in the same run is applied', () => {
+test('skips duplicates and applies the new commands in the same run', () => {
   const sender = new Sender();
   sender.send(1, 1, 3);
   expect(sender.send(1, 1, 3)).toEqual([]);
@@ -57,17 +59,17 @@ test('a run after a gap is not applied', () => {
   expect(sender.send(1, 2, 2)).toEqual([2, 3]);
 });
 
-test('a newer incarnation begins at 1; an older one is over', () => {
+test('a new incarnation starts at sequence 1 and fences the old one', () => {
   const sender = new Sender();
   sender.send(3, 1, 2);
-  expect(sender.send(4, 2, 1), 'its first is missing').toEqual([]);
-  expect(sender.send(3, 3, 1), 'the old one still lives').toEqual([3]);
+  expect(sender.send(4, 2, 1), 'sequence 1 is missing').toEqual([]);
+  expect(sender.send(3, 3, 1), 'the old incarnation is still active').toEqual([3]);
   expect(sender.send(4, 1, 1)).toEqual([1]);
   expect(sender.send(3, 4, 1)).toEqual([]);
   expect(sender.state).toEqual({ incarnation: 4, lastSequence: 1 });
 });
 
-test('an origin that is new to the cluster begins at 1 too', () => {
+test('a new origin must start at sequence 1', () => {
   const sender = new Sender();
   expect(sender.send(1, 2, 1)).toEqual([]);
   expect(sender.state).toBeUndefined();

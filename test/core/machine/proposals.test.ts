@@ -17,7 +17,7 @@ function withdraw(id: number): ProposalMoveCommand {
   return { kind: 'proposalMove', move: 'withdraw', id, names: [], author: '', reason: '' };
 }
 
-it('proposals wait for their level', () => {
+it('rejects proposals below the required feature level', () => {
   const driver = Object.assign(new ReleaseDriver(), { level: since.proposals - 1 });
   expect(driver.refused(propose).reason).toBe('LEVEL_NOT_KNOWN');
   expect(driver.refused({ kind: 'putNamespace', namespace: 'prod', change: { approvals: 1 } }).reason).toBe(
@@ -25,7 +25,7 @@ it('proposals wait for their level', () => {
   );
 });
 
-it('open and ended proposals are bounded, and an image has the same ones', () => {
+it('limits open and closed proposals, and restores them after a restart', () => {
   const driver = new ReleaseDriver();
   const ids = Array.from({ length: limits.openProposals }, () => driver.outcome(propose).revision);
   expect(driver.refused(propose).reason).toBe('TOO_MANY_PROPOSALS');

@@ -1,4 +1,4 @@
-/** Random commands over few names, so that they meet. Everything follows from the random source. */
+/** Generates seeded random commands. They use only a few keys, so that they often conflict. */
 import { type LeaseId, NO_LEASE } from '../../../src/base/ids.js';
 import type { Random } from '../../../src/base/random.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
@@ -77,7 +77,7 @@ export class RandomCommands {
     return { kind: 'deleteRange', key: key(this.pick(NAMES)), end, prevKv: this.chance(0.5) };
   }
 
-  /** @param revision about where old reads aim */
+  /** @param revision the current revision; historical reads target revisions near it */
   range(revision: number): RangeQuery {
     const bound = () => at(this.chance(0.8) ? 0 : this.below(revision + 2));
     return range(this.pick(NAMES), this.chance(0.3) ? undefined : this.pick(ENDS), {
@@ -122,7 +122,7 @@ export class RandomCommands {
     );
   }
 
-  /** Raw commands, as the model knows them. */
+  /** Returns a raw KV command that the reference model supports. */
   raw(revision: number): Command {
     const roll = this.random();
     if (roll < 0.45) return this.put();
@@ -135,7 +135,7 @@ export class RandomCommands {
 
   private readonly streams = new Map<string, number>();
 
-  /** The next packet of a stream; now and then one that came before, or one too early. */
+  /** Returns the next packet of a bulk stream, or occasionally a duplicate or out-of-order packet. */
   bulk(): Command {
     const stream = this.pick(['s1', 's2', 's3']);
     const last = this.streams.get(stream) ?? 0;
@@ -150,7 +150,7 @@ export class RandomCommands {
     return bulk(stream, first, operations, Math.max(0, Math.min(first - 1, last - this.below(4))));
   }
 
-  /** Every kind of command. */
+  /** Returns a command of any kind. */
   any(revision: number): Command {
     if (this.chance(0.6)) return this.raw(revision);
     if (this.chance(0.1)) return this.bulk();

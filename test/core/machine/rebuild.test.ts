@@ -1,6 +1,7 @@
 /**
- * Two routes to one state: a machine that lived through all batches, and machines rebuilt from what it wrote. From then on they must do the same, to
- * the byte: outcomes, changes and writes. Every kind of command, repeats and gaps of origins, request ids, clock moves, small bounds.
+ * Checks that a state machine restored from storage behaves byte for byte like one that applied every batch: same
+ * outcomes, changes and writes. The workload covers all command kinds, duplicate and missing sequence numbers, request
+ * IDs, clock advances and small limits.
  */
 import { expect, test } from 'vitest';
 import { clusterTime, index, type MemberId, term } from '../../../src/base/ids.js';
@@ -27,7 +28,7 @@ const bounds = {
   requestRetentionMs: 4_000,
 };
 
-/** Batches of three members, as a log could hold them. */
+/** Generates a plausible log of batches from three members. */
 class Traffic {
   private readonly sent = new Map<number, { incarnation: number; sequence: number; last: Request[] }>();
   private position = 0;
@@ -76,7 +77,7 @@ class Traffic {
 
 const whole = range('\0', '\0');
 
-/** Everything that can be asked. */
+/** Collects all state that is visible through queries. */
 function visible(machine: StateMachine): unknown {
   return {
     items: machine.range(whole),
@@ -154,7 +155,7 @@ function note(happened: Set<string>, applied: Applied): void {
   }
 }
 
-test.each([1, 2, 3, 4, 5])('a rebuilt machine goes on as the one that lived (seed %i)', (seed) => {
+test.each([1, 2, 3, 4, 5])('a restored state machine behaves like the original (seed %i)', (seed) => {
   const happened = play(seed, 500);
   for (const one of [
     'rebuilt',
@@ -185,7 +186,7 @@ test.each([1, 2, 3, 4, 5])('a rebuilt machine goes on as the one that lived (see
   }
 });
 
-test('members that serve nobody reach the same state as those that do', () => {
+test('members reach the same state whether or not they compute responses', () => {
   const machines = [true, false].map((serves) => {
     const commands = new RandomCommands(seededRandom(99));
     const traffic = new Traffic(commands);

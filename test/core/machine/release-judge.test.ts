@@ -14,21 +14,21 @@ beforeEach(() => {
 });
 
 it.each([
-  ['BAD', 'refusals, even in doubt', evidence({ consumers: 2, refused: 2 }, {}, 'silent')],
-  ['GOOD', 'a refusal that is accepted', evidence({ refused: 1 })],
+  ['BAD', 'rejections, even with incomplete evidence', evidence({ consumers: 2, refused: 2 }, {}, 'silent')],
+  ['GOOD', 'an accepted rejection', evidence({ refused: 1 })],
   ['BAD', '20 points more failing', evidence({ consumers: 10, failing: 3 }, { consumers: 10, failing: 1 })],
-  ['GOOD', '19 points', evidence({ consumers: 100, failing: 29 }, { consumers: 10, failing: 1 })],
-  ['BAD', 'failing without a rest', evidence({ failing: 1 }, { consumers: 0 })],
-  ['UNSURE', 'a fifth of the rest failing', evidence({ failing: 1 }, { consumers: 5, failing: 1 })],
-  ['UNSURE', 'nobody', evidence({ consumers: 0 })],
-  ['UNSURE', 'only unchecked ones', evidence({ unchecked: 1 })],
+  ['GOOD', '19 points more failing', evidence({ consumers: 100, failing: 29 }, { consumers: 10, failing: 1 })],
+  ['BAD', 'failures without a baseline', evidence({ failing: 1 }, { consumers: 0 })],
+  ['UNSURE', 'a fifth of the baseline failing', evidence({ failing: 1 }, { consumers: 5, failing: 1 })],
+  ['UNSURE', 'no canaries', evidence({ consumers: 0 })],
+  ['UNSURE', 'only unchecked canaries', evidence({ unchecked: 1 })],
   ['UNSURE', '19 calls', evidence({ calls: 19, errors: 19 }, { calls: 500 })],
-  ['UNSURE', 'errors without a rest', evidence({ calls: 50, errors: 9 }, { consumers: 0 })],
+  ['UNSURE', 'errors without a baseline', evidence({ calls: 50, errors: 9 }, { consumers: 0 })],
   ['GOOD', '4 errors', evidence({ calls: 20, errors: 4 }, { calls: 500 })],
   ['GOOD', 'z = 2.88', evidence({ calls: 1_000, errors: 82 }, { calls: 1_000, errors: 50 })],
   ['BAD', 'z = 3.04', evidence({ calls: 1_000, errors: 84 }, { calls: 1_000, errors: 50 })],
-  ['GOOD', 'under a point of very many', evidence({ calls: 1e9, errors: 9e6 }, { calls: 1e9 })],
-])('finds %s: %s', (verdict, _what, found) => {
+  ['GOOD', 'under one point more errors in a huge sample', evidence({ calls: 1e9, errors: 9e6 }, { calls: 1e9 })],
+])('returns %s for %s', (verdict, _what, found) => {
   expect(evaluate(found, { acceptRefusals: 1 }).verdict).toBe(verdict);
 });
 
@@ -39,25 +39,25 @@ it.each([
   [{ count: 1 }, [], false, NO_PLACE],
   [{}, [], false, LAST_PLACE],
   [{ percent: 50 }, [10], true, 2 ** 47 - 1],
-])('limits %j of %j', (given, places, tooMany, limit) => {
+])('computes the limit of step %j for places %j', (given, places, tooMany, limit) => {
   expect(limitFor(step(given), places, tooMany)).toBe(limit);
 });
 
-it('takes back after two bad judgements without a good one between them', () => {
+it('rolls back after two bad analysis results without a good one in between', () => {
   for (const found of [bad, good, bad, unsure]) expect(driver.judge(id, found).state).toBe('RUNNING');
   const why = '1 of 1 that had it FAILING, 0 of 3 others (NOT_SERVING)';
   expect(driver.judge(id, bad)).toMatchObject({ state: 'TAKEN_BACK', byGuard: true, why });
   expect(driver.machine.releases.hasTimed).toBe(false);
 });
 
-it('counts no judgement that another one, or a move, has overtaken', () => {
+it('ignores an analysis result superseded by another result or a step change', () => {
   driver.judge(id, bad);
   expect(driver.judge(id, bad, { round: 0 }).state).toBe('RUNNING');
   driver.run(move(id, 'NEXT'));
   expect(driver.judge(id, bad, { movedAt: id }).state).toBe('RUNNING');
 });
 
-it('goes on after enough time between good judgements, of which a gap gives 10 s', () => {
+it('advances after enough time with good results, counting a gap as at most 10 s', () => {
   for (const found of [good, good, unsure, good]) driver.judge(id, found);
   driver.clock += 60_000;
   expect(currentStep(driver.judge(id, good))).toBe(0);
@@ -67,7 +67,7 @@ it('goes on after enough time between good judgements, of which a gap gives 10 s
   expect(driver.judge(id, slowChecks).state).toBe('FOR_ALL');
 });
 
-it('raises a limit and never lowers it', () => {
+it('raises the limit of a step but never lowers it', () => {
   const limits = [150, 120].map((limit) => currentLimit(driver.judge(id, evidence({ consumers: 0 }), { limit })));
   expect(limits).toEqual([150, 150]);
 });

@@ -1,4 +1,4 @@
-/** Commands about releases of the namespace prod. */
+/** Builders for canary release commands in the namespace `prod`. */
 import { present } from '../../../src/base/assert.js';
 import { MEMBER } from '../../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
@@ -12,7 +12,7 @@ import type { ReleasePlan } from '../../../src/core/model/rollout.js';
 import { Driver } from './driver.js';
 import { publish } from './words.js';
 
-/** Texts by key; null deletes. */
+/** Builds changes from values by key. A null value deletes the document. */
 export function changes(texts: Readonly<Record<string, string | null>>): ConfigChange[] {
   return Object.entries(texts).map(([key, text]) => ({
     namespace: 'prod',
@@ -49,7 +49,7 @@ export function move(id: number, to: ReleaseMoveCommand['move'], ifStep = 0): Re
   };
 }
 
-/** Of one with the release and three without, unless told otherwise. */
+/** Defaults to one canary and three baseline consumers. */
 export function evidence(chosen: Partial<Counts> = {}, rest: Partial<Counts> = {}, doubt = ''): Evidence {
   const none = { failing: 0, unchecked: 0, refused: 0, calls: 0, errors: 0 };
   const counts = { chosen: { ...none, consumers: 1, ...chosen }, rest: { ...none, consumers: 3, ...rest } };
@@ -59,17 +59,17 @@ export function evidence(chosen: Partial<Counts> = {}, rest: Partial<Counts> = {
 export class ReleaseDriver extends Driver {
   override level = KNOWN_LEVEL;
 
-  /** @returns its id */
+  /** Starts a release and returns its ID. */
   begin(...given: Parameters<typeof begin>): number {
     this.ok(begin(...given), 'configPublish');
     return this.machine.revision;
   }
 
   release(id: number): Release {
-    return present(this.machine.releases.get('prod', id), 'the release is kept');
+    return present(this.machine.releases.get('prod', id), 'the release exists');
   }
 
-  /** Five seconds after the last command. */
+  /** Applies an analysis result five seconds after the previous command. */
   judge(id: number, found: Evidence, other: Partial<ReleaseJudgeCommand> = {}): Release {
     const release = this.release(id);
     const round = this.machine.releases.analysisResultOf(release)?.round ?? 0;

@@ -19,7 +19,7 @@ beforeEach(() => {
   driver.run(put({ a: 'old', gone: 'old' }));
 });
 
-it('changes, makes and deletes documents only when it is for all, in one revision', () => {
+it('updates, creates and deletes documents only on promotion, in one revision', () => {
   const id = driver.begin({ a: 'new', born: 'new', gone: null });
   driver.run(move(id, 'NEXT'));
   expect(driver.release(id).admissions.at(-1)).toEqual({ step: 1, limit: 200, revision: id + 1 });
@@ -31,7 +31,7 @@ it('changes, makes and deletes documents only when it is for all, in one revisio
   expect(driver.refused(move(id, 'BACK')).message).toBe(`release ${id} is for all already: a rollback undoes it`);
 });
 
-it('publishes nothing when it is taken back, and its number stays taken', () => {
+it('publishes nothing when aborted and does not reuse the version number', () => {
   const id = driver.begin({ a: 'new' });
   expect(driver.refused(move(id, 'BACK', 2)).reason).toBe('RELEASE_MOVED');
   driver.run(move(id, 'BACK', 1));
@@ -42,7 +42,7 @@ it('publishes nothing when it is taken back, and its number stays taken', () => 
 });
 
 it.each([put({ a: 'x' }), put({ a: null }), rollback('prod/a', 1), begin({ a: 'x' })])(
-  'refuses a $kind of its document, unless that replaces it',
+  'rejects $kind on a document in a release unless replace is set',
   (command) => {
     const id = driver.begin({ a: 'new', born: 'new' });
     expect(driver.refused(command).message).toBe(
@@ -55,7 +55,7 @@ it.each([put({ a: 'x' }), put({ a: null }), rollback('prod/a', 1), begin({ a: 'x
   },
 );
 
-it('refuses what the guard has taken back, under any number, until somebody says again', () => {
+it('rejects automatically rolled-back content under any version unless again is set', () => {
   driver.judge(driver.begin({ a: 'bad', gone: 'old' }), evidence({ refused: 1 }));
   driver.ok(put({ a: 'other', gone: 'old' }), 'configPublish');
   for (const command of [put({ a: 'bad' }), begin({ a: 'bad' }), rollback('prod/a', 2)])
@@ -66,7 +66,7 @@ it('refuses what the guard has taken back, under any number, until somebody says
     driver.ok(command, 'configPublish');
 });
 
-it('keeps the version for all however many are taken back, and forgets a release with its last version', () => {
+it('keeps the stable version after many rollbacks, and drops a release with its last version', () => {
   const ids = Array.from(
     { length: 6 },
     (_, i) => driver.judge(driver.begin({ a: `${i}` }), evidence({ refused: 1 })).id,
@@ -74,11 +74,11 @@ it('keeps the version for all however many are taken back, and forgets a release
   expect(forAll('a')).toBe('1: old');
   expect(driver.machine.releases.idsBefore('prod', 1e9, 10)).toEqual(ids.slice(2).reverse());
   for (let i = 0; i < 4; i++) driver.run(put({ a: 'plain' }));
-  // Two documents, with four versions and with one.
+  // Two documents remain, with four versions and one version.
   expect(driver.machine.status().keys).toBe(7);
 });
 
-it('is of one namespace, which has a limited number', () => {
+it('confines a release to one namespace and limits open releases per namespace', () => {
   const elsewhere = changes({ b: 'x' }).map((change) => ({ ...change, namespace: 'test' }));
   expect(driver.refused({ ...begin({}), changes: [...changes({ a: 'x' }), ...elsewhere] }).reason).toBe(
     'INVALID_FIELD',
@@ -88,7 +88,7 @@ it('is of one namespace, which has a limited number', () => {
   driver.ok({ ...begin({ k0: 'y' }), replace: true }, 'configPublish');
 });
 
-it('answers for every kept revision what it answered then, also from an image', () => {
+it('returns consistent results for every retained revision, including after a restart', () => {
   const random = seededRandom(21);
   const one = <T>(first: T, ...others: T[]): T => others[Math.floor(random() * (others.length + 1))] ?? first;
   const view = (machine: StateMachine, at: number) => ({

@@ -6,7 +6,7 @@ import { batchFor, Driver, SELF } from './driver.js';
 import { MemoryReader } from './memory-reader.js';
 import { compact, del, grant, key, put } from './words.js';
 
-test('an empty machine', () => {
+test('starts empty', () => {
   const { machine } = new Driver();
   expect([machine.revision, machine.compactedRevision, machine.clock, machine.appliedIndex]).toEqual([1, 0, 0, 0]);
   expect(machine.status()).toEqual({ keys: 0, leases: 0, nextDeadline: undefined, backlog: false });
@@ -20,7 +20,7 @@ test('each entry is applied once and in order', () => {
   expect(() => machine.apply(entry(1), () => true)).toThrowError(AssertionFailure);
 });
 
-test('the meta says where the machine stands', () => {
+test('the metadata records the applied position', () => {
   const driver = new Driver();
   driver.run(put('a', '1'));
   driver.clock = 70;
@@ -36,14 +36,14 @@ test('the meta says where the machine stands', () => {
   });
 });
 
-test('an entry without commands still moves index, term and clock', () => {
+test('an empty entry still advances the index, term and clock', () => {
   const driver = new Driver();
   driver.apply({ index: index(1), term: term(4), clock: clusterTime(50), wallMs: 0, runs: [] });
   expect(driver.last?.meta).toMatchObject({ appliedIndex: 1, appliedTerm: 4, clock: 50 });
   expect(driver.last?.writes).toEqual([]);
 });
 
-test('outcomes are made for the runs of those who wait here, with their sequences', () => {
+test('returns outcomes with sequence numbers only for local runs', () => {
   const { machine } = new Driver();
   const request = { command: put('a', '1'), requestId: '' };
   const run = (member: number, incarnation: number) => ({
@@ -60,7 +60,7 @@ test('outcomes are made for the runs of those who wait here, with their sequence
   ]);
 });
 
-test('one mutating command makes one revision, each with its own changes', () => {
+test('each mutating command creates its own revision', () => {
   const driver = new Driver();
   driver.requests(
     [put('a', '1'), put('b', '1'), del('x'), del('a', '\0')].map((command) => ({ command, requestId: '' })),
@@ -74,21 +74,21 @@ test('one mutating command makes one revision, each with its own changes', () =>
   ]);
 });
 
-test('a command that fails leaves no trace', () => {
+test('a failed command changes no state', () => {
   const driver = new Driver();
   driver.run(grant('1', 5000));
   driver.run(grant('1', 5000));
   expect(driver.last?.writes.map(({ kind }) => kind)).toEqual(['origin']);
 });
 
-test('changes carry the versions that are written', () => {
+test('emitted changes match the written versions', () => {
   const driver = new Driver();
   driver.run(put('a', '1'));
   const written = driver.last?.writes.flatMap((write) => (write.kind === 'version' ? [write.version] : []));
   expect(written).toEqual(driver.last?.changes.flatMap(({ changes }) => changes.map(({ current }) => current)));
 });
 
-test('the next deadline and the backlog tell when an entry is wanted', () => {
+test('status reports the next lease deadline and the backlog', () => {
   const driver = new Driver();
   driver.run(grant('1', 5000));
   driver.run(grant('2', 3000));
@@ -97,7 +97,7 @@ test('the next deadline and the backlog tell when an entry is wanted', () => {
   expect(driver.machine.status()).toMatchObject({ nextDeadline: 5000, backlog: false });
 });
 
-test('a machine takes over from an image where its writer stood', () => {
+test('a restored state machine resumes at the persisted position', () => {
   const driver = new Driver();
   driver.clock = 9;
   driver.run(put('a', '1'), 'id-1');
@@ -107,7 +107,7 @@ test('a machine takes over from an image where its writer stood', () => {
   expect(rebuilt.versionBefore(key('a'), rebuilt.revision)).toBeUndefined();
 });
 
-test('a machine with nothing to load is empty', () => {
+test('a state machine restored from empty storage is empty', () => {
   const machine = new StateMachine({ reader: new MemoryReader(), cacheBytes: 0 });
   machine.finishLoad(undefined);
   expect(machine.revision).toBe(1);

@@ -1,4 +1,4 @@
-/** Short ways to write commands in tests. */
+/** Command builders for tests. */
 import { type Key, keyOfText, type LeaseId, NO_LEASE, type Revision, revision } from '../../../src/base/ids.js';
 import type { Command, SingleCommand } from '../../../src/core/machine/commands/all.js';
 import type { BulkOperation } from '../../../src/core/machine/commands/bulk.js';
@@ -99,7 +99,7 @@ export function deregister(instance: string, lease = ''): SingleCommand {
   return { kind: 'deregister', namespace: 'prod', service: 'web', instance, lease: leaseId(lease) };
 }
 
-/** @param by the lease of the owner, or the name of an operator */
+/** @param by the owner's lease or the operator's name */
 export function setStatus(
   instance: string,
   status: string,
@@ -118,14 +118,14 @@ export function putService(settings: object, ifVersion?: number): SingleCommand 
   return { kind: 'putService', namespace: 'prod', service: 'web', json: bytes(JSON.stringify(settings)), ifVersion };
 }
 
-/** What a test wants to see of a version: `key=value`. */
+/** Formats a version as `key=value`. */
 export function shown(version: KeyVersion): string {
   return `${Buffer.from(version.key, 'latin1')}=${text(version.value)}`;
 }
 
 export const at = (value: number): Revision => revision(value);
 
-/** A packet of a stream of bulk writes. */
+/** Builds one packet of a bulk write stream. */
 export function bulk(stream: string, first: number, operations: BulkOperation[], acknowledged = 0): Command {
   return { kind: 'bulk', stream, first, acknowledged, operations };
 }

@@ -1,4 +1,7 @@
-/** A member that has loaded an image must go on exactly like one that has lived through the log, whichever protocols have written the tree. */
+/**
+ * A member restored from storage must behave exactly like one that applied the entire log, whichever protocols wrote
+ * the znode tree.
+ */
 import { expect, test } from 'vitest';
 import { clusterTime, type Key } from '../../../src/base/ids.js';
 import { since } from '../../../src/base/levels.js';
@@ -65,34 +68,37 @@ const stateOf = (machine: StateMachine) => [
   pathsOf(machine).map((path) => [path, machine.znodes.get(path)]),
 ];
 
-test.each(Array.from({ length: Number(process.env.ZNODE_SEEDS ?? 3) }, (_, at) => at))('seed %i', (seed) => {
-  const dice = new RandomCalls(seededRandom(seed), '');
-  const driver = new Driver();
-  const { machine } = driver;
-  driver.level = since.znodes;
-  driver.run(open);
-  const byEvents = new Set(pathsOf(machine));
-  for (let step = 1; step < 200; step++) {
-    const loaded = driver.rebuilt();
-    expect(stateOf(loaded)).toEqual(stateOf(machine));
-    const requests = dice.some(3, () => ({ command: commandBy(dice), requestId: '' }));
-    expect(requests.map(({ command }) => decodeCommand(encodeCommand(command, '')))).toMatchObject(
-      requests.map((request) => (request.command.kind === 'put' ? {} : request)),
-    );
-    const batch = { ...batchFor(machine, requests), clock: clusterTime(step * 10_000), wallMs: WALL + step };
-    const applied = loaded.apply(batch, () => false);
-    expect(driver.apply(batch)).toEqual(applied);
-    for (const { type, path } of applied.znodeEvents) {
-      expect(byEvents.has(path), path).toBe(type !== EventType.created);
-      if (type === EventType.deleted) byEvents.delete(path);
-      else byEvents.add(path);
+test.each(Array.from({ length: Number(process.env.ZNODE_SEEDS ?? 3) }, (_, at) => at))(
+  'a restored znode tree matches the original (seed %i)',
+  (seed) => {
+    const dice = new RandomCalls(seededRandom(seed), '');
+    const driver = new Driver();
+    const { machine } = driver;
+    driver.level = since.znodes;
+    driver.run(open);
+    const byEvents = new Set(pathsOf(machine));
+    for (let step = 1; step < 200; step++) {
+      const loaded = driver.rebuilt();
+      expect(stateOf(loaded)).toEqual(stateOf(machine));
+      const requests = dice.some(3, () => ({ command: commandBy(dice), requestId: '' }));
+      expect(requests.map(({ command }) => decodeCommand(encodeCommand(command, '')))).toMatchObject(
+        requests.map((request) => (request.command.kind === 'put' ? {} : request)),
+      );
+      const batch = { ...batchFor(machine, requests), clock: clusterTime(step * 10_000), wallMs: WALL + step };
+      const applied = loaded.apply(batch, () => false);
+      expect(driver.apply(batch)).toEqual(applied);
+      for (const { type, path } of applied.znodeEvents) {
+        expect(byEvents.has(path), path).toBe(type !== EventType.created);
+        if (type === EventType.deleted) byEvents.delete(path);
+        else byEvents.add(path);
+      }
+      expect([...byEvents].sort()).toEqual(pathsOf(machine));
+      for (const record of driver.image.znodes.values()) expect(decodeZnode(encodeZnode(record))).toEqual(record);
     }
-    expect([...byEvents].sort()).toEqual(pathsOf(machine));
-    for (const record of driver.image.znodes.values()) expect(decodeZnode(encodeZnode(record))).toEqual(record);
-  }
-});
+  },
+);
 
-test('below its level there is no session, and without a session no tree', () => {
+test('rejects sessions below the required feature level, and builds no tree without a session', () => {
   const driver = new Driver();
   driver.level = since.znodes - 1;
   expect(driver.refused(open).reason).toBe('LEVEL_NOT_KNOWN');
@@ -100,7 +106,7 @@ test('below its level there is no session, and without a session no tree', () =>
   expect(driver.machine.znodes.memoryBytes).toBe(0);
 });
 
-test('a leader counts the operations of a command without decoding it', () => {
+test('counts the operations of a command without decoding it', () => {
   const check = { kind: 'check', path: ROOT, version: 0 } as const;
   expect(writesOf(encodeCommand(write(Array(300).fill(check), [check]), ''))).toBe(301);
 });

@@ -12,13 +12,13 @@ import {
 } from '../../../src/core/model/config-keys.js';
 import { at, bytes, key, text } from '../machine/words.js';
 
-test('keys of documents', () => {
+test('builds and parses document keys', () => {
   expect(configKey('prod', 'db/url')).toBe('/quorate/config/prod/db/url');
   expect(configPrefix('prod', 'db/')).toBe('/quorate/config/prod/db/');
   expect(parseConfigKey(configKey('prod', 'db/url'))).toEqual({ namespace: 'prod', key: 'db/url' });
 });
 
-test('keys of versions sort by version', () => {
+test('history keys sort by version', () => {
   expect(historyKey('prod', 'db/url', 7)).toBe('/quorate/history/prod/db/url/0000000007');
   expect(historyKey('prod', 'url', 9) < historyKey('prod', 'url', 10)).toBe(true);
   expect(historyPrefix('prod', 'd')).toBe('/quorate/history/prod/d');
@@ -29,7 +29,7 @@ test('keys of versions sort by version', () => {
   });
 });
 
-test('other keys are not taken for them', () => {
+test('does not parse other keys as document or history keys', () => {
   for (const other of [
     '',
     '/quorate/config/',
@@ -52,7 +52,7 @@ test('other keys are not taken for them', () => {
   }
 });
 
-test('a record keeps bytes and labels exactly', () => {
+test('a history record round-trips its value and metadata', () => {
   const head = {
     version: 3,
     contentType: 'text/"quoted"',
@@ -77,7 +77,7 @@ test('a record keeps bytes and labels exactly', () => {
   expect([...parsed.value]).toEqual([...value]);
 });
 
-test('the order of the fields is part of the format', () => {
+test('the field order of a history record is fixed', () => {
   const head = { deleted: true, comment: 'c', author: 'a', sha256: '', contentType: '', publishedAtMs: 5, version: 1 };
   expect(text(historyRecord(head, bytes('')))).toBe(
     '{"version":1,"contentType":"","sha256":"","author":"a","comment":"c","publishedAtMs":5,"deleted":true}\n',

@@ -7,7 +7,7 @@ import { refusal } from '../../support/refusal.js';
 
 const minimal = { namespace: 'prod', service: 'compute', id: 'c-1', address: '10.0.0.1' };
 
-/** As it arrives over the wire. */
+/** Encodes and decodes an instance, as if it were received over the wire. */
 function received(instance: InstanceIn): Instance {
   return Instance.decode(Instance.encode(instance));
 }
@@ -25,8 +25,8 @@ function version(json: string, lease = NO_LEASE): KeyVersion {
   };
 }
 
-describe('what is stored', () => {
-  test('is proto3 JSON with the defaults filled in and no field that the key has already', () => {
+describe('the stored instance', () => {
+  test('is proto3 JSON with defaults filled in and without the lease or revision', () => {
     expect(JSON.parse(instanceJson(received({ ...minimal, lease: 'ab', revision: 5 }), 1234).toString())).toEqual({
       ...minimal,
       weight: 100,
@@ -35,19 +35,19 @@ describe('what is stored', () => {
     });
   });
 
-  test('has equal bytes for equal instances, whatever the order of the metadata', () => {
+  test('has the same bytes regardless of metadata order', () => {
     const one = instanceJson(received({ ...minimal, metadata: { b: '2', a: '1', '10': 'x', '9': 'y' } }), 1);
     const other = instanceJson(received({ ...minimal, metadata: { '9': 'y', a: '1', '10': 'x', b: '2' } }), 1);
     expect(one.equals(other)).toBe(true);
   });
 
-  test('keeps its bytes when the machine parses it, sets the status and writes it again', () => {
+  test('keeps its bytes when the state machine parses and reserializes it', () => {
     const bytes = instanceJson(received({ ...minimal, port: 80, zone: 'z', metadata: { b: '2', a: '1' } }), 1);
     const again = { ...(JSON.parse(bytes.toString()) as Record<string, unknown>), status: 'UP' };
     expect(JSON.stringify(again)).toBe(bytes.toString());
   });
 
-  test('keeps a metadata entry named __proto__ as it is', () => {
+  test('preserves a metadata entry named __proto__', () => {
     const metadata = JSON.parse('{"__proto__":"x"}') as Record<string, string>;
     const json = instanceJson(received({ ...minimal, metadata }), 1).toString();
     expect(json).toContain('"metadata":{"__proto__":"x"}');
@@ -55,7 +55,7 @@ describe('what is stored', () => {
   });
 });
 
-test('what was stored comes back with lease and revisions of the key', () => {
+test('decodes a stored instance with the lease and revisions of its key', () => {
   const given: InstanceIn = {
     ...minimal,
     port: 8080,
@@ -94,7 +94,7 @@ test('what was stored comes back with lease and revisions of the key', () => {
   });
 });
 
-test('what the machine adds comes back: health, reasons and times, and the lease that has ended', () => {
+test('decodes the fields that the state machine adds: health, reasons, timestamps and the expired lease', () => {
   const given = JSON.parse(instanceJson(received(minimal), 99).toString()) as Record<string, unknown>;
   const json = JSON.stringify({
     ...given,
@@ -166,13 +166,13 @@ test.each<[Partial<InstanceIn>, string, string]>([
   [{ checks: [{ tcp: {}, timeoutMs: 60_001 }] }, 'INVALID_FIELD', 'instance.checks[0].timeout_ms'],
   [{ checks: [{ tcp: {}, rise: 101 }] }, 'INVALID_FIELD', 'instance.checks[0].rise'],
   [{ checks: [{ tcp: {}, fall: 101 }] }, 'INVALID_FIELD', 'instance.checks[0].fall'],
-])('%j is refused', (change, reason, field) => {
+])('rejects %j', (change, reason, field) => {
   const error = refusal(() => checkInstance(received({ ...minimal, ...change })));
   expect(error.reason).toBe(reason);
   expect(error.metadata).toEqual({ field });
 });
 
-test('an unknown status number is refused, an unset one is not', () => {
+test('rejects an unknown status number but accepts an unset status', () => {
   const known = received(minimal);
   expect(() => checkInstance(known)).not.toThrow();
   // Field 10, varint 9: what a newer client might send.

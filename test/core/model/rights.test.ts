@@ -7,7 +7,7 @@ import { Rights } from '../../../src/core/model/rights.js';
 
 const rights = (...grants: string[]) => Rights.of(grants.map(parseGrant), true);
 
-describe('a grant as text', () => {
+describe('parseGrant', () => {
   it.each([
     ['config read prod', 'config read prod/*'],
     ['  config  write prod/web/ ', 'config write prod/web/*'],
@@ -17,7 +17,7 @@ describe('a grant as text', () => {
     ['key read a %00', 'key read a %00'],
     ['key write ä%20%2a', 'key write %C3%A4%20%2A'],
     ['metrics', 'metrics'],
-  ])('%s is %s', (written, shown) => {
+  ])('normalizes %s to %s', (written, shown) => {
     expect(grantText(parseGrant(written))).toBe(shown);
     expect(parseGrant(shown)).toEqual(parseGrant(written));
   });
@@ -33,7 +33,7 @@ describe('a grant as text', () => {
     ['key read 5%', '%25 for %'],
     ['key read b a', 'has an empty key range'],
     ['admin prod', 'must be just "admin"'],
-  ])('"%s" is refused', (written, sentence) => expect(() => parseGrant(written)).toThrow(sentence));
+  ])('rejects "%s"', (written, sentence) => expect(() => parseGrant(written)).toThrow(sentence));
 });
 
 it.each([
@@ -64,7 +64,7 @@ it.each([
   expect(rights(...held.split(', ')).allows(parseGrant(needed))).toBe(expected);
 });
 
-it('a range that reaches into the reserved root is read without it', () => {
+it('hides reserved keys from a range that overlaps the reserved prefix', () => {
   const hides = (key: string, end: string) => rights('key read *').hidesReserved({ key: key as Key, end: end as Key });
   expect([hides('\0', '\0'), hides('/', '0'), hides('/quorate/config/', 'z'), hides('a', 'z')]).toEqual([
     true,
@@ -74,7 +74,7 @@ it('a range that reaches into the reserved root is read without it', () => {
   ]);
 });
 
-it('callers without a name get leases only with a grant to write', () => {
+it('anonymous callers need a write permission to use leases', () => {
   const of = (...grants: string[]) =>
     [need.status, need.lease].map((each) => Rights.of(grants.map(parseGrant), false).allows(each));
   expect([of(), of('key read *'), of('service register a/b')]).toEqual([
@@ -84,7 +84,7 @@ it('callers without a name get leases only with a grant to write', () => {
   ]);
 });
 
-it('sets of ranges join as sets of their names do', () => {
+it('RangeSet union and intersection match the set operations', () => {
   const letters = [...'abcdef'];
   const setOf = (bits: number) =>
     new RangeSet(

@@ -25,14 +25,14 @@ import { refusal } from '../../support/refusal.js';
 const { nameLength, configKeyLength } = limits;
 
 describe('names (proto: [A-Za-z0-9][A-Za-z0-9._-]{0,127})', () => {
-  test.each(['a', '7', 'prod', 'A.b_c-9', 'a'.repeat(nameLength)])('%s is a name', (name) => {
+  test.each(['a', '7', 'prod', 'A.b_c-9', 'a'.repeat(nameLength)])('accepts %s', (name) => {
     expect(() => checkNamespace(name)).not.toThrow();
     expect(() => checkServiceName(name)).not.toThrow();
     expect(() => checkInstanceId(name)).not.toThrow();
   });
 
   test.each(['', '.a', '-a', '_a', 'a/b', 'a b', 'ä', 'a\n', 'a\0', '../x', 'a'.repeat(nameLength + 1)])(
-    '%j is none',
+    'rejects %j',
     (name) => {
       for (const check of [checkNamespace, checkServiceName, checkInstanceId])
         expect(refusal(() => check(name)).reason).toBe('INVALID_NAME');
@@ -41,29 +41,29 @@ describe('names (proto: [A-Za-z0-9][A-Za-z0-9._-]{0,127})', () => {
 });
 
 describe('config keys', () => {
-  test.each(['a', 'db/url', 'a//b', 'a/', '0', 'a'.repeat(configKeyLength)])('%s is a key', (key) => {
+  test.each(['a', 'db/url', 'a//b', 'a/', '0', 'a'.repeat(configKeyLength)])('accepts %s', (key) => {
     expect(() => checkConfigKey(key)).not.toThrow();
     expect(() => checkConfigPrefix(key)).not.toThrow();
   });
 
-  test.each(['/a', '.a', 'a b', 'a\n', 'é', 'a'.repeat(configKeyLength + 1)])('%j is none', (key) => {
+  test.each(['/a', '.a', 'a b', 'a\n', 'é', 'a'.repeat(configKeyLength + 1)])('rejects %j', (key) => {
     expect(refusal(() => checkConfigKey(key)).reason).toBe('INVALID_KEY');
     expect(refusal(() => checkConfigPrefix(key)).reason).toBe('INVALID_KEY');
   });
 
-  test('an empty key is refused, an empty prefix selects everything', () => {
+  test('rejects an empty key but accepts an empty prefix', () => {
     expect(refusal(() => checkConfigKey('')).reason).toBe('INVALID_KEY');
     expect(() => checkConfigPrefix('')).not.toThrow();
   });
 });
 
-test('who writes another script hears which letters there are, and where the others can go', () => {
+test('the error for a non-ASCII key lists the allowed characters and where Unicode is allowed', () => {
   expect(refusal(() => checkConfigKey('größe')).message).toBe(
     'key "größe" must be 1 to 512 characters long, start with an ASCII letter or digit, and contain only ASCII letters, digits and . _ - /; Unicode is allowed in the value, the comment and raw keys',
   );
 });
 
-test('an error names the field, the value and the rule, and carries the field', () => {
+test('an error states the field, value and rule, and has the field in its metadata', () => {
   const error = refusal(() => checkNamespace('no spaces', 'instance.namespace'));
   expect(error.message).toMatch(
     /^instance\.namespace "no spaces" must be 1 to \d+ characters long, start with an ASCII letter or digit/,
@@ -71,7 +71,7 @@ test('an error names the field, the value and the rule, and carries the field', 
   expect(error.metadata).toEqual({ field: 'instance.namespace' });
 });
 
-test('a long value is shown shortened and well-formed', () => {
+test('truncates a long value without splitting a surrogate pair', () => {
   const cutInsideAPair = `${'x'.repeat(63)}😀${'y'.repeat(1000)}`;
   const text = shown(cutInsideAPair);
   expect(text.length).toBeLessThan(120);
@@ -104,11 +104,11 @@ test.each([
   ['metadata entries', () => checkMetadata(entries(limits.metadataEntries + 1)), 'INVALID_FIELD'],
   ['metadata bytes', () => checkMetadata({ a: 'x'.repeat(limits.metadataBytes) }), 'INVALID_FIELD'],
   ['empty metadata key', () => checkMetadata({ '': 'x' }), 'INVALID_FIELD'],
-] as const)('refused: %s', (_what, check, reason) => {
+] as const)('rejects invalid input: %s', (_what, check, reason) => {
   expect(refusal(check).reason).toBe(reason);
 });
 
-test('what is exactly at a limit passes', () => {
+test('accepts values exactly at the limits', () => {
   checkConfigValue(Buffer.alloc(limits.configValueBytes));
   checkLabel('x'.repeat(limits.labelLength), 'author');
   checkTtl(limits.minTtlMs);

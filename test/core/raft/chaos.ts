@@ -1,4 +1,4 @@
-/** One seeded life of a cluster: faults and traffic, then healing and rest. */
+/** One seeded cluster run: a phase of faults and traffic, followed by healing and liveness checks. */
 import { assert, present } from '../../../src/base/assert.js';
 import type { MemberId } from '../../../src/base/ids.js';
 import { seededRandom } from '../../../src/base/random.js';
@@ -9,7 +9,7 @@ import { type SimMember, ticksPerElection } from './sim-member.js';
 
 const ids = (...numbers: number[]): MemberId[] => numbers as MemberId[];
 
-/** Mostly three and five voters; also one, two, four, a joint membership, and learners. */
+/** Mostly three or five voters, but also one, two or four, a joint configuration, and a learner. */
 const memberships: readonly Membership[] = [
   { voters: ids(1, 2, 3), outgoing: [], learners: [] },
   { voters: ids(1, 2, 3), outgoing: [], learners: [] },
@@ -23,7 +23,7 @@ const memberships: readonly Membership[] = [
   { voters: ids(1, 2, 3), outgoing: [], learners: ids(4) },
 ];
 
-/** @throws AssertionFailure when anything is wrong */
+/** @throws AssertionFailure if a safety or liveness check fails */
 export function runSeed(seed: number): void {
   const choose = seededRandom(seed ^ 0x5eed);
   const membership = present(memberships[Math.floor(choose() * memberships.length)], 'no membership');
@@ -39,13 +39,15 @@ class Chaos {
   over = false;
   private proposed = 0;
   private readonly wild: number;
-  /** Leaders fall all the time, as in figure 8 of the paper. */
+  /**
+   * The probability per step of disrupting the leader. Frequent leader changes reproduce figure 8 of the Raft paper.
+   */
   private readonly restless: number;
 
   constructor(
     private readonly network: Network,
     private readonly losesData: boolean,
-    /** How often somebody asks for a change of the membership. */
+    /** The probability per step of requesting a membership change. */
     private readonly reshapes: number,
   ) {
     const { faults, members } = network;
@@ -61,7 +63,7 @@ class Chaos {
     }
   }
 
-  /** Does something every few units of time. */
+  /** Performs a random action and schedules the next step. */
   step(): void {
     if (this.over) return;
     const { network } = this;
@@ -81,7 +83,7 @@ class Chaos {
     network.after(1 + network.below(12), () => this.step());
   }
 
-  /** News of a connection, which may be wrong; nobody has one to itself. */
+  /** Delivers a possibly false connect or disconnect notification about another member. */
   private tell(member: SimMember, { id }: SimMember, gone: boolean): void {
     if (id !== member.id) member.input((raft) => (gone ? raft.peerGone(id) : raft.peerConnected(id)));
   }
@@ -116,7 +118,9 @@ class Chaos {
     else for (const each of members) this.join(member, each);
   }
 
-  /** Asks a leader, mostly the one there is, for a change. Whoever is removed keeps running and knows nothing of it. */
+  /**
+   * Requests a membership change, usually from the current leader. A removed member keeps running and is not notified.
+   */
   private reshape(): void {
     const { network } = this;
     const leader = network.chance(0.9) ? network.leader : network.running[0];
@@ -144,14 +148,14 @@ class Chaos {
     member.input((raft) => raft.changeMembership(change));
   }
 
-  /** A short outage. */
+  /** Crashes the member and restarts it shortly afterward. */
   private restart(member: SimMember): void {
     if (!member.raft) return;
     member.crash();
     this.network.after(this.network.below(40), () => member.start());
   }
 
-  /** The leader crashes, is cut off or stops, and in half of the cases the others notice at once. */
+  /** Crashes, pauses or partitions the leader. Half of the time, the other members notice immediately. */
   private fell(leader: SimMember | undefined, members: readonly SimMember[]): void {
     const { network } = this;
     if (!leader) return;
@@ -182,8 +186,8 @@ class Chaos {
   }
 
   /**
-   * One member comes back without its data. No consensus can promise anything if that happens amid other faults, as a lost promise is a lost
-   * promise: so only when all are up and agree on the leader, and not while another one recovers.
+   * Restarts one member with an empty disk. Raft cannot stay safe if data loss coincides with other faults, so this
+   * requires that all members are up, agree on the leader and are not recovering.
    */
   private loseData(member: SimMember, members: readonly SimMember[]): void {
     const { network } = this;
@@ -201,13 +205,13 @@ class Chaos {
   }
 }
 
-/** Liveness: once all is well again, there is a leader, new entries reach everybody, and reads are answered. */
+/** Liveness check: after healing, a leader is elected, new entries reach every member, and reads succeed. */
 function settle(network: Network): void {
   network.heal();
   const electing = network.run(ticksPerElection * 20, () => network.leader !== undefined);
   assert(electing, 'no leader after healing');
   const target = network.oracle.highest + 1;
-  // A leader that still loses its office may lose a proposal with it; callers try again, and so does this one.
+  // A leader that is about to be deposed may lose the command, so retry as a client would.
   const proposed = [1, 2, 3, 4].some(() => {
     network.leader?.propose('after healing');
     return network.run(ticksPerElection * 4, () => network.oracle.highest >= target);
@@ -229,11 +233,11 @@ function settle(network: Network): void {
         each.answered.includes(token)
       );
     });
-    assert(answered, 'a read is not answered after healing');
+    assert(answered, 'a read does not complete after healing');
   }
 }
 
-/** Those that take part, as the leader sees it; the others need not catch up with anything. */
+/** Returns the members in the leader's configuration. Removed members are not required to catch up. */
 function members(network: Network): SimMember[] | undefined {
   const membership = network.leader?.core.status().membership;
   return membership && allMembers(membership).map((id) => network.member(id));

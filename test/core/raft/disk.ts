@@ -1,12 +1,12 @@
-/** A simulated disk of one member: ordered atomic writes that take time; a crash loses what is not done yet. */
+/** A member's simulated disk. Writes are ordered, atomic and take time; a crash loses the incomplete ones. */
 import { assert } from '../../../src/base/assert.js';
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
 import type { Entry, HardState, Membership, Restored, SnapshotMeta } from '../../../src/core/raft/types.js';
 
-/** The state machine of the simulation: which entries were applied, as a chained hash. */
+/** The simulated state machine, which is a chained hash of the applied entries. */
 export interface MachineState {
   readonly applied: Index;
-  /** As of `applied`; undefined: the first one. */
+  /** The membership as of `applied`, or undefined for the initial membership. */
   readonly membership: Membership | undefined;
   readonly hash: number;
 }
@@ -15,7 +15,7 @@ export interface MachineState {
 export interface DiskWrite {
   readonly hardState: HardState | undefined;
   readonly entries: readonly Entry[];
-  /** Replaces log and machine. */
+  /** A Raft snapshot that replaces the log and the state machine. */
   readonly install: { readonly meta: SnapshotMeta; readonly machine: MachineState } | undefined;
   readonly machine: MachineState | undefined;
 }
@@ -32,7 +32,7 @@ export class SimDisk {
   machine: MachineState = emptyMachine;
   entries: Entry[] = [];
 
-  /** Its data was lost once and the member has not caught up since. */
+  /** True if the member lost its data and has not caught up yet. */
   get recovering(): boolean {
     return this.hardState.recovering;
   }
@@ -41,7 +41,7 @@ export class SimDisk {
     this.start = { index: 0 as Index, term: 0 as Term, membership };
   }
 
-  /** The membership that the machine on disk has. */
+  /** The membership in the persisted state machine. */
   get applied(): Membership {
     return this.machine.membership ?? this.membership;
   }
@@ -62,7 +62,7 @@ export class SimDisk {
     return index === this.start.index ? this.start.term : this.entryAt(index)?.term;
   }
 
-  /** Whether the entry, or an image that stands for it, would survive a crash now. */
+  /** Returns true if the entry, or a snapshot that includes it, would survive a crash now. */
   holds(index: Index, term: Term): boolean {
     return index <= this.machine.applied || this.termAt(index) === term;
   }
@@ -74,7 +74,7 @@ export class SimDisk {
       this.entries = [];
     }
     if (write.hardState) {
-      assert(write.hardState.term >= this.hardState.term, 'the disk gets an older term');
+      assert(write.hardState.term >= this.hardState.term, 'the persisted term went backward');
       this.hardState = write.hardState;
     }
     const first = write.entries[0];
@@ -85,11 +85,14 @@ export class SimDisk {
       for (const entry of write.entries) this.entries.push(entry);
     }
     if (write.machine && write.machine.applied > this.machine.applied) this.machine = write.machine;
-    assert(this.machine.applied <= this.lastIndex, 'the machine on disk is ahead of the log on disk');
-    assert(this.machine.applied >= this.start.index, 'the machine on disk is behind the log on disk');
+    assert(this.machine.applied <= this.lastIndex, 'the persisted state machine is ahead of the persisted log');
+    assert(
+      this.machine.applied >= this.start.index,
+      'the persisted state machine is behind the start of the persisted log',
+    );
   }
 
-  /** Forgets entries up to `index`, which the machine on disk includes. */
+  /** Discards entries up to `index`, which the persisted state machine must include. */
   trim(index: Index): SnapshotMeta | undefined {
     const term = this.termAt(index);
     if (index <= this.start.index || index > this.machine.applied || term === undefined) return undefined;
@@ -111,7 +114,7 @@ export class SimDisk {
     return found[0]?.index === first ? found : [];
   }
 
-  /** What a member that starts finds; the tail has `spare` entries more than it must have. */
+  /** Returns the state loaded at startup. The log tail has `spare` more entries than required. */
   restored(spare: number): Restored {
     const { hardState, start, machine, lastIndex, lastTerm } = this;
     const settled = Math.max(hardState.commit, machine.applied, start.index);
@@ -122,7 +125,7 @@ export class SimDisk {
     return { hardState, start, applied, membership, laterMemberships, lastIndex, lastTerm, tail };
   }
 
-  /** Everything is gone. */
+  /** Erases all data. */
   wipe(): void {
     this.hardState = { ...emptyHardState(), recovering: true };
     this.start = { index: 0 as Index, term: 0 as Term, membership: this.membership };

@@ -12,7 +12,7 @@ const ask = (lone: Lone, from: number, term: number, lastIndex = 0, lastTerm = 0
   });
 
 describe('election timeout', () => {
-  it('is drawn anew from [T, 2T) for every campaign (§5.2)', () => {
+  it('is redrawn from [T, 2T) for every campaign (§5.2)', () => {
     const drawn = new Set<number>();
     const lone = new Lone({ options: { random: seededRandom(5), electionTicks: 10 } });
     for (let campaign = 0; campaign < 300; campaign++) {
@@ -27,7 +27,7 @@ describe('election timeout', () => {
     expect([...drawn].sort((a, b) => a - b)).toEqual([10, 11, 12, 13, 14, 15, 16, 17, 18, 19]);
   });
 
-  it('is set back by every message of the leader (§5.2)', () => {
+  it('is reset by every message from the leader (§5.2)', () => {
     const lone = new Lone({ term: 1 });
     for (let beat = 0; beat < 10; beat++) {
       lone.tick(9);
@@ -37,7 +37,7 @@ describe('election timeout', () => {
     expect(only(lone.timeOut(), 'preVoteRequest')).toHaveLength(2);
   });
 
-  it('is not set back by a rival that gets no vote', () => {
+  it('is not reset by a rejected vote request', () => {
     const lone = new Lone({ log: logOf(1, 1), term: 1 });
     let ticks = 0;
     while (lone.status.role === 'follower') {
@@ -48,7 +48,7 @@ describe('election timeout', () => {
     expect(ticks).toBeLessThan(20);
   });
 
-  it('does not make a learner or a stranger campaign', () => {
+  it('does not make a learner or non-member campaign', () => {
     const learner = new Lone({ membership: { voters: [id(2), id(3)], outgoing: [], learners: [id(1)] } });
     const stranger = new Lone({ membership: voters(2, 3) });
     expect([...learner.timeOut(), ...stranger.timeOut()]).toEqual([]);
@@ -56,7 +56,7 @@ describe('election timeout', () => {
 });
 
 describe('candidate', () => {
-  it('enters the next term, votes for itself and asks all voters (§5.2)', () => {
+  it('increments its term, votes for itself and requests votes from all voters (§5.2)', () => {
     const lone = new Lone({ log: logOf(1, 2), term: 2, membership: voters(1, 2, 3) });
     lone.timeOut();
     const requestTerm = inTerm(3);
@@ -82,7 +82,7 @@ describe('candidate', () => {
     expect(lone.status.role).toBe('leader');
   });
 
-  it('alone in the cluster is elected by its own vote, once it is on disk', () => {
+  it('wins a single-member election once its own vote is on disk', () => {
     const lone = new Lone({ membership: voters(1) });
     while (lone.status.role === 'follower') lone.tick();
     const [ready] = lone.take();
@@ -100,7 +100,7 @@ describe('candidate', () => {
     [5, [2, 3], 'leader'],
     [7, [2, 3], 'candidate'],
     [7, [2, 3, 4], 'leader'],
-  ])('of %i with votes of %j becomes %s (§5.2)', (size, supporters, role) => {
+  ])('in a cluster of %i with votes from %j ends up as %s (§5.2)', (size, supporters, role) => {
     const members = Array.from({ length: size }, (_, position) => position + 1);
     const lone = new Lone({ membership: voters(...members) });
     lone.timeOut();
@@ -122,7 +122,7 @@ describe('candidate', () => {
     expect(lone.status.role).toBe('leader');
   });
 
-  it('does not count a vote twice, nor of another term, nor of a stranger', () => {
+  it('ignores duplicate votes, votes from other terms and votes from non-members', () => {
     const lone = new Lone({ membership: voters(1, 2, 3, 4, 5) });
     lone.timeOut();
     for (const from of [2, 3]) lone.step(lone.from('preVoteReply', from, { granted: true, requestTerm: inTerm(1) }));
@@ -133,7 +133,7 @@ describe('candidate', () => {
     expect(lone.status.role).toBe('candidate');
   });
 
-  it('gives up when a majority refuses', () => {
+  it('steps down when a majority rejects it', () => {
     const lone = new Lone();
     lone.timeOut();
     lone.step(lone.from('preVoteReply', 2, { granted: true, requestTerm: inTerm(1) }));
@@ -146,7 +146,7 @@ describe('candidate', () => {
   it.each([
     ['the same', 0],
     ['a later', 1],
-  ])('follows a leader of %s term (§5.2)', (_, later) => {
+  ])('follows a leader in %s term (§5.2)', (_, later) => {
     const lone = new Lone();
     lone.timeOut();
     lone.step(lone.from('preVoteReply', 2, { granted: true, requestTerm: inTerm(1) }));
@@ -154,7 +154,7 @@ describe('candidate', () => {
     expect(lone.status).toMatchObject({ role: 'follower', leader: 3, term: 1 + later });
   });
 
-  it('starts over with a new pre-vote when nobody wins (§5.2)', () => {
+  it('starts a new pre-vote after a split vote (§5.2)', () => {
     const lone = new Lone();
     lone.timeOut();
     lone.step(lone.from('preVoteReply', 2, { granted: true, requestTerm: inTerm(1) }));
@@ -162,7 +162,7 @@ describe('candidate', () => {
     expect(lone.status).toMatchObject({ role: 'preCandidate', term: 1 });
   });
 
-  it('asks a member again that was not connected', () => {
+  it('resends its request to a member that reconnects', () => {
     const lone = new Lone();
     lone.timeOut();
     lone.raft.peerConnected(id(2));
@@ -175,7 +175,7 @@ describe('candidate', () => {
 });
 
 describe('vote', () => {
-  it('is given to one candidate a term, first come (§5.2)', () => {
+  it('is granted to one candidate per term, first come, first served (§5.2)', () => {
     const lone = new Lone();
     expect(one(lone.step(ask(lone, 2, 1)), 'voteReply')).toMatchObject({ to: 2, granted: true, term: 1 });
     expect(one(lone.step(ask(lone, 3, 1)), 'voteReply')).toMatchObject({ to: 3, granted: false });
@@ -183,13 +183,13 @@ describe('vote', () => {
     expect(one(lone.step(ask(lone, 3, 2)), 'voteReply')).toMatchObject({ to: 3, granted: true, term: 2 });
   });
 
-  it('is remembered over a restart (§5.2, figure 2)', () => {
+  it('survives a restart (§5.2, figure 2)', () => {
     const lone = new Lone({ term: 4, votedFor: 2 });
     expect(one(lone.step(ask(lone, 3, 4)), 'voteReply').granted).toBe(false);
     expect(one(lone.step(ask(lone, 2, 4)), 'voteReply').granted).toBe(true);
   });
 
-  it('leaves only after it is on disk, also when the term has been there for long', () => {
+  it('is sent only after it is persisted, even if the term is unchanged', () => {
     const lone = new Lone({ term: 3 });
     lone.flush();
     lone.raft.step(ask(lone, 2, 3));
@@ -198,7 +198,7 @@ describe('vote', () => {
     expect(one(ready?.messagesAfterPersist ?? [], 'voteReply').granted).toBe(true);
   });
 
-  it('leaves only after it is on disk, also when the request is repeated meanwhile', () => {
+  it('is sent only after it is persisted, even if the request is repeated', () => {
     const lone = new Lone();
     lone.raft.step(ask(lone, 2, 1));
     const [ready] = lone.take();
@@ -217,18 +217,21 @@ describe('vote', () => {
     [[1, 2], 1, 2, false],
     [[1, 2], 9, 1, false],
     [[1, 1], 1, 2, true],
-  ])('with log %j of a candidate at (%i, term %i) is granted: %s (§5.4.1)', (terms, lastIndex, lastTerm, granted) => {
-    const lone = new Lone({ log: logOf(...terms), term: 2 });
-    expect(one(lone.step(ask(lone, 2, 3, lastIndex, lastTerm)), 'voteReply').granted).toBe(granted);
-    expect(lone.status.term).toBe(3);
-  });
+  ])(
+    'by a member with log %j for a candidate at (%i, term %i) is granted: %s (§5.4.1)',
+    (terms, lastIndex, lastTerm, granted) => {
+      const lone = new Lone({ log: logOf(...terms), term: 2 });
+      expect(one(lone.step(ask(lone, 2, 3, lastIndex, lastTerm)), 'voteReply').granted).toBe(granted);
+      expect(lone.status.term).toBe(3);
+    },
+  );
 
-  it('is refused to an earlier term, and the answer tells the later one (§5.1)', () => {
+  it('is denied for an earlier term, and the reply carries the current term (§5.1)', () => {
     const lone = new Lone({ term: 5 });
     expect(one(lone.step(ask(lone, 2, 4)), 'voteReply')).toMatchObject({ granted: false, term: 5 });
   });
 
-  it('is refused while a leader is heard of, and the term stays (dissertation §4.2.3)', () => {
+  it('is withheld, and the term unchanged, while the leader is active (dissertation §4.2.3)', () => {
     const lone = new Lone({ term: 1 });
     lone.step(lone.from('heartbeat', 2, { commit: at(0), readRound: 0, replicated: at(0) }));
     lone.tick(9);
@@ -238,13 +241,13 @@ describe('vote', () => {
     expect(one(lone.step(ask(lone, 3, 2)), 'voteReply').granted).toBe(true);
   });
 
-  it('is granted although a leader is heard of, when that leader wishes it (dissertation §4.2.3, §3.10)', () => {
+  it('is granted despite an active leader during a leadership transfer (dissertation §4.2.3, §3.10)', () => {
     const lone = new Lone({ term: 1 });
     lone.step(lone.from('heartbeat', 2, { commit: at(0), readRound: 0, replicated: at(0) }));
     expect(one(lone.step(ask(lone, 3, 2, 0, 0, true)), 'voteReply').granted).toBe(true);
   });
 
-  it('is granted although a leader was heard of, when its process is gone', () => {
+  it('is granted despite a recent heartbeat if the leader process is gone', () => {
     const lone = new Lone({ term: 1 });
     lone.step(lone.from('heartbeat', 2, { commit: at(0), readRound: 0, replicated: at(0) }));
     lone.raft.peerGone(id(2));
@@ -253,7 +256,7 @@ describe('vote', () => {
 });
 
 describe('leader', () => {
-  it('begins its term with an entry of its own and sends it before it is on disk (§8, dissertation §10.2.1)', () => {
+  it('starts its term with a no-op entry and sends it before persisting it (§8, dissertation §10.2.1)', () => {
     const lone = new Lone({ log: logOf(1), term: 1 });
     lone.timeOut();
     lone.step(lone.from('preVoteReply', 2, { granted: true, requestTerm: inTerm(2) }));
@@ -266,7 +269,7 @@ describe('leader', () => {
     expect(appends[0]).toMatchObject({ prevIndex: 1, prevTerm: 1, entries: [{ index: 2, kind: 'noop' }] });
   });
 
-  it('sends heartbeats when nothing else happens (§5.2)', () => {
+  it('sends heartbeats when idle (§5.2)', () => {
     const lone = new Lone();
     lone.lead(2);
     lone.tick(2);
@@ -281,7 +284,7 @@ describe('leader', () => {
     expect(lone.raft.propose([Buffer.from('x')])).toBeUndefined();
   });
 
-  it('of an earlier term learns the later one from the answer, so that nobody is stuck ahead (dissertation §9.6)', () => {
+  it('learns a later term from a reply, so that no member is stuck ahead (dissertation §9.6)', () => {
     const ahead = new Lone({ term: 7 });
     const reply = one(ahead.step(ahead.append({ term: inTerm(3) })), 'appendReply');
     expect(reply).toMatchObject({ term: 7, rejected: true });
@@ -294,7 +297,7 @@ describe('leader', () => {
 });
 
 describe('check-quorum (dissertation §6.2)', () => {
-  it('a leader that a quorum does not answer for an election timeout steps down', () => {
+  it('a leader steps down after an election timeout without replies from a quorum', () => {
     const lone = new Lone({ membership: voters(1, 2, 3, 4, 5) });
     lone.lead(2, 3);
     for (let ticks = 0; ticks < 9; ticks++) {
@@ -303,11 +306,11 @@ describe('check-quorum (dissertation §6.2)', () => {
     }
     expect(lone.status.role).toBe('leader');
     lone.tick();
-    // It was the leader until now, however long ago it was elected.
+    // The member was leader until this tick, so the time without a leader starts at 0.
     expect(lone.status).toMatchObject({ role: 'follower', term: 1, leader: undefined, leaderSilenceTicks: 0 });
   });
 
-  it('a leader that a quorum answers stays', () => {
+  it('a leader stays in place while a quorum replies', () => {
     const lone = new Lone({ membership: voters(1, 2, 3, 4, 5) });
     lone.lead(2, 3);
     for (let ticks = 0; ticks < 100; ticks++) {
@@ -327,7 +330,7 @@ describe('check-quorum (dissertation §6.2)', () => {
     expect(lone.status.role).toBe('follower');
   });
 
-  it('a leader alone in its cluster hears itself', () => {
+  it('the leader of a single-member cluster is its own quorum', () => {
     const lone = new Lone({ membership: voters(1) });
     lone.lead();
     lone.tick(100);

@@ -1,4 +1,4 @@
-/** One core alone, with the test in the place of its disk and of all others. */
+/** A harness for a single Raft node. The test plays the disk and all peers. */
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
 import { seededRandom } from '../../../src/base/random.js';
 import { Raft } from '../../../src/core/raft/raft.js';
@@ -23,7 +23,7 @@ export function voters(...ids: number[]): Membership {
   return { voters: ids.map(id), outgoing: [], learners: [] };
 }
 
-/** Memberships as JSON. */
+/** Encodes memberships as JSON. */
 export const jsonCodec: MembershipCodec = {
   encode: (membership) => Buffer.from(JSON.stringify(membership)),
   decode: (data) => JSON.parse(Buffer.from(data).toString()) as Membership,
@@ -55,7 +55,7 @@ export interface Setup {
   readonly commit?: number;
   readonly applied?: number;
   readonly start?: SnapshotMeta;
-  /** Entries of the log that are in memory; default all. */
+  /** The log entries that are in memory. Defaults to all of them. */
   readonly tail?: readonly Entry[];
   readonly recovering?: boolean;
   readonly seed?: number;
@@ -65,7 +65,7 @@ export interface Setup {
 export type Kind = RaftMessage['kind'];
 export type Of<K extends Kind> = Extract<RaftMessage, { kind: K }>;
 
-/** A core that the test drives by hand. */
+/** A Raft node that the test drives step by step. */
 export class Lone {
   readonly raft: Raft;
   readonly log: readonly Entry[];
@@ -112,7 +112,7 @@ export class Lone {
     for (let done = 0; done < count; done++) this.raft.tick();
   }
 
-  /** Takes Readies until there are no more, as a shell whose disk never answers would. */
+  /** Drains all Readies without completing any disk write. */
   take(): Ready[] {
     const taken: Ready[] = [];
     while (this.raft.hasReady()) {
@@ -122,7 +122,7 @@ export class Lone {
     return taken;
   }
 
-  /** Takes Readies with a disk that answers at once; returns everything sent. */
+  /** Drains all Readies, completes their disk writes immediately, and returns the sent messages. */
   flush(): RaftMessage[] {
     const sent: RaftMessage[] = [];
     while (this.raft.hasReady()) {
@@ -137,7 +137,7 @@ export class Lone {
     return sent;
   }
 
-  /** Gives a message and returns what was sent after it, with a disk that answers at once. */
+  /** Delivers a message, completes disk writes immediately, and returns the sent messages. */
   step(message: RaftMessage): RaftMessage[] {
     this.raft.step(message);
     return this.flush();
@@ -158,7 +158,7 @@ export class Lone {
     };
   }
 
-  /** A message of `kind` from `from` in the current term with the given further fields. */
+  /** Builds a message from member `from` in the current term. */
   from<K extends Kind>(
     kind: K,
     from: number,
@@ -176,7 +176,7 @@ export class Lone {
     });
   }
 
-  /** Lets time pass until the election timer runs out; returns what is sent then. */
+  /** Ticks until the election timer fires and returns the sent messages. */
   timeOut(): RaftMessage[] {
     const { state } = this.raft;
     do {
@@ -186,7 +186,7 @@ export class Lone {
     return this.flush();
   }
 
-  /** Makes it leader with the votes of the others; returns what it sent as leader. */
+  /** Elects the node with the votes of `supporters` and returns the messages it sent as leader. */
   lead(...supporters: number[]): RaftMessage[] {
     this.timeOut();
     const requestTerm = inTerm(this.status.term + 1);
@@ -203,7 +203,7 @@ export function only<K extends Kind>(messages: readonly RaftMessage[], kind: K, 
   );
 }
 
-/** The one message of its kind (and addressee). */
+/** Returns the only message with this kind and recipient. Throws unless there is exactly one. */
 export function one<K extends Kind>(messages: readonly RaftMessage[], kind: K, to?: number): Of<K> {
   const found = only(messages, kind, to);
   const first = found[0];

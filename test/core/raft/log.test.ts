@@ -20,26 +20,26 @@ function make(entries: readonly Entry[], start = meta(0, 0), tail = entries): Lo
 const everything = Number.POSITIVE_INFINITY;
 
 describe('log', () => {
-  it('knows the terms of what it holds and of its start, and no others', () => {
+  it('returns terms only for its entries and its start index', () => {
     const log = make([entry(6, 2), entry(7, 2), entry(8, 5)], meta(5, 1));
     expect([4, 5, 6, 7, 8, 9].map((index) => log.termAt(at(index)))).toEqual([undefined, 1, 2, 2, 5, undefined]);
     expect(log.lastTerm).toBe(5);
   });
 
-  it('is empty with the term of its start', () => {
+  it('reports the term of its start index when empty', () => {
     const log = make([], meta(5, 3));
     expect([log.last, log.lastTerm, log.firstInMemory]).toEqual([5, 3, 6]);
     log.push(entry(6, 3));
     expect(log.termAt(at(6))).toBe(3);
   });
 
-  it('refuses gaps and terms that go back', () => {
+  it('rejects gaps and decreasing terms', () => {
     const log = make(logOf(1, 2));
     expect(() => log.push(entry(4, 2))).toThrow('gap');
     expect(() => log.push(entry(3, 1))).toThrow('lower term');
   });
 
-  it('is as up to date as the later last term, then the longer log (Raft §5.4.1)', () => {
+  it('compares logs by last term, then by length (Raft §5.4.1)', () => {
     const log = make(logOf(1, 2, 2));
     expect(log.isUpToDate(at(1), inTerm(3))).toBe(true);
     expect(log.isUpToDate(at(3), inTerm(2))).toBe(true);
@@ -47,7 +47,7 @@ describe('log', () => {
     expect(log.isUpToDate(at(9), inTerm(1))).toBe(false);
   });
 
-  it('finds the last place where a term does not exceed another, against walking back', () => {
+  it('findConflictByTerm agrees with a linear scan', () => {
     const random = seededRandom(3);
     for (let round = 0; round < 200; round++) {
       let term = 1;
@@ -64,7 +64,7 @@ describe('log', () => {
     }
   });
 
-  it('does not go below its start, unless asked there, nor guess unknown terms', () => {
+  it('findConflictByTerm stops at the start of the log and at unknown terms', () => {
     const entries = [entry(6, 4), entry(7, 4), entry(8, 5)];
     const log = make(entries, meta(5, 4));
     expect(log.findConflictByTerm(at(8), inTerm(1))).toBe(5);
@@ -74,7 +74,7 @@ describe('log', () => {
     expect(short.termAt(at(7))).toBeUndefined();
   });
 
-  it('truncates, and what was persisted beyond is no longer', () => {
+  it('lowers the persisted index when truncated', () => {
     const log = make(logOf(1, 1, 2, 3));
     log.truncateFrom(at(3));
     expect([log.last, log.lastTerm, log.persisted, log.handed]).toEqual([2, 1, 2, 2]);
@@ -83,7 +83,7 @@ describe('log', () => {
     expect(log.handOut()).toEqual([]);
   });
 
-  it('tells where given entries begin to be new', () => {
+  it('findConflict returns the position of the first new entry', () => {
     const log = make(logOf(1, 1, 2));
     expect(log.findConflict([entry(2, 1), entry(3, 2)])).toBe(2);
     expect(log.findConflict([entry(3, 2), entry(4, 2)])).toBe(1);
@@ -92,7 +92,7 @@ describe('log', () => {
     expect(log.findConflict([])).toBe(0);
   });
 
-  it('slices by bytes, at least one, and gives equal slices as one array', () => {
+  it('slices by size, returns at least one entry, and reuses the array for identical slices', () => {
     const log = make([entry(1, 1, 'aaaa'), entry(2, 1, 'bbbb'), entry(3, 1, 'cccc')]);
     expect(log.slice(at(1), at(3), 8).map((each) => each.index)).toEqual([1, 2]);
     expect(log.slice(at(1), at(3), 1).map((each) => each.index)).toEqual([1]);
@@ -103,7 +103,7 @@ describe('log', () => {
     expect(log.slice(at(2), at(3), 99).map((each) => each.term)).toEqual([1, 2]);
   });
 
-  it('releases only beyond the limit, only what is safe, and first what every follower has', () => {
+  it('evicts entries only above the memory limit and when safe, starting with fully replicated ones', () => {
     const log = make(logOf(1, 1, 1, 1, 1, 1));
     const all = log.bytesInMemory;
     log.release(all, at(6), at(6));
@@ -120,7 +120,7 @@ describe('log', () => {
     expect(log.termAt(at(4))).toBe(1);
   });
 
-  it('forgets below its new start when it is trimmed', () => {
+  it('discards entries below the new start when trimmed', () => {
     const log = make(logOf(1, 2, 3, 3));
     log.trim(at(3), inTerm(3));
     expect([log.startIndex, log.firstInMemory, log.last]).toEqual([3, 4, 4]);

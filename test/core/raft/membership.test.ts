@@ -1,4 +1,7 @@
-/** Changes of the membership: dissertation ch. 4; joint consensus §4.3, catching up §4.2.1, leaders that are removed §4.2.2, disturbance §4.2.3. */
+/**
+ * Membership changes: dissertation ch. 4 (catching up §4.2.1, removing the leader §4.2.2, disruptive servers §4.2.3,
+ * joint consensus §4.3).
+ */
 import { describe, expect, it } from 'vitest';
 import { Raft } from '../../../src/core/raft/raft.js';
 import type { ChangeResult, Entry, MemberRecord, Membership } from '../../../src/core/raft/types.js';
@@ -15,7 +18,7 @@ function record(number: number, fields: Partial<MemberRecord> = {}): MemberRecor
   return { id: id(number), name, clientAddress: '', peerAddress: '', promote: true, replaces: undefined, ...fields };
 }
 
-/** A leader of term 1 to whom everyone has answered, so that all are known to keep up. */
+/** Returns a leader in term 1 whose followers, except those in `silent`, are known to be caught up. */
 function leader(membership: Membership = voters(1, 2, 3), silent: number[] = []): Lone {
   const lone = new Lone({ membership });
   const others = [...membership.voters, ...membership.outgoing].filter((member) => member !== 1);
@@ -25,7 +28,7 @@ function leader(membership: Membership = voters(1, 2, 3), silent: number[] = [])
   return lone;
 }
 
-/** Everyone but the silent acknowledges the whole log, twice, with time in between. */
+/** Makes every member not in `silent` acknowledge the entire log twice, one tick apart. */
 function answerAll(lone: Lone, silent: number[] = []): void {
   for (let round = 0; round < 2; round++) {
     for (const member of lone.raft.state.progress.keys()) if (!silent.includes(member)) acknowledge(lone, member);
@@ -44,8 +47,8 @@ function acknowledge(lone: Lone, ...members: number[]): void {
 const refused = (answer: ChangeResult) => answer.refused;
 const shape = ({ voters: group, outgoing, learners }: Membership) => ({ group, outgoing, learners });
 
-describe('the membership in the log', () => {
-  it('counts as soon as it is appended, on the leader and on followers (§4.1)', () => {
+describe('a membership entry', () => {
+  it('takes effect when appended, on the leader and on followers (§4.1)', () => {
     const lone = leader();
     expect(lone.raft.changeMembership({ kind: 'remove', id: id(3) })).toEqual({
       index: 2,
@@ -60,7 +63,7 @@ describe('the membership in the log', () => {
     expect(follower.status).toMatchObject({ commit: 0, membershipIndex: 1, membership: { voters: [1, 2] } });
   });
 
-  it('goes back to the one before when its entry is replaced by a later leader (§4.1)', () => {
+  it('is reverted when a later leader overwrites it (§4.1)', () => {
     const log: Entry[] = [
       entry(1, 1),
       membershipEntry(2, 1, voters(1, 2, 3, 4)),
@@ -76,7 +79,7 @@ describe('the membership in the log', () => {
     expect(lone.status).toMatchObject({ membershipIndex: 0, membership: { voters: [1, 2, 3] } });
   });
 
-  it('comes back after a restart, also when the machine has not reached it', () => {
+  it('survives a restart even if it has not been applied', () => {
     const lone = new Lone({ membership: voters(1, 2, 3) });
     const { options } = lone.raft.state;
     const log = [entry(1, 1), membershipEntry(2, 1, voters(1, 2, 3, 4)), entry(3, 1)];
@@ -94,7 +97,7 @@ describe('the membership in the log', () => {
     expect({ membershipIndex, voters: membership.voters }).toEqual({ membershipIndex: 2, voters: [1, 2, 3, 4] });
   });
 
-  it('comes with an image; one from before the bootstrap names nobody, and who is known stays known', () => {
+  it('is taken from a Raft snapshot, unless the snapshot predates the bootstrap and lists no members', () => {
     const lone = new Lone({ membership: voters(1, 2, 3) });
     lone.raft.snapshotReceived(id(2), inTerm(1), meta(5, 1, voters(1, 2)));
     expect(lone.status.membership.voters).toEqual([1, 2]);
@@ -105,7 +108,7 @@ describe('the membership in the log', () => {
 });
 
 describe('a change of voters', () => {
-  it('needs both majorities until the leader, by itself, ends the joint membership (§4.3)', () => {
+  it('needs both majorities until the leader automatically leaves the joint configuration (§4.3)', () => {
     const lone = leader(learning([4], 1, 2, 3));
     lone.raft.changeMembership({ kind: 'promote', id: id(4) });
     lone.flush();
@@ -119,7 +122,7 @@ describe('a change of voters', () => {
     expect(lone.status.commit).toBe(3);
   });
 
-  it('is ended by the next leader when the one that began it is gone (§4.3)', () => {
+  it('is completed by the next leader if the original leader fails (§4.3)', () => {
     const joint = { ...voters(1, 2), outgoing: [1, 2, 3].map(id) };
     const lone = new Lone({ membership: voters(1, 2, 3), log: [], term: 1 });
     lone.step(lone.append({ entries: [membershipEntry(1, 1, joint)], term: inTerm(1), from: id(3) }));
@@ -129,7 +132,7 @@ describe('a change of voters', () => {
     expect(lone.status.membership.removed).toEqual([3]);
   });
 
-  it('that the next leader finds committed is ended once an entry of its own term is, too (§4.1)', () => {
+  it('that is already committed is completed once the next leader commits an entry in its own term (§4.1)', () => {
     const joint = { ...voters(1, 2), outgoing: [1, 2, 3].map(id) };
     const lone = new Lone({ membership: voters(1, 2, 3), log: [], term: 1 });
     lone.step(lone.append({ entries: [membershipEntry(1, 1, joint)], commit: at(1), term: inTerm(1), from: id(3) }));
@@ -140,7 +143,7 @@ describe('a change of voters', () => {
     expect(lone.status).toMatchObject({ lastIndex: 3, membershipIndex: 3 });
   });
 
-  it('is the only one until it is committed and no longer joint', () => {
+  it('blocks other changes until it is committed and no longer joint', () => {
     const lone = leader();
     lone.raft.changeMembership({ kind: 'remove', id: id(3) });
     expect(refused(lone.raft.changeMembership({ kind: 'remove', id: id(2) }))).toBe('inProgress');
@@ -152,13 +155,13 @@ describe('a change of voters', () => {
     expect(refused(lone.raft.changeMembership({ kind: 'remove', id: id(2) }))).toBeUndefined();
   });
 
-  it('waits until the leader has committed an entry of its term (the flaw of single-server changes)', () => {
+  it('is rejected until the leader has committed an entry in its term (the single-server change bug)', () => {
     const lone = new Lone({ membership: voters(1, 2, 3) });
     lone.lead(2, 3);
     expect(refused(lone.raft.changeMembership({ kind: 'remove', id: id(3) }))).toBe('inProgress');
   });
 
-  it('is for the leader alone, and not while it hands over', () => {
+  it('is rejected on a follower and during a leadership transfer', () => {
     const follower = new Lone({ membership: voters(1, 2, 3) });
     expect(refused(follower.raft.changeMembership({ kind: 'remove', id: id(3) }))).toBe('notLeader');
     const lone = leader();
@@ -166,7 +169,7 @@ describe('a change of voters', () => {
     expect(refused(lone.raft.changeMembership({ kind: 'remove', id: id(3) }))).toBe('notLeader');
   });
 
-  it('that would leave voters who cannot decide is refused with the sentence that says why', () => {
+  it('is rejected with an explanation if it would lose quorum', () => {
     const lone = leader(voters(1, 2, 3), [3]);
     expect(lone.raft.changeMembership({ kind: 'remove', id: id(2) })).toMatchObject({
       refused: 'losesQuorum',
@@ -182,7 +185,7 @@ describe('a change of voters', () => {
     });
   });
 
-  it('does not count on a member whose process is known to be gone', () => {
+  it('does not count a member whose process is gone as responsive', () => {
     const lone = leader();
     lone.raft.peerGone(id(3));
     expect(refused(lone.raft.changeMembership({ kind: 'remove', id: id(2) }))).toBe('losesQuorum');
@@ -190,7 +193,7 @@ describe('a change of voters', () => {
 });
 
 describe('a learner', () => {
-  it('gets the log and never counts (§4.2.1)', () => {
+  it('receives the log but does not count toward the quorum (§4.2.1)', () => {
     const lone = leader();
     lone.raft.changeMembership({ kind: 'add', record: record(4, { promote: false }) });
     const sent = lone.flush();
@@ -209,7 +212,7 @@ describe('a learner', () => {
     expect(lone.status.role).toBe('follower');
   });
 
-  it('becomes a voter by itself once a round of catching up is shorter than an election timeout (§4.2.1)', () => {
+  it('is promoted automatically once a catch-up round takes less than an election timeout (§4.2.1)', () => {
     const lone = leader();
     lone.raft.changeMembership({ kind: 'add', record: record(4) });
     lone.flush();
@@ -222,7 +225,7 @@ describe('a learner', () => {
     expect(shape(lone.status.membership)).toEqual({ group: [1, 2, 3, 4], outgoing: [], learners: [] });
   });
 
-  it('stays one when it is meant to, until somebody promotes it; not before it has caught up', () => {
+  it('without automatic promotion can be promoted manually, but only after catching up', () => {
     const lone = leader();
     lone.raft.changeMembership({ kind: 'add', record: record(4, { promote: false }) });
     lone.flush();
@@ -237,7 +240,7 @@ describe('a learner', () => {
     expect(refused(lone.raft.changeMembership({ kind: 'promote', id: id(4) }))).toBeUndefined();
   });
 
-  it('does not become a voter while it does not vote because it may have forgotten something', () => {
+  it('cannot be promoted while recovering from data loss', () => {
     const lone = leader(learning([4], 1, 2, 3));
     lone.step(lone.from('heartbeatReply', 4, { readRound: 0, recovering: true }));
     expect(refused(lone.raft.changeMembership({ kind: 'promote', id: id(4) }))).toBe('notCaughtUp');
@@ -245,7 +248,7 @@ describe('a learner', () => {
     expect(refused(lone.raft.changeMembership({ kind: 'promote', id: id(4) }))).toBeUndefined();
   });
 
-  it('takes the place of a voter in one joint change', () => {
+  it('replaces a voter in one joint change', () => {
     const lone = leader(voters(1, 2, 3), [3]);
     lone.raft.changeMembership({ kind: 'add', record: record(4, { replaces: id(3) }) });
     lone.flush();
@@ -256,7 +259,7 @@ describe('a learner', () => {
     expect(lone.status.membership.removed).toEqual([3]);
   });
 
-  it('becomes a voter while there are places, also when more have caught up than there are places', () => {
+  it('is promoted only up to the maximum number of voters', () => {
     const lone = leader();
     for (const newcomer of [4, 5, 6, 7, 8, 9]) {
       lone.raft.changeMembership({ kind: 'add', record: record(newcomer) });
@@ -268,7 +271,7 @@ describe('a learner', () => {
     expect(shape(lone.status.membership)).toEqual({ group: [1, 2, 3, 4, 5, 6, 7], outgoing: [], learners: [8, 9] });
   });
 
-  it('that takes the place of the leader lets it hand over first', () => {
+  it('that replaces the leader triggers a leadership transfer first', () => {
     const lone = leader();
     lone.raft.changeMembership({ kind: 'add', record: record(4, { replaces: id(1) }) });
     lone.flush();
@@ -279,7 +282,7 @@ describe('a learner', () => {
   });
 });
 
-it('a learner that takes the place of the leader is not held up by others for whom there is no place', () => {
+it('a learner that replaces the leader is not blocked by learners waiting for a voter slot', () => {
   const lone = leader(voters(1, 2, 3, 4, 5, 6, 7));
   for (const [newcomer, replaces] of [
     [8, undefined],
@@ -294,8 +297,8 @@ it('a learner that takes the place of the leader is not held up by others for wh
   expect(lone.status.transferTarget).toBeDefined();
 });
 
-describe('a member that is removed', () => {
-  it('leads until the membership without it is committed, then tells a voter to campaign and steps down (§4.2.2)', () => {
+describe('a removed member', () => {
+  it('leads until its removal is committed, then sends timeoutNow and steps down (§4.2.2)', () => {
     const lone = leader();
     lone.raft.changeMembership({ kind: 'remove', id: id(1) });
     lone.flush();
@@ -310,7 +313,7 @@ describe('a member that is removed', () => {
     expect(lone.timeOut()).toEqual([]);
   });
 
-  it('may have to lead once more when it alone holds the membership without it (§4.2.2)', () => {
+  it('may have to lead again if only its log contains its removal (§4.2.2)', () => {
     const joint = { ...voters(2, 3), outgoing: [1, 2, 3].map(id) };
     const log = [membershipEntry(1, 1, joint), membershipEntry(2, 1, voters(2, 3))];
     const lone = new Lone({ membership: voters(1, 2, 3), term: 1 });
@@ -321,7 +324,7 @@ describe('a member that is removed', () => {
     expect(lone.status.role).toBe('follower');
   });
 
-  it('disturbs nobody: its requests change neither term nor vote while there is a leader (§4.2.3)', () => {
+  it('cannot change the term or vote of other members while there is a leader (§4.2.3)', () => {
     const lone = leader();
     const { term } = lone.status;
     const fields = { term: inTerm(term + 5), lastIndex: at(99), lastTerm: inTerm(term) };
@@ -336,7 +339,7 @@ describe('a member that is removed', () => {
     expect(follower.status.term).toBe(1);
   });
 
-  it('is noted for ever, and removing it again is no error', () => {
+  it('is recorded permanently, and removing it again succeeds', () => {
     const lone = leader(learning([4], 1, 2, 3));
     lone.raft.changeMembership({ kind: 'remove', id: id(4) });
     lone.flush();
@@ -348,10 +351,10 @@ describe('a member that is removed', () => {
   });
 });
 
-describe('a member that is described anew', () => {
+describe('updating a member record', () => {
   const place = { name: 'n4', clientAddress: 'n4:1', peerAddress: 'n4:2' };
 
-  /** Three founders and a learner whom nobody has started yet. */
+  /** Returns the leader of three initial members and a learner that has not started yet. */
   function withUnstarted(): Lone {
     const lone = leader();
     lone.raft.changeMembership({ kind: 'bootstrap', records: [1, 2, 3].map((number) => record(number)) });
@@ -363,7 +366,7 @@ describe('a member that is described anew', () => {
     return lone;
   }
 
-  it('stays what it is and what it is to become; nobody else changes, and no second half is needed', () => {
+  it('keeps the role and promotion setting, changes no other member, and needs no joint phase', () => {
     const lone = withUnstarted();
     const { records = [], ...before } = lone.status.membership;
     expect(lone.raft.changeMembership({ kind: 'describe', id: id(4), ...place })).toMatchObject({ index: 4 });
@@ -376,7 +379,7 @@ describe('a member that is described anew', () => {
     checkState(lone.raft);
   });
 
-  it('is one change like the others: one at a time, by the leader, and of a member that there is', () => {
+  it('requires the leader, an existing member and no other change in progress', () => {
     const lone = withUnstarted();
     const change = { kind: 'describe', id: id(4), ...place } as const;
     expect(refused(lone.raft.changeMembership({ ...change, id: id(9) }))).toBe('unknownMember');
@@ -385,7 +388,7 @@ describe('a member that is described anew', () => {
     expect(refused(lone.raft.changeMembership({ kind: 'remove', id: id(4) }))).toBe('inProgress');
     lone.flush();
     acknowledge(lone, 2, 3);
-    // So already.
+    // Repeating the same update is a no-op.
     expect(lone.raft.changeMembership(change)).toMatchObject({ index: 4, refused: undefined });
     expect(lone.status.lastIndex).toBe(4);
     lone.raft.changeMembership({ kind: 'remove', id: id(4) });
@@ -396,7 +399,7 @@ describe('a member that is described anew', () => {
     expect(refused(follower.raft.changeMembership(change))).toBe('notLeader');
   });
 
-  it('is what it was when the entry is replaced by a later leader (§4.1)', () => {
+  it('is reverted when a later leader overwrites the entry (§4.1)', () => {
     const founded = { ...voters(1, 2, 3), records: [1, 2, 3].map((number) => record(number)) };
     const moved = { ...founded, records: [record(1), record(2), record(3, { peerAddress: 'n3:9' })] };
     const lone = new Lone({ membership: voters(1, 2, 3), term: 1 });
@@ -410,7 +413,7 @@ describe('a member that is described anew', () => {
 });
 
 describe('the bootstrap', () => {
-  it('writes the members of the settings into the log, once', () => {
+  it('writes the configured members to the log only once', () => {
     const lone = leader();
     const records = [1, 2, 3].map((number) => record(number));
     expect(lone.raft.changeMembership({ kind: 'bootstrap', records })).toMatchObject({ index: 2 });

@@ -1,6 +1,6 @@
 /**
- * A cluster of cores on a simulated network with simulated disks, all decided by one seed: messages are lost, repeated, delayed and
- * overtaken, links are cut, members crash and lose what is not synced. Every step is checked.
+ * A seeded cluster of Raft nodes with a simulated network and disks. Messages are dropped, duplicated, delayed and
+ * reordered, links are cut, and members crash and lose unsynced writes. Invariants are checked after every step.
  */
 import { present } from '../../../src/base/assert.js';
 import type { MemberId } from '../../../src/base/ids.js';
@@ -11,7 +11,7 @@ import { Oracle } from './oracle.js';
 import { SimMember, tickTime } from './sim-member.js';
 
 export interface Faults {
-  /** Probability that a message is lost, is sent twice, or takes very long. */
+  /** The probabilities that a message is dropped, duplicated or severely delayed. */
   loss: number;
   repeat: number;
   delay: number;
@@ -28,9 +28,9 @@ export class Network {
   readonly members = new Map<MemberId, SimMember>();
   readonly oracle: Oracle;
   readonly faults: Faults = { loss: 0, repeat: 0, delay: 0 };
-  /** Directed links that carry nothing. */
+  /** Directed links that drop all messages. */
   readonly cut = new Set<string>();
-  /** Tests may drop messages or see them pass. */
+  /** Lets a test observe messages, or drop them by returning false. */
   filter: (message: RaftMessage) => boolean = () => true;
   now = 0;
   private readonly events: Event[] = [];
@@ -48,7 +48,7 @@ export class Network {
     for (const member of this.members.values()) member.start();
   }
 
-  /** A further member, which knows nobody until the log or an image tells it. */
+  /** Starts a new member, which learns the membership from the log or a Raft snapshot. */
   join(id: MemberId): SimMember {
     const member = new SimMember(this, id, { voters: [], outgoing: [], learners: [] });
     this.members.set(id, member);
@@ -64,7 +64,7 @@ export class Network {
     return [...this.members.values()].filter((member) => member.raft !== undefined);
   }
 
-  /** The running leader of the highest term. */
+  /** The running leader with the highest term. */
   get leader(): SimMember | undefined {
     const leaders = this.running.filter((member) => member.core.status().role === 'leader');
     return leaders.sort((a, b) => b.core.status().term - a.core.status().term)[0];
@@ -118,7 +118,7 @@ export class Network {
     return first;
   }
 
-  /** Runs for `ticks` ticks, or until the condition holds. Returns whether it held (without a condition: true). */
+  /** Runs for `ticks` ticks or until the condition holds. Returns true if the condition held or none was given. */
   run(ticks: number, until?: () => boolean): boolean {
     const end = this.now + ticks * tickTime;
     if (until?.()) return true;
@@ -137,7 +137,7 @@ export class Network {
   }
 
   setCut(from: MemberId, to: MemberId, cut: boolean): void {
-    // Nobody has a connection to itself.
+    // A member has no connection to itself.
     if (from === to) return;
     if (cut) this.cut.add(`${from}>${to}`);
     else if (this.cut.delete(`${from}>${to}`)) this.member(from).input((raft) => raft.peerConnected(to));
@@ -159,7 +159,7 @@ export class Network {
     if (!this.filter(message) || this.chance(this.faults.loss)) return;
     const epoch = this.member(message.from).epoch + this.member(message.to).epoch;
     const arrive = (): void => {
-      // Data loss means another process: what was on its connections is gone.
+      // Data loss implies a new process, so messages in flight on the old connections are dropped.
       if (epoch !== this.member(message.from).epoch + this.member(message.to).epoch) return;
       if (this.reachable(message.from, message.to)) this.member(message.to).input((raft) => raft.step(message));
     };

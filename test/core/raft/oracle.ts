@@ -1,4 +1,4 @@
-/** What must be true between the members of a cluster (Raft figure 3), checked by one who sees all of them. */
+/** Checks the cross-member safety properties of Raft (figure 3) with a global view of the cluster. */
 import { assert, present } from '../../../src/base/assert.js';
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
 import { isQuorum } from '../../../src/core/raft/quorum.js';
@@ -7,7 +7,7 @@ import type { Entry, Membership } from '../../../src/core/raft/types.js';
 import type { SimDisk } from './disk.js';
 
 interface Committed {
-  /** Term of the member that was first told: the entry was committed in this term or before. */
+  /** The term of the first member to apply the entry. The entry was committed in this term or earlier. */
   readonly by: number;
   readonly term: Term;
   readonly label: string;
@@ -15,17 +15,17 @@ interface Committed {
 }
 
 export class Oracle {
-  /** Every entry that any member was told to apply. */
+  /** Every entry that any member has applied. */
   private readonly committed: Committed[] = [{ by: 0, term: 0 as Term, label: '', hash: 0 }];
   private readonly leaders = new Map<Term, MemberId>();
   /** Entries ever seen, by index and term. */
   private readonly seen = new Map<string, { readonly label: string; readonly before: Term | undefined }>();
-  /** Members whose data was lost, with the index up to which what they held may have counted. */
+  /** For each member that lost its data, the last index that it may have acknowledged. */
   private readonly lostUpTo = new Map<MemberId, Index>();
 
-  /** Every membership that a log ever held, by the index of its entry. */
+  /** Every membership that has appeared in any log, with the index of its entry. */
   private readonly memberships = new Map<Membership, Index>();
-  /** Entry of the newest membership that was delivered. */
+  /** The index of the latest committed membership entry. */
   private settled = 0 as Index;
 
   constructor(
@@ -35,13 +35,13 @@ export class Oracle {
     this.memberships.set(membership, 0 as Index);
   }
 
-  /** Highest index that a caller may have been told of. */
+  /** The highest index that may have been acknowledged to a client. */
   get highest(): Index {
     return (this.committed.length - 1) as Index;
   }
 
   hashAt(index: Index): number {
-    return present(this.committed[index], 'applied beyond what is committed').hash;
+    return present(this.committed[index], 'applied an entry beyond the commit index').hash;
   }
 
   onMembership(raft: Raft): void {
@@ -53,7 +53,10 @@ export class Oracle {
     this.lostUpTo.set(id, this.diskOf(id).lastIndex);
   }
 
-  /** State machine safety: all members apply the same entries. The first time, a quorum must hold the entry on disk. */
+  /**
+   * State machine safety: all members apply the same entries. When an entry is first applied, a quorum must have it on
+   * disk.
+   */
   onDelivered(entry: Entry, by: Term): void {
     const label = labelOf(entry);
     const known = this.committed[entry.index];
@@ -61,10 +64,11 @@ export class Oracle {
       assert(known.term === entry.term && known.label === label, `two entries committed at ${entry.index}`);
       return;
     }
-    assert(entry.index === this.committed.length, 'an entry was committed before the one that it follows');
+    assert(entry.index === this.committed.length, 'an entry was committed before its predecessor');
     const holds = (id: MemberId): boolean =>
       this.diskOf(id).holds(entry.index, entry.term) || entry.index <= (this.lostUpTo.get(id) ?? 0);
-    // Under which membership it was committed depends on what its leader's log held then: the last committed one before it, or a later one.
+    // The entry was committed under the membership in its leader's log, which is the last committed membership or a
+    // later one.
     const decided = [...this.memberships].some(
       ([{ voters, outgoing }, index]) => index >= this.settled && isQuorum(voters, outgoing, holds),
     );
@@ -73,7 +77,10 @@ export class Oracle {
     this.committed.push({ by, term: entry.term, label, hash: chain(this.hashAt((entry.index - 1) as Index), label) });
   }
 
-  /** Election safety, and leader completeness: what was committed in earlier terms is in the log of the leader. */
+  /**
+   * Election safety and leader completeness: each term has one leader, whose log has all entries committed in earlier
+   * terms.
+   */
   onLeader(raft: Raft): void {
     const { id, term, log } = raft.state;
     const known = this.leaders.get(term);
@@ -81,8 +88,8 @@ export class Oracle {
     if (known === id) return;
     this.leaders.set(term, id);
     for (let index = log.startIndex + 1; index < this.committed.length; index++) {
-      const { by, term: expected } = present(this.committed[index], 'a gap in what is committed');
-      // Leaders of this or a later term may have committed it already, if the last vote for this one was long under way.
+      const { by, term: expected } = present(this.committed[index], 'a gap in the committed entries');
+      // If this leader's deciding vote was delayed, the entry may have been committed in this term or a later one.
       if (by >= term) break;
       const own = log.termAt(index as Index);
       const holds = own === undefined ? this.diskOf(id).holds(index as Index, expected) : own === expected;
@@ -90,7 +97,7 @@ export class Oracle {
     }
   }
 
-  /** Log matching: equal index and term mean equal entries, and equal terms before them. */
+  /** Log matching: entries with the same index and term are identical, and their predecessors have the same term. */
   checkLog(raft: Raft): void {
     const { log } = raft.state;
     for (const entry of raft.tailAfter(0 as Index)) {
@@ -112,7 +119,7 @@ function labelOf(entry: Entry): string {
   return `${entry.kind}:${Buffer.from(entry.data).toString('latin1')}`;
 }
 
-/** Hash of the machine after one more entry. */
+/** Returns the state machine hash after applying one more entry. */
 function chain(hash: number, label: string): number {
   let next = hash;
   for (let at = 0; at < label.length; at++) next = (Math.imul(next, 31) + label.charCodeAt(at)) | 0;

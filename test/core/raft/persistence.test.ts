@@ -11,7 +11,7 @@ function state(term: number, votedFor?: MemberId): HardState {
 }
 
 describe('persistence', () => {
-  it('a completed write stands for all before it', () => {
+  it('completing a write also completes all earlier writes', () => {
     const persistence = new Persistence(state(1));
     persistence.begin(at(3), state(1), 0);
     const token = persistence.begin(at(5), state(2, id(2)), 0);
@@ -21,7 +21,7 @@ describe('persistence', () => {
     expect(persistence.complete(token, [], 0)).toBe(0);
   });
 
-  it('a write under way does not count for entries that a later one replaces, also when they come back', () => {
+  it('an in-flight write does not count for entries that were truncated, even if they are appended again', () => {
     const persistence = new Persistence(state(2));
     const first = persistence.begin(at(7), state(2), 0);
     persistence.lower(at(4));
@@ -30,7 +30,7 @@ describe('persistence', () => {
     expect(persistence.complete(first, [], 0)).toBe(4);
   });
 
-  it('keeps messages until the newest write is done', () => {
+  it('holds messages until the latest write completes', () => {
     const persistence = new Persistence(state(1));
     const first = persistence.begin(at(3), state(1), 0);
     const second = persistence.begin(at(4), state(1), 0);

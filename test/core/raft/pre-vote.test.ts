@@ -1,4 +1,4 @@
-/** Pre-vote: dissertation §9.6; and what happens when the leader's process is gone. */
+/** Pre-vote (dissertation §9.6), and fast failover when the leader's process is gone. */
 import { describe, expect, it } from 'vitest';
 import type { MemberId } from '../../../src/base/ids.js';
 import { at, id, inTerm, Lone, logOf, one, only, voters } from './harness.js';
@@ -33,14 +33,14 @@ describe('pre-candidate', () => {
     expect(lone.status).toMatchObject({ role: 'candidate', term: 1 });
   });
 
-  it('gives up when a majority would not', () => {
+  it('reverts to follower when a majority rejects it', () => {
     const lone = new Lone();
     lone.timeOut();
     for (const from of [2, 3]) lone.step(lone.from('preVoteReply', from, { granted: false, requestTerm: inTerm(1) }));
     expect(lone.status).toMatchObject({ role: 'follower', term: 0 });
   });
 
-  it('asks those again that have not agreed, as they may cling to the leader no longer', () => {
+  it('retries members that have not agreed, because their leader stickiness may have expired', () => {
     const lone = new Lone({ membership: voters(1, 2, 3, 4, 5) });
     lone.timeOut();
     lone.step(lone.from('preVoteReply', 2, { granted: true, requestTerm: inTerm(1) }));
@@ -51,14 +51,14 @@ describe('pre-candidate', () => {
     expect(lone.status.role).toBe('candidate');
   });
 
-  it('does not count answers to an earlier round', () => {
+  it('ignores replies from an earlier round', () => {
     const lone = new Lone({ term: 4 });
     lone.timeOut();
     lone.step(lone.from('preVoteReply', 2, { granted: true, requestTerm: inTerm(4) }));
     expect(lone.status.role).toBe('preCandidate');
   });
 
-  it('goes back to the leader when it turns out to live', () => {
+  it('follows the leader again after a heartbeat', () => {
     const lone = new Lone({ term: 1 });
     lone.step(heartbeat(lone, 2));
     lone.timeOut();
@@ -66,7 +66,7 @@ describe('pre-candidate', () => {
     expect(lone.status).toMatchObject({ role: 'follower', leader: 2, term: 1 });
   });
 
-  it('learns a later term from a refusal, and counts a promise of one who is in the asked term already', () => {
+  it('adopts a later term from a rejection, and counts a pre-vote from a member already in the requested term', () => {
     const lone = new Lone({ term: 1 });
     lone.timeOut();
     lone.step(lone.from('preVoteReply', 2, { granted: true, requestTerm: inTerm(2), term: inTerm(2) }));
@@ -77,8 +77,8 @@ describe('pre-candidate', () => {
   });
 });
 
-describe('a member asked for a pre-vote', () => {
-  it('changes nothing of its own, whatever it answers (§9.6)', () => {
+describe('a member that receives a pre-vote request', () => {
+  it('does not change its own state (§9.6)', () => {
     const lone = new Lone({ log: logOf(1, 1), term: 1 });
     lone.take();
     expect(one(lone.step(ask(lone, 2, 9, 2, 1)), 'preVoteReply')).toMatchObject({
@@ -94,12 +94,12 @@ describe('a member asked for a pre-vote', () => {
   it.each([
     ['its log is longer', 1, 1],
     ['its log has the later term', 9, 0],
-  ])('refuses when %s (§9.6, §5.4.1)', (_, lastIndex, lastTerm) => {
+  ])('rejects it when %s (§9.6, §5.4.1)', (_, lastIndex, lastTerm) => {
     const lone = new Lone({ log: logOf(1, 1), term: 1 });
     expect(one(lone.step(ask(lone, 2, 2, lastIndex, lastTerm)), 'preVoteReply').granted).toBe(false);
   });
 
-  it('refuses while it hears a leader, and no longer than that (§4.2.3, §9.6)', () => {
+  it('rejects it only while the leader is active (§4.2.3, §9.6)', () => {
     const lone = new Lone({ me: 3, term: 1 });
     lone.step(heartbeat(lone, 2));
     lone.tick(9);
@@ -108,14 +108,14 @@ describe('a member asked for a pre-vote', () => {
     expect(one(lone.step(ask(lone, 1, 2)), 'preVoteReply').granted).toBe(true);
   });
 
-  it('refuses as a leader', () => {
+  it('rejects it as the leader', () => {
     const lone = new Lone();
     lone.lead(2);
     expect(one(lone.step(ask(lone, 3, 2, 9, 9)), 'preVoteReply').granted).toBe(false);
     expect(lone.status.role).toBe('leader');
   });
 
-  it('refuses an earlier term and tells its own; agrees to its own term only if its vote is free', () => {
+  it('rejects an earlier term, and accepts its current term only if it has not voted for another member', () => {
     const lone = new Lone({ term: 5, votedFor: 2 });
     expect(one(lone.step(ask(lone, 3, 5, 9, 5)), 'preVoteReply')).toMatchObject({ granted: false, term: 5 });
     expect(one(lone.step(ask(lone, 2, 5, 9, 5)), 'preVoteReply').granted).toBe(true);
@@ -124,7 +124,7 @@ describe('a member asked for a pre-vote', () => {
 });
 
 describe('when the leader is gone', () => {
-  it('a follower asks at once, without waiting for its timer', () => {
+  it('a follower starts a pre-vote without waiting for its election timer', () => {
     const lone = new Lone({ term: 1 });
     lone.step(heartbeat(lone, 2));
     lone.raft.peerGone(id(3));
@@ -134,7 +134,7 @@ describe('when the leader is gone', () => {
     expect(lone.status).toMatchObject({ role: 'preCandidate', term: 1, leader: undefined });
   });
 
-  it('what it sent before does not bring the follower back, but a leader that lives after all does', () => {
+  it('a follower ignores delayed heartbeats but follows the leader again if it is still alive', () => {
     const lone = new Lone({ term: 1 });
     lone.step(heartbeat(lone, 2));
     lone.raft.peerGone(id(2));
@@ -150,7 +150,7 @@ describe('when the leader is gone', () => {
     expect(lone.status).toMatchObject({ role: 'follower', leader: 2 });
   });
 
-  it('of two that notice at the same moment the one with the lower id goes first', () => {
+  it('the lower ID wins if two followers notice at the same time', () => {
     const low = new Lone({ me: 1, term: 1 });
     const high = new Lone({ me: 3, term: 1 });
     for (const lone of [low, high]) {
@@ -162,7 +162,7 @@ describe('when the leader is gone', () => {
     expect(one(high.step(ask(high, 1, 2)), 'preVoteReply').granted).toBe(true);
   });
 
-  it('it does not insist when the other has refused it, has the better log, or comes in a later round', () => {
+  it('the lower ID yields if it was rejected, has the older log, or is in a later round', () => {
     const refused = new Lone({ term: 1 });
     refused.timeOut();
     refused.step(refused.from('preVoteReply', 3, { granted: false, requestTerm: inTerm(2) }));
@@ -178,7 +178,7 @@ describe('when the leader is gone', () => {
     expect(one(later.step(ask(later, 3, 2)), 'preVoteReply').granted).toBe(true);
   });
 
-  it('three members have a new leader within a few round trips, in nearly every case', () => {
+  it('three members almost always elect a new leader within a few round trips', () => {
     let quick = 0;
     for (let seed = 1; seed <= 100; seed++) {
       const network = new Network(seed, voters(1, 2, 3));
@@ -193,7 +193,7 @@ describe('when the leader is gone', () => {
     expect(quick).toBeGreaterThanOrEqual(98);
   });
 
-  it('a member that was cut off does not depose the leader when it comes back (§9.6)', () => {
+  it('a partitioned member does not depose the leader when it rejoins (§9.6)', () => {
     const network = new Network(5, voters(1, 2, 3));
     network.run(60, () => network.leader !== undefined);
     network.run(10);

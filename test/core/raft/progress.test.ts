@@ -5,7 +5,7 @@ import { at } from './harness.js';
 const make = (next = 5): Progress => new Progress(at(next), 0, 3, 100);
 
 describe('progress', () => {
-  it('probes with one append at a time and repeats it until it is answered', () => {
+  it('probes with one append at a time and retries until it gets a reply', () => {
     const progress = make();
     expect([progress.state, progress.ready]).toEqual(['probe', true]);
     progress.sent(at(7), 3, 30, at(0));
@@ -31,14 +31,14 @@ describe('progress', () => {
     expect([progress.inflights.count, progress.inflights.bytes]).toEqual([0, 0]);
   });
 
-  it('an append without entries does not use the window', () => {
+  it('does not count an empty append against the window', () => {
     const progress = make();
     progress.becomeReplicate();
     for (let count = 0; count < 10; count++) progress.sent(at(0), 0, 0, at(3));
     expect([progress.inflights.count, progress.sentCommit]).toEqual([0, 3]);
   });
 
-  it('takes late and repeated acknowledgements as no news', () => {
+  it('ignores stale and duplicate acknowledgments', () => {
     const progress = make();
     expect(progress.acknowledged(at(9))).toBe(true);
     expect(progress.acknowledged(at(9))).toBe(false);
@@ -46,14 +46,14 @@ describe('progress', () => {
     expect([progress.match, progress.next]).toEqual([9, 10]);
   });
 
-  it('never probes at or below what is known to match', () => {
+  it('never probes at or below the match index', () => {
     const progress = make();
     progress.acknowledged(at(9));
     progress.becomeProbe(at(2));
     expect(progress.next).toBe(10);
   });
 
-  it('sends nothing while an image is on its way or entries are being loaded', () => {
+  it('sends nothing while a snapshot is in flight or entries are being loaded', () => {
     const progress = make();
     progress.becomeSnapshot();
     expect(progress.ready).toBe(false);
@@ -63,7 +63,7 @@ describe('progress', () => {
     expect(progress.ready).toBe(false);
   });
 
-  it('relies on nothing that an earlier connection said', () => {
+  it('forgets the match index when reset for a new connection', () => {
     const progress = make();
     progress.acknowledged(at(9));
     progress.becomeReplicate();
@@ -72,7 +72,7 @@ describe('progress', () => {
     expect([progress.state, progress.match, progress.next, progress.inflights.count]).toEqual(['probe', 0, 10, 0]);
   });
 
-  it('the window goes round', () => {
+  it('wraps around its in-flight ring buffer', () => {
     const window = new Inflights(2, 1000);
     for (let last = 1; last < 20; last++) {
       window.add(at(last), last);

@@ -10,7 +10,7 @@ describe('quorum', () => {
     expect([1, 2, 3, 4, 5, 6, 7].map(majority)).toEqual([1, 2, 2, 3, 3, 4, 4]);
   });
 
-  it('reaches what more than half have reached (Raft §5.4.2), against trying every value', () => {
+  it('reachedByMajority agrees with brute force (Raft §5.4.2)', () => {
     const random = seededRandom(7);
     for (const group of groups) {
       for (let round = 0; round < 30; round++) {
@@ -48,7 +48,7 @@ describe('quorum', () => {
     }
   });
 
-  it('an election is won or lost exactly when the missing votes cannot change it any more', () => {
+  it('an election is decided exactly when the missing votes cannot change the result', () => {
     const random = seededRandom(13);
     for (const voters of groups) {
       if (voters.length === 0) continue;

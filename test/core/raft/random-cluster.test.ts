@@ -1,8 +1,9 @@
 /**
- * Whole clusters under a seed: a phase with faults, then a healed one in which everything must come to rest. Every step is checked by the
- * invariants module and by an oracle (election safety, log matching, leader completeness, state machine safety, linearizable reads).
+ * Seeded cluster simulations: a fault phase, followed by a healed phase in which the cluster must converge. The
+ * invariants module and an oracle check every step for election safety, log matching, leader completeness, state
+ * machine safety and linearizable reads.
  *
- * RAFT_SEEDS=20000 runs more of them, RAFT_SEED=4711 one of them.
+ * Set RAFT_SEEDS=20000 to run more seeds, or RAFT_SEED=4711 to run one.
  */
 import { describe, expect, it } from 'vitest';
 import { runSeed } from './chaos.js';
@@ -11,7 +12,7 @@ const only = process.env.RAFT_SEED;
 const first = Number(only ?? process.env.RAFT_FIRST_SEED ?? 1);
 const count = only ? 1 : Number(process.env.RAFT_SEEDS ?? 150);
 const chunk = 50;
-/** They failed while changes of the membership were built. */
+/** Regression seeds for membership changes. */
 const found = only ? [] : [1007, 1189, 1210, 2559, 2683];
 
 describe('random clusters', () => {

@@ -16,7 +16,7 @@ function readStates(lone: Lone) {
   return lone.take().flatMap((each) => [...each.readStates]);
 }
 
-/** Begins a round with these tokens; returns its number. */
+/** Starts a read index round with these tokens and returns the round number. */
 function begin(lone: Lone, ...tokens: number[]): number {
   for (const token of tokens) lone.raft.readIndex(token);
   return one(lone.flush(), 'heartbeat', 2).readRound;
@@ -26,7 +26,7 @@ const confirm = (lone: Lone, from: number, readRound: number): RaftMessage =>
   lone.from('heartbeatReply', from, { readRound, recovering: false });
 
 describe('the leader', () => {
-  it('answers with its commit index of before, once a quorum has confirmed it', () => {
+  it('returns its commit index from the start of the read once a quorum confirms its leadership', () => {
     const lone = settled([1, 2, 3, 4, 5]);
     const round = begin(lone, 7, 8);
     lone.raft.propose([Buffer.from('x')]);
@@ -43,7 +43,7 @@ describe('the leader', () => {
     expect(lone.status.commit).toBe(2);
   });
 
-  it('does not take answers to earlier heartbeats for a confirmation', () => {
+  it('does not count replies to earlier heartbeats as confirmation', () => {
     const lone = settled();
     const round = begin(lone, 1);
     lone.raft.step(confirm(lone, 2, round - 1));
@@ -63,7 +63,7 @@ describe('the leader', () => {
     expect(readStates(lone)).toEqual([{ token: 5, index: 3, failed: false }]);
   });
 
-  it('lets reads that arrive during a round share the next one', () => {
+  it('batches reads that arrive during a round into the next round', () => {
     const lone = settled();
     const first = begin(lone, 1);
     lone.raft.readIndex(2);
@@ -78,14 +78,14 @@ describe('the leader', () => {
     expect(readStates(lone).map((each) => each.token)).toEqual([2, 3]);
   });
 
-  it('repeats the round with its heartbeats, in case it was lost', () => {
+  it('retransmits the round with its heartbeats', () => {
     const lone = settled();
     const round = begin(lone, 1);
     lone.tick(2);
     expect(one(lone.flush(), 'heartbeat', 3).readRound).toBe(round);
   });
 
-  it('alone in its cluster answers at once', () => {
+  it('responds immediately in a single-member cluster', () => {
     const lone = new Lone({ membership: voters(1) });
     lone.lead();
     lone.raft.readIndex(1);
@@ -101,7 +101,7 @@ describe('the leader', () => {
       lone.step(confirm(lone, from, 0));
       lone.step(lone.accept(from, 1));
     }
-    // A learner that has caught up becomes a voter by a joint membership of 1, 2, 3, 4 and 1, 2, 3.
+    // Promoting the learner enters a joint configuration of {1, 2, 3, 4} and {1, 2, 3}.
     lone.tick();
     lone.tick();
     expect(lone.raft.changeMembership({ kind: 'promote', id: id(4) }).refused).toBeUndefined();
@@ -113,7 +113,7 @@ describe('the leader', () => {
     expect(readStates(lone)).toHaveLength(1);
   });
 
-  it('answers members that ask', () => {
+  it('serves read index requests from followers', () => {
     const lone = settled();
     lone.raft.step(lone.from('readIndexRequest', 3, { token: 44 }));
     const round = one(lone.flush(), 'heartbeat', 2).readRound;
@@ -121,7 +121,7 @@ describe('the leader', () => {
     expect(reply).toMatchObject({ to: 3, token: 44, index: 1, refused: false });
   });
 
-  it('fails what is open when it is no longer leader, also what others asked', () => {
+  it('fails pending local and forwarded reads when it steps down', () => {
     const lone = settled();
     begin(lone, 1);
     lone.raft.readIndex(2);
@@ -135,7 +135,7 @@ describe('the leader', () => {
     expect(one(ready?.messages ?? [], 'readIndexReply')).toMatchObject({ to: 3, token: 44, refused: true });
   });
 
-  it('that was deposed without knowing answers nothing, and gives up with check-quorum', () => {
+  it('serves no reads if unknowingly deposed, and fails them at check-quorum', () => {
     const lone = settled();
     begin(lone, 1);
     lone.tick(9);
@@ -145,14 +145,14 @@ describe('the leader', () => {
   });
 });
 
-describe('another member', () => {
+describe('a follower', () => {
   const follower = (): Lone => {
     const lone = new Lone({ term: 1 });
     lone.step(lone.from('heartbeat', 2, { commit: at(0), readRound: 0, replicated: at(0) }));
     return lone;
   };
 
-  it('asks the leader and hands on its answer', () => {
+  it('forwards a read to the leader and reports the result once', () => {
     const lone = follower();
     lone.raft.readIndex(9);
     expect(one(lone.flush(), 'readIndexRequest')).toMatchObject({ to: 2, token: 9 });
@@ -161,21 +161,21 @@ describe('another member', () => {
     expect(readStates(lone)).toEqual([{ token: 9, index: 12, failed: false }]);
   });
 
-  it('fails the read when the one asked is not leader', () => {
+  it('fails the read if the recipient is no longer the leader', () => {
     const lone = follower();
     lone.raft.readIndex(9);
     lone.raft.step(lone.from('readIndexReply', 2, { token: 9, index: at(0), refused: true }));
     expect(readStates(lone)).toEqual([{ token: 9, index: 0, failed: true }]);
   });
 
-  it('refuses when it is asked itself, also in an earlier term', () => {
+  it('rejects read index requests, including those from an earlier term', () => {
     const lone = follower();
     expect(one(lone.step(lone.from('readIndexRequest', 3, { token: 5 })), 'readIndexReply').refused).toBe(true);
     const late = lone.from('readIndexRequest', 3, { token: 6, term: inTerm(0) });
     expect(one(lone.step(late), 'readIndexReply')).toMatchObject({ token: 6, refused: true, term: 1 });
   });
 
-  it('fails reads at once without a leader', () => {
+  it('fails reads immediately without a leader', () => {
     const lone = new Lone();
     lone.raft.readIndex(3);
     expect(readStates(lone)).toEqual([{ token: 3, index: 0, failed: true }]);
@@ -186,7 +186,7 @@ describe('another member', () => {
     ['the term changes', (lone) => lone.raft.step(lone.from('readIndexRequest', 3, { token: 1, term: inTerm(2) }))],
     ['the leader is gone', (lone) => lone.raft.peerGone(id(2))],
     ['the leader is silent', (lone) => lone.tick(20)],
-  ])('fails what is open when %s', (_, happen) => {
+  ])('fails pending reads when %s', (_, happen) => {
     const lone = follower();
     lone.raft.readIndex(9);
     lone.flush();
@@ -194,7 +194,7 @@ describe('another member', () => {
     expect(readStates(lone)).toEqual([{ token: 9, index: 0, failed: true }]);
   });
 
-  it('fails what is not answered within an election timeout, although the leader lives', () => {
+  it('fails a read after an election timeout even if the leader is alive', () => {
     const lone = follower();
     lone.raft.readIndex(9);
     for (let ticks = 0; ticks < 10; ticks++) {

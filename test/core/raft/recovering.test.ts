@@ -1,4 +1,4 @@
-/** A member that lost its data takes part in elections only when it cannot do harm any more. */
+/** A member that lost its data takes part in elections only after it has recovered enough to do so safely. */
 import { describe, expect, it } from 'vitest';
 import { DivergedLog, termAfterLoss } from '../../../src/core/raft/accepted-loss.js';
 import type { RaftMessage } from '../../../src/core/raft/types.js';
@@ -9,11 +9,11 @@ const lost = (): Lone => new Lone({ recovering: true });
 const ask = (lone: Lone, from: number, term: number) =>
   lone.from('voteRequest', from, { term: inTerm(term), lastIndex: at(99), lastTerm: inTerm(99), transfer: true });
 
-/** A heartbeat of its leader; returns what is sent then. */
+/** Delivers a heartbeat from the leader and returns the sent messages. */
 const beat = (lone: Lone, term: number = lone.status.term, leader = 2) =>
   lone.step(lone.from('heartbeat', leader, { term: inTerm(term), commit: at(0), readRound: 0, replicated: at(0) }));
 
-/** Its leader says what it had committed when a majority followed it. */
+/** Completes the member's read index request with the given commit index. */
 function answer(lone: Lone, index: number): void {
   lone.tick(10);
   const { token } = one(beat(lone), 'readIndexRequest');
@@ -31,13 +31,13 @@ describe('a recovering member', () => {
     expect(one(lone.step(preVote), 'preVoteReply').granted).toBe(false);
   });
 
-  it('records the leader that it finds as its vote of the term', () => {
+  it('records the current leader as its vote for the term', () => {
     const lone = lost();
     lone.raft.step(lone.append({ term: inTerm(4), commit: at(3), prevIndex: at(9), prevTerm: inTerm(4) }));
     expect(lone.take()[0]?.hardState).toMatchObject({ term: 4, votedFor: 2 });
   });
 
-  it('keeps the vote that it still knows of, though another one was elected', () => {
+  it('keeps a surviving vote even if another member was elected', () => {
     const lone = new Lone({ recovering: true, term: 4, votedFor: 1 });
     lone.raft.step(lone.append({ term: inTerm(4), prevIndex: at(9), prevTerm: inTerm(4) }));
     expect(lone.take().map(({ hardState }) => hardState?.votedFor ?? 1)).not.toContain(2);
@@ -45,17 +45,17 @@ describe('a recovering member', () => {
     expect(lone.take()[0]?.hardState).toMatchObject({ term: 5, votedFor: 2 });
   });
 
-  it('asks its leader what it has committed, after telling it that nothing from before the loss counts', () => {
+  it('requests a read index after telling the leader that it is recovering', () => {
     const lone = lost();
     expect(kinds(beat(lone))).toEqual(['heartbeatReply', 'readIndexRequest']);
-    // No answer yet.
+    // The read index request is still pending.
     expect(kinds(beat(lone))).toEqual(['heartbeatReply']);
     lone.tick(10);
     expect(kinds(beat(lone))).toEqual(['heartbeatReply', 'readIndexRequest']);
     expect(kinds(beat(lone, 5, 3))).toEqual(['heartbeatReply', 'readIndexRequest']);
   });
 
-  it('recovers when it holds on disk what its leader had committed while a majority followed it', () => {
+  it('recovers once it has persisted the log up to the read index', () => {
     const lone = lost();
     const entries = [entry(1, 1), entry(2, 4), entry(3, 4)];
     lone.step(lone.append({ term: inTerm(4), commit: at(5), entries: entries.slice(0, 2) }));
@@ -70,18 +70,18 @@ describe('a recovering member', () => {
     expect(one(lone.step(ask(lone, 3, 5)), 'voteReply').granted).toBe(true);
   });
 
-  it('does not recover by a leader that no majority follows, however much it holds', () => {
+  it('does not recover through a leader that cannot confirm its quorum', () => {
     const lone = lost();
     lone.step(lone.append({ term: inTerm(4), commit: at(2), entries: [entry(1, 4), entry(2, 4)] }));
     const { token } = one(beat(lone), 'readIndexRequest');
     lone.step(lone.from('readIndexReply', 2, { token, index: at(0), refused: true }));
-    // To an earlier run of this member.
+    // A reply meant for an earlier incarnation of this member.
     lone.step(lone.from('readIndexReply', 2, { token: token + 1, index: at(1), refused: false }));
     expect(lone.status).toMatchObject({ recovering: true, commit: 2 });
     expect(kinds(beat(lone))).toContain('readIndexRequest');
   });
 
-  it('acknowledges what is committed without it, and nothing else', () => {
+  it('acknowledges only entries that are already committed', () => {
     const lone = lost();
     const entries = [entry(1, 4), entry(2, 4), entry(3, 4)];
     const first = lone.step(lone.append({ term: inTerm(4), commit: at(1), entries }));
@@ -90,7 +90,7 @@ describe('a recovering member', () => {
     expect(one(lone.step(news), 'appendReply').index).toBe(2);
   });
 
-  it('waits among five voters until a candidate that it may have voted for has given up', () => {
+  it('waits, with five voters, until any candidate it may have voted for has timed out', () => {
     const lone = new Lone({ recovering: true, membership: voters(1, 2, 3, 4, 5) });
     lone.step(lone.append({ term: inTerm(4), commit: at(1), entries: [entry(1, 4)] }));
     answer(lone, 1);
@@ -100,7 +100,7 @@ describe('a recovering member', () => {
     expect(lone.status.recovering).toBe(false);
   });
 
-  it('tells its leader so until its disk says that it has recovered', () => {
+  it('reports that it is recovering until the recovery is persisted', () => {
     const lone = lost();
     const says = () => one(beat(lone), 'heartbeatReply').recovering;
     lone.step(lone.append({ term: inTerm(4), commit: at(2), entries: [entry(1, 4), entry(2, 4)] }));
@@ -114,7 +114,7 @@ describe('a recovering member', () => {
     expect(says()).toBe(false);
   });
 
-  it('recovers by an image', () => {
+  it('recovers from a Raft snapshot', () => {
     const lone = lost();
     beat(lone, 4);
     answer(lone, 7);
@@ -125,7 +125,7 @@ describe('a recovering member', () => {
     expect(lone.status.recovering).toBe(false);
   });
 
-  it('does not vouch for a leader’s reads, and believes no commit index that is not sent with entries', () => {
+  it('does not confirm read rounds and ignores the commit index in heartbeats', () => {
     const lone = lost();
     const reply = one(
       lone.step(lone.from('heartbeat', 2, { commit: at(9), readRound: 7, replicated: at(0) })),
@@ -148,7 +148,7 @@ describe('a leader', () => {
   const recovers = (lone: Lone, from: number, recovering: boolean) =>
     lone.step(lone.from('heartbeatReply', from, { readRound: 0, recovering }));
 
-  it('does not count what a member acknowledged before it lost data, nor what comes late', () => {
+  it('ignores acknowledgments from a recovering member, including delayed ones', () => {
     const lone = led();
     recovers(lone, 3, true);
     lone.step(lone.accept(3, 2));
@@ -159,7 +159,7 @@ describe('a leader', () => {
     expect(lone.status.commit).toBe(2);
   });
 
-  it('steps down when all who answer recover', () => {
+  it('steps down if all responding followers are recovering', () => {
     const lone = led();
     for (let i = 0; i < 12; i++) {
       recovers(lone, 2, true);
@@ -169,7 +169,7 @@ describe('a leader', () => {
     expect(lone.status.role).toBe('follower');
   });
 
-  it('to be counts a vote no more when the voter comes back, until it votes again', () => {
+  it('is not elected with a vote from before the voter reconnected, until the vote is repeated', () => {
     const lone = new Lone({ membership: voters(1, 2, 3, 4, 5) });
     lone.timeOut();
     const requestTerm = inTerm(lone.status.term + 1);
@@ -184,7 +184,7 @@ describe('a leader', () => {
   });
 });
 
-it('a leader does not count what a follower acknowledged before its connection broke, until it says so again', () => {
+it('a leader discards the acknowledgments of a follower that reconnects, until they are repeated', () => {
   const lone = new Lone();
   lone.lead(2);
   lone.step(lone.accept(2, 1));
@@ -200,14 +200,14 @@ it('a leader does not count what a follower acknowledged before its connection b
   expect(lone.status.commit).toBe(2);
 });
 
-describe('after a loss was accepted', () => {
+describe('after data loss was accepted', () => {
   const entries = [entry(1, 1), entry(2, 1), entry(3, 1)];
   const accepted = (last: number, setup: Setup = {}): Lone =>
     new Lone({ log: entries.slice(0, last), commit: last, term: termAfterLoss(inTerm(1)), ...setup });
   const agree = (lone: Lone, from: number, granted: boolean) =>
     lone.step(lone.from('preVoteReply', from, { granted, requestTerm: inTerm(lone.status.term + 1) }));
 
-  it('a member campaigns only when it has listened for others and all agree, or after a while', () => {
+  it('a member campaigns only after a discovery period and a unanimous pre-vote, or after a timeout', () => {
     const lone = accepted(2);
     lone.timeOut();
     for (const from of [2, 3]) agree(lone, from, true);
@@ -226,7 +226,7 @@ describe('after a loss was accepted', () => {
     expect(late.status.role).toBe('candidate');
   });
 
-  it('an only voter leads alone when it has heard of no other for a while', () => {
+  it('a sole voter becomes leader after hearing from no other member for a while', () => {
     const lone = accepted(2, { membership: voters(1) });
     lone.tick(99);
     expect(lone.status.role).toBe('preCandidate');
@@ -238,29 +238,32 @@ describe('after a loss was accepted', () => {
   it.each<[string, (lone: Lone) => RaftMessage]>([
     ['campaigns', (lone) => lone.from('preVoteRequest', 2, { term: inTerm(2), lastIndex: at(3), lastTerm: inTerm(1) })],
     ['leads', (lone) => lone.from('heartbeat', 2, { term: inTerm(1), commit: at(0), readRound: 0, replicated: at(0) })],
-  ])('an only voter by its own log never leads alone when another one %s, and votes for it', (_does, message) => {
-    const lone = accepted(2, { membership: voters(1) });
-    lone.step(message(lone));
-    lone.tick(1_000);
-    lone.flush();
-    expect(lone.status).toMatchObject({ role: 'preCandidate', hasUnknownVoters: true });
-    const { term } = lone.status;
-    const wishes = { term: inTerm(term + 1), lastIndex: at(3), lastTerm: inTerm(1) };
-    expect(one(lone.step(lone.from('preVoteRequest', 2, wishes)), 'preVoteReply').granted).toBe(true);
-    const wanted = lone.from('voteRequest', 2, { ...wishes, transfer: false });
-    expect(one(lone.step(wanted), 'voteReply').granted).toBe(true);
-    lone.step(
-      lone.append({
-        term: wishes.term,
-        entries: [membershipEntry(3, 1, voters(1, 2))],
-        prevIndex: at(2),
-        prevTerm: inTerm(1),
-      }),
-    );
-    expect(lone.status.hasUnknownVoters).toBe(false);
-  });
+  ])(
+    'a sole voter according to its own log does not lead alone if another member %s, and votes for that member',
+    (_does, message) => {
+      const lone = accepted(2, { membership: voters(1) });
+      lone.step(message(lone));
+      lone.tick(1_000);
+      lone.flush();
+      expect(lone.status).toMatchObject({ role: 'preCandidate', hasUnknownVoters: true });
+      const { term } = lone.status;
+      const wishes = { term: inTerm(term + 1), lastIndex: at(3), lastTerm: inTerm(1) };
+      expect(one(lone.step(lone.from('preVoteRequest', 2, wishes)), 'preVoteReply').granted).toBe(true);
+      const wanted = lone.from('voteRequest', 2, { ...wishes, transfer: false });
+      expect(one(lone.step(wanted), 'voteReply').granted).toBe(true);
+      lone.step(
+        lone.append({
+          term: wishes.term,
+          entries: [membershipEntry(3, 1, voters(1, 2))],
+          prevIndex: at(2),
+          prevTerm: inTerm(1),
+        }),
+      );
+      expect(lone.status.hasUnknownVoters).toBe(false);
+    },
+  );
 
-  it('who campaigns with less than an only voter holds does not keep it from leading', () => {
+  it('a candidate with a shorter log does not stop a sole voter from leading', () => {
     const lone = accepted(2, { membership: voters(1) });
     lone.step(lone.from('preVoteRequest', 2, { term: inTerm(2), lastIndex: at(1), lastTerm: inTerm(1) }));
     lone.tick(120);
@@ -268,7 +271,7 @@ describe('after a loss was accepted', () => {
     expect(lone.status.role).toBe('leader');
   });
 
-  it('a member that holds more than the first leader acknowledges only what they share, and stops where they differ', () => {
+  it('a member with a longer log than the first leader acknowledges only the common prefix and halts on divergence', () => {
     const lone = accepted(3);
     const term = inTerm(lone.status.term + 1);
     const shared = lone.append({ term, prevIndex: at(1), prevTerm: inTerm(1), commit: at(1) });
@@ -278,11 +281,11 @@ describe('after a loss was accepted', () => {
     expect(() => lone.raft.step(differing)).toThrow(DivergedLog);
   });
 
-  describe('a member that comes late, and has trimmed what the others lost', () => {
+  describe('a late member that has trimmed the entries the others lost', () => {
     const late = () => new Lone({ start: meta(50, 1), log: [entry(51, 1)], term: 1, commit: 51 });
     const term = inTerm(termAfterLoss(inTerm(1)) + 1);
 
-    it('acknowledges what they share, and stops at the first entry of the new leader', () => {
+    it('acknowledges the common prefix and halts at the first entry of the new leader', () => {
       const lone = late();
       const shared = lone.append({ term, prevIndex: at(19), prevTerm: inTerm(1), entries: [entry(20, 1)] });
       expect(one(lone.step(shared), 'appendReply').index).toBe(20);
@@ -290,7 +293,7 @@ describe('after a loss was accepted', () => {
       expect(() => lone.raft.step(other)).toThrow(DivergedLog);
     });
 
-    it('stops at an image of the new leader that ends before its own log', () => {
+    it('halts on a snapshot from the new leader that ends before its own log', () => {
       expect(() => late().raft.snapshotReceived(id(2), term, meta(30, term))).toThrow(DivergedLog);
     });
   });

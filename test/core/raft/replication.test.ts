@@ -1,4 +1,4 @@
-/** Log replication: Raft §5.3, §5.4.2, figure 2; dissertation §10.2 for what may happen in parallel. */
+/** Log replication: Raft §5.3, §5.4.2 and figure 2; dissertation §10.2 for pipelining and parallel disk writes. */
 import { describe, expect, it } from 'vitest';
 import { at, entry, id, inTerm, Lone, logOf, membershipEntry, one, only, voters } from './harness.js';
 
@@ -22,7 +22,7 @@ const rejection = (lone: Lone, from: number, index: number, hintIndex: number, h
   });
 
 describe('leader', () => {
-  it('appends what is proposed and sends it at once, several as one message (§5.3)', () => {
+  it('appends proposed entries and sends them immediately in one message (§5.3)', () => {
     const lone = settled();
     expect(lone.raft.propose([bytes('a'), bytes('b')])).toBe(3);
     const [ready] = lone.take();
@@ -39,7 +39,7 @@ describe('leader', () => {
       });
   });
 
-  it('does not wait for an answer before it sends more, until the window is full', () => {
+  it('pipelines appends until the window is full', () => {
     const lone = settled({ options: { inflightAppends: 3 } });
     const sent: number[] = [];
     for (let count = 0; count < 5; count++) {
@@ -52,14 +52,14 @@ describe('leader', () => {
     expect(more).toMatchObject({ prevIndex: 4, entries: [{ index: 5 }, { index: 6 }] });
   });
 
-  it('splits what is larger than a message and sends an oversized entry alone', () => {
+  it('splits large batches and sends an oversized entry alone', () => {
     const lone = settled({ options: { appendBytes: 10 } });
     lone.raft.propose([bytes('12345'), bytes('12345'), bytes('12345'), bytes('x'.repeat(50)), bytes('y')]);
     const appends = only(lone.flush(), 'appendRequest', 2).map((each) => each.entries.map((one) => one.index));
     expect(appends).toEqual([[2, 3], [4], [5], [6]]);
   });
 
-  it('commits what a majority holds on disk, itself included (§5.3)', () => {
+  it('commits entries that a majority, including itself, has on disk (§5.3)', () => {
     const lone = settled({ membership: voters(1, 2, 3, 4, 5) });
     lone.raft.propose([bytes('x')]);
     lone.flush();
@@ -79,7 +79,7 @@ describe('leader', () => {
     expect(lone.status.commit).toBe(2);
   });
 
-  it('may commit before its own disk has the entry, when a majority of the others has (dissertation §10.2.1)', () => {
+  it('commits before its own write completes if followers form a majority (dissertation §10.2.1)', () => {
     const lone = settled();
     lone.raft.propose([bytes('x')]);
     lone.take();
@@ -97,7 +97,7 @@ describe('leader', () => {
     expect(lone.status.commit).toBe(1);
   });
 
-  it('does not commit entries of earlier terms by counting, only along with one of its own (§5.4.2, figure 8)', () => {
+  it('commits entries from earlier terms only together with one from its own term (§5.4.2, figure 8)', () => {
     const lone = new Lone({ log: logOf(1, 2), term: 3 });
     lone.lead(2);
     expect(lone.status).toMatchObject({ term: 4, lastIndex: 3 });
@@ -107,7 +107,7 @@ describe('leader', () => {
     expect(lone.status.commit).toBe(3);
   });
 
-  it('tells followers of a commit without waiting for the next entry', () => {
+  it('sends a new commit index to followers without waiting for the next entry', () => {
     const lone = settled();
     lone.raft.propose([bytes('x')]);
     lone.flush();
@@ -119,7 +119,7 @@ describe('leader', () => {
     expect(lone.step(lone.accept(2, 2))).toEqual([]);
   });
 
-  it('hands out committed entries in order, about one message of data at a time', () => {
+  it('delivers committed entries in order, in batches of about one message', () => {
     const lone = settled({ options: { appendBytes: 10 } });
     lone.raft.propose(['12345', '12345', '12345', '12345', '12345'].map(bytes));
     lone.take();
@@ -128,7 +128,7 @@ describe('leader', () => {
     expect(committed.filter((each) => each.length > 0)).toEqual([[2, 3], [4, 5], [6]]);
   });
 
-  it('probes with one message at a time until it knows where the logs agree', () => {
+  it('probes with one message at a time until it finds the match index', () => {
     const lone = new Lone({ log: logOf(1, 1, 1), term: 1 });
     expect(only(lone.lead(2), 'appendRequest', 3)).toMatchObject([{ prevIndex: 3, entries: [{ index: 4 }] }]);
     lone.raft.propose([bytes('x')]);
@@ -139,8 +139,8 @@ describe('leader', () => {
     expect(one(lone.flush(), 'appendRequest', 3)).toMatchObject({ prevIndex: 5, entries: [{ index: 6 }] });
   });
 
-  it('skips a whole term of its own log that the follower cannot have (§5.3)', () => {
-    // The follower has term 1 only at its end; the leader's entries of term 3 cannot agree with anything there.
+  it('skips an entire term that the follower cannot have (§5.3)', () => {
+    // The follower's log ends in term 1, so none of the leader's term 3 entries can match.
     const lone = new Lone({ log: logOf(1, 1, 3, 3, 3, 3), term: 3 });
     lone.lead(2);
     expect(one(lone.step(rejection(lone, 3, 6, 5, 1)), 'appendRequest', 3)).toMatchObject({
@@ -149,7 +149,7 @@ describe('leader', () => {
     });
   });
 
-  it('ignores rejections that are late or repeated', () => {
+  it('ignores stale and duplicate rejections', () => {
     const lone = settled();
     lone.raft.propose([bytes('x')]);
     lone.flush();
@@ -160,7 +160,7 @@ describe('leader', () => {
     expect(probing.step(rejection(probing, 3, 3, 1, 1))).toEqual([]);
   });
 
-  it('sends again from what is known when an append was lost', () => {
+  it('resends from the match index after a lost append', () => {
     const lone = settled();
     lone.raft.propose([bytes('lost')]);
     lone.flush();
@@ -170,7 +170,7 @@ describe('leader', () => {
     expect(again.entries.map((each) => each.index)).toEqual([2, 3]);
   });
 
-  it('notices with the answer to a heartbeat that the last append may be lost', () => {
+  it('checks for a lost append after a heartbeat reply', () => {
     const lone = settled();
     lone.raft.propose([bytes('lost')]);
     lone.flush();
@@ -187,7 +187,7 @@ describe('leader', () => {
     ).toHaveLength(1);
   });
 
-  it('sends heartbeats with the smaller of its commit index and what the follower has (§5.3)', () => {
+  it("caps the commit index in heartbeats at the follower's match index (§5.3)", () => {
     const lone = settled();
     lone.raft.propose([bytes('x'), bytes('y')]);
     lone.flush();
@@ -199,7 +199,7 @@ describe('leader', () => {
     ]);
   });
 
-  it('finds out again where a follower stands that has a new connection', () => {
+  it('probes a follower again after it reconnects', () => {
     const lone = settled();
     lone.raft.propose([bytes('x')]);
     lone.flush();
@@ -209,7 +209,7 @@ describe('leader', () => {
     expect(one(sent, 'appendRequest')).toMatchObject({ to: 2, prevIndex: 1, entries: [{ index: 2 }] });
   });
 
-  it('loads entries that are only on disk, one load per follower, and begins with the one before if its term is unknown', () => {
+  it('loads entries from disk with one load per follower, including the previous entry if its term is unknown', () => {
     const log = logOf(1, 1, 2, 2, 2, 2);
     const lone = new Lone({ log, tail: log.slice(4), term: 2, commit: 4, applied: 4 });
     lone.lead(2);
@@ -232,7 +232,7 @@ describe('leader', () => {
     expect(next).toMatchObject({ prevIndex: 4, prevTerm: 2, entries: [{ index: 5 }, { index: 6 }, { index: 7 }] });
   });
 
-  it('loads on when only the entry before was within the bytes', () => {
+  it('continues loading if only the previous entry fit in the size limit', () => {
     const log = logOf(1, 1, 2, 2, 2, 2);
     const lone = new Lone({ log, tail: log.slice(4), term: 2, commit: 4, applied: 4 });
     lone.lead(2);
@@ -247,7 +247,7 @@ describe('leader', () => {
     expect(one(lone.flush(), 'appendRequest', 3)).toMatchObject({ prevIndex: 2, prevTerm: 1, entries: [{ index: 3 }] });
   });
 
-  it('drops entries that were loaded for an earlier term of office', () => {
+  it('drops entries that were loaded in an earlier term', () => {
     const log = logOf(1, 1, 2, 2, 2, 2);
     const lone = new Lone({ log, tail: log.slice(4), term: 2, commit: 4, applied: 4 });
     lone.lead(2);
@@ -263,7 +263,7 @@ describe('leader', () => {
 describe('follower', () => {
   const follower = (setup: ConstructorParameters<typeof Lone>[0] = {}) => new Lone({ term: 1, ...setup });
 
-  it('acknowledges only what is on disk (§5.3: before responding)', () => {
+  it('acknowledges only persisted entries (§5.3: before responding)', () => {
     const lone = follower();
     lone.raft.step(lone.append({ entries: [entry(1, 1), entry(2, 1)] }));
     const [ready] = lone.take();
@@ -272,7 +272,7 @@ describe('follower', () => {
     expect(one(ready?.messagesAfterPersist ?? [], 'appendReply')).toMatchObject({ rejected: false, index: 2 });
   });
 
-  it('acknowledges a repeated append only when the write under way is done, at once when it is on disk', () => {
+  it('acknowledges a duplicate append after the in-flight write, or immediately if already persisted', () => {
     const lone = follower();
     const append = lone.append({ entries: [entry(1, 1), entry(2, 1)] });
     lone.raft.step(append);
@@ -287,7 +287,7 @@ describe('follower', () => {
     expect(one(again?.messages ?? [], 'appendReply').index).toBe(2);
   });
 
-  it('does not acknowledge in a term that is not on disk', () => {
+  it('does not acknowledge until the term is persisted', () => {
     const lone = follower({ log: logOf(1), commit: 1 });
     lone.raft.step(lone.append({ term: inTerm(2), prevIndex: at(1), prevTerm: inTerm(1), commit: at(1) }));
     const [ready] = lone.take();
@@ -295,14 +295,14 @@ describe('follower', () => {
     expect(one(ready?.messagesAfterPersist ?? [], 'appendReply')).toMatchObject({ term: 2, index: 1 });
   });
 
-  it('does not tell a new leader what only the old one was told to be alike', () => {
+  it("does not acknowledge the old leader's entries to a new leader", () => {
     const lone = follower();
     lone.raft.step(lone.append({ entries: [entry(1, 1), entry(2, 1)] }));
     lone.raft.step(lone.append({ from: id(3), term: inTerm(2) }));
     expect(only(lone.flush(), 'appendReply')).toMatchObject([{ to: 3, term: 2, rejected: false, index: 0 }]);
   });
 
-  it('answers several appends of one turn with one acknowledgement', () => {
+  it('coalesces the acknowledgments of several appends in one Ready', () => {
     const lone = follower();
     lone.raft.step(lone.append({ entries: [entry(1, 1)] }));
     lone.raft.step(lone.append({ prevIndex: at(1), prevTerm: inTerm(1), entries: [entry(2, 1)] }));
@@ -310,7 +310,7 @@ describe('follower', () => {
     expect(one(lone.flush(), 'appendReply').index).toBe(2);
   });
 
-  // The logs of figure 7, with a leader whose log is 1 1 1 4 4 5 5 6 6 6 and who appends entry 11 in term 8.
+  // The follower logs from figure 7. The leader's log is 1 1 1 4 4 5 5 6 6 6, and it appends entry 11 in term 8.
   const leaderLog = logOf(1, 1, 1, 4, 4, 5, 5, 6, 6, 6);
   it.each([
     ['a', [1, 1, 1, 4, 4, 5, 5, 6, 6]],
@@ -319,7 +319,7 @@ describe('follower', () => {
     ['d', [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7]],
     ['e', [1, 1, 1, 4, 4, 4, 4]],
     ['f', [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3]],
-  ])('%s of figure 7 comes to hold the log of the leader, within a message per term of it (§5.3)', (_, terms) => {
+  ])("%s of figure 7 converges to the leader's log with at most one message per term (§5.3)", (_, terms) => {
     const leader = new Lone({ me: 2, log: leaderLog, term: 7 });
     const peer = new Lone({ me: 1, log: logOf(...terms), term: 7 });
     let toPeer = only(leader.lead(3), 'appendRequest', 1);
@@ -333,7 +333,7 @@ describe('follower', () => {
     expect(rounds).toBeLessThanOrEqual(5);
   });
 
-  it('refuses what does not fit and tells where the logs may agree, a whole term at a time (§5.3)', () => {
+  it('rejects a mismatched append with a hint that skips an entire term (§5.3)', () => {
     const lone = follower({ log: logOf(1, 1, 2, 2, 2, 2), term: 3 });
     const short = lone.append({ prevIndex: at(9), prevTerm: inTerm(3) });
     expect(one(lone.step(short), 'appendReply')).toMatchObject({
@@ -362,7 +362,7 @@ describe('follower', () => {
     expect(lone.status.lastIndex).toBe(4);
   });
 
-  it('a write under way does not count for entries that were replaced and came back', () => {
+  it('does not count an in-flight write for entries that were overwritten and appended again', () => {
     const lone = follower();
     lone.raft.step(lone.append({ entries: [entry(1, 1), entry(2, 1)] }));
     const [first] = lone.take();
@@ -375,7 +375,7 @@ describe('follower', () => {
     expect(replies.filter((each) => each.term === 3)).toEqual([]);
   });
 
-  it('commits the smaller of the commit index of the leader and what it was sent (§5.3, figure 2)', () => {
+  it('caps its commit index at the last entry received (§5.3, figure 2)', () => {
     const lone = follower({ log: logOf(1, 1, 1, 1), term: 1 });
     lone.step(lone.append({ commit: at(4), entries: [entry(1, 1), entry(2, 1)] }));
     expect(lone.status.commit).toBe(2);
@@ -385,7 +385,7 @@ describe('follower', () => {
     expect(lone.status.commit).toBe(3);
   });
 
-  it('answers mere news of a commit only if the logs do not match', () => {
+  it('replies to a commit-only append only if the logs do not match', () => {
     const lone = follower({ log: logOf(1, 1), term: 1 });
     const news = { prevIndex: at(2), prevTerm: inTerm(1), commit: at(2), quiet: true };
     expect(lone.step(lone.append(news))).toEqual([]);
@@ -395,27 +395,27 @@ describe('follower', () => {
     expect(reply).toMatchObject({ rejected: true, index: 3 });
   });
 
-  it('answers an append below its commit index with the commit index', () => {
+  it('replies to an append below its commit index with the commit index', () => {
     const lone = follower({ log: logOf(1, 1, 1), term: 1, commit: 3 });
     const reply = one(lone.step(lone.append({ entries: [entry(1, 1)] })), 'appendReply');
     expect(reply).toMatchObject({ rejected: false, index: 3 });
   });
 
-  it('never touches a committed entry, whatever it is sent (§5.4.3)', () => {
+  it('never overwrites a committed entry (§5.4.3)', () => {
     const lone = follower({ log: logOf(1, 1), term: 2, commit: 2 });
     const wrong = lone.append({ term: inTerm(3), entries: [entry(1, 3), entry(2, 3), entry(3, 3)], commit: at(3) });
     lone.step(wrong);
     expect(lone.raft.tailAfter(at(0))).toEqual(logOf(1, 1));
   });
 
-  it('ignores appends of earlier terms but for telling the term (§5.1)', () => {
+  it('rejects appends from earlier terms with its current term (§5.1)', () => {
     const lone = follower({ log: logOf(1), term: 5 });
     const reply = one(lone.step(lone.append({ term: inTerm(4), entries: [entry(1, 4)] })), 'appendReply');
     expect(reply).toMatchObject({ rejected: true, term: 5 });
     expect(lone.raft.tailAfter(at(0))).toMatchObject([{ term: 1 }]);
   });
 
-  it('carries entries of every kind', () => {
+  it('stores membership entries', () => {
     const lone = follower();
     lone.step(lone.append({ entries: [membershipEntry(1, 1, voters(1, 2))], commit: at(1) }));
     expect(lone.raft.tailAfter(at(0))).toMatchObject([{ kind: 'membership' }]);

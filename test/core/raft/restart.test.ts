@@ -1,11 +1,11 @@
-/** What a core makes of what it finds on disk, and what it keeps in memory (Raft figure 2: persistent state). */
+/** How a Raft node restores its persistent state (Raft figure 2), and which entries it keeps in memory. */
 import { describe, expect, it } from 'vitest';
 import { at, Lone, logOf, meta, voters } from './harness.js';
 
 const bytes = (text: string) => Buffer.from(text, 'latin1');
 
 describe('after a restart', () => {
-  it('committed entries beyond the machine are loaded and handed out again, in order', () => {
+  it('committed but unapplied entries are loaded and delivered in order', () => {
     const log = logOf(1, 1, 1, 1, 1, 1);
     const lone = new Lone({ log, tail: log.slice(4), commit: 5, applied: 1 });
     const wanted = lone.take()[0]?.entriesWanted[0];
@@ -22,7 +22,7 @@ describe('after a restart', () => {
     expect(lone.take().flatMap((each) => each.committed.map((one) => one.index))).toEqual([4, 5]);
   });
 
-  it('the commit index on disk is only a hint and may be behind the machine', () => {
+  it('the persisted commit index is only a hint and may be behind the state machine', () => {
     const lone = new Lone({ log: logOf(1, 1, 1), commit: 0, applied: 2 });
     expect(lone.status.commit).toBe(2);
   });
@@ -30,18 +30,18 @@ describe('after a restart', () => {
   it.each([
     ['the log ends before the commit index', { log: logOf(1, 1), commit: 3 }],
     [
-      'entries that may not be committed are not given',
+      'possibly uncommitted entries are missing from the tail',
       { log: logOf(1, 1, 1), tail: logOf(1, 1, 1).slice(2), commit: 1 },
     ],
-    ['the machine is older than the log', { start: meta(3, 1), applied: 2 }],
+    ['the state machine is behind the log', { start: meta(3, 1), applied: 2 }],
     ['the log is ahead of the term', { log: logOf(1, 4), term: 3 }],
-  ])('refuses to start when %s', (_, setup) => {
+  ])('the node fails to start when %s', (_, setup) => {
     expect(() => new Lone(setup)).toThrow();
   });
 });
 
 describe('memory', () => {
-  it('is released once entries are on disk, applied and beyond the bound', () => {
+  it('is released once entries are persisted, applied and over the limit', () => {
     const lone = new Lone({ options: { logTailBytes: 1000 } });
     lone.lead(2);
     for (let count = 0; count < 50; count++) {
@@ -53,7 +53,7 @@ describe('memory', () => {
     expect(lone.raft.tailAfter(at(0)).length).toBeGreaterThan(0);
   });
 
-  it('is not released for what is not applied, or not on disk', () => {
+  it('is not released for unapplied or unpersisted entries', () => {
     const lone = new Lone({ membership: voters(1), options: { logTailBytes: 500 } });
     lone.lead();
     for (let count = 0; count < 20; count++) lone.raft.propose([bytes('x'.repeat(50))]);

@@ -1,4 +1,4 @@
-/** A member of a scenario: a core with its disk and machine. Whatever happens to it is told in words. */
+/** A member in a scripted scenario: a Raft node with a disk and a state machine. It logs each event as text. */
 
 import { assert, present } from '../../../src/base/assert.js';
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
@@ -10,7 +10,7 @@ import { jsonCodec } from './harness.js';
 import { applyTo, type Oracle } from './oracle.js';
 import { entriesInWords, stateInWords, writeInWords } from './scenario-words.js';
 
-/** An image on its way to a follower. */
+/** A Raft snapshot in flight to a follower. */
 export interface SentImage {
   readonly from: MemberId;
   readonly to: MemberId;
@@ -19,13 +19,13 @@ export interface SentImage {
   readonly machine: MachineState;
 }
 
-/** What a member sees of the scenario. */
+/** The scenario services that a member uses. */
 export interface Surroundings {
   readonly oracle: Oracle;
   say(line: string): void;
   send(message: RaftMessage): void;
   sendImage(image: SentImage): void;
-  /** The image arrived, or it did not. */
+  /** Reports to the sender whether the snapshot was installed. */
   report(image: SentImage, ok: boolean): void;
 }
 
@@ -39,7 +39,7 @@ interface QueuedWrite {
 export class ScenarioMember {
   readonly disk: SimDisk;
   raft: Raft | undefined;
-  /** Writes wait until they are told to be done. */
+  /** If true, writes stay pending until the script completes them. */
   slowDisk = false;
   private machine: MachineState = emptyMachine;
   private writes: QueuedWrite[] = [];
@@ -75,10 +75,10 @@ export class ScenarioMember {
     this.words = stateInWords(this.core);
   }
 
-  /** Loses the writes that are not done; `torn`: all but the first one, which was done and not heard of. */
+  /** Crashes and loses pending writes. With `torn`, the oldest write reaches the disk but is never acknowledged. */
   crash(torn: boolean): void {
     assert(this.raft !== undefined, `member ${this.id} is not running`);
-    if (torn) this.disk.write(present(this.writes.shift(), 'no write is under way').write);
+    if (torn) this.disk.write(present(this.writes.shift(), 'no write is in flight').write);
     const lost = this.writes;
     this.raft = undefined;
     this.writes = [];
@@ -89,13 +89,13 @@ export class ScenarioMember {
     this.staged = undefined;
   }
 
-  /** Gives the core an input, checks it, and does what it says. */
+  /** Feeds an input to the node, checks invariants, and processes its Readies. */
   input(run: (raft: Raft) => void): void {
     const raft = this.core;
     run(raft);
     this.check(raft);
     for (let rounds = 0; raft.hasReady(); rounds++) {
-      assert(rounds < 1000, 'Ready never ends');
+      assert(rounds < 1000, 'the Ready loop does not terminate');
       this.handle(raft, raft.ready());
       this.check(raft);
     }
@@ -118,7 +118,10 @@ export class ScenarioMember {
     for (const message of ready.messages) around.send(message);
     for (const { token, index, failed } of ready.readStates)
       around.say(`${id} ${failed ? `fails read ${token}` : `answers read ${token} at ${index}`}`);
-    assert(ready.messagesAfterPersist.length === 0 || ready.persistToken !== undefined, 'messages wait for no write');
+    assert(
+      ready.messagesAfterPersist.length === 0 || ready.persistToken !== undefined,
+      'messagesAfterPersist without a write',
+    );
     if (ready.persistToken !== undefined || ready.hardState) this.queue(ready);
     this.apply(raft, ready.committed);
     for (const to of ready.snapshotsWanted) this.sendImage(raft, to);
@@ -134,14 +137,14 @@ export class ScenarioMember {
       const membership = entry.kind === 'membership' ? jsonCodec.decode(entry.data) : this.machine.membership;
       this.machine = { applied: entry.index, membership, hash: applyTo(this.machine.hash, entry) };
     }
-    assert(this.machine.hash === this.around.oracle.hashAt(this.machine.applied), 'machines differ');
+    assert(this.machine.hash === this.around.oracle.hashAt(this.machine.applied), 'state machines diverged');
     this.around.say(`${this.id} applies ${entriesInWords(entries)}`);
     raft.applied(this.machine.applied);
   }
 
   private queue(ready: Ready): void {
     const { hardState, entries, install: meta, persistToken: token, messagesAfterPersist: messages } = ready;
-    const image = meta && present(this.staged, 'an image that was not staged is installed');
+    const image = meta && present(this.staged, 'installing a snapshot that was not staged');
     if (image) {
       this.staged = undefined;
       this.machine = image.machine;
@@ -153,9 +156,9 @@ export class ScenarioMember {
     else this.around.say(`${this.id} writes ${writeInWords(this.writes[this.writes.length - 1]?.write)}`);
   }
 
-  /** The disk has done the next `count` writes. */
+  /** Completes the next `count` writes. */
   persist(count: number): void {
-    assert(this.writes.length > 0, `member ${this.id} has no write under way`);
+    assert(this.writes.length > 0, `member ${this.id} has no write in flight`);
     this.input(() => this.finish(count));
   }
 
@@ -168,7 +171,7 @@ export class ScenarioMember {
     }
   }
 
-  /** The machine goes to the disk, and the log up to `index` is forgotten. */
+  /** Persists the state machine and discards the log up to `index`. */
   trim(index: Index): void {
     this.disk.write({ hardState: undefined, entries: [], install: undefined, machine: this.machine });
     const start = present(this.disk.trim(index), 'this part of the log cannot be trimmed');
@@ -177,7 +180,7 @@ export class ScenarioMember {
 
   private sendImage(raft: Raft, to: MemberId): void {
     const { machine, applied: membership } = this.disk;
-    const term = present(this.disk.termAt(machine.applied), 'the image has no term');
+    const term = present(this.disk.termAt(machine.applied), 'the snapshot has no term');
     const meta: SnapshotMeta = { index: machine.applied, term, membership };
     this.around.sendImage({ from: this.id, to, term: raft.status().term, meta, machine });
   }

@@ -1,4 +1,4 @@
-/** What is on its way in a scenario, and which links carry anything. */
+/** The network of a scripted scenario: in-flight messages, held links and partitions. */
 import { assert, present } from '../../../src/base/assert.js';
 import type { MemberId } from '../../../src/base/ids.js';
 import type { RaftMessage } from '../../../src/core/raft/types.js';
@@ -21,38 +21,38 @@ export class ScenarioNetwork {
     if (!this.isCut(message)) this.messages.push(message);
   }
 
-  /** Takes the oldest message that nothing holds. */
+  /** Removes and returns the oldest message that is not on a held link. */
   next(): RaftMessage | undefined {
     const at = this.messages.findIndex((message) => ![...this.held].some((link) => isOn(link, message)));
     return at < 0 ? undefined : this.messages.splice(at, 1)[0];
   }
 
-  /** Takes messages off a link: all, the first, the last, or those of a kind. */
+  /** Removes messages from a link: all, the first, the last, or those of one kind. */
   take(link: string | undefined, which: string | undefined): readonly RaftMessage[] {
     const taken = this.select(link, which);
     this.messages = this.messages.filter((message) => !taken.includes(message));
     return taken;
   }
 
-  /** The same once more, behind everything else. */
+  /** Queues duplicates of the selected messages after all other messages. */
   repeat(link: string | undefined, which: string | undefined): void {
     this.messages.push(...this.select(link, which).map((message) => ({ ...message })));
   }
 
   takeImage(link: string | undefined): SentImage {
-    const at = this.images.findIndex((image) => isOn(present(link, 'which link'), image));
-    return present(at < 0 ? undefined : this.images.splice(at, 1)[0], 'no such image is under way');
+    const at = this.images.findIndex((image) => isOn(present(link, 'missing link argument'), image));
+    return present(at < 0 ? undefined : this.images.splice(at, 1)[0], 'no such snapshot is in flight');
   }
 
   hold(link: string | undefined): void {
-    this.held.add(present(link, 'which link'));
+    this.held.add(present(link, 'missing link argument'));
   }
 
   release(link: string | undefined): void {
-    assert(this.held.delete(present(link, 'which link')), 'nothing is held there');
+    assert(this.held.delete(present(link, 'missing link argument')), 'the link is not held');
   }
 
-  /** `1 | 2 3`: nothing passes between the groups, and what was on its way is lost. */
+  /** Partitions the members into groups such as `1 | 2 3`. In-flight messages between groups are dropped. */
   partition(groups: string): void {
     this.groups = groups.split('|').map((group) => group.trim().split(/ +/).map(idOf));
     this.messages = this.messages.filter((message) => !this.isCut(message));
@@ -62,7 +62,7 @@ export class ScenarioNetwork {
     this.groups = undefined;
   }
 
-  /** What is on the connections of a member whose process ends is lost. */
+  /** Drops the in-flight messages to and from a member whose process exited. */
   forget(id: MemberId): void {
     this.messages = this.messages.filter(({ from, to }) => from !== id && to !== id);
   }
@@ -73,17 +73,17 @@ export class ScenarioNetwork {
   }
 
   private select(link: string | undefined, which: string | undefined): readonly RaftMessage[] {
-    const all = this.messages.filter((message) => isOn(present(link, 'which link'), message));
+    const all = this.messages.filter((message) => isOn(present(link, 'missing link argument'), message));
     let some = all;
     if (which === 'first') some = all.slice(0, 1);
     else if (which === 'last') some = all.slice(-1);
     else if (which !== undefined) some = all.filter(({ kind }) => kind === which);
-    assert(some.length > 0, 'no such message is under way');
+    assert(some.length > 0, 'no such message is in flight');
     return some;
   }
 }
 
-/** Links are written 1->2; * is anybody. */
+/** A link is written as `1->2`, and `*` matches any member. */
 function isOn(link: string, { from, to }: Addresses): boolean {
   const [one, other] = ends(link);
   return (one === '*' || idOf(one) === from) && (other === '*' || idOf(other) === to);

@@ -1,4 +1,4 @@
-/** How scenarios name things, and how they are read. An entry is index/term and its data. */
+/** Formatting and parsing for scenario scripts. An entry is printed as `index/term data`. */
 import { assert, present } from '../../../src/base/assert.js';
 import type { MemberId } from '../../../src/base/ids.js';
 import type { Raft } from '../../../src/core/raft/raft.js';
@@ -13,7 +13,7 @@ export function entriesInWords(entries: readonly Entry[]): string {
   return entries.length === 0 ? 'nothing' : entries.map(entryInWords).join(', ');
 }
 
-/** What a reader wants to be told of when it changes. */
+/** Formats the part of a node's state that is logged whenever it changes. */
 export function stateInWords(raft: Raft): string {
   const { id, role, term, leader, recovering, transferTarget } = raft.status();
   const after = role === 'follower' && leader !== undefined ? ` of ${leader}` : '';
@@ -67,7 +67,7 @@ function contentInWords(message: RaftMessage): string {
 
 export type Fields = Readonly<Record<string, readonly number[]>>;
 
-/** Numbers, by the word before them. */
+/** Groups the numbers in `words` by the keyword that precedes them. */
 export function fields(words: readonly string[]): Fields {
   const found: Record<string, number[]> = { '': [] };
   let name = '';
@@ -94,8 +94,8 @@ export function idOf(word: string | undefined): MemberId {
   return asId(number(word));
 }
 
-/** `1->2` */
+/** Splits a link such as `1->2` into sender and recipient. */
 export function ends(link: string | undefined): readonly [string, string] {
   const [from, to] = (link ?? '').split('->');
-  return [present(from, 'which link'), present(to, 'which link')];
+  return [present(from, 'missing link argument'), present(to, 'missing link argument')];
 }

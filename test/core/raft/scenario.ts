@@ -1,23 +1,25 @@
 /**
- * Runs a scenario: a story about a cluster of cores, in text. Lines that begin with # tell the story, indented lines are the expected output
- * of the command above them, every other line is a command:
+ * Runs a scripted scenario on a cluster of Raft nodes. Lines that start with # are comments, indented lines are the
+ * expected output of the preceding command, and all other lines are commands:
  *
- *   members 1 2 3 [learners 4] [append 40] [inflight 4]   begins anew; election timeout 10 ticks, heartbeats every 3
- *   given 1 log 1 1 2 [term 3] [vote 2] [commit 1]         what is on its disk: the terms of its entries and the rest of it
- *   timeout 2 14                                           its election timeout is this when next drawn; else 15
- *   campaign 1 | tick 1 [5] | run 20                       till its timer runs out | time for one | ticks for all, all is delivered
- *   propose 1 x y | read 2 | transfer 1->3                 at a member (transfer 1->any: to whoever is best)
- *   deliver | settle                                       all messages until nothing is left; settle does not show them
- *   deliver|drop|repeat 1->2 [first|last|<kind>]           only of those under way on a link (* for anybody)
- *   hold 1->2 | release 1->2                               what is on its way stays there, till named or released
- *   partition 1 | 2 3  …  heal                             what is sent between the groups is lost
- *   connect 1 2 | gone 1                                   a new connection between two | all others learn that its process is gone
- *   disk 1 slow|fast | persist 1 [2]                       whether writes are done at once | the next writes are done
- *   crash 1 [written] | restart 1 | wipe 1                 what is not done is lost (`written`: the oldest was) | with an empty disk
- *   trim 1 5 | snapshot 1->3 [lost|untold]                 forgets the log up to there | the image arrives, or not, or the sender is not told
- *   status [1] | log 1 | pending                           shows things
+ *   members 1 2 3 [learners 4] [append 40] [inflight 4]  new cluster; election timeout 10 ticks, heartbeat every 3
+ *   given 1 log 1 1 2 [term 3] [vote 2] [commit 1]       set a member's disk: entry terms and hard state
+ *   timeout 2 14                                         set the next randomized election timeout (default 15)
+ *   campaign 1                                           tick a member until its election timer fires
+ *   tick 1 [5] | run 20                                  tick one member | tick all members and deliver all messages
+ *   propose 1 x y | read 2 | transfer 1->3               send a request to a member (1->any picks the best target)
+ *   deliver | settle                                     deliver until idle; settle does not print the messages
+ *   deliver|drop|repeat 1->2 [first|last|<kind>]         act on the in-flight messages of a link (* is any member)
+ *   hold 1->2 | release 1->2                             keep a link's messages in flight until selected or released
+ *   partition 1 | 2 3  …  heal                           drop all messages between the groups
+ *   connect 1 2 | gone 1                                 report a new connection | report that a process exited
+ *   disk 1 slow|fast | persist 1 [2]                     defer writes or not | complete the next writes
+ *   crash 1 [written] | restart 1 | wipe 1               lose pending writes (`written`: all but the oldest) | all data
+ *   trim 1 5                                             discard the log up to an index
+ *   snapshot 1->3 [lost|untold]                          deliver a snapshot, drop it, or do not notify the sender
+ *   status [1] | log 1 | pending                         print state
  *
- * Invariants of each member and between all of them (test/support/raft-invariants.ts, oracle.ts) are checked at every step.
+ * Per-member and cluster-wide invariants (test/support/raft-invariants.ts, oracle.ts) are checked after every step.
  */
 
 import { assert, present } from '../../../src/base/assert.js';
@@ -95,7 +97,7 @@ class Scenario {
     gone: ([who]) => {
       for (const member of this.running) member.input((raft) => raft.peerGone(idOf(who)));
     },
-    disk: ([who, speed]) => this.setDisk(this.member(who), present(speed, 'slow or fast')),
+    disk: ([who, speed]) => this.setDisk(this.member(who), present(speed, 'expected slow or fast')),
     persist: ([who, count = '1']) => this.member(who).persist(number(count)),
     crash: ([who, how]) => this.member(who).crash(how === 'written'),
     restart: ([who]) => this.restart(this.member(who)),
@@ -126,7 +128,7 @@ class Scenario {
 
   run(line: string): readonly string[] {
     const [name = '', ...words] = line.split(/ +/);
-    present(this.commands[name], 'an unknown command')(words);
+    present(this.commands[name], 'unknown command')(words);
     const said = this.said;
     this.said = [];
     return said;
@@ -137,7 +139,7 @@ class Scenario {
   }
 
   private get known(): Oracle {
-    return present(this.oracle, 'name the members first');
+    return present(this.oracle, 'the script must start with a members command');
   }
 
   private member(who: string | undefined): ScenarioMember {
@@ -203,7 +205,7 @@ class Scenario {
     assert(state.role !== 'leader', 'a leader does not campaign');
     const began = state.term + state.preVoteRounds;
     for (let ticks = 0; state.term + state.preVoteRounds === began; ticks++) {
-      assert(ticks < 2 * electionTicks, 'it does not campaign');
+      assert(ticks < 2 * electionTicks, 'the member did not campaign');
       member.input((raft) => raft.tick());
     }
   }
@@ -217,7 +219,7 @@ class Scenario {
 
   private deliverAll(shown: boolean): void {
     for (let count = 0; ; count++) {
-      assert(count < 10_000, 'messages never end');
+      assert(count < 10_000, 'message delivery does not terminate');
       const message = this.network.next();
       if (message === undefined) return;
       this.arrive(message, shown);

@@ -1,4 +1,7 @@
-/** Every story in testdata, with the output that it tells. REWRITE=1 writes the output that it has now: read the difference. */
+/**
+ * Runs every script in testdata and compares its output. Set REWRITE=1 to update the expected output, then review the
+ * diff.
+ */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { runScenario } from './scenario.js';

@@ -1,4 +1,4 @@
-/** A member of the simulated cluster: a core with its disk and machine, and the loop that does what each Ready says. */
+/** A simulated member: a Raft node with a disk, a state machine and the loop that processes each Ready. */
 import { assert, present } from '../../../src/base/assert.js';
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
 import { Raft } from '../../../src/core/raft/raft.js';
@@ -23,17 +23,17 @@ export class SimMember {
   readonly disk: SimDisk;
   raft: Raft | undefined;
   machine: MachineState = emptyMachine;
-  /** Counts the losses of its data. */
+  /** The number of times the member has lost its data. */
   epoch = 0;
-  /** How long writes take, in units of time. */
+  /** The maximum duration of a write, in simulated time units. */
   diskTime = 2;
-  /** Take the next Ready only when the last write is done. */
+  /** If true, the next Ready is taken only after the previous write completes. */
   oneWriteAtATime = false;
-  /** What gathers during a write is written together, with one wait. */
+  /** If true, writes queued during a write are group-committed. */
   gathersWrites = false;
-  /** Probability that an input is not followed at once by taking the Ready. */
+  /** The probability that processing the Ready is deferred after an input. */
   laziness = 0;
-  /** Has a write under way: the moment at which a crash loses most. */
+  /** True while a write is in flight, which is when a crash loses the most. */
   get isWriting(): boolean {
     return this.writing;
   }
@@ -45,7 +45,7 @@ export class SimMember {
   private toApply: Entry[] = [];
   private readonly reads = new Map<number, Index>();
   private readonly staged = new Map<Index, { machine: MachineState; installed: (ok: boolean) => void }>();
-  /** While paused (SIGSTOP): what arrived meanwhile. */
+  /** The inputs that arrived while the member was paused, as if by SIGSTOP. */
   private frozen: ((raft: Raft) => void)[] | undefined;
   private before: Observation | undefined;
   private steps = 0;
@@ -88,7 +88,7 @@ export class SimMember {
     }
   }
 
-  /** Loses what is not synced; of the writes under way the first may have been done. */
+  /** Crashes and loses unsynced writes. The oldest in-flight write may still reach the disk. */
   crash(): void {
     if (!this.raft) return;
     const { network } = this;
@@ -108,7 +108,7 @@ export class SimMember {
       if (network.chance(0.5)) peer.soon(network.latency(), (raft) => raft.peerGone(this.id));
   }
 
-  /** Stops for a while without knowing it; what arrives meanwhile is waiting when it goes on. */
+  /** Suspends the member, as SIGSTOP would. Inputs are queued until it resumes. */
   pause(duration: number): void {
     if (!this.raft || this.frozen) return;
     this.frozen = [];
@@ -117,7 +117,7 @@ export class SimMember {
       if (this.incarnation !== incarnation) return;
       const waiting = this.frozen ?? [];
       this.frozen = undefined;
-      // Its own callers and timers may come before what the network holds.
+      // Local requests and timers may run before the queued network input.
       if (this.network.chance(0.5)) this.read();
       for (const run of waiting) if (this.incarnation === incarnation) this.input(run);
     });
@@ -146,7 +146,7 @@ export class SimMember {
     });
   }
 
-  /** Gives the core an input, checks it, and does what it says. */
+  /** Feeds an input to the node, checks invariants, and processes its Readies. */
   input(run: (raft: Raft) => void): void {
     const { raft, network } = this;
     if (!raft) return;
@@ -190,7 +190,7 @@ export class SimMember {
   private pump(raft: Raft): void {
     for (let rounds = 0; raft.hasReady(); rounds++) {
       if (this.oneWriteAtATime && this.writing) return;
-      assert(rounds < 1000, 'Ready never ends');
+      assert(rounds < 1000, 'the Ready loop does not terminate');
       this.handle(raft, raft.ready());
       this.check(raft);
     }
@@ -200,12 +200,15 @@ export class SimMember {
     const { network } = this;
     for (const message of ready.messages) network.send(message);
     for (const { token, index, failed } of ready.readStates) {
-      const floor = present(this.reads.get(token), 'an answer to a read that is not open');
+      const floor = present(this.reads.get(token), 'a result for a read that is not pending');
       this.reads.delete(token);
       assert(failed || index >= floor, `a read at ${index} misses the committed entry ${floor}`);
       (failed ? this.failed : this.answered).push(token);
     }
-    assert(ready.messagesAfterPersist.length === 0 || ready.persistToken !== undefined, 'messages wait for no write');
+    assert(
+      ready.messagesAfterPersist.length === 0 || ready.persistToken !== undefined,
+      'messagesAfterPersist without a write',
+    );
     if (ready.persistToken !== undefined || ready.hardState || network.chance(0.1)) this.queueWrite(ready);
     if (ready.install) this.toApply = [];
     for (const entry of ready.committed) this.deliver(entry, raft.status().term);
@@ -232,13 +235,13 @@ export class SimMember {
       this.machine = { applied: entry.index, membership, hash: applyTo(this.machine.hash, entry) };
     }
     this.toApply = [];
-    assert(this.machine.hash === this.network.oracle.hashAt(this.machine.applied), 'machines differ');
+    assert(this.machine.hash === this.network.oracle.hashAt(this.machine.applied), 'state machines diverged');
     raft.applied(this.machine.applied);
   }
 
   private queueWrite(ready: Ready): void {
     const { hardState, entries, install: meta, persistToken: token, messagesAfterPersist: messages } = ready;
-    const staged = meta && present(this.staged.get(meta.index), 'an image that was not staged is installed');
+    const staged = meta && present(this.staged.get(meta.index), 'installing a snapshot that was not staged');
     if (meta) this.staged.delete(meta.index);
     if (staged) this.machine = staged.machine;
     const install = meta && staged && { meta, machine: staged.machine };
@@ -268,7 +271,7 @@ export class SimMember {
     });
   }
 
-  /** Forgets all but the last `keep` entries of what the machine on disk includes. */
+  /** Discards all but the last `keep` entries covered by the persisted state machine. */
   trim(keep: number): void {
     const { disk } = this;
     const start = disk.trim((disk.machine.applied - keep) as Index);
@@ -279,7 +282,7 @@ export class SimMember {
     const { network, disk } = this;
     const { machine } = disk;
     const term = raft.status().term;
-    const metaTerm = present(disk.termAt(machine.applied), 'the image has no term');
+    const metaTerm = present(disk.termAt(machine.applied), 'the snapshot has no term');
     const meta: SnapshotMeta = { index: machine.applied, term: metaTerm, membership: disk.applied };
     const { incarnation } = this;
     const report = (ok: boolean): void =>

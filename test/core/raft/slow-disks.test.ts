@@ -1,17 +1,17 @@
-/** Clusters whose disks take up to three election timeouts over a write: they elect somebody, who stays. */
+/** A cluster must elect and keep a leader even if a disk write takes up to three election timeouts. */
 import { expect, it } from 'vitest';
 import { voters } from './harness.js';
 import { Network } from './network.js';
 import { ticksPerElection, tickTime } from './sim-member.js';
 
-it.each([1, 3, 5])('%i members with slow disks have one leader, who commits', (size) => {
+it.each([1, 3, 5])('%i members with slow disks keep one leader and commit entries', (size) => {
   for (let seed = 1; seed <= 10; seed++) {
     const network = new Network(seed, voters(...Array.from({ length: size }, (_, i) => i + 1)));
     for (const member of network.members.values()) {
       member.gathersWrites = true;
       member.diskTime = 3 * ticksPerElection * tickTime;
     }
-    // Nobody has written anything yet, so nobody knows how slow the disks are, and a second candidate may come up against the first.
+    // No member has measured its disk latency yet, so the first election may be contested.
     network.run(30 * ticksPerElection);
     const { leader } = network;
     const term = leader?.core.status().term;

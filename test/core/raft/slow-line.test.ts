@@ -1,8 +1,8 @@
-/** A message that takes many election timeouts to arrive holds up all that is sent after it. */
+/** On a slow link, one message can take many election timeouts and block all later messages. */
 import { expect, it } from 'vitest';
 import { id, Lone, only } from './harness.js';
 
-/** What the member sends during five election timeouts. */
+/** Simulates a transfer that lasts five election timeouts and returns the messages that the receiver sent. */
 function receiveSlowly(member: Lone, from: number) {
   return Array.from({ length: 5 * member.raft.state.options.electionTicks }).flatMap(() => {
     member.tick();
@@ -17,20 +17,20 @@ function following(leader: number): Lone {
   return member;
 }
 
-it('a follower waits for it, and calls an election once nothing more comes', () => {
+it('a follower waits for a slow message from the leader, and campaigns once data stops arriving', () => {
   const member = following(2);
   expect(only(receiveSlowly(member, 2), 'preVoteRequest')).toEqual([]);
   member.tick(2 * member.raft.state.options.electionTicks);
   expect(member.status.role).toBe('preCandidate');
 });
 
-it('one from another follower is no sign of the leader', () => {
+it('a slow message from another follower does not reset the election timer', () => {
   const member = following(2);
   receiveSlowly(member, 3);
   expect(member.status.role).toBe('preCandidate');
 });
 
-it('what the follower says meanwhile keeps the leader, who neither commits nor sends the entries again', () => {
+it('replies sent during a slow append keep the leader in place without committing or resending entries', () => {
   const leader = new Lone();
   leader.lead(2);
   const { term, commit } = leader.status;
@@ -44,7 +44,7 @@ it('what the follower says meanwhile keeps the leader, who neither commits nor s
   expect(leader.status).toMatchObject({ role: 'leader', commit });
 });
 
-it('one from a follower keeps the leader, and confirms no read', () => {
+it('a slow message from a follower keeps the leader in place but confirms no read', () => {
   const leader = new Lone();
   leader.lead(2);
   leader.step(leader.accept(2, leader.status.lastIndex));

@@ -1,4 +1,4 @@
-/** Images for followers that are behind the log: Raft §7, dissertation §5. */
+/** Raft snapshots for followers that are behind the start of the log: Raft §7, dissertation §5. */
 import { describe, expect, it } from 'vitest';
 import { at, entry, id, inTerm, Lone, logOf, meta, one, only } from './harness.js';
 
@@ -10,7 +10,7 @@ const rejection = (lone: Lone, from: number, index: number, hintIndex: number) =
     hintTerm: inTerm(0),
   });
 
-/** A leader whose log begins after entry 5, with follower 3 that lacks what was before. */
+/** Returns a leader whose log starts after entry 5. Follower 3 has not acknowledged anything. */
 function leader(): Lone {
   const lone = new Lone({ start: meta(5, 1), log: [entry(6, 1), entry(7, 1)], term: 1, commit: 5 });
   lone.lead(2);
@@ -20,7 +20,7 @@ function leader(): Lone {
 }
 
 describe('the leader', () => {
-  it('asks for an image once when the follower needs entries that are gone, and sends it no appends meanwhile', () => {
+  it('requests one snapshot when a follower needs trimmed entries, and pauses appends to it', () => {
     const lone = leader();
     lone.raft.step(rejection(lone, 3, 7, 2));
     const [ready] = lone.take();
@@ -34,7 +34,7 @@ describe('the leader', () => {
     expect(lone.take()).toEqual([]);
   });
 
-  it('goes on after the image when it is installed', () => {
+  it('resumes replication after the snapshot is installed', () => {
     const lone = leader();
     lone.raft.step(rejection(lone, 3, 7, 2));
     lone.flush();
@@ -42,7 +42,7 @@ describe('the leader', () => {
     expect(one(lone.flush(), 'appendRequest', 3)).toMatchObject({ prevIndex: 7, entries: [{ index: 8 }] });
   });
 
-  it('waits for a sign of life when sending failed, then asks the follower before it sends another', () => {
+  it('waits for a heartbeat reply after a failed snapshot, and probes before sending another', () => {
     const lone = leader();
     lone.raft.step(rejection(lone, 3, 7, 2));
     lone.flush();
@@ -58,7 +58,7 @@ describe('the leader', () => {
     expect(lone.take()[0]?.snapshotsWanted).toEqual([3]);
   });
 
-  it('goes on at once when the follower turns out to hold what the log still has', () => {
+  it('resumes replication immediately if the follower turns out to be within the log', () => {
     const lone = leader();
     lone.raft.step(rejection(lone, 3, 7, 2));
     lone.flush();
@@ -68,7 +68,7 @@ describe('the leader', () => {
     expect(lone.flush()).toEqual([]);
   });
 
-  it('sends an image when the log is trimmed beyond what is in flight, however full the window is', () => {
+  it('sends a snapshot when the log is trimmed past the in-flight entries, even with a full window', () => {
     const lone = new Lone({ options: { inflightAppends: 1, logTailBytes: 0 } });
     lone.lead(2);
     for (const from of [2, 3]) lone.step(lone.accept(from, 1));
@@ -82,7 +82,7 @@ describe('the leader', () => {
     expect(lone.take().flatMap((each) => [...each.snapshotsWanted])).toEqual([3]);
   });
 
-  it('sends an image when entries that it wanted from disk have been trimmed meanwhile', () => {
+  it('sends a snapshot if entries are trimmed while they are being loaded', () => {
     const lone = new Lone({ options: { logTailBytes: 0 } });
     lone.lead(2);
     for (let count = 0; count < 5; count++) {
@@ -102,7 +102,7 @@ describe('the leader', () => {
 describe('a follower', () => {
   const follower = (): Lone => new Lone({ log: logOf(1, 1, 1), term: 1, commit: 2, applied: 2 });
 
-  it('takes an image beyond its log: log and machine begin anew, in one step of its own', () => {
+  it('installs a snapshot beyond its log in a separate Ready that replaces the log and state machine', () => {
     const lone = follower();
     lone.flush();
     expect(lone.raft.snapshotReceived(id(2), inTerm(2), meta(9, 2))).toBe(true);
@@ -127,7 +127,7 @@ describe('a follower', () => {
     expect(one(append?.messagesAfterPersist ?? [], 'appendReply').index).toBe(10);
   });
 
-  it('acknowledges it once it is installed', () => {
+  it('acknowledges a snapshot once it is installed', () => {
     const lone = follower();
     lone.raft.snapshotReceived(id(2), inTerm(1), meta(9, 1));
     const [install] = lone.take();
@@ -136,7 +136,7 @@ describe('a follower', () => {
     expect(one(lone.flush(), 'appendReply')).toMatchObject({ index: 9, rejected: false });
   });
 
-  it('does not take writes of the old log for parts of the new one', () => {
+  it('does not count writes to the old log as persisted in the new log', () => {
     const lone = follower();
     lone.raft.step(lone.append({ prevIndex: at(3), prevTerm: inTerm(1), entries: [entry(4, 1), entry(5, 1)] }));
     const [old] = lone.take();
@@ -145,25 +145,25 @@ describe('a follower', () => {
     expect(lone.raft.state.log.persisted).toBe(0);
   });
 
-  it('refuses one of an earlier term', () => {
+  it('rejects a snapshot from an earlier term', () => {
     const lone = new Lone({ term: 5 });
     expect(lone.raft.snapshotReceived(id(2), inTerm(4), meta(9, 4))).toBe(false);
     expect(lone.status).toMatchObject({ term: 5, leader: undefined });
   });
 
-  it('refuses one that is not ahead of what it has committed, and tells how far it is', () => {
+  it('rejects a snapshot at or below its commit index and reports that index', () => {
     const lone = follower();
     expect(lone.raft.snapshotReceived(id(2), inTerm(1), meta(2, 1))).toBe(false);
     expect(one(lone.flush(), 'appendReply')).toMatchObject({ index: 2, rejected: false });
   });
 
-  it('commits up to its end instead when its log holds that entry (§7: retain)', () => {
+  it('only advances its commit index if its log contains the last entry of the snapshot (§7: retain)', () => {
     const lone = follower();
     expect(lone.raft.snapshotReceived(id(2), inTerm(1), meta(3, 1))).toBe(false);
     expect(lone.status).toMatchObject({ commit: 3, lastIndex: 3, firstIndex: 1 });
   });
 
-  it('drops loads and entries of the old log', () => {
+  it('drops pending loads and entries from the old log', () => {
     const log = logOf(1, 1, 1, 1);
     const lone = new Lone({ log, tail: log.slice(3), commit: 3, applied: 0, term: 1 });
     const wanted = lone.take()[0]?.entriesWanted[0];

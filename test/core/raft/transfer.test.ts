@@ -1,4 +1,4 @@
-/** Handing leadership over: dissertation §3.10. */
+/** Leadership transfer: dissertation §3.10. */
 import { describe, expect, it } from 'vitest';
 import { at, id, inTerm, Lone, logOf, one, only, voters } from './harness.js';
 import { Network } from './network.js';
@@ -15,7 +15,7 @@ function settled(members = [1, 2, 3]): Lone {
 const propose = (lone: Lone) => lone.raft.propose([Buffer.from('x')]);
 
 describe('the leader', () => {
-  it('tells an up-to-date target to campaign at once, and takes no more proposals', () => {
+  it('sends timeoutNow to an up-to-date target immediately and stops accepting commands', () => {
     const lone = settled();
     lone.raft.transferLeadership(id(3));
     expect(one(lone.flush(), 'timeoutNow').to).toBe(3);
@@ -34,7 +34,7 @@ describe('the leader', () => {
     expect(one(lone.step(lone.accept(3, 2)), 'timeoutNow').to).toBe(3);
   });
 
-  it('repeats the word with its heartbeats, in case it was lost', () => {
+  it('retransmits timeoutNow with its heartbeats', () => {
     const lone = settled();
     lone.raft.transferLeadership(id(3));
     lone.flush();
@@ -42,7 +42,7 @@ describe('the leader', () => {
     expect(one(lone.flush(), 'timeoutNow').to).toBe(3);
   });
 
-  it('gives up after an election timeout and takes proposals again', () => {
+  it('aborts the transfer after an election timeout and accepts commands again', () => {
     const lone = settled();
     lone.raft.transferLeadership(id(3));
     for (let ticks = 0; ticks < 10; ticks++) {
@@ -55,7 +55,7 @@ describe('the leader', () => {
     expect(propose(lone)).toBe(2);
   });
 
-  it('chooses the most up-to-date voter that was heard of recently', () => {
+  it('chooses the most up-to-date voter that responded recently', () => {
     const lone = settled([1, 2, 3, 4, 5]);
     propose(lone);
     lone.flush();
@@ -71,16 +71,16 @@ describe('the leader', () => {
 
   it.each([
     ['itself', 1],
-    ['a stranger', 9],
+    ['a non-member', 9],
     ['a learner', 4],
-  ])('does not hand over to %s', (_, target) => {
+  ])('does not transfer leadership to %s', (_, target) => {
     const lone = new Lone({ membership: { voters: [1, 2, 3].map(id), outgoing: [], learners: [id(4)] } });
     lone.lead(2);
     lone.raft.transferLeadership(id(target));
     expect(lone.status.transferTarget).toBeUndefined();
   });
 
-  it('does what a follower passes on', () => {
+  it('handles a transfer request forwarded by a follower', () => {
     const lone = settled();
     lone.step(lone.from('transferRequest', 2, { target: id(3) }));
     expect(lone.status.transferTarget).toBe(3);
@@ -90,14 +90,14 @@ describe('the leader', () => {
   });
 });
 
-describe('another member', () => {
+describe('a follower', () => {
   const follower = (setup: ConstructorParameters<typeof Lone>[0] = {}): Lone => {
     const lone = new Lone({ term: 1, log: logOf(1), ...setup });
     lone.step(lone.from('heartbeat', 2, { commit: at(0), readRound: 0, replicated: at(0) }));
     return lone;
   };
 
-  it('campaigns at once when the leader says so, without a pre-vote and with the leader’s wish', () => {
+  it('campaigns on timeoutNow without a pre-vote and with the transfer flag', () => {
     const sent = follower().step(follower().from('timeoutNow', 2, {}));
     expect(only(sent, 'preVoteRequest')).toEqual([]);
     expect(only(sent, 'voteRequest')).toMatchObject([
@@ -107,7 +107,7 @@ describe('another member', () => {
   });
 
   it.each<[string, ConstructorParameters<typeof Lone>[0], number]>([
-    ['is no voter', { membership: voters(2, 3) }, 1],
+    ['is not a voter', { membership: voters(2, 3) }, 1],
     ['is recovering', { recovering: true }, 1],
     ['is asked in an earlier term', {}, 0],
   ])('does not campaign when it %s', (_, setup, term) => {
@@ -116,7 +116,7 @@ describe('another member', () => {
     expect(lone.status).toMatchObject({ role: 'follower', term: 1 });
   });
 
-  it('passes the wish on to the leader', () => {
+  it('forwards a transfer request to the leader', () => {
     const lone = follower();
     lone.raft.transferLeadership(id(3));
     expect(one(lone.flush(), 'transferRequest')).toMatchObject({ to: 2, target: 3 });
@@ -125,7 +125,7 @@ describe('another member', () => {
   });
 });
 
-it('a cluster has the new leader within a few round trips, and the old one follows', () => {
+it('a transfer completes within a few round trips, and the old leader becomes a follower', () => {
   for (let seed = 1; seed <= 20; seed++) {
     const network = new Network(seed, voters(1, 2, 3));
     network.run(60, () => network.leader !== undefined);

@@ -13,7 +13,7 @@ test('keeps the newest version of a live key at or below the revision, and every
   expect(driver.machine.range(range('a', '\0')).items.map(shown)).toEqual(['a=4', 'b=only']);
 });
 
-test('drops tombstones before the revision, and keys that are nothing but one (etcd)', () => {
+test('drops tombstones below the revision, and keys that have only a tombstone (etcd)', () => {
   const driver = new Driver();
   driver.run(put('gone', '1'));
   driver.run(del('gone'));
@@ -28,7 +28,7 @@ test('drops tombstones before the revision, and keys that are nothing but one (e
   expect(driver.machine.range(range('gone')).items[0]).toMatchObject({ version: 1, createRevision: 9 });
 });
 
-test('a tombstone above the revision stays, with the version before it', () => {
+test('keeps a tombstone above the revision and the version before it', () => {
   const driver = new Driver(0);
   driver.run(put('a', '1'));
   driver.run(put('b', '1'));
@@ -38,7 +38,7 @@ test('a tombstone above the revision stays, with the version before it', () => {
   expect(driver.machine.range(range('a', undefined, { revision: at(3) })).items.map(shown)).toEqual(['a=1']);
 });
 
-test('a tombstone that is the newest before the revision goes, although the key is back above it (etcd)', () => {
+test('drops the last tombstone below the revision even if the key was recreated later (etcd)', () => {
   const driver = new Driver();
   driver.run(put('a', '1'));
   driver.run(del('a'));
@@ -48,7 +48,7 @@ test('a tombstone that is the newest before the revision goes, although the key 
   expect([...driver.image.versions.keys()]).toEqual(['4.0', '5.0']);
 });
 
-test('a tombstone at the revision itself stays until the next compaction, for a watch may begin there (etcd #19179)', () => {
+test('keeps a tombstone at the revision until the next compaction, because a watch may start there (etcd #19179)', () => {
   const driver = new Driver(0);
   driver.run(put('a', '1'));
   driver.run(put('b', '1'));
@@ -62,7 +62,7 @@ test('a tombstone at the revision itself stays until the next compaction, for a 
   expect([...driver.image.versions.keys()]).toEqual(['5.0']);
 });
 
-test('a tombstone at the revision stays, although the key is back above it (etcd #18089)', () => {
+test('keeps a tombstone at the revision even if the key was recreated later (etcd #18089)', () => {
   const driver = new Driver(0);
   driver.run(put('a', '1'));
   driver.run(del('a'));
@@ -73,21 +73,21 @@ test('a tombstone at the revision stays, although the key is back above it (etcd
   expect([...driver.image.versions.keys()]).toEqual(['4.0']);
 });
 
-test('makes no revision and no change', () => {
+test('does not advance the revision or emit changes', () => {
   const driver = new Driver();
   driver.run(put('a', '1'));
   expect(driver.outcome(compact(2))).toEqual({ result: { kind: 'compact', compactedRevision: 2 }, revision: 2 });
   expect(driver.last?.changes).toEqual([]);
 });
 
-test('0 means the current revision', () => {
+test('treats 0 as the current revision', () => {
   const driver = new Driver();
   driver.run(put('a', '1'));
   driver.run(put('a', '2'));
   expect(driver.ok(compact(0), 'compact').compactedRevision).toBe(3);
 });
 
-test('a revision that is compacted already, or in the future, is out of range (etcd)', () => {
+test('rejects a compacted or future revision (etcd)', () => {
   const driver = new Driver();
   for (const value of ['1', '2', '3']) driver.run(put('a', value));
   driver.run(compact(3));
@@ -103,7 +103,7 @@ test('a revision that is compacted already, or in the future, is out of range (e
   expect(driver.machine.compactedRevision).toBe(3);
 });
 
-test('readers are bound at once, keys are scrubbed a few with each entry', () => {
+test('takes effect for readers immediately and scrubs a few keys per entry', () => {
   const driver = new Driver(0, { ...limits, scrubsPerEntry: 2 });
   for (const value of ['1', '2']) for (const name of ['a', 'b', 'c', 'd', 'e']) driver.run(put(name, value));
   driver.run(compact(0));
@@ -121,7 +121,7 @@ test('readers are bound at once, keys are scrubbed a few with each entry', () =>
   ]);
 });
 
-test('a key with very many versions is scrubbed in steps too', () => {
+test('scrubs a key with many versions incrementally', () => {
   const driver = new Driver(0, { ...limits, scrubsPerEntry: 3 });
   for (let i = 0; i < 8; i++) driver.run(put('hot', String(i)));
   driver.run(compact(0));
@@ -134,7 +134,7 @@ test('a key with very many versions is scrubbed in steps too', () => {
   expect(driver.machine.range(range('hot')).items.map(shown)).toEqual(['hot=7']);
 });
 
-test('a newer compaction starts the scrub over', () => {
+test('a newer compaction restarts the scrub', () => {
   const driver = new Driver(0, { ...limits, scrubsPerEntry: 2 });
   for (const value of ['1', '2']) for (const name of ['a', 'b', 'c']) driver.run(put(name, value));
   driver.run(compact(4));
@@ -144,7 +144,7 @@ test('a newer compaction starts the scrub over', () => {
   expect([...driver.image.versions.keys()]).toEqual(['5.0', '6.0', '7.0']);
 });
 
-test('the previous version of a history event is known unless it is compacted', () => {
+test('finds the previous version of a historical event unless it is compacted', () => {
   const driver = new Driver(0);
   for (const value of ['1', '2', '3']) driver.run(put('a', value));
   const before = (revision: number) => driver.machine.versionBefore(key('a'), at(revision));

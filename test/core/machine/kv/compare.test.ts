@@ -40,7 +40,7 @@ const targets: [string, CompareTarget, CompareTarget, CompareTarget][] = [
   ],
 ];
 
-test.each(targets)('%s: equal, not equal, greater, less', (_name, lower, same, higher) => {
+test.each(targets)('compares %s with every operator', (_name, lower, same, higher) => {
   const row = (operator: Compare['operator']) =>
     [lower, same, higher].map((target) => holds(compare('a', operator, target)));
   expect(row('equal')).toEqual([false, true, false]);
@@ -57,7 +57,7 @@ test('a missing key has version, create revision, mod revision and lease 0 (etcd
   expect(holds(compare('x', 'greater', { kind: 'version', value: 0 }))).toBe(false);
 });
 
-test('any compare of a missing value is false, even "not equal" (etcd)', () => {
+test('every value comparison with a missing key is false, even "not equal" (etcd)', () => {
   for (const operator of ['equal', 'notEqual', 'less', 'greater'] as const) {
     for (const value of ['', 'v']) {
       expect(holds(compare('x', operator, { kind: 'value', value: bytes(value) })), operator).toBe(false);
@@ -83,7 +83,7 @@ test('leases compare as signed 64-bit numbers (etcd)', () => {
   expect(holds(compare('b', 'less', { kind: 'lease', value: leaseId('8000000000000000') }))).toBe(false);
 });
 
-test('all conditions of a txn must hold; none given always holds', () => {
+test('a txn succeeds only if all comparisons hold, or if it has none', () => {
   const yes = compare('a', 'equal', { kind: 'version', value: 2 });
   const no = compare('a', 'equal', { kind: 'version', value: 9 });
   expect(holds(yes, no)).toBe(false);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { Driver } from '../driver.js';
 import { del, grant, leaseId, put, range, shown } from '../words.js';
 
-test('all keys of the range go in one revision, in key order', () => {
+test('deletes all keys in the range in one revision, in key order', () => {
   const driver = new Driver();
   for (const name of ['c', 'a', 'b', 'd']) driver.run(put(name, '1'));
   expect(driver.ok(del('a', 'd'), 'deleteRange').deleted).toBe(3);
@@ -17,7 +17,7 @@ test('all keys of the range go in one revision, in key order', () => {
   expect(driver.machine.status().keys).toBe(1);
 });
 
-test('deleting what is not there makes no revision (etcd)', () => {
+test('deleting missing keys does not advance the revision (etcd)', () => {
   const driver = new Driver();
   driver.run(put('a', '1'));
   driver.run(del('a'));
@@ -27,7 +27,7 @@ test('deleting what is not there makes no revision (etcd)', () => {
   }
 });
 
-test('prev_kv gives what was deleted', () => {
+test('prev_kv returns the deleted keys', () => {
   const driver = new Driver(0);
   driver.run(put('a', '1'));
   driver.run(put('b', '2'));
@@ -36,7 +36,7 @@ test('prev_kv gives what was deleted', () => {
   expect(driver.ok(del('a', '\0'), 'deleteRange').previous).toEqual([]);
 });
 
-test('a deleted key leaves its lease', () => {
+test('detaches a deleted key from its lease', () => {
   const driver = new Driver();
   driver.run(grant('1', 5000));
   driver.run(put('a', '1', { lease: leaseId('1') }));
@@ -44,7 +44,7 @@ test('a deleted key leaves its lease', () => {
   expect(driver.machine.lease(leaseId('1'))?.keys).toEqual([]);
 });
 
-test('a tombstone says key and revision, nothing else', () => {
+test('a tombstone contains only the key and the revision', () => {
   const driver = new Driver();
   driver.run(put('a', '1'));
   driver.run(del('a'));

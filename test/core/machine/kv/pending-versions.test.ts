@@ -11,7 +11,7 @@ function version(revision: number, sub: number) {
   return { ...rest, key: key(`${revision}.${sub}`), modRevision: at(revision), sub };
 }
 
-test('finds by revision and sub, until the batch is persisted', () => {
+test('finds versions by revision and sub-revision until their batch is persisted', () => {
   const pending = new PendingVersions();
   const find = (revision: number, sub: number) => pending.find({ revision: at(revision), sub })?.key;
   pending.add(version(2, 0));
@@ -33,7 +33,7 @@ test('finds by revision and sub, until the batch is persisted', () => {
   expect(pending.length).toBe(0);
 });
 
-test('a long queue stays in order while both ends move', () => {
+test('keeps a long queue ordered while versions are added and removed', () => {
   const pending = new PendingVersions();
   for (let i = 1; i <= 5_000; i++) {
     pending.add(version(i, 0));
@@ -44,7 +44,7 @@ test('a long queue stays in order while both ends move', () => {
   expect(pending.length).toBe(10);
 });
 
-test('what is not yet persisted is never asked of storage, however small the cache', () => {
+test('never reads unpersisted versions from storage, even without a cache', () => {
   const image = new MemoryReader();
   const machine = new StateMachine({ reader: image, cacheBytes: 0 });
   machine.finishLoad(undefined);

@@ -2,13 +2,13 @@ import { expect, test } from 'vitest';
 import { Driver } from '../driver.js';
 import { del, grant, key, leaseId, put, range, shown } from '../words.js';
 
-test('the first put makes revision 2: an empty store has revision 1 (etcd)', () => {
+test('the first put creates revision 2, because an empty store has revision 1 (etcd)', () => {
   const driver = new Driver();
   expect(driver.machine.revision).toBe(1);
   expect(driver.outcome(put('a', '1')).revision).toBe(2);
 });
 
-test('create revision and version count from the latest creation of the key', () => {
+test('recreating a key resets its create revision and version', () => {
   const driver = new Driver();
   const one = () => driver.machine.range(range('a')).items[0];
   driver.run(put('a', '1'));
@@ -19,7 +19,7 @@ test('create revision and version count from the latest creation of the key', ()
   expect(one()).toMatchObject({ createRevision: 5, modRevision: 5, version: 1 });
 });
 
-test('prev_kv is the version before, and nothing for a new key', () => {
+test('prev_kv returns the previous version, or nothing for a new key', () => {
   const driver = new Driver(0);
   expect(driver.ok(put('a', '1', { prevKv: true }), 'put').previous).toBeUndefined();
   const previous = driver.ok(put('a', '2', { prevKv: true }), 'put').previous;
@@ -40,7 +40,7 @@ test('ignore_value keeps the value, ignore_lease the lease (etcd)', () => {
   expect(one()).toEqual(['a=new lease ']);
 });
 
-test('ignore_value and ignore_lease need a key that exists (etcd: key not found)', () => {
+test('ignore_value and ignore_lease require an existing key (etcd: key not found)', () => {
   const driver = new Driver();
   driver.run(put('a', '1'));
   driver.run(del('a'));
@@ -50,7 +50,7 @@ test('ignore_value and ignore_lease need a key that exists (etcd: key not found)
   expect(driver.machine.revision).toBe(3);
 });
 
-test('a put with an unknown lease is refused and changes nothing', () => {
+test('rejects a put with an unknown lease and changes nothing', () => {
   const driver = new Driver();
   expect(driver.refused(put('a', '1', { lease: leaseId('99') }))).toMatchObject({
     reason: 'LEASE_NOT_FOUND',
@@ -60,7 +60,7 @@ test('a put with an unknown lease is refused and changes nothing', () => {
   expect(driver.last?.changes).toEqual([]);
 });
 
-test('a put without lease detaches the key (etcd)', () => {
+test('a put without a lease detaches the key (etcd)', () => {
   const driver = new Driver();
   driver.run(grant('1', 5000));
   driver.run(put('a', '1', { lease: leaseId('1') }));
@@ -69,7 +69,7 @@ test('a put without lease detaches the key (etcd)', () => {
   expect(driver.machine.lease(leaseId('1'))?.keys).toEqual([]);
 });
 
-test('keys are bytes: order and identity follow them', () => {
+test('compares and orders keys as bytes', () => {
   const driver = new Driver();
   const high = Buffer.from([0xff, 0x00]).toString('latin1');
   driver.run({ ...put('', 'high'), key: high as ReturnType<typeof key> });
@@ -78,7 +78,7 @@ test('keys are bytes: order and identity follow them', () => {
   expect(driver.machine.range(range('\0', '\0')).items.map((item) => item.key)).toEqual(['z', key('é'), high]);
 });
 
-test('a change names the live version before it, on every member', () => {
+test('a change refers to the previous live version', () => {
   const driver = new Driver();
   driver.run(put('a', '1'));
   expect(driver.last?.changes[0]?.changes[0]?.previous).toBeUndefined();
@@ -89,7 +89,7 @@ test('a change names the live version before it, on every member', () => {
   expect(driver.last?.changes[0]?.changes[0]?.previous).toBeUndefined();
 });
 
-test('a kept value does not pin the message that it came in', () => {
+test('a stored value does not pin the buffer of its request', () => {
   const driver = new Driver();
   const message = new Uint8Array(100_000);
   driver.run({ ...put('a', ''), value: message.subarray(500, 600) });
@@ -99,7 +99,7 @@ test('a kept value does not pin the message that it came in', () => {
   expect(driver.machine.range(range('b')).items[0]?.value).toBe(large);
 });
 
-test('a put that is wrong twice is refused for its lease (etcd)', () => {
+test('reports a missing lease before a missing key (etcd)', () => {
   const driver = new Driver();
   const command = put('missing', '', { ignoreValue: true, lease: leaseId('77') });
   expect(driver.refused(command).reason).toBe('LEASE_NOT_FOUND');

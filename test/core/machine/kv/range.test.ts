@@ -28,7 +28,7 @@ function reasonOf(act: () => unknown): string | undefined {
   return undefined;
 }
 
-test('one key, a range and everything from a key on', () => {
+test('reads a single key, a range and an open-ended range', () => {
   const driver = filled();
   expect(items(driver, range('b'))).toEqual(['b=5']);
   expect(items(driver, range('a', 'c'))).toEqual(['a=0', 'b=5']);
@@ -36,11 +36,11 @@ test('one key, a range and everything from a key on', () => {
   expect(driver.machine.range(range('nothing'))).toMatchObject({ items: [], count: 0, more: false });
 });
 
-test('an upside-down range is empty, not an error (etcd)', () => {
+test('an inverted range is empty, not an error (etcd)', () => {
   expect(filled().machine.range(range('c', 'a'))).toMatchObject({ items: [], count: 0, more: false });
 });
 
-test('at an old revision every key has the version of that time', () => {
+test('reads keys as of an old revision', () => {
   const driver = filled(0);
   expect(items(driver, range('a', '\0', { revision: at(4) }))).toEqual(['a=3', 'b=1', 'c=2']);
   expect(items(driver, range('a', '\0', { revision: at(6) }))).toEqual(['a=0', 'b=1', 'c=2', 'd=9']);
@@ -48,31 +48,31 @@ test('at an old revision every key has the version of that time', () => {
   expect(items(driver, range('a', '\0', { revision: at(1) }))).toEqual([]);
 });
 
-test('a revision above the current one is refused', () => {
+test('rejects a future revision', () => {
   expect(reasonOf(() => filled().machine.range(range('a', undefined, { revision: at(9) })))).toBe('REVISION_IN_FUTURE');
   expect(reasonOf(() => filled().machine.range(range('a', undefined, { revision: at(8) })))).toBeUndefined();
 });
 
-test('a revision below the compacted one is refused, the compacted one itself can be read (etcd)', () => {
+test('rejects revisions below the compacted revision but reads the compacted revision itself (etcd)', () => {
   const driver = filled();
   driver.run(compact(5));
   expect(reasonOf(() => driver.machine.range(range('a', undefined, { revision: at(4) })))).toBe('REVISION_COMPACTED');
   expect(items(driver, range('a', '\0', { revision: at(5) }))).toEqual(['a=0', 'b=1', 'c=2']);
 });
 
-test('the limit cuts after sorting; count ignores it (etcd)', () => {
+test('applies the limit after sorting, and not to the count (etcd)', () => {
   const driver = filled();
   const query = range('a', '\0', { limit: 1, sortTarget: 'value', sortOrder: 'descend' });
   expect(driver.machine.range(query)).toMatchObject({ count: 3, more: true });
   expect(items(driver, query)).toEqual(['b=5']);
 });
 
-test('more is false when the limit lets everything through', () => {
+test('more is false if all keys fit in the limit', () => {
   expect(filled().machine.range(range('a', '\0', { limit: 3 }))).toMatchObject({ count: 3, more: false });
   expect(filled().machine.range(range('a', '\0', { limit: 2 }))).toMatchObject({ count: 3, more: true });
 });
 
-test('every sort target, both ways', () => {
+test('sorts by every target in both directions', () => {
   const driver = filled();
   const sorted = (sortTarget: RangeQuery['sortTarget'], sortOrder: RangeQuery['sortOrder']) =>
     driver.machine.range(range('a', '\0', { sortTarget, sortOrder })).items.map((item) => item.key);
@@ -88,7 +88,7 @@ test('a sort target without an order means ascending (etcd)', () => {
   expect(items(filled(), range('a', '\0', { sortTarget: 'value' }))).toEqual(['a=0', 'c=2', 'b=5']);
 });
 
-test('revision filters choose items and not the count (etcd)', () => {
+test('revision filters affect the items but not the count (etcd)', () => {
   const driver = filled();
   const query = range('a', '\0', { minModRevision: at(5), maxModRevision: at(7) });
   expect(driver.machine.range(query)).toMatchObject({ count: 3, more: false });
@@ -97,12 +97,12 @@ test('revision filters choose items and not the count (etcd)', () => {
   expect(items(driver, range('a', '\0', { maxCreateRevision: at(3) }))).toEqual(['a=0', 'b=5']);
 });
 
-test('filters look at the version of the revision that is read', () => {
+test('filters apply to the versions at the requested revision', () => {
   const query = range('a', '\0', { revision: at(4), maxModRevision: at(3) });
   expect(items(filled(0), query)).toEqual(['a=3', 'b=1']);
 });
 
-test('keys only leaves the values out, and loads none', () => {
+test('keys_only omits the values and does not load them', () => {
   const driver = filled(0);
   const reads = driver.image.reads;
   expect(items(driver, range('a', '\0', { keysOnly: true }))).toEqual(['a=', 'b=', 'c=']);
@@ -110,12 +110,12 @@ test('keys only leaves the values out, and loads none', () => {
   expect(items(driver, range('a', '\0', { keysOnly: true, sortTarget: 'value' }))).toEqual(['a=', 'c=', 'b=']);
 });
 
-test('count only gives the count alone, whatever the limit (etcd)', () => {
+test('count_only returns only the count and ignores the limit (etcd)', () => {
   const query = range('a', '\0', { countOnly: true, limit: 1 });
   expect(filled().machine.range(query)).toEqual({ kind: 'range', items: [], count: 3, more: false });
 });
 
-test('a page ends at its bytes but has one item at least', () => {
+test('a page respects its byte limit but contains at least one item', () => {
   const driver = filled();
   const page = (maxBytes: number) => driver.machine.range(range('a', '\0'), maxBytes);
   expect(page(1)).toMatchObject({ count: 3, more: true });
@@ -124,16 +124,16 @@ test('a page ends at its bytes but has one item at least', () => {
   expect(page(6)).toMatchObject({ more: false });
 });
 
-test('a page ends at the bytes that were read, even if only keys are wanted', () => {
+test('values read from storage count toward the page size even with keys_only', () => {
   const old = range('a', '\0', { revision: at(4), keysOnly: true });
   const page = (maxBytes: number) => filled().machine.range(old, maxBytes).items.map(shown);
-  // Of c the newest version is asked for, which is known without reading.
+  // The requested version of c is its latest, whose metadata is already in memory.
   expect(page(4)).toEqual(['a=', 'b=']);
   expect(page(5)).toEqual(['a=', 'b=', 'c=']);
   expect(page(3)).toEqual(['a=']);
 });
 
-test('the mere keys of an old revision, page by page, without reading', () => {
+test('lists the keys of an old revision page by page without reading storage', () => {
   const driver = filled(0);
   const { reads } = driver.image;
   const keys = (name: string, limit: number) => driver.machine.keysAt(range(name, '\0', { revision: at(6), limit }));
@@ -146,11 +146,11 @@ test('the mere keys of an old revision, page by page, without reading', () => {
   );
 });
 
-test('without counting, the walk ends after the page', () => {
+test('stops scanning after the page if no count is needed', () => {
   expect(filled().machine.range(range('a', '\0', { limit: 1 }), 1000, false)).toMatchObject({ count: 2, more: true });
 });
 
-test('without an order but with a limit, one key more than the limit is looked at and sorted (etcd)', () => {
+test('with a limit but no sort order, scans and sorts only limit + 1 keys (etcd)', () => {
   const driver = filled();
   const query = range('a', '\0', { sortTarget: 'value', limit: 1 });
   driver.run(put('c', ' '));

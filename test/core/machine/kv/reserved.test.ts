@@ -27,7 +27,7 @@ const inside: (Operation & Command)[] = [
 ];
 
 test.each(inside.map((command) => [JSON.stringify(command), command] as const))(
-  'refused whole: %s',
+  'rejects the entire command %s',
   (_text, command) => {
     const driver = withDocument();
     const { revision } = driver.machine;
@@ -47,26 +47,23 @@ const outside: (Operation & Command)[] = [
   txn([], [range('/quorate/', '\0'), put('a', '1')]),
 ];
 
-test.each(outside.map((command) => [JSON.stringify(command), command] as const))(
-  'goes through: %s',
-  (_text, command) => {
-    expect(withDocument().run(command).kind).not.toBe('error');
-  },
-);
+test.each(outside.map((command) => [JSON.stringify(command), command] as const))('accepts %s', (_text, command) => {
+  expect(withDocument().run(command).kind).not.toBe('error');
+});
 
-test('a range delete counts only if a key there exists in it', () => {
+test('rejects a range delete only if the range contains an existing reserved key', () => {
   const driver = new Driver();
   driver.run(put('/a', '1'));
   expect(driver.ok(del('/', '0'), 'deleteRange').deleted).toBe(1);
   driver.run(register('i1', {}, ''));
   expect(driver.refused(del('/', '0')).reason).toBe('RESERVED_KEY');
   driver.advance(5_000);
-  expect(driver.refused(del('/', '0')).reason, 'the guard remembers it').toBe('RESERVED_KEY');
+  expect(driver.refused(del('/', '0')).reason, 'self-preservation still has a record').toBe('RESERVED_KEY');
   driver.advance(60_000);
   expect(driver.ok(del('/', '0'), 'deleteRange').deleted).toBe(0);
 });
 
-test('only raw commands count: the typed ones own the root, and a lease takes its instances along', () => {
+test('restricts only raw commands; typed commands and lease revocation may change reserved keys', () => {
   const driver = new Driver();
   driver.run(grant('1', 5000));
   driver.run(register('i1', {}, '1'));

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { ShardedMap } from '../../../../src/core/machine/kv/sharded-map.js';
 
 describe('a sharded map', () => {
-  it('finds keys of every length, also the empty one, and forgets what is deleted', () => {
+  it('finds and deletes keys of any length, including the empty key', () => {
     const map = new ShardedMap<string, number>();
     const keys = ['', 'a', 'ab', 'abc', '\u00ff\u0000\u0080', ...Array.from({ length: 5_000 }, (_, n) => `/a/${n}`)];
     for (const [n, key] of keys.entries()) map.set(key, n);

@@ -10,12 +10,12 @@ const refusal = (success: Operation[], failure: Operation[] = []) => validateTxn
 const nested = (success: Operation[], failure: Operation[] = []) => txn([], success, failure);
 const puts = (count: number) => Array.from({ length: count }, (_, i) => put(`k${i}`, ''));
 
-test('a key is put once (etcd: duplicate key given in txn request)', () => {
+test('rejects two puts of the same key (etcd: duplicate key given in txn request)', () => {
   expect(refusal([put('a', '1'), put('a', '2')])).toBe('DUPLICATE_KEY');
   expect(refusal([put('a', '1'), put('b', '2')])).toBeUndefined();
 });
 
-test('a put key is not deleted, in whatever order', () => {
+test('rejects a put and a delete of the same key, in either order', () => {
   expect(refusal([put('b', '1'), del('b')])).toBe('DUPLICATE_KEY');
   expect(refusal([del('a', 'c'), put('b', '1')])).toBe('DUPLICATE_KEY');
   expect(refusal([put('b', '1'), del('a', '\0')])).toBe('DUPLICATE_KEY');
@@ -23,19 +23,19 @@ test('a put key is not deleted, in whatever order', () => {
   expect(refusal([put('b', '1'), del('c', 'a')])).toBeUndefined();
 });
 
-test('deletes may overlap, and ranges see anything (etcd)', () => {
+test('allows overlapping deletes and any range reads (etcd)', () => {
   expect(refusal([del('a', 'c'), del('b'), del('a', '\0')])).toBeUndefined();
   expect(refusal([put('a', '1'), range('a'), range('a', '\0')])).toBeUndefined();
 });
 
-test('then and else may share keys: only one of them runs (etcd)', () => {
+test('allows the same key in the success and failure branches (etcd)', () => {
   expect(refusal([put('a', '1')], [put('a', '2')])).toBeUndefined();
   expect(refusal([put('a', '1')], [del('a')])).toBeUndefined();
   expect(refusal([nested([put('a', '1')], [put('a', '2')])])).toBeUndefined();
   expect(refusal([nested([put('a', '1')], [del('a')])])).toBeUndefined();
 });
 
-test('the rule goes across nesting (etcd)', () => {
+test('detects duplicate keys across nested txns (etcd)', () => {
   expect(refusal([put('a', '1'), nested([], [put('a', '2')])])).toBe('DUPLICATE_KEY');
   expect(refusal([nested([put('a', '1')]), nested([put('a', '2')])])).toBe('DUPLICATE_KEY');
   expect(refusal([del('a', 'c'), nested([nested([put('b', '2')])])])).toBe('DUPLICATE_KEY');
@@ -47,7 +47,7 @@ test('the rule goes across nesting (etcd)', () => {
   expect(refusal([nested([del('a', 'd')], [put('c', '1')]), del('b', 'c')])).toBeUndefined();
 });
 
-test('128 elements in each list, not more (etcd: too many operations)', () => {
+test('allows at most 128 elements per list (etcd: too many operations)', () => {
   const many = (count: number) =>
     Array.from({ length: count }, () => compare('a', 'equal', { kind: 'version', value: 0 }));
   expect(validateTxn(txn(many(128), puts(128), puts(128)))).toBeUndefined();
@@ -56,7 +56,7 @@ test('128 elements in each list, not more (etcd: too many operations)', () => {
   expect(validateTxn(txn([], [], puts(129)))?.reason).toBe('TOO_MANY_CHANGES');
 });
 
-test('nesting eats the same allowance, so depth is bounded too (etcd)', () => {
+test('nested txns share the operation limit, which also bounds their depth (etcd)', () => {
   const around = (inner: number) => txn([], [nested(puts(inner)), ...Array.from({ length: 27 }, () => range('a'))]);
   expect(validateTxn(around(100))).toBeUndefined();
   expect(validateTxn(around(101))?.reason).toBe('TOO_MANY_CHANGES');
@@ -65,7 +65,7 @@ test('nesting eats the same allowance, so depth is bounded too (etcd)', () => {
   expect(validateTxn(deep)?.reason).toBe('TOO_MANY_CHANGES');
 });
 
-/** The rule by brute force: walk every path and look at all pairs. */
+/** A brute-force duplicate key check that compares all pairs of operations on every execution path. */
 function conflicts(transaction: TxnCommand): boolean {
   return paths(transaction).some((path) =>
     path.some((one, i) => path.some((other, j) => i !== j && one.kind === 'put' && clashes(one, other))),
@@ -87,7 +87,7 @@ function paths(transaction: TxnCommand): (PutCommand | DeleteRangeCommand)[][] {
   });
 }
 
-test('agrees with a walk along every path', () => {
+test('agrees with a brute-force check of every execution path', () => {
   const commands = new RandomCommands(seededRandom(5));
   let refused = 0;
   for (let i = 0; i < 2_000; i++) {

@@ -24,7 +24,7 @@ test('all changes share one revision, numbered in operation order', () => {
   ]);
 });
 
-test('then runs when the compares hold, else when not', () => {
+test('runs the success branch if the comparisons hold, and the failure branch otherwise', () => {
   const driver = new Driver();
   const command = txn([exists('a')], [put('then', '1')], [put('a', '1')]);
   expect(driver.ok(command, 'txn').succeeded).toBe(false);
@@ -40,14 +40,14 @@ test('a txn reads its own writes (etcd)', () => {
   expect(seen(responses[2])).toEqual(['a=new']);
 });
 
-test('a read at a named revision does not see the own writes', () => {
+test('a read at an explicit revision does not see the writes of its txn', () => {
   const driver = new Driver();
   driver.run(put('a', 'old'));
   const { responses } = driver.ok(txn([], [put('a', 'new'), range('a', undefined, { revision: at(2) })]), 'txn');
   expect(seen(responses[1])).toEqual(['a=old']);
 });
 
-test('a read-only txn, and one that deletes nothing, leave the revision (etcd)', () => {
+test('a txn that changes nothing does not advance the revision (etcd)', () => {
   const driver = new Driver();
   driver.run(put('a', '1'));
   expect(driver.outcome(txn([], [range('a')])).revision).toBe(2);
@@ -56,20 +56,20 @@ test('a read-only txn, and one that deletes nothing, leave the revision (etcd)',
   expect(driver.last?.changes).toEqual([]);
 });
 
-test('overlapping deletes: the second finds nothing left (etcd)', () => {
+test('overlapping deletes count each key once (etcd)', () => {
   const driver = new Driver();
   driver.run(put('a', '1'));
   const { responses } = driver.ok(txn([], [del('a', 'c'), del('a')]), 'txn');
   expect(responses.map((response) => response.kind === 'deleteRange' && response.deleted)).toEqual([1, 0]);
 });
 
-test('a key changed twice is refused whole', () => {
+test('rejects the entire txn if it changes a key twice', () => {
   const driver = new Driver();
   expect(driver.refused(txn([], [put('b', '1'), put('a', '1'), put('a', '2')])).reason).toBe('DUPLICATE_KEY');
   expect(driver.machine.revision).toBe(1);
 });
 
-test('one bad operation on the path refuses the whole txn', () => {
+test('rejects the entire txn if an operation in the executed branch is invalid', () => {
   const driver = new Driver();
   driver.run(put('a', '1'));
   driver.run(put('a', '2'));
@@ -88,7 +88,7 @@ test('one bad operation on the path refuses the whole txn', () => {
   }
 });
 
-test('a range at a revision that cannot be read refuses the puts on members that serve nobody too (etcd 3.4.23 applies them there)', () => {
+test('a range at an unreadable revision fails the txn on every member (etcd 3.4.23 applies its puts on the other members)', () => {
   const driver = new Driver();
   const command = txn([], [put('a', '1'), range('a', undefined, { revision: at(99) })]);
   const applied = driver.apply(batchFor(driver.machine, [{ command, requestId: '' }]));
@@ -96,7 +96,7 @@ test('a range at a revision that cannot be read refuses the puts on members that
   expect(driver.machine.revision).toBe(1);
 });
 
-test('compares of nested txns are decided on the state before the whole txn (etcd)', () => {
+test('evaluates nested comparisons against the state before the outer txn (etcd)', () => {
   const driver = new Driver();
   const inner = txn([exists('a')], [put('saw', 'a')], [put('saw', 'nothing')]);
   const result = driver.ok(txn([], [put('a', '1'), inner]), 'txn');
@@ -104,7 +104,7 @@ test('compares of nested txns are decided on the state before the whole txn (etc
   expect(driver.machine.range(range('saw')).items.map(shown)).toEqual(['saw=nothing']);
 });
 
-test('nested branches are walked in step with their decisions', () => {
+test('executes the selected branch of each nested txn', () => {
   const driver = new Driver();
   driver.run(put('yes', '1'));
   const pick = (name: string) =>
@@ -122,7 +122,7 @@ test('nested branches are walked in step with their decisions', () => {
   ]);
 });
 
-test('a put on a lease inside a txn attaches the key', () => {
+test('a put with a lease inside a txn attaches the key', () => {
   const driver = new Driver();
   driver.run(grant('1', 5000));
   driver.run(
@@ -131,7 +131,7 @@ test('a put on a lease inside a txn attaches the key', () => {
   expect(driver.machine.lease(leaseId('1'))?.keys).toEqual(['a']);
 });
 
-test('prev_kv inside a txn', () => {
+test('returns prev_kv inside a txn', () => {
   const driver = new Driver(0);
   driver.run(put('a', 'one'));
   driver.run(put('b', 'two'));
@@ -140,7 +140,7 @@ test('prev_kv inside a txn', () => {
   expect(responses[1]).toMatchObject({ previous: [{ value: bytes('two') }] });
 });
 
-test('a put is refused before any range, and for its key before its lease (etcd)', () => {
+test('reports put errors before range errors, and a missing key before a missing lease (etcd)', () => {
   const driver = new Driver();
   const future = range('a', undefined, { revision: at(99) });
   const noLease = put('a', '1', { lease: leaseId('77') });
@@ -150,13 +150,13 @@ test('a put is refused before any range, and for its key before its lease (etcd)
   expect(driver.machine.revision).toBe(1);
 });
 
-test('a negative revision is an old one here, though a lone range takes it for none (etcd)', () => {
+test('treats a negative revision as compacted, although a standalone range ignores it (etcd)', () => {
   const driver = new Driver();
   driver.run(put('a', '1'));
   expect(driver.refused(txn([], [range('a', undefined, { revision: at(-5) })])).reason).toBe('REVISION_COMPACTED');
 });
 
-test('a txn that changes nothing can be read between entries, and answers as if it had been applied', () => {
+test('serves a read-only txn without a log entry and returns the same result', () => {
   const driver = new Driver();
   driver.run(put('a', '1'));
   const command = txn([exists('a')], [range('a'), txn([exists('b')], [], [range('a', 'z')])], [range('b')]);
@@ -169,7 +169,7 @@ test('a txn that changes nothing can be read between entries, and answers as if 
   );
 });
 
-test('a txn that may change something, on whatever branch, is not read', () => {
+test('readTxn throws if any branch contains a write', () => {
   const { machine } = new Driver();
   expect(() => machine.readTxn(txn([], [], [del('a')]))).toThrow('requires a read-only txn');
   expect(() => machine.readTxn(txn([], [txn([], [], [put('a', '1')])]))).toThrow('requires a read-only txn');

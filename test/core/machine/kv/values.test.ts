@@ -35,13 +35,13 @@ function filled(budget: number, names: string[]): { cache: ValueCache; entries: 
 
 const held = (entries: KeyEntry[]) => entries.map((entry) => entry.cached !== undefined);
 
-test('the oldest go when the budget is passed', () => {
+test('evicts the oldest values when over budget', () => {
   const { cache, entries } = filled(3_000, ['a', 'b', 'c', 'd']);
   expect(held(entries)).toEqual([false, true, true, true]);
   expect(cache.usedBytes).toBeLessThanOrEqual(3_000);
 });
 
-test('what was read since gets a second round', () => {
+test('gives a recently read value a second chance', () => {
   const { cache, entries } = filled(3_000, ['a', 'b', 'c']);
   const [a, b, c] = entries;
   if (a) cache.touch(a);
@@ -50,7 +50,7 @@ test('what was read since gets a second round', () => {
   expect(held([a, b, c, d].filter((entry) => entry !== undefined))).toEqual([true, false, true, true]);
 });
 
-test('replacing and dropping give the bytes back', () => {
+test('replacing or dropping a value frees its bytes', () => {
   const { cache, entries } = filled(100_000, ['a', 'b']);
   const [a, b] = entries;
   const before = cache.usedBytes;
@@ -62,7 +62,7 @@ test('replacing and dropping give the bytes back', () => {
   expect(cache.usedBytes).toBe(0);
 });
 
-test('a key that is written over and over stays in the queue once', () => {
+test('queues a repeatedly written key only once', () => {
   const { cache, entries } = filled(2_500, ['a']);
   for (let i = 0; i < 1000; i++) {
     for (const entry of entries) {
@@ -75,7 +75,7 @@ test('a key that is written over and over stays in the queue once', () => {
   expect(held([...entries, b])).toEqual([true, true]);
 });
 
-test('a value is kept in memory when the one before it was read, and no other', () => {
+test('caches a new value only if the previous value was read', () => {
   const { cache, entries } = filled(100_000, ['a']);
   for (const entry of entries) cache.replace(entry, version('a', 700, 3));
   expect(held(entries)).toEqual([true]);
@@ -84,7 +84,7 @@ test('a value is kept in memory when the one before it was read, and no other', 
   expect(cache.usedBytes).toBe(0);
 });
 
-test('keys that are gone do not stay in the queue, however much room there is', () => {
+test('removes deleted keys from the queue even when under budget', () => {
   const cache = new ValueCache(100_000_000);
   for (let n = 0; n < 5_000; n++) {
     const entry = new KeyEntry(version(`lock/${n}`, 10));
@@ -94,7 +94,7 @@ test('keys that are gone do not stay in the queue, however much room there is', 
   expect(cache['queue'].length).toBeLessThan(1_100);
 });
 
-test('a value above the whole budget is not kept', () => {
+test('does not cache a value larger than the budget', () => {
   const { entries } = filled(500, ['a']);
   expect(held(entries)).toEqual([false]);
 });
@@ -107,7 +107,7 @@ test('small values are copied out of large buffers, large ones are not copied', 
   expect(owned(buffer.subarray(0, 0)).buffer.byteLength).toBe(0);
 });
 
-test('a value that is not in memory is read once and then kept', () => {
+test('caches a value after reading it from storage', () => {
   const driver = new Driver();
   driver.run(put('a', 'x'));
   const roomy = driver.rebuilt(10_000);
@@ -119,7 +119,7 @@ test('a value that is not in memory is read once and then kept', () => {
   expect(driver.image.reads).toBe(3);
 });
 
-test('a deleted key gives its memory back', () => {
+test('frees the cached value of a deleted key', () => {
   const journal = new Journal();
   const leases = new LeaseTable(journal);
   const keys = new KeySpace({ read: () => unread() }, 100_000, leases, new ServiceTable(leases), journal);
@@ -136,7 +136,7 @@ function unread(): never {
   throw new Error('nothing is read');
 }
 
-test('a deleted key comes back with a new value', () => {
+test('returns the new value of a recreated key', () => {
   const driver = new Driver();
   driver.run(put('a', 'x'));
   driver.run(del('a'));
@@ -144,7 +144,7 @@ test('a deleted key comes back with a new value', () => {
   expect(driver.machine.range(range('a')).items[0]?.value).toEqual(new TextEncoder().encode('y'));
 });
 
-test('small values that share memory do not disturb each other', () => {
+test('small values that share a buffer do not corrupt each other', () => {
   const source = Buffer.alloc(100_000);
   const kept: { readonly value: Uint8Array; readonly bytes: Buffer }[] = [];
   for (let n = 0; n < 1_000; n++) {

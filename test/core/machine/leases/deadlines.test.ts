@@ -19,13 +19,13 @@ test.each([
   ['a', 'b', 'c', 'd'],
   ['d', 'c', 'b', 'a'],
   ['c', 'a', 'd', 'b'],
-])('ties go by id, in whatever order they came: %s %s %s %s', (...ids) => {
+])('breaks ties by ID regardless of insertion order: %s %s %s %s', (...ids) => {
   const heap = new DeadlineHeap<Timed>();
   for (const id of ids) heap.add(timed(id, 5));
   expect(drained(heap)).toEqual(['5 a', '5 b', '5 c', '5 d']);
 });
 
-test('random adds, moves and removals leave the order of a sort', () => {
+test('matches a sorted list after random adds, moves and removals', () => {
   const random = seededRandom(3);
   const heap = new DeadlineHeap<Timed>();
   const model = new Set<Timed>();

@@ -4,7 +4,7 @@ import { limits } from '../../../../src/base/limits.js';
 import { Driver } from '../driver.js';
 import { compact, del, grant, keepAlive, leaseId, put, range, revoke, txn } from '../words.js';
 
-test('a lease under a chosen id', () => {
+test('creates a lease with a given ID', () => {
   const driver = new Driver();
   driver.clock = 100;
   expect(driver.outcome(grant('ab', 5000))).toEqual({
@@ -15,14 +15,14 @@ test('a lease under a chosen id', () => {
   expect(driver.machine.status()).toMatchObject({ leases: 1, nextDeadline: 5100 });
 });
 
-test('an id that exists is refused (etcd: lease already exists)', () => {
+test('rejects an existing ID (etcd: lease already exists)', () => {
   const driver = new Driver();
   driver.run(grant('ab', 5000));
   expect(driver.refused(grant('ab', 9000))).toMatchObject({ reason: 'LEASE_EXISTS', metadata: { lease: 'ab' } });
   expect(driver.machine.lease(leaseId('ab'))?.ttlMs).toBe(5000);
 });
 
-test('ids of the machine are hex of at most 63 bits, all different, and the same on every member', () => {
+test('generates unique, deterministic hex IDs of at most 63 bits', () => {
   const ids = [new Driver(), new Driver()].map((driver) => {
     const made = Array.from({ length: 20 }, () =>
       driver.requests(Array.from({ length: 50 }, () => ({ command: grant('', 5000), requestId: '' }))),
@@ -37,7 +37,7 @@ test('ids of the machine are hex of at most 63 bits, all different, and the same
   }
 });
 
-test('an id in use is not chosen again', () => {
+test('does not generate an ID that is in use', () => {
   const first = new Driver().ok(grant('', 5000), 'leaseGrant').id;
   const driver = new Driver();
   driver.requests([
@@ -47,7 +47,7 @@ test('an id in use is not chosen again', () => {
   expect(driver.machine.leaseIds()).toHaveLength(2);
 });
 
-test('a TTL that is not a positive number is refused', () => {
+test('rejects an invalid TTL', () => {
   const driver = new Driver();
   for (const ttlMs of [0, -1, Number.NaN, 2 ** 60])
     expect(driver.refused(grant('1', ttlMs)).reason).toBe('INVALID_TTL');
@@ -65,14 +65,14 @@ test('revoke deletes all keys in one revision, sorted (etcd)', () => {
   expect(driver.machine.leaseIds()).toEqual([]);
 });
 
-test('revoking a lease without keys leaves the revision (etcd)', () => {
+test('revoking a lease without keys does not advance the revision (etcd)', () => {
   const driver = new Driver();
   driver.run(grant('1', 5000));
   expect(driver.outcome(revoke('1')).revision).toBe(1);
   expect(driver.refused(revoke('1')).reason).toBe('LEASE_NOT_FOUND');
 });
 
-test('a lease holds the keys that hang on it now', () => {
+test('a lease lists only the keys currently attached to it', () => {
   const driver = new Driver();
   driver.run(grant('1', 5000));
   driver.run(grant('2', 5000));
@@ -86,7 +86,7 @@ test('a lease holds the keys that hang on it now', () => {
   expect(driver.machine.range(range('\0', '\0')).items.map((item) => item.key)).toEqual(['moved']);
 });
 
-test('a lease ends when the clock reaches its deadline, not before', () => {
+test('a lease expires exactly at its deadline', () => {
   const driver = new Driver();
   driver.run(grant('1', 5000));
   driver.run(put('a', '1', { lease: leaseId('1') }));
@@ -99,7 +99,7 @@ test('a lease ends when the clock reaches its deadline, not before', () => {
   expect(driver.machine.status()).toEqual({ keys: 0, leases: 0, nextDeadline: undefined, backlog: false });
 });
 
-test('a keep-alive renews for the whole TTL; an unknown lease gets 0 (etcd)', () => {
+test('a keep-alive renews the full TTL and returns 0 for an unknown lease (etcd)', () => {
   const driver = new Driver();
   driver.run(grant('1', 5000));
   driver.clock = 3000;
@@ -110,7 +110,7 @@ test('a keep-alive renews for the whole TTL; an unknown lease gets 0 (etcd)', ()
   expect(driver.machine.leaseIds()).toEqual([]);
 });
 
-test('a keep-alive in the entry that brings the deadline wins', () => {
+test('a keep-alive renews a lease that would expire in the same entry', () => {
   const driver = new Driver();
   driver.run(grant('1', 5000));
   driver.clock = 60_000;
@@ -118,14 +118,14 @@ test('a keep-alive in the entry that brings the deadline wins', () => {
   expect(driver.machine.leaseIds()).toEqual(['1']);
 });
 
-test('the clock never goes back', () => {
+test('the cluster clock never goes backward', () => {
   const driver = new Driver();
   driver.advance(1000);
   driver.advance(400);
   expect(driver.machine.clock).toBe(1000);
 });
 
-test('leases end in the order of their deadlines, ties by id, each in its own revision', () => {
+test('leases expire by deadline, then by ID, each in its own revision', () => {
   const driver = new Driver();
   for (const [id, ttl] of [
     ['c', 2000],
@@ -145,7 +145,7 @@ test('leases end in the order of their deadlines, ties by id, each in its own re
   ]);
 });
 
-test('a bounded number of leases ends with one entry; the rest is backlog', () => {
+test('limits lease expirations per entry and reports the rest as backlog', () => {
   const driver = new Driver(0, { ...limits, expiriesPerEntry: 2 });
   for (const id of ['1', '2', '3', '4', '5']) driver.run(grant(id, 1000));
   const left: unknown[] = [];
@@ -162,7 +162,7 @@ test('a bounded number of leases ends with one entry; the rest is backlog', () =
   ]);
 });
 
-test('after a rebuild the keys hang on the same leases, and deadlines are the same', () => {
+test('attached keys and deadlines survive a restart', () => {
   const driver = new Driver();
   driver.run(grant('1', 5000));
   driver.run(grant('2', 7000));
@@ -180,7 +180,7 @@ test('after a rebuild the keys hang on the same leases, and deadlines are the sa
   expect(rebuilt.apply(next, own).changes).toEqual(driver.machine.apply(next, own).changes);
 });
 
-test('leases by deadline: a renewed one moves back', () => {
+test('renewing a lease moves it later in deadline order', () => {
   const driver = new Driver();
   for (const [id, ttl] of [
     ['c', 1000],

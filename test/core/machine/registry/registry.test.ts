@@ -28,7 +28,7 @@ function registered(driver: Driver, instance: string, lease = '', json: object =
   return driver.ok(register(instance, json, lease), 'register').lease;
 }
 
-test('a registration without lease grants one and hangs the instance on it, in one revision', () => {
+test('a registration without a lease creates one and attaches the instance, in one revision', () => {
   const driver = new Driver();
   const outcome = driver.outcome(register('i1', { id: 'i1' }, '', 4000));
   expect(outcome).toMatchObject({ result: { kind: 'register', ttlMs: 4000 }, revision: 2 });
@@ -39,7 +39,7 @@ test('a registration without lease grants one and hangs the instance on it, in o
   expect(item && [text(item.value), item.lease]).toEqual(['{"id":"i1","health":"PASSING"}', id]);
 });
 
-test('the instance goes with its lease', () => {
+test('removes an instance when its lease expires', () => {
   const driver = new Driver();
   registered(driver, 'i1');
   driver.advance(4999);
@@ -60,7 +60,7 @@ test('a registration on an existing lease shares it and has its TTL', () => {
   });
 });
 
-test('replacing an instance on another lease detaches it; the lease of its registration ends when it is empty', () => {
+test('re-registering on another lease detaches the instance, and an empty registration lease is revoked', () => {
   const driver = new Driver();
   const first = registered(driver, 'i1');
   const second = registered(driver, 'i1');
@@ -71,7 +71,7 @@ test('replacing an instance on another lease detaches it; the lease of its regis
   expect(driver.machine.lease(second)?.keys).toEqual(['/quorate/registry/prod/web/i2']);
 });
 
-test('a lease that was granted by itself outlives the move of its instance', () => {
+test('an explicitly created lease survives when its instance moves to another lease', () => {
   const driver = new Driver();
   driver.run(grant('7', 9000));
   registered(driver, 'i1', '7');
@@ -79,7 +79,7 @@ test('a lease that was granted by itself outlives the move of its instance', () 
   expect(driver.machine.lease(leaseId('7'))?.keys).toEqual([]);
 });
 
-test('whose lease it was is known after a rebuild', () => {
+test('persists whether a lease was created by a registration', () => {
   const driver = new Driver();
   driver.run(grant('7', 9000));
   const own = registered(driver, 'i1');
@@ -95,7 +95,7 @@ test('registering again on the same lease only replaces the instance', () => {
   expect(driver.machine.range(range(I1)).items[0]).toMatchObject({ version: 2 });
 });
 
-test('deregister removes the instance, and the lease if nothing else hangs on it', () => {
+test('deregister removes the instance, and also the lease if nothing else is attached', () => {
   const driver = new Driver();
   const lease = registered(driver, 'i1');
   registered(driver, 'i2', lease);
@@ -105,7 +105,7 @@ test('deregister removes the instance, and the lease if nothing else hangs on it
   expect(driver.machine.leaseIds()).toEqual([]);
 });
 
-test('deregister on a named lease leaves the successor alone', () => {
+test('deregister with an old lease does not remove the newer registration', () => {
   const driver = new Driver();
   const old = registered(driver, 'i1');
   const current = registered(driver, 'i1');
@@ -116,7 +116,7 @@ test('deregister on a named lease leaves the successor alone', () => {
   expect(driver.ok(deregister('i1', current), 'deregister')).toEqual({ kind: 'deregister' });
 });
 
-test('an instance that is not there', () => {
+test('reports a missing instance', () => {
   const driver = new Driver();
   const lease = registered(driver, 'i1');
   driver.run(revoke(lease));
@@ -128,7 +128,7 @@ test('an instance that is not there', () => {
   }
 });
 
-test('set status changes that field and its time alone, and keeps the lease', () => {
+test('setStatus changes only the status and its timestamp, and keeps the lease', () => {
   const driver = new Driver(0);
   const lease = registered(driver, 'i1', '', { id: 'i1', status: 'UP', metadata: { b: '1', a: '2' } });
   driver.run(setStatus('i1', 'DRAINING'));
@@ -143,13 +143,13 @@ test('set status changes that field and its time alone, and keeps the lease', ()
   expect(added && text(added.value)).toBe('{"id":"i2","health":"PASSING","status":"DOWN","statusChangedAtMs":"7"}');
 });
 
-test('a bad registration neither grants a lease nor makes a revision', () => {
+test('an invalid registration creates no lease and no key', () => {
   const driver = new Driver();
   expect(driver.refused(register('i1', {}, '', 0)).reason).toBe('INVALID_TTL');
   expect(driver.machine.status()).toMatchObject({ keys: 0, leases: 0 });
 });
 
-test('raw keys may hang on the lease of a registration and keep it', () => {
+test('a raw key attached to a registration lease keeps that lease after deregistration', () => {
   const driver = new Driver();
   const lease = registered(driver, 'i1');
   driver.run(put('mine', '1', { lease }));
@@ -157,7 +157,7 @@ test('raw keys may hang on the lease of a registration and keep it', () => {
   expect(driver.machine.lease(lease)?.keys).toEqual(['mine']);
 });
 
-test('keys of instances', () => {
+test('builds and parses instance keys', () => {
   expect(instanceKey('prod', 'web', 'i1')).toBe(I1);
   expect(servicePrefix('prod', 'web')).toBe('/quorate/registry/prod/web/');
   expect(namespacePrefix('prod')).toBe('/quorate/registry/prod/');
@@ -174,7 +174,7 @@ test('keys of instances', () => {
   }
 });
 
-describe('the newest registration has the instance', () => {
+describe('instance takeover', () => {
   function succeeding(): Driver {
     const driver = new Driver(0);
     driver.level = since.instanceTakeover;
@@ -182,7 +182,7 @@ describe('the newest registration has the instance', () => {
   }
   const holder = (driver: Driver) => driver.machine.leaseOf(key(I1));
 
-  test('the lease of an older one lives on without it, and does not get it back by an update', () => {
+  test('the old lease stays alive but cannot reclaim the instance with an update', () => {
     const driver = succeeding();
     const old = registered(driver, 'i1');
     const middle = registered(driver, 'i1');
@@ -199,7 +199,7 @@ describe('the newest registration has the instance', () => {
     expect(driver.rebuilt().leaseIds()).toEqual(driver.machine.leaseIds());
   });
 
-  test('an older lease ends in silence, and is forgotten with the next registration', () => {
+  test('the old lease expires without changes and is dropped from the record at the next registration', () => {
     const driver = succeeding();
     registered(driver, 'i1');
     const newest = registered(driver, 'i1');
@@ -211,7 +211,7 @@ describe('the newest registration has the instance', () => {
     expect(text(driver.machine.range(range(I1)).items[0]?.value ?? new Uint8Array())).not.toContain('formerLeases');
   });
 
-  test('an older one that is still there may have it back when the newest has gone', () => {
+  test('a live old lease can reclaim the instance after the newest registration ends', () => {
     for (const end of [(driver: Driver, lease: string) => driver.run(deregister('i1', lease)), expireNewest]) {
       const driver = succeeding();
       driver.run(putService({ guard: { atLeast: 1, percent: 10 } }));
@@ -229,7 +229,7 @@ describe('the newest registration has the instance', () => {
     driver.advance(5_000);
   }
 
-  test('a lease that was granted by itself may take instances to and fro', () => {
+  test('explicitly created leases can take an instance from each other repeatedly', () => {
     const driver = succeeding();
     driver.run(grant('7', 9000));
     driver.run(grant('8', 9000));
@@ -239,7 +239,7 @@ describe('the newest registration has the instance', () => {
     }
   });
 
-  test('one lease may lose an instance and keep the others', () => {
+  test('a lease can lose one instance and keep its others', () => {
     const driver = succeeding();
     const both = registered(driver, 'i1');
     registered(driver, 'i2', both);

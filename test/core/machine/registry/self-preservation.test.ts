@@ -20,12 +20,12 @@ import {
 const TTL = 5_000;
 const ROOT = '/quorate/registry/prod/web/';
 
-/** Registers instances, each on a lease of its own; gives the leases. */
+/** Registers each instance with its own lease and returns the leases by instance ID. */
 function fleet(driver: Driver, ...ids: string[]): Record<string, string> {
   return Object.fromEntries(ids.map((id) => [id, driver.ok(register(id, { id }, ''), 'register').lease]));
 }
 
-/** Health of the listed instances by id. */
+/** Returns the health of the listed instances by ID. */
 function listed(driver: Driver): Record<string, unknown> {
   const { items } = driver.machine.range(range(ROOT, '/quorate/registry/prod/web0'));
   return Object.fromEntries(items.map((item) => [item.key.slice(ROOT.length), fields(item.value).health]));
@@ -39,7 +39,7 @@ function keysUnder(driver: Driver, root: string): number {
   return driver.machine.range(range(root, `${root.slice(0, -1)}0`)).count;
 }
 
-/** Six of ten are cut off. @returns the leases of all */
+/** Registers ten instances and lets six of them expire. Returns all ten leases. */
 function cut(driver: Driver): Record<string, string> {
   const leases = fleet(driver, 'a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i', 'j');
   driver.clock = 4_000;
@@ -49,7 +49,7 @@ function cut(driver: Driver): Record<string, string> {
   return leases;
 }
 
-test('one that ends leaves the list, is remembered for the window and then forgotten', () => {
+test('an expired instance is unlisted, remembered for the window, and then forgotten', () => {
   const driver = new Driver();
   fleet(driver, 'a', 'b');
   const { changes } = driver.advance(TTL);
@@ -72,7 +72,7 @@ test('one that ends leaves the list, is remembered for the window and then forgo
   expect(driver.machine.status()).toMatchObject({ keys: 0, leases: 0 });
 });
 
-test('six of ten cut off at once stay listed as suspect, with the lease that ended, reason and time', () => {
+test('six of ten instances that expire at once stay listed as SUSPECT, with their lease, a reason and a time', () => {
   const driver = new Driver();
   const leases = cut(driver);
   expect(listed(driver)).toEqual({
@@ -91,7 +91,7 @@ test('six of ten cut off at once stay listed as suspect, with the lease that end
   expect(keysUnder(driver, '/quorate/guard/')).toBe(0);
 });
 
-test('the ones that ended before are listed again in the revision in which too many have ended', () => {
+test('relists earlier expired instances in the revision that crosses the threshold', () => {
   const driver = new Driver();
   fleet(driver, 'a', 'b', 'c');
   const { changes } = driver.advance(TTL);
@@ -104,7 +104,7 @@ test('the ones that ended before are listed again in the revision in which too m
   expect(listed(driver)).toEqual({ a: 'SUSPECT', b: 'SUSPECT', c: 'SUSPECT' });
 });
 
-test('half of them, or fewer than the least number, are not held', () => {
+test('does not activate for exactly half of the instances, or for fewer than the minimum', () => {
   const half = new Driver();
   const leases = fleet(half, 'a', 'b', 'c', 'd', 'e', 'f');
   half.clock = 4_000;
@@ -117,7 +117,7 @@ test('half of them, or fewer than the least number, are not held', () => {
   expect(listed(few)).toEqual({});
 });
 
-test('a roll-out that replaces all of them one by one, without deregistering, never triggers it', () => {
+test('a rolling deployment that never deregisters does not activate self-preservation', () => {
   const driver = new Driver();
   let leases = fleet(driver, 'a0', 'b0', 'c0', 'd0', 'e0');
   for (let round = 1; round <= 20; round++) {
@@ -133,7 +133,7 @@ test('a roll-out that replaces all of them one by one, without deregistering, ne
   expect(Object.keys(listed(driver)).sort()).toEqual(Object.keys(leases).sort());
 });
 
-test('deregistering and revoking is never held back, however many go', () => {
+test('never preserves deregistered or revoked instances', () => {
   const driver = new Driver();
   const leases = fleet(driver, 'a', 'b', 'c', 'd', 'e', 'f');
   for (const id of ['a', 'b', 'c']) driver.run(deregister(id, leases[id]));
@@ -142,7 +142,7 @@ test('deregistering and revoking is never held back, however many go', () => {
   expect(keysUnder(driver, '/quorate/guard/')).toBe(0);
 });
 
-test('an owner removes its suspect instance by the lease that has ended; another lease is refused', () => {
+test('an owner can deregister a suspect instance with its expired lease, but not with another lease', () => {
   const driver = new Driver();
   const leases = cut(driver);
   expect(driver.refused(deregister('a', leases.b)).reason).toBe('LEASE_MISMATCH');
@@ -152,7 +152,7 @@ test('an owner removes its suspect instance by the lease that has ended; another
   expect(driver.machine.service('prod', 'web')).toMatchObject({ listed: 8, suspects: 4 });
 });
 
-test('an owner takes back an instance that is only remembered, so that it is never listed again', () => {
+test('an owner can deregister an expired, unlisted instance so that it is never relisted', () => {
   const driver = new Driver();
   const leases = fleet(driver, 'a', 'b', 'c');
   driver.clock = 4_000;
@@ -164,7 +164,7 @@ test('an owner takes back an instance that is only remembered, so that it is nev
   expect(listed(driver)).toEqual({});
 });
 
-test('who registers again is neither suspect nor remembered', () => {
+test('registering again clears the suspect or expired state', () => {
   const driver = new Driver();
   cut(driver);
   fleet(driver, 'a');
@@ -176,7 +176,7 @@ test('who registers again is neither suspect nor remembered', () => {
   expect(other.machine.service('prod', 'web')).toMatchObject({ listed: 1, ended: 1 });
 });
 
-test('the hold ends one window after enough are alive again; all of them alive end it at once', () => {
+test('ends one window after enough instances recover, or immediately if all recover', () => {
   const driver = new Driver();
   const leases = cut(driver);
   const alive = ['g', 'h', 'i', 'j'].map((id) => leases[id] ?? '');
@@ -197,7 +197,7 @@ test('the hold ends one window after enough are alive again; all of them alive e
   expect(all.machine.leaseIds()).toHaveLength(10);
 });
 
-test('while some are suspect, further ones become suspect at once', () => {
+test('while active, marks newly expired instances as suspect immediately', () => {
   const driver = new Driver();
   cut(driver);
   driver.advance(driver.clock + TTL);
@@ -205,7 +205,7 @@ test('while some are suspect, further ones become suspect at once', () => {
   expect(Object.keys(listed(driver))).toHaveLength(10);
 });
 
-test('nobody is listed as suspect for longer than the hold', () => {
+test('removes suspect instances after the hold time', () => {
   const driver = new Driver();
   cut(driver);
   driver.advance(TTL + 599_999);
@@ -216,7 +216,7 @@ test('nobody is listed as suspect for longer than the hold', () => {
   expect(driver.machine.status()).toMatchObject({ keys: 0, leases: 0 });
 });
 
-test('settings of the service decide share, number, window and hold; off means off', () => {
+test('service settings control the percentage, minimum, window and hold time, and can disable self-preservation', () => {
   const driver = new Driver();
   driver.run(putService({ guard: { percent: 10, atLeast: 1, windowMs: '2000', holdMs: '7000' } }));
   fleet(driver, 'a');
@@ -231,7 +231,7 @@ test('settings of the service decide share, number, window and hold; off means o
   expect(keysUnder(driver, '/quorate/guard/')).toBe(0);
 });
 
-test('switching it off lets go of what it holds and remembers', () => {
+test('disabling self-preservation drops suspect and remembered instances', () => {
   const few = new Driver();
   fleet(few, 'a', 'b');
   few.advance(TTL);
@@ -243,7 +243,7 @@ test('switching it off lets go of what it holds and remembers', () => {
   expect(Object.keys(listed(driver))).toEqual(['g', 'h', 'i', 'j']);
 });
 
-test('a suspect instance takes a new status, and nothing of its checks', () => {
+test('a suspect instance accepts status changes but ignores health check results', () => {
   const driver = new Driver();
   driver.run(putService({ checks: [{ tcp: {} }] }));
   const leases = cut(driver);
@@ -254,7 +254,7 @@ test('a suspect instance takes a new status, and nothing of its checks', () => {
   expect(item && fields(item.value)).toMatchObject({ status: 'DRAINING', health: 'SUSPECT', lease: leases.a });
 });
 
-test('one that was failing goes on failing while the guard holds it, and nothing makes it pass', () => {
+test('a preserved instance that was failing stays FAILING until it registers again', () => {
   const driver = new Driver();
   driver.run(putService({ checks: [{ tcp: {} }] }));
   const leases = fleet(driver, 'a', 'b', 'c');
@@ -274,7 +274,7 @@ test('one that was failing goes on failing while the guard holds it, and nothing
   expect(listed(driver)).toMatchObject({ a: 'PASSING' });
 });
 
-test('leases of the machine can be neither renewed nor used', () => {
+test('clients cannot renew or use internal leases', () => {
   const driver = new Driver();
   cut(driver);
   const hold = driver.machine.range(range(`${ROOT}a`)).items[0]?.lease ?? leaseId('');
@@ -283,7 +283,7 @@ test('leases of the machine can be neither renewed nor used', () => {
   expect(driver.refused(register('x', {}, hold)).reason).toBe('LEASE_NOT_FOUND');
 });
 
-test('many on one lease stay listed, in revisions that a watch can send', () => {
+test('preserves many instances on one lease, in revisions small enough for a watch', () => {
   const driver = new Driver();
   const first = driver.ok(register('i000', { id: 'i000' }, ''), 'register').lease;
   const ids = Array.from({ length: 300 }, (_, i) => `i${String(i).padStart(3, '0')}`);
@@ -308,7 +308,7 @@ test('many on one lease stay listed, in revisions that a watch can send', () => 
   expect(driver.machine.service('prod', 'zeta')).toMatchObject({ suspects: 3, ended: 0 });
 });
 
-test('many on one lease all stay listed in every revision, and are marked in turn', () => {
+test('many instances on one lease stay listed in every revision while they are marked in batches', () => {
   const driver = new Driver();
   driver.level = since.deferredSelfPreservation;
   const lease = driver.ok(register('i0000', { id: 'i0000' }, ''), 'register').lease;
@@ -332,7 +332,7 @@ test('many on one lease all stay listed in every revision, and are marked in tur
   expect(driver.machine.service('prod', 'web')).toMatchObject({ listed: 1_500, suspects: 1_500, ended: 0 });
 });
 
-test('many are listed again in several revisions and entries, and nothing is forgotten when a member restarts meanwhile', () => {
+test('relists many instances across several revisions and entries, and survives restarts in between', () => {
   const driver = new Driver(0, { ...limits, expiriesPerEntry: 100 });
   const ids = Array.from({ length: 500 }, (_, i) => `i${String(i).padStart(3, '0')}`);
   driver.requests(ids.map((id) => ({ command: register(id, { id }, ''), requestId: '' })));

@@ -14,7 +14,7 @@ function registered(driver: Driver, json: object, lease = ''): string {
   return driver.ok(register('a', { id: 'a', status: 'UP', ...json }, lease), 'register').lease;
 }
 
-test('settings are kept with a version that counts their changes, under a condition', () => {
+test('stores versioned service settings and supports conditional updates', () => {
   const driver = new Driver();
   expect(driver.outcome(putService({ policy: 'x' }, 0))).toEqual({
     result: { kind: 'putService', version: 1 },
@@ -30,7 +30,7 @@ test('settings are kept with a version that counts their changes, under a condit
   expect(item && text(item.value)).toBe('{"policy":"z"}');
 });
 
-test('an instance without checks passes, one with its own or those of its service begins unchecked', () => {
+test('an instance starts PASSING without checks, and UNCHECKED with instance or service checks', () => {
   const driver = new Driver();
   registered(driver, { registeredAtMs: '1' });
   expect(stored(driver, 'a')).toMatchObject({ health: 'PASSING', healthChangedAtMs: '1', statusChangedAtMs: '1' });
@@ -42,7 +42,7 @@ test('an instance without checks passes, one with its own or those of its servic
   expect(stored(driver, 'a').health).toBe('UNCHECKED');
 });
 
-test('registering the same endpoint with the same checks again keeps the health and its time; another one does not', () => {
+test('re-registering keeps the health and its timestamp only if the endpoint and checks are unchanged', () => {
   const driver = new Driver();
   const endpoint = { address: 'x', port: 1, ports: { m: 2 }, checks: [check], registeredAtMs: '1' };
   const lease = registered(driver, endpoint);
@@ -64,7 +64,7 @@ test('registering the same endpoint with the same checks again keeps the health 
   }
 });
 
-test('health changes only for the registration that was checked, and makes a revision only if it changes', () => {
+test('setHealth affects only the checked registration, and advances the revision only on a change', () => {
   const driver = new Driver();
   const lease = registered(driver, { checks: [check] });
   const { revision } = driver.machine;
@@ -83,14 +83,14 @@ test('health changes only for the registration that was checked, and makes a rev
   expect(driver.outcome(setHealth('a', 'FAILING', lease)).result).toEqual({ kind: 'setHealth' });
 });
 
-test('what nothing checks takes no health', () => {
+test('ignores health results for an instance without checks', () => {
   const driver = new Driver();
   const lease = registered(driver, {});
   driver.run(setHealth('a', 'FAILING', lease));
   expect(stored(driver, 'a').health).toBe('PASSING');
 });
 
-test('where a service has no checks any more, those that only it had checked pass; others keep what their own said', () => {
+test('removing service checks makes instances PASSING unless they have their own checks', () => {
   const driver = new Driver();
   driver.run(putService({ checks: [check] }));
   const lease = registered(driver, {});
@@ -103,11 +103,11 @@ test('where a service has no checks any more, those that only it had checked pas
   expect(driver.last?.changes.map((one) => one.revision)).toEqual([revision]);
 });
 
-describe('a service with many instances that loses its checks', () => {
+describe('removing the checks of a service with many instances', () => {
   const count = 200;
   const bounds = { ...limits, expiriesPerEntry: 20, instancesPerRevision: 20 };
 
-  /** @returns a driver whose instances are all failing, and have just lost their checks */
+  /** Returns a driver with many failing instances whose service checks were just removed. */
   function losing(): Driver {
     const driver = new Driver(1_000_000, bounds);
     driver.run(putService({ checks: [check] }));
@@ -125,7 +125,7 @@ describe('a service with many instances that loses its checks', () => {
     return items.filter(({ value }) => text(value).includes('"FAILING"')).length;
   }
 
-  test('lets them pass in revisions that a watch can send, whatever restarts meanwhile', () => {
+  test('makes them PASSING in revisions small enough for a watch, and survives restarts', () => {
     const driver = losing();
     let entries = 0;
     for (; driver.machine.status().backlog && entries < 50; entries++) {
@@ -139,7 +139,7 @@ describe('a service with many instances that loses its checks', () => {
     expect(driver.machine.range(range('/quorate/passing/', '/quorate/passing0')).count).toBe(0);
   });
 
-  test('stops when it has checks again', () => {
+  test('stops if checks are added again', () => {
     const driver = losing();
     driver.run(putService({ checks: [check] }));
     expect(driver.machine.status().backlog).toBe(false);
@@ -149,7 +149,7 @@ describe('a service with many instances that loses its checks', () => {
   });
 });
 
-test('a status keeps its time while it stays, and takes the newest reason', () => {
+test('setting the same status again keeps its timestamp and updates the reason', () => {
   const driver = new Driver();
   registered(driver, { registeredAtMs: '1' });
   const status = { kind: 'setStatus', namespace: 'prod', service: 'web', instance: 'a' } as const;

@@ -23,7 +23,7 @@ function join(driver: Driver, status = 'UP', lease = ''): string {
   return driver.ok(register('i1', { id: 'i1', status, registeredAtMs: '1' }, lease), 'register').lease;
 }
 
-/** The owner, by its lease; an operator; somebody; a new registration: each says a status. */
+/** A status update and its source: the lease owner, an operator, an unidentified caller or a new registration. */
 type Say = readonly ['owner' | 'operator' | 'somebody' | 'registers', string];
 
 test.each<{ said: readonly Say[]; counts: string; mark?: string; own?: string }>([
@@ -155,7 +155,7 @@ test.each<{ said: readonly Say[]; counts: string; mark?: string; own?: string }>
     counts: 'DRAINING',
     mark: 'DRAINING',
   },
-])('$said: $counts', ({ said, counts, mark, own }) => {
+])('$said results in $counts', ({ said, counts, mark, own }) => {
   const driver = marking();
   let lease = leaseId(join(driver));
   for (const [who, status] of said) {
@@ -172,7 +172,7 @@ test.each<{ said: readonly Say[]; counts: string; mark?: string; own?: string }>
   expect(driver.machine.range(range('/quorate/mark/prod/web/i1')).count).toBe(mark === undefined ? 0 : 1);
 });
 
-test('who set it, why and when are told; the reason is that of the word that counts', () => {
+test('records the operator, reason and time of an override, and reports the reason of the effective status', () => {
   const driver = marking();
   const lease = leaseId(join(driver));
   driver.run(setStatus('i1', 'DRAINING', operator, 'new kernel'));
@@ -191,7 +191,7 @@ test('who set it, why and when are told; the reason is that of the word that cou
   expect(fields(driver)).toMatchObject({ status: 'DOWN', statusReason: 'disk full', statusChangedAtMs: '7' });
 });
 
-test('an owner says it by the lease that the instance hangs on, or hung on until the guard held it', () => {
+test("identifies the owner by the instance's lease, or by its expired lease during self-preservation", () => {
   const driver = marking();
   driver.run(putService({ guard: { percent: 10, atLeast: 1 } }));
   const lease = leaseId(join(driver));
@@ -207,16 +207,16 @@ test('an owner says it by the lease that the instance hangs on, or hung on until
 
 test.each([
   ['is deregistered', (driver: Driver) => driver.run(deregister('i1'))],
-  ['ends with its lease', (driver: Driver) => driver.advance(driver.clock + TTL)],
+  ['expires', (driver: Driver) => driver.advance(driver.clock + TTL)],
   [
-    'ends with its lease, and the guard is off',
+    'expires with self-preservation disabled',
     (driver: Driver) => {
       driver.run(putService({ guard: { off: true } }));
       driver.advance(driver.clock + TTL);
     },
   ],
   ['is revoked', (driver: Driver) => driver.run(revoke(driver.machine.range(range(I1)).items[0]?.lease ?? ''))],
-])('a mark outlives an instance that %s, by a day and no more', (_how, end) => {
+])('an override is kept for exactly one day after its instance %s', (_how, end) => {
   for (const [passes, counts] of [
     [DAY - 1, 'DOWN'],
     [DAY, 'UP'],
@@ -224,7 +224,7 @@ test.each([
     const driver = marking();
     const lease = join(driver);
     driver.run(setStatus('i1', 'DOWN', operator));
-    // Listed for longer than a day: the mark stays, though nobody touches it.
+    // The override must not expire while the instance is listed, even after several days.
     for (let days = 0; days < 5; days++) {
       for (let at = 0; at < 30; at++) {
         driver.clock += 4_000;
@@ -243,7 +243,7 @@ test.each([
   }
 });
 
-test('what is remembered by the guard, or gone and marked, can be marked; what is neither is not there', () => {
+test('can override a recently expired or already overridden instance, but not an unknown one', () => {
   const driver = marking();
   expect(driver.refused(setStatus('i1', 'DOWN', operator)).reason).toBe('INSTANCE_NOT_FOUND');
   join(driver);
@@ -260,7 +260,7 @@ test('what is remembered by the guard, or gone and marked, can be marked; what i
   expect(driver.refused(setStatus('i1', 'UP', operator)).reason).toBe('INSTANCE_NOT_FOUND');
 });
 
-test('below the level an operator and an owner are as anybody', () => {
+test('treats operators and owners like any caller below the required feature level', () => {
   const driver = new Driver(0);
   join(driver);
   driver.run(setStatus('i1', 'DOWN', operator));
