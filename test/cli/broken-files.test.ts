@@ -50,7 +50,7 @@ it('--strict accepts valid files in unusual forms', async () => {
 });
 
 it.each(['put', 'check', 'release', 'propose'])(
-  'config %s checks by the type that the document keeps',
+  "config %s validates against the document's stored content type",
   async (verb) => {
     await quorate('config put prod/a {} --content-type application/json');
     expect(await quorate(`config ${verb} prod/a { --strict`)).toMatchObject({

@@ -1,4 +1,4 @@
-/** The commands that make certificates and join files. */
+/** The commands that create certificates and join files. */
 import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -23,7 +23,7 @@ const invite = (name: string, ...more: string[]) =>
   quorate('invite', name, `10.0.0.${name.slice(1)}`, '--out', path.join(directory, `${name}.join`), ...more);
 const joinFile = (name: string) => readJoinFile(path.join(directory, `${name}.join`));
 
-test('the first member that is invited founds the cluster, the others ask those before', async () => {
+test('the first invited member bootstraps the cluster, and later members join through earlier ones', async () => {
   expect(await invite('n1')).toMatchObject({
     code: 3,
     errors: expect.stringContaining('create one with "quorate certs ca"'),
@@ -40,7 +40,7 @@ test('the first member that is invited founds the cluster, the others ask those 
   expect(joinFile('n2')).toMatchObject({ members: ['10.0.0.1:7101'] });
   expect(joinFile('n2').foundsUntil).toBeUndefined();
   expect((await stat(path.join(directory, 'n2.join'))).mode & 0o777).toBe(0o600);
-  // Its data may be lost: it must not found another cluster.
+  // The member may have lost its data, so it must not bootstrap a second cluster.
   await invite('n1');
   expect(joinFile('n1').members).toEqual(['10.0.0.2:7101']);
   await invite('n1', '--found');
@@ -49,7 +49,7 @@ test('the first member that is invited founds the cluster, the others ask those 
   expect(joinFile('n3').members).toEqual(['10.0.0.9:7101']);
 });
 
-test('a CA is made once, and replaced in two steps', async () => {
+test('a CA is created once and rotated in two steps', async () => {
   await quorate('certs', 'ca', '--cluster', 'shop');
   expect(await quorate('certs', 'ca')).toMatchObject({ code: 4, errors: expect.stringContaining('rotate-ca') });
   expect((await quorate('certs', 'rotate-ca', '--finish')).code).toBe(4);
@@ -58,7 +58,7 @@ test('a CA is made once, and replaced in two steps', async () => {
   expect((await quorate('certs', 'rotate-ca', '--finish')).output).toContain('now contains only the new CA');
 });
 
-test('certificates are shown with what is wrong', async () => {
+test('certs show lists certificates and their problems', async () => {
   await quorate('certs', 'ca', '--cluster', 'shop');
   await quorate('certs', 'member', 'n1', '10.0.0.1', 'n1.internal');
   await quorate('certs', 'client', 'billing');
@@ -79,7 +79,7 @@ test.each([
   [['certs', 'member', 'n1', '10.0.0.1:7101'], 'without a port'],
   [['invite', 'n1', 'https://n1'], 'without a port'],
   [['certs', 'member', 'ca', '10.0.0.1'], 'would overwrite'],
-])('%j is refused', async (line, words) => {
+])('rejects %j', async (line, words) => {
   await quorate('certs', 'ca', '--cluster', 'shop');
   expect(await quorate(...line)).toMatchObject({ code: 2, errors: expect.stringContaining(words) });
 });

@@ -10,14 +10,14 @@ it.each([
   ['http:9090/', { kind: 'http', port: 9090, path: '/' }],
   ['grpc', { kind: 'grpc' }],
   ['grpc:5001/my.pkg.Service', { kind: 'grpc', port: 5001, service: 'my.pkg.Service' }],
-])('%s', (text, expected) => expect(check(text)).toEqual(expected));
+])('parses %s', (text, expected) => expect(check(text)).toEqual(expected));
 
 it.each(['', 'ping', 'http:', 'http:x/ready', 'tcp:0', 'tcp:65536', 'tcp/path', 'http ready', 'HTTP'])(
-  'refuses %j',
+  'rejects %j',
   (text) => expect(() => check(text)).toThrow(InvalidArgumentError),
 );
 
-it('gives each check the pace of the options', () => {
+it('applies the timing options to every check', () => {
   expect(checksOf({ check: [check('tcp'), check('grpc')], checkInterval: 5_000, checkFall: 1 })).toEqual([
     { kind: 'tcp', intervalMs: 5_000, fall: 1 },
     { kind: 'grpc', intervalMs: 5_000, fall: 1 },
@@ -26,11 +26,11 @@ it('gives each check the pace of the options', () => {
 });
 
 it.each([{ checkInterval: 5_000 }, { checkTimeout: 100 }, { checkRise: 1 }, { checkFall: 1 }])(
-  'refuses to forget about %j when nothing is checked',
+  'rejects %j when there is no check to apply it to',
   (options) => expect(() => checksOf(options)).toThrow(expect.objectContaining({ exitCode: 2 })),
 );
 
-it('gives HTTP and TLS options to the checks that they fit, and rejects those that fit none', () => {
+it('applies HTTP and TLS options to the checks that support them, and fails if no check does', () => {
   const options = { checkMethod: 'POST', checkHeader: { Host: 'a' }, checkVerifyTls: true };
   expect(checksOf({ check: ['tcp', 'http', 'grpcs'].map(check), ...options })).toEqual([
     { kind: 'tcp' },

@@ -35,7 +35,7 @@ async function quorate(line: string | readonly string[], input: string | Uint8Ar
   return { code, output: terminal.output, bytes: terminal.bytes, errors: terminal.errors.join('\n') };
 }
 
-/** The answer of a command that must succeed, as JSON. */
+/** Runs a command that must succeed and returns its JSON output. */
 async function json(line: string, input = ''): Promise<Record<string, unknown>> {
   const { code, output, errors } = await quorate(`${line} --json`, input);
   expect(errors).toBe('');
@@ -59,7 +59,7 @@ function following(line: string) {
 }
 
 describe('config put and get', () => {
-  it('stores text in other encodings as it is and says so, or converts it', async () => {
+  it('stores non-UTF-8 text unchanged with a warning, or converts it on request', async () => {
     const text = '{"größe":"10 €"}';
     const bytes = savedAs('Windows-1252', text);
     const asIs = await quorate('config put app/strange -', bytes);
@@ -75,7 +75,7 @@ describe('config put and get', () => {
     expect(await quorate('config put app/picture - --to-utf8', picture)).toMatchObject({ code: 2 });
   });
 
-  it('publishes and prints exactly the bytes', async () => {
+  it('publishes and prints the value byte for byte', async () => {
     expect(await quorate('config put t1/a hello')).toMatchObject({ code: 0, output: 't1/a: version 1\n', errors: '' });
     expect((await quorate('config get t1/a')).output).toBe('hello');
     expect((await quorate('config put t1/a -', 'from stdin\n')).output).toBe('t1/a: version 2\n');
@@ -87,7 +87,7 @@ describe('config put and get', () => {
     expect((await quorate('config get t1/dash')).output).toBe('-v');
   });
 
-  it('takes any bytes from a file', async () => {
+  it('reads binary values from a file', async () => {
     const directory = await mkdtemp(path.join(tmpdir(), 'quorate-cli-'));
     try {
       const file = path.join(directory, 'value');
@@ -101,7 +101,7 @@ describe('config put and get', () => {
     }
   });
 
-  it('has a JSON shape for each', async () => {
+  it('prints JSON with --json', async () => {
     const put = await json('config put t3/a v --content-type text/plain --author ann --comment why');
     expect(put).toEqual({ namespace: 't3', key: 'a', version: 1, revision: expect.any(Number) });
     expect(await json('config get t3/a')).toEqual({
@@ -120,7 +120,7 @@ describe('config put and get', () => {
     });
   });
 
-  it('names the user as the author unless told otherwise', async () => {
+  it('defaults the author to the current user', async () => {
     await quorate('config put t3/b v');
     expect(await json('config get t3/b')).toMatchObject({ author: 'tester', comment: '' });
   });
@@ -139,20 +139,20 @@ describe('exit codes and errors', () => {
     ['service register t4/compute 127.0.0.1:1 --ttl 1ms', 1, 'INVALID_TTL'],
     ['cluster compact 999999999', 1, 'REVISION_IN_FUTURE'],
     ['cluster transfer-leader nobody', 3, 'MEMBER_NOT_FOUND'],
-  ])('%s exits with %d and names %s', async (line, code, reason) => {
+  ])('%s exits with %d and reports %s', async (line, code, reason) => {
     const outcome = await quorate(line);
     expect(outcome.code).toBe(code);
     expect(outcome.errors).toMatch(new RegExp(`^error: [^\\n]+ {2}\\(\\w*${reason}\\)$`));
     expect(outcome.output).toBe('');
   });
 
-  it('is 3 for a version that was never there', async () => {
+  it('exits with 3 for a version that never existed', async () => {
     await quorate('config put t4/a v');
     expect(await quorate('config get t4/a --version 9')).toMatchObject({ code: 3 });
     expect(await quorate('config diff t4/a --from 5')).toMatchObject({ code: 3 });
   });
 
-  it('is 5 when nobody answers', async () => {
+  it('exits with 5 when no member responds', async () => {
     const nobody = '--endpoints 127.0.0.1:1 --timeout 300ms';
     expect(await quorate(`config get t4/a ${nobody}`)).toMatchObject({ code: 5, output: '' });
     expect(await quorate(`status ${nobody}`)).toMatchObject({ code: 5 });
@@ -160,7 +160,7 @@ describe('exit codes and errors', () => {
 });
 
 describe('config list, history, diff, rollback and delete', () => {
-  it('tell and change the story of a document', async () => {
+  it('show and modify the history of a document', async () => {
     await quorate('config put t5/app -', 'a\nb\nc\n');
     await quorate('config put t5/app - --author bob --comment second', 'a\nB\nc\n');
     expect((await quorate('config diff t5/app')).output.split('\n')).toEqual([
@@ -196,7 +196,7 @@ describe('config list, history, diff, rollback and delete', () => {
     ]);
   });
 
-  it('give the difference to programs', async () => {
+  it('print the diff as JSON', async () => {
     await quorate('config put t5/d -', 'x\ny');
     expect(await json('config diff t5/d')).toMatchObject({
       from: null,
@@ -210,7 +210,7 @@ describe('config list, history, diff, rollback and delete', () => {
     });
   });
 
-  it('list what lies under a prefix', async () => {
+  it('list the documents under a prefix', async () => {
     for (const key of ['db/url', 'db/user', 'web']) await quorate(`config put t6/${key} v`);
     const names = async (line: string) =>
       ((await json(line)).documents as { key: string; value?: string }[]).map(({ key, value }) => [key, value]);
@@ -256,7 +256,7 @@ describe('config watch', () => {
 });
 
 describe('service', () => {
-  it('drains an instance, and says who has not let go of it', async () => {
+  it('drains an instance and reports consumers that have not acknowledged', async () => {
     const register = 'service register t9d/drain 10.0.0.5:80 --id i1 --ttl 1m --detach';
     await quorate(register);
     expect(await quorate('service drain t9d/drain/i1')).toMatchObject({
@@ -273,7 +273,7 @@ describe('service', () => {
     });
     expect(view.current.get('i1')).toMatchObject({ status: 'DRAINING' });
     await quorate(register);
-    // Takes the state, and never asks for more.
+    // Reads the initial state and then stops reading.
     const stuck = registry.watch({ namespace: 't9d', services: ['drain'], subscriber: 'stuck' });
     await stuck.next();
     const late = await quorate('service drain t9d/drain/i1 --wait 300ms');
@@ -288,7 +288,7 @@ describe('service', () => {
     expect(await quorate('service drain t9d/drain')).toMatchObject({ code: 2 });
   });
 
-  it('shows and changes how a service is', async () => {
+  it("shows and changes a service's settings, status and health", async () => {
     await quorate('service register t9s/shop 10.0.0.5:80 --id i1 --ttl 1m --detach');
     expect(await json('service set t9s/shop --policy least_request --guard off')).toMatchObject({
       policy: 'least_request',
@@ -319,7 +319,7 @@ describe('service', () => {
     expect((await json('service status t9s/shop')).version).toBe(1);
   });
 
-  it('changes how checks are made, and what is not named stays', async () => {
+  it('changes check options and keeps the unspecified ones', async () => {
     expect(await quorate('service set t9c/shop --check-interval 5s')).toMatchObject({ code: 2 });
     await quorate('service set t9c/shop --check http/ready --check-fall 5 --policy round_robin');
     expect(await json('service set t9c/shop --check-interval 5s')).toMatchObject({
@@ -359,7 +359,7 @@ describe('service', () => {
     expect(watch.lines()).toEqual([expect.stringContaining('+ t9e/shop/eeeee  UP  PASSING')]);
   });
 
-  it('is a table on a terminal, which is given back as it was', async () => {
+  it('watch draws a live table on a terminal and restores the screen on exit', async () => {
     await quorate('service register t9d/live 10.0.0.5:80 --id i1 --ttl 1m --detach');
     const terminal = terminalOf();
     terminal.drawable = true;
@@ -374,7 +374,7 @@ describe('service', () => {
     expect(left).toMatch(/^t9d\/live: 1 instance, 1 usable, revision \d+\n\nINSTANCE .*\ni1 .*\n$/);
   });
 
-  it('registers until Ctrl-C; lists, shows and follows instances', async () => {
+  it('registers until Ctrl-C, and lists and watches instances', async () => {
     const watch = following('service watch t8/compute');
     const owner = following('service register t8/compute 10.0.0.5:8080 --zone eu-1 --meta lane=blue --weight 5');
     await until('it is registered', () => owner.lines().length === 1 && watch.lines().length === 1);
@@ -399,7 +399,7 @@ describe('service', () => {
     ]);
   });
 
-  it('registers and leaves, and deregisters by name', async () => {
+  it('registers with --detach and deregisters by name', async () => {
     expect(await json('service register t9/batch [::1]:9000 --id i1 --ttl 1h --detach')).toEqual({
       namespace: 't9',
       service: 'batch',
@@ -458,12 +458,12 @@ describe('cluster and status', () => {
     expect((await quorate('cluster remove n7')).code).toBe(0);
   });
 
-  it('upgrade: a new cluster has the highest level', async () => {
+  it('report that a new cluster is already at the highest feature level', async () => {
     expect((await quorate('cluster upgrade')).output).toBe(`the cluster is at feature level ${KNOWN_LEVEL}\n`);
     expect(await json('status')).toMatchObject({ members: [{ level: KNOWN_LEVEL, knownLevel: KNOWN_LEVEL }] });
   });
 
-  it('compact old revisions; document history stays', async () => {
+  it('compact old revisions and keep document history', async () => {
     await quorate('config put t10/a one');
     await quorate('config put t10/a two');
     const { compactedRevision } = await json('cluster compact');

@@ -1,4 +1,4 @@
-/** Commands that succeed, or nearly, and may not do what their author thinks. */
+/** Commands that succeed, or almost succeed, but may not do what the user intended. */
 import { expect, it } from 'vitest';
 import { ruledMember } from '../server/config/ruled-member.js';
 import { startMember } from '../server/secrets/fixture.js';
@@ -6,7 +6,7 @@ import { startMember } from '../server/secrets/fixture.js';
 const { quorate, client } = ruledMember();
 const person = { interactive: true };
 
-it('a document has the format of its name, not that of its layer', async () => {
+it("a document's format follows its own name, not its layer's", async () => {
   await quorate("config put prod/base.yaml 'a: 1'");
   await quorate("config put prod/app.toml 'b = 2'");
   await quorate('config layers prod/app.toml prod/base.yaml');
@@ -14,7 +14,7 @@ it('a document has the format of its name, not that of its layer', async () => {
   expect((await quorate('config layers prod/app.properties prod/base.yaml')).errors).toContain('LAYERS_INVALID');
 });
 
-it('a withdrawal that undoes nothing fails', async () => {
+it('a withdrawal that reverts nothing fails', async () => {
   const { config } = client();
   const { id } = await config.proposals.propose([{ name: 'prod/a', put: '1' }], { until: '+1h' });
   await config.put('prod/a', '2');
@@ -24,12 +24,12 @@ it('a withdrawal that undoes nothing fails', async () => {
   });
 });
 
-it('a release to nobody and a schema without its star get a hint', async () => {
+it('a release without matching consumers and a schema pattern without * print a hint', async () => {
   expect((await quorate('config release prod/a 1', person)).errors).toContain('no consumer matches: check');
   expect((await quorate('config schema put prod/web -', { ...person, input: '{}' })).errors).toContain("'prod/web/*'");
 });
 
-it('a secret is warned of that has open versions, or the line break of echo', async () => {
+it('storing a secret warns about older plain-text versions and a trailing newline', async () => {
   const { command } = await startMember();
   const seal = async (value: string) => (await command('config put prod/a --secret -', value)).errors;
   await command('config put prod/a oops');

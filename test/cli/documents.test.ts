@@ -1,4 +1,4 @@
-/** Documents as files, in an editor, and as variables. */
+/** Syncing documents with files, editing them, and exporting them as environment variables. */
 import { existsSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -18,7 +18,7 @@ describe('pull and push', () => {
     await quorate('config pull conf prod');
   }
 
-  it('show changes, and publish them in one revision once that is wanted', async () => {
+  it('show changes and publish them in one revision after confirmation', async () => {
     await pulled();
     save('conf/a', '2');
     save('conf/new.json', '{}');
@@ -50,7 +50,7 @@ describe('pull and push', () => {
     expect(await get('prod/a')).toBe('mine');
   });
 
-  it('notice a change that is made while the question stands', async () => {
+  it('detect a change made while the confirmation prompt is open', async () => {
     await pulled();
     save('conf/a', 'mine');
     const ask = () => put('prod/a', 'theirs').then(() => 'y');
@@ -72,7 +72,7 @@ describe('pull and push', () => {
     expect(existsSync('conf/db/url')).toBe(false);
   });
 
-  it('give odd names files within the folder, and find them again', async () => {
+  it('map unusual keys to files inside the directory, and back', async () => {
     const files = {
       a: 'a%',
       'a/b': 'a/b',
@@ -92,7 +92,7 @@ describe('pull and push', () => {
     for (const key of Object.keys(files)) expect(await get(`prod/${key}`)).toBe(`${key}!`);
   });
 
-  it('follow no link, and leave out hidden files and backups', async () => {
+  it('skip symlinks, hidden files and editor backups', async () => {
     await pulled();
     save('outside/url', 'private');
     for (const name of ['a', 'db']) rmSync(`conf/${name}`, { recursive: true });
@@ -108,7 +108,7 @@ describe('pull and push', () => {
     expect([readdirSync('outside'), read('outside/url')]).toEqual([['url'], 'private']);
   });
 
-  it.each(['utf8', 'utf16le'] as const)('take a mark and CRLF in %s for no change', async (encoding) => {
+  it.each(['utf8', 'utf16le'] as const)('do not treat a BOM and CRLF in %s as a change', async (encoding) => {
     await put('prod/text', 'ä\nb\n');
     await pulled();
     save('conf/a', '1\n');
@@ -121,7 +121,7 @@ describe('pull and push', () => {
     expect(await get('prod/a')).toBe('1\n');
   });
 
-  it('carry bytes as they are, also more than a publication holds', async () => {
+  it('preserve binary content and split changes that exceed one publish request', async () => {
     const large = Buffer.alloc(2 ** 20, Buffer.of(0xff, 0xfe, 13, 10, 0, 0));
     for (let i = 0; i < 135; i++) save(`conf/${i < 3 ? 'large/' : ''}${i}`, i < 3 ? large : '');
     expect((await quorate('config push conf prod')).output).toContain('135 changes published');
@@ -133,7 +133,7 @@ describe('pull and push', () => {
     ['a copy', 1],
     ['huge', 2 ** 20 + 1],
     ['a%', 1],
-  ])('publish nothing beside a file "%s"', async (name, size) => {
+  ])('publish nothing if the directory has the invalid file "%s"', async (name, size) => {
     await pulled();
     save('conf/db/url', '2');
     save(`conf/${name}`, Buffer.alloc(size));
@@ -141,7 +141,7 @@ describe('pull and push', () => {
     expect(await get('prod/db/url')).toBe('1');
   });
 
-  it('go on with their own prefix after a forced push to another', async () => {
+  it('keep the original prefix after a forced push to another', async () => {
     await pulled();
     await quorate('config push conf other --force');
     save('conf/a', '2');
@@ -149,7 +149,7 @@ describe('pull and push', () => {
     expect([await get('other/a'), await get('prod/a')]).toEqual(['1', '2']);
   });
 
-  it('force only what the folder has changed', async () => {
+  it('apply --force only to locally changed files', async () => {
     await pulled();
     for (const key of ['a', 'new']) await put(`prod/${key}`, 'theirs');
     expect((await quorate('config push conf --force --delete')).output).toBe('0 changes published\n');
@@ -167,7 +167,7 @@ describe('pull and push', () => {
     },
   );
 
-  it('follow a document that has only lost its newline', async () => {
+  it('pull a change that only removes the trailing newline', async () => {
     for (const value of ['1\n', '1']) {
       await put('prod/a', value);
       await quorate('config pull conf prod');
@@ -175,7 +175,7 @@ describe('pull and push', () => {
     }
   });
 
-  it('refuse another prefix, another cluster and a damaged record', async () => {
+  it('reject a different prefix, a different cluster and a corrupt state file', async () => {
     await pulled();
     expect(await quorate('config push conf test')).toMatchObject(failure(4, 'contains prod/ of cluster shop'));
     Object.assign(api().replica, { clusterId: 99 });
@@ -198,14 +198,14 @@ describe('edit', () => {
     return text;
   }
 
-  it('shows the difference and asks for a comment', async () => {
+  it('shows the diff and asks for a comment', async () => {
     await put('prod/a', '1');
     expect((await edit('prod/a', '1\n')).output).toBe('prod/a: not changed\n');
     expect((await edit('prod/a', '2\n', { typed: ['why'] })).output).toContain('-1\n+2\nprod/a: version 2');
     expect(JSON.parse(await get('prod/a --json'))).toMatchObject({ value: '2', comment: 'why' });
   });
 
-  it('keeps a text that it cannot publish', async () => {
+  it('saves the edited text if publishing fails', async () => {
     const late = await edit('prod/a', 'mine', { ask: () => put('prod/a', 'theirs').then(() => '') });
     expect([late.code, kept(late.errors), await get('prod/a')]).toEqual([4, 'mine', 'theirs']);
     const broken = await edit('prod/a.json', '{', { typed: ['', 'n'] });
@@ -220,7 +220,7 @@ describe('edit', () => {
 });
 
 describe('env', () => {
-  it('gives a program the documents below a prefix, and ends as it does', async () => {
+  it('passes the documents under a prefix to a program and returns its exit code', async () => {
     await put('prod/web/db/url', "it's $(x)\n");
     await put('prod/webshop', 'no');
     expect((await quorate(`config env prod/web -- sh -c 'printf %s "$DB_URL" > seen; exit 7'`)).code).toBe(7);
@@ -234,7 +234,7 @@ describe('env', () => {
     ['db-url', 'both map to DB_URL', 'x'],
     ['zero', 'NUL byte', 'abc\0'],
     ['long', '128 KiB', 'x'.repeat(2 ** 17)],
-  ])('refuses %s: %s', async (key, text, value) => {
+  ])('rejects %s: %s', async (key, text, value) => {
     await put('prod/db/url', 'x');
     await put(`prod/${key}`, value);
     expect(await quorate('config env prod -- true')).toMatchObject(failure(1, text));

@@ -23,7 +23,7 @@ describe.each([
   ['Windows-1250', 'a3f3649f', 'Łódź'],
   ['Windows-1252', '7365f16f722080', 'señor €'],
 ])('text in %s (%s)', (encoding, hex, text) => {
-  it('is converted only when its encoding is named', async () => {
+  it('is converted only when its encoding is specified', async () => {
     save('a', bytes('name=', hex));
     const unsure = await quorate('config put prod/a --file a --to-utf8');
     expect(unsure).toMatchObject(failure(2, '--encoding'));
@@ -45,7 +45,7 @@ it('rejects an unknown encoding, bytes that are invalid in the given one, and UT
   expect(stored('a')).toBeUndefined();
 });
 
-it('warns if the content type that a converted document keeps names the old charset', async () => {
+it('warns if the stored content type of a converted document names the old charset', async () => {
   await quorate("config put prod/a x --content-type 'text/plain; charset=GBK'");
   save('a', bytes('name=', gbk));
   expect(await quorate('config put prod/a --file a --encoding gbk')).toMatchObject(failure(0, 'says charset=GBK'));
@@ -66,7 +66,7 @@ describe('converted XML declares UTF-8', () => {
     expect(stored('a.xml')).toBe(xml('UTF-8', text));
   });
 
-  it('when push drops UTF-16', async () => {
+  it('when push converts UTF-16', async () => {
     save('conf/a.xml', savedAs('UTF-16LE with a mark', xml('UTF-16')));
     await quorate('config push conf prod');
     expect(stored('a.xml')).toBe(xml('UTF-8'));

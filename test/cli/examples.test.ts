@@ -1,4 +1,7 @@
-/** The first example in the help of every command runs, against a real cluster. Only addresses, ports and a path are replaced. test/docs parses the others. */
+/**
+ * Runs the first help example of every command against a real cluster, replacing only addresses, ports and one path.
+ * test/docs parses the remaining examples.
+ */
 import { mkdirSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { run } from '../../src/cli/program.js';
@@ -50,7 +53,7 @@ const after =
     await toItsEnd(words);
   };
 
-/** For what is refused until a member has caught up. */
+/** Retries a command that is rejected until a member has caught up. */
 const whenReady: Way = (words) => until('it is taken', async () => (await begin(words).ended) === 0 || undefined);
 
 const ofProposal =
@@ -93,7 +96,7 @@ const beginning: Record<string, Way> = {
 };
 
 const ending: Record<string, Way> = {
-  // After the import, which refuses to write over layers.
+  // Runs after the import, which does not overwrite layered documents.
   'config layers': after('config put base/defaults.yaml {}', 'config put env/eu.yaml {}'),
   ...inTurn('config delete', 'service deregister'),
   'auth reset': (words) => toItsEnd(['auth', 'enable']).then(() => whenReady(words)),
@@ -122,7 +125,7 @@ const ending: Record<string, Way> = {
   },
 };
 
-/** A command that needs nothing special needs no entry. */
+/** Commands without special setup need no entry above. */
 const others = [...examples.keys()].filter((name) => !(name in beginning || name in ending));
 
 beforeAll(async () => {

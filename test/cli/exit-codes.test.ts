@@ -14,7 +14,7 @@ describe('exit codes', () => {
     ['INVALID_NAME', CommandExit.FAILED],
     ['REVISION_COMPACTED', CommandExit.FAILED],
     ['BUG', CommandExit.FAILED],
-  ])('%s gives %d', (reason, code) => {
+  ])('%s maps to %d', (reason, code) => {
     expect(exitCodeOf(new QuorateError(reason, 'text'))).toBe(code);
   });
 
@@ -25,7 +25,7 @@ describe('exit codes', () => {
     expect(exitCodeOf('a string')).toBe(1);
   });
 
-  it('has a line of help for every code', () => {
+  it('documents every code in the help', () => {
     const help = exitCodeHelp();
     for (const code of [...Object.values(CommandExit), ...Object.values(ExitCode)])
       expect(help).toMatch(new RegExp(`^ +${code}  \\w`, 'm'));
@@ -33,13 +33,13 @@ describe('exit codes', () => {
 });
 
 describe('the error line', () => {
-  it('is one line with the reason at its end', () => {
+  it('is a single line that ends with the reason', () => {
     expect(errorLine(new QuorateError('VERSION_MISMATCH', 'version is 3,\n not 2'))).toBe(
       'error: version is 3, not 2  (VERSION_MISMATCH)',
     );
   });
 
-  it('has no reason where there is none', () => {
+  it('omits the reason if the error has none', () => {
     expect(errorLine(new Error('what'))).toBe('error: what');
   });
 });

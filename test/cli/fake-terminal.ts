@@ -1,4 +1,4 @@
-/** A terminal that remembers what was written. */
+/** A terminal that records its output. */
 
 import { readFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
@@ -11,7 +11,7 @@ export class FakeTerminal implements Terminal {
   drawable = false;
   readonly environment: Record<string, string> = {};
   readonly errors: string[] = [];
-  /** What a person will type, and what they were asked. */
+  /** Scripted responses to prompts, and the prompts that were shown. */
   readonly typed: string[] = [];
   readonly questions: string[] = [];
   input: string | Uint8Array = '';
@@ -26,7 +26,7 @@ export class FakeTerminal implements Terminal {
     return Buffer.concat(this.chunks);
   }
 
-  /** Ctrl-C. */
+  /** Simulates Ctrl-C. */
   press(): void {
     this.interrupt.abort();
   }

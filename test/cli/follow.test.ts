@@ -9,7 +9,7 @@ const change = (revision: number): ConfigEvent => ({ kind: 'changes', revision, 
 const progress = (leaderContactAgeMs: number): ConfigEvent => ({ kind: 'progress', revision: 1, leaderContactAgeMs });
 
 describe('following a watch', () => {
-  it('reports silence once, and its end', async () => {
+  it('reports an outage once, and then the recovery', async () => {
     const terminal = new FakeTerminal();
     async function* events() {
       yield change(1);
@@ -39,7 +39,7 @@ describe('following a watch', () => {
   });
 });
 
-describe('on a quiet cluster', () => {
+describe('on an idle cluster', () => {
   const { quorate } = workplace();
 
   it('config watch and service watch report no outage, and print no progress events', async () => {

@@ -1,4 +1,4 @@
-/** What holds for all commands, and those for operators. */
+/** Behavior common to all commands, and the operator commands. */
 import { execFile } from 'node:child_process';
 import { cpSync, readFileSync, statSync, truncateSync } from 'node:fs';
 import { promisify } from 'node:util';
@@ -21,7 +21,7 @@ async function saveSettings(client: string, more = ''): Promise<void> {
 }
 
 describe('output', () => {
-  it.each(['no', '012', 'a\n\n'])('has the value %j in YAML as in JSON', async (input) => {
+  it.each(['no', '012', 'a\n\n'])('has the same value %j in YAML and JSON', async (input) => {
     await quorate('config put prod/a -', { input });
     expect(parse(await output('-o yaml config cat prod/a'), { version: '1.1' })).toEqual(
       JSON.parse(await output('config get prod/a -o json')),
@@ -29,14 +29,14 @@ describe('output', () => {
     expect(await output('--json config get prod/a -o table')).toBe(input);
   });
 
-  it('names the cluster of a change to a person alone', async () => {
+  it('names the target cluster of a write only on a terminal', async () => {
     expect(await quorate('config put prod/a 1')).toEqual({ code: 0, output: 'prod/a: version 1\n', errors: '' });
     expect((await quorate('config get prod/a', { interactive: true })).errors).toBe('');
     expect((await quorate('config rm prod/a', { interactive: true })).errors).toBe(`cluster shop at ${address()}`);
   });
 
   it.each(['config put prod/a.json --file a.json', 'config push . prod --dry-run'])(
-    'of "%s" warns of broken JSON, terminal or not',
+    'of "%s" warns about invalid JSON, on a terminal and in a pipe',
     async (line) => {
       save('a.json', '{a');
       expect((await quorate(line, { interactive: true })).errors).toContain('prod/a.json: this is not valid JSON');
@@ -46,7 +46,7 @@ describe('output', () => {
     },
   );
 
-  it('has colours on a terminal, but none that a document brings', async () => {
+  it('is colored on a terminal, with escape sequences in documents escaped', async () => {
     const like = { interactive: true, colours: true };
     await quorate('config put prod/a \u001b[2J');
     expect(await output('config diff prod/a', like)).toContain('\u001b[32m+\\x1b[2J\u001b[0m');
@@ -60,7 +60,7 @@ describe('hints', () => {
     ['config namespaces', ': npx quorate config put'],
     ['config set', '"npx quorate config put"'],
     ['help', '  npx quorate up'],
-  ])('of "%s" can be typed by someone who came through npx', async (line, command) => {
+  ])('of "%s" include npx when the CLI was run through npx', async (line, command) => {
     const environment = { npm_command: 'exec', QUORATE_ENDPOINTS: address() };
     const { output, errors } = await quorate(line, { interactive: true, environment });
     expect(output + errors).toContain(command);
@@ -72,14 +72,14 @@ describe('hints', () => {
     ['config env prod/wbe', 'see "quorate config list prod"'],
     ['config env prod node -e 1', 'put -- before the program'],
     ['config pull prod', 'quorate config pull DIRECTORY prod'],
-  ])('lead on from "%s"', async (line, advice) => {
+  ])('suggest a next step after "%s"', async (line, advice) => {
     await quorate('config put prod/a 1');
     expect((await quorate(line, { interactive: true })).errors).toContain(advice);
   });
 });
 
 describe('settings', () => {
-  it('come before the environment, and are read again when they change', async () => {
+  it('take precedence over the environment and are reread when they change', async () => {
     await saveSettings(address());
     expect((await quorate('--settings s.yml status')).code).toBe(0);
     await saveSettings(`127.0.0.1:${await freePorts(1)}`);
@@ -89,7 +89,7 @@ describe('settings', () => {
       expect((await quorate(`--settings s.yml ${name}`)).errors).toContain('s.yml:3:1');
   });
 
-  it('are written by init with their comments, once', async () => {
+  it('are written by init with comments, and never overwritten', async () => {
     await quorate('init');
     expect((await quorate('init --members 1')).code).toBe(4);
     expect(readFileSync('cluster.yml', 'utf8')).toBe(readFileSync(packageFile('cluster.yml'), 'utf8'));
@@ -154,7 +154,7 @@ describe('doctor', () => {
     ['versions', { serverVersion: '0.1.0' }, 'upgrade'],
     ['certificates', { certificateEndMs: Date.now() + 86_400_000 }, 'quorate certs member n1'],
     ['clock', {}, 'NTP'],
-  ])('says what to do about %s', async (check, wrong, advice) => {
+  ])('suggests a fix for the %s check', async (check, wrong, advice) => {
     const views = await memberViews({ endpoints: [address()], tls: undefined }, 60_000, false);
     expect(views).toMatchObject([{ clockOffsetMs: 0 }]);
     const ill = views.map((view) => ({
@@ -167,7 +167,7 @@ describe('doctor', () => {
     );
   });
 
-  it('tries out the machine of a member that does not run', async () => {
+  it('checks the host of a member that is not running', async () => {
     save(
       's.yml',
       `cluster: shop\nmembers: [{ name: n1, client: "127.0.0.1:${await freePorts(1)}", peer: "${address()}" }]\ntls: {}`,
@@ -180,25 +180,25 @@ describe('doctor', () => {
   });
 });
 
-it('watches the members in the order of their names', async () => {
+it('status --watch sorts members by name', async () => {
   expect(await output('status --watch', { interrupted: () => AbortSignal.abort() })).toMatch(/UTC, leader: n1\nNAME/);
   const views = ['n10', undefined, 'n2'].map((name) => ({ name, address: '', status: undefined }));
   expect(inOrder(views).map(({ name }) => name)).toEqual(['n2', 'n10', undefined]);
 });
 
-it('registers ports by name', async () => {
+it('registers named ports', async () => {
   await quorate('service register prod/web 127.0.0.1:80 --port-name http --port-name metrics=9090 --detach');
   expect(await output('service instances prod/web --json')).toContain('"ports":{"http":80,"metrics":9090}');
 });
 
-it('finds the console of a member that answers', async () => {
+it('ui opens the console of a reachable member', async () => {
   const { output, errors } = await quorate(`ui --endpoints 127.0.0.1:${await freePorts(1)},${address()}`, {
     environment: { BROWSER: './none' },
   });
   expect([output, errors]).toEqual([`http://${address()}/\n`, expect.stringContaining('could not start a browser')]);
 });
 
-it('gets a document without the large packages, and mends a cache that is cut off', async () => {
+it('config get runs without the large packages and repairs a truncated code cache', async () => {
   for (const name of ['package.json', 'dist/bin'])
     cpSync(packageFile(name), name, { recursive: true, filter: (file) => !/\.(?:js|map)$/.test(file) });
   await quorate('config put prod/a 1');

@@ -3,7 +3,10 @@ import { pathOf, tree } from '../../src/cli/subcommands.js';
 import { wordsOf } from '../compat/cli/command-line.js';
 import { FakeTerminal } from './fake-terminal.js';
 
-/** By command, such as "config put": the words after each `quorate` under "Examples:" in its help. Groups need none. */
+/**
+ * Maps each command, such as "config put", to the arguments of the examples in its help. Command groups need no
+ * examples.
+ */
 export async function helpExamples(): Promise<Map<string, string[][]>> {
   const examples = new Map<string, string[][]>();
   for (const command of tree(await program(new FakeTerminal()))) {
@@ -16,7 +19,7 @@ export async function helpExamples(): Promise<Map<string, string[][]>> {
   return examples;
 }
 
-/** Double quotes inside single ones are text, as in JSON. */
+/** Converts double-quoted arguments to single-quoted ones. Double quotes inside single quotes, as in JSON, are kept. */
 function singleQuoted(line: string): string {
   return line.replace(/'([^']*)'|"([^"]*)"/g, "'$1$2'");
 }

@@ -22,19 +22,19 @@ const refuses = (parse: (text: string) => unknown, ...texts: string[]) => {
 };
 
 describe('names', () => {
-  it('takes a document apart at its first slash', () => {
+  it('splits a document name at the first slash', () => {
     expect(documentName('prod/db/url')).toEqual({ namespace: 'prod', key: 'db/url' });
     refuses(documentName, '', 'prod', 'prod/', '/key');
   });
 
-  it('takes a namespace alone, or with the beginning of a key, as a prefix', () => {
+  it('accepts a namespace, with or without a key prefix', () => {
     expect(documentPrefix('prod')).toEqual({ namespace: 'prod', key: '' });
     expect(documentPrefix('prod/')).toEqual({ namespace: 'prod', key: '' });
     expect(documentPrefix('prod/db/')).toEqual({ namespace: 'prod', key: 'db/' });
     refuses(documentPrefix, '', '/db');
   });
 
-  it('names services and instances by two and three parts', () => {
+  it('parses two-part service names and three-part instance names', () => {
     expect(serviceName('prod/compute')).toEqual({ namespace: 'prod', service: 'compute' });
     refuses(serviceName, 'prod', 'prod/', '/compute', 'prod/compute/i1');
     expect(instanceName('prod/compute/i1')).toEqual({ namespace: 'prod', service: 'compute', id: 'i1' });
@@ -43,19 +43,19 @@ describe('names', () => {
 });
 
 describe('addresses', () => {
-  it('takes names, IPv4 and bracketed IPv6', () => {
+  it('accepts host names, IPv4 and bracketed IPv6', () => {
     expect(address('db.internal:80')).toEqual({ host: 'db.internal', port: 80 });
     expect(address('[::1]:7101')).toEqual({ host: '::1', port: 7101 });
     refuses(address, 'host', 'host:', ':80', 'host:70000', '::1:80');
   });
 
-  it('takes paths as they are, and ~/ for the home directory where no shell has seen it', () => {
+  it('keeps paths unchanged, except for expanding ~/', () => {
     expect(['data/n1', '/srv/q', '-', 'a~b'].map(filePath)).toEqual(['data/n1', '/srv/q', '-', 'a~b']);
     expect(filePath('~/q.snapshot')).toBe(path.join(homedir(), 'q.snapshot'));
     refuses(filePath, '$HOME/q.snapshot', '~ann/q.snapshot');
   });
 
-  it('takes lists of endpoints and checks each', () => {
+  it('accepts endpoint lists and validates each entry', () => {
     expect(endpoints('a:1, b:2,')).toEqual(['a:1', 'b:2']);
     expect(endpoints('http://a:1/')).toEqual(['a:1']);
     refuses(endpoints, '', ',', 'a:1,b');
@@ -63,14 +63,14 @@ describe('addresses', () => {
 });
 
 describe('numbers and durations', () => {
-  it('takes whole numbers only', () => {
+  it('accepts only integers', () => {
     expect(count('0')).toBe(0);
     expect(positive('12')).toBe(12);
     refuses(count, '', '-1', '1.5', '1e3', '99999999999999999999');
     refuses(positive, '0');
   });
 
-  it('wants a unit on a duration', () => {
+  it('requires a unit in a duration', () => {
     expect(duration('500ms')).toBe(500);
     expect(duration('1.5m')).toBe(90_000);
     refuses(duration, '10', '', '-1s', '0s', '5 s');
@@ -78,7 +78,7 @@ describe('numbers and durations', () => {
 });
 
 describe('repeated options', () => {
-  it('collects pairs; the value may hold more equals signs', () => {
+  it('collects key=value pairs whose values may contain equals signs', () => {
     expect(pair('b=2=3', pair('a=1'))).toEqual({ a: '1', b: '2=3' });
     refuses(pair, 'a', '=1');
   });

@@ -1,4 +1,4 @@
-/** User text stays text on a terminal, and data stays intact for programs. */
+/** User-supplied text is escaped on a terminal and left intact for programs. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -37,7 +37,7 @@ const reports = [
 ];
 
 describe('hostile text in names, comments, metadata and values', () => {
-  it('neither controls a terminal nor starts a line of a report', async () => {
+  it('cannot control the terminal or forge an output line', async () => {
     await populate();
     save('folder/a', 'new');
     for (const line of [...reports, 'config env prod', 'config push folder prod --dry-run --diff --force']) {
@@ -86,7 +86,7 @@ it('escapes the error message of a foreign server', async () => {
   expect(errors).not.toMatch(/^forged/m);
 });
 
-it('keeps the colours of the CLI, and escapes the same sequences in user text', () => {
+it("keeps the CLI's own colors and escapes the same sequences in user text", () => {
   expect(printable(paint('a\u001b[31mb', 'red', true))).toBe('\u001b[31ma\\x1b[31mb\u001b[0m');
 });
 

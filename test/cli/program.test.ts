@@ -11,8 +11,8 @@ async function command(...line: string[]) {
   return { code, output: terminal.output, errors: terminal.errors.join('\n') };
 }
 
-describe('a cluster that is not there', () => {
-  it('is named with its addresses, the cause and what to do', async () => {
+describe('an unreachable cluster', () => {
+  it('is reported with its addresses, the cause and a remedy', async () => {
     const { code, errors } = await command('config', 'get', 'a/b', '--endpoints', '127.0.0.1:9', '--timeout', '2s');
     expect(code).toBe(5);
     expect(errors).toBe(
@@ -39,7 +39,7 @@ describe('usage errors', () => {
     [['status', '--endpoints', 'nowhere'], 'host:port'],
     [['completion', 'tcsh'], 'Allowed choices are bash'],
     [['member'], "required option '--name <name>'"],
-  ])('%j exits with 2 and says what is wrong', async (line, text) => {
+  ])('%j exits with 2 and explains the error', async (line, text) => {
     const { code, errors, output } = await command(...line);
     expect(code).toBe(2);
     expect(errors).toContain('error: ');
@@ -47,20 +47,20 @@ describe('usage errors', () => {
     expect(output).toBe('');
   });
 
-  it('shows the help when no command is named', async () => {
+  it('shows the help when no command is given', async () => {
     const { code, errors } = await command();
     expect(code).toBe(2);
     expect(errors).toContain('Usage: quorate');
   });
 
-  it('names a bad QUORATE_ENDPOINTS', async () => {
+  it('reports an invalid QUORATE_ENDPOINTS', async () => {
     const terminal = new FakeTerminal();
     terminal.environment.QUORATE_ENDPOINTS = 'nowhere';
     expect(await run(['status'], terminal)).toBe(2);
     expect(terminal.errors.join()).toContain('QUORATE_ENDPOINTS');
   });
 
-  it('does not mind one where no cluster is asked', async () => {
+  it('ignores an invalid QUORATE_ENDPOINTS in offline commands', async () => {
     const terminal = new FakeTerminal();
     terminal.environment.QUORATE_ENDPOINTS = 'nowhere';
     expect(await run(['snapshot', 'inspect', '/no/such/file'], terminal)).toBe(65);
@@ -69,7 +69,7 @@ describe('usage errors', () => {
 });
 
 describe('help', () => {
-  it('has a description everywhere', async () => {
+  it('has a description for every command', async () => {
     for (const each of tree(await program(new FakeTerminal()))) expect(each.description(), each.name()).not.toBe('');
   });
 
@@ -82,7 +82,7 @@ describe('help', () => {
     expect((await command('help', 'exit-codes')).output).toMatch(/^ +3 {2}/m);
   });
 
-  it('prints the version, which is not mixed up with the option of a command', async () => {
+  it("prints the version, without conflicting with a subcommand's --version option", async () => {
     expect((await command('--version')).output).toMatch(/^\d+\.\d+\.\d+\n$/);
     expect((await command('config', 'get', '--help')).output).toContain('--version <n>');
   });
@@ -104,12 +104,12 @@ describe('shared options', () => {
     return seen;
   }
 
-  it('count before and after the command; the innermost wins', async () => {
+  it('apply before and after the command, and the innermost wins', async () => {
     const line = ['--endpoints', 'a:1', '--timeout', '3s', 'config', '--json', 'get', 'a/b', '--endpoints', 'b:2,c:3'];
     expect(await settingsOf(line)).toMatchObject({ endpoints: ['b:2', 'c:3'], timeoutMs: 3_000, format: 'json' });
   });
 
-  it('come from the environment, and endpoints in the end from ./cluster.yml', async () => {
+  it('default to the environment, and endpoints then to ./cluster.yml', async () => {
     expect(await settingsOf(['config', 'get', 'a/b'], { QUORATE_ENDPOINTS: 'e:1' })).toMatchObject({
       endpoints: ['e:1'],
       timeoutMs: 10_000,
@@ -123,7 +123,7 @@ describe('shared options', () => {
   });
 });
 
-describe('a wrong command', () => {
+describe('an unknown command or option', () => {
   it.each([
     ['confg', 'Did you mean config?'],
     ['config putt a/b', 'Did you mean put?'],
@@ -143,17 +143,17 @@ describe('a wrong command', () => {
     ['help config putt', 'Did you mean put?'],
     ['config get', 'Usage: quorate config get [options] <document>'],
     ['constructor', '"quorate help" lists'],
-  ])('%s is answered with %s', async (line, text) => {
+  ])('%s suggests %s', async (line, text) => {
     expect(await command(...line.split(' '))).toEqual({ code: 2, output: '', errors: expect.stringContaining(text) });
   });
 });
 
-describe('the tree', () => {
+describe('the command tree', () => {
   it.each(['help config put', 'config help put', '-o json help config put a/b'])('has help at "%s"', async (line) => {
     expect(await command(...line.split(' '))).toEqual(await command('config', 'put', '--help'));
   });
 
-  it('grows only as far as the line needs', async () => {
+  it('loads only the commands that the command line needs', async () => {
     const root = await program(new FakeTerminal(), ['--user', 'status', 'config', '--timeout=1s', 'cat', 'a/b']);
     expect(tree(root).map((each) => each.name())).toEqual(['quorate', 'config', 'get']);
   });

@@ -1,4 +1,4 @@
-/** The order and the brakes of a rolling restart, on members that are played. `npm run bench -- rolling` has real ones. */
+/** Order and safety checks of a rolling restart, with simulated members. `npm run bench -- rolling` uses real ones. */
 import { describe, expect, it } from 'vitest';
 import { present } from '../../src/base/assert.js';
 import { QuorateError } from '../../src/base/errors.js';
@@ -12,7 +12,7 @@ const memberOf = (id: number) => ({ id, name: `n${id}`, clientAddress: `h${id}:1
 const members = [1, 2, 3, 4].map(memberOf);
 const blank = { ...StatusResponse.decode(Buffer.alloc(0)), clusterId: 1, term: 1, revision: 1 };
 
-/** What a member answers, look by look; the last stays. */
+/** A member's responses to successive status polls. The last one repeats. */
 type Answers = (Partial<MemberStatus> | 'away')[];
 
 class Played {
@@ -56,17 +56,20 @@ class Played {
 describe('a rolling restart', () => {
   const restarted = { startedAtMs: 2 };
 
-  it('takes learners first, and the leader when it has handed over to one that is done', async () => {
+  it('restarts learners first, and the leader last after transferring leadership to a restarted member', async () => {
     const cluster = new Played();
     await cluster.roll([restarted]);
     expect(cluster.steps).toEqual(['n4', 'n2', 'n3', 'n2 leads', 'n1']);
   });
 
-  it.each([1, 0])('waits for a member that stops only after the program has ended (started at %i)', async (at) => {
-    const cluster = new Played(at);
-    await cluster.roll([{}, 'away', { startedAtMs: 2 * at }], 60_000, members.slice(1, 3));
-    expect(cluster.steps).toEqual(['n2', 'n3']);
-  });
+  it.each([1, 0])(
+    'waits for a member that stops only after the restart command has exited (started at %i)',
+    async (at) => {
+      const cluster = new Played(at);
+      await cluster.roll([{}, 'away', { startedAtMs: 2 * at }], 60_000, members.slice(1, 3));
+      expect(cluster.steps).toEqual(['n2', 'n3']);
+    },
+  );
 
   it.each<[string, Answers | Error]>([
     ['the member is still the same process', [{}]],
@@ -76,13 +79,13 @@ describe('a rolling restart', () => {
     ['n4 is recovering', [{ ...restarted, recovering: true }]],
     ['n4 does not follow n1', [{ ...restarted, leaderId: 0 }]],
     ['ssh exited with 255', new Error('ssh exited with 255')],
-  ])('stops, and says how to go on: %s', async (why, after) => {
+  ])('stops and explains how to resume: %s', async (why, after) => {
     const cluster = new Played();
     await expect(cluster.roll(after)).rejects.toThrow(new RegExp(`^stopped at n4: .*${why}.* --only n4,n2,n3,n1$`));
     expect(cluster.steps).not.toContain('n2');
   });
 
-  it('restarts nobody while another member is down', async () => {
+  it('restarts no member while another one is down', async () => {
     const cluster = new Played();
     cluster.answers.set('n3', ['away']);
     await expect(cluster.roll([restarted])).rejects.toMatchObject({ exitCode: 5 });
@@ -90,8 +93,8 @@ describe('a rolling restart', () => {
   });
 });
 
-describe('its program', () => {
-  it('is told which member is meant', () => {
+describe('the restart command', () => {
+  it("gets the member's name and host", () => {
     const member = { ...memberOf(1), clientAddress: '[::1]:7101' };
     expect(lineFor(['ssh', '{host}', 'restart q@{name}'], member)).toEqual(['ssh', '::1', 'restart q@n1']);
     expect(() => checkLines(['systemctl', 'restart', 'quorate'], members)).toThrow('include {name} or {host}');
@@ -101,7 +104,7 @@ describe('its program', () => {
     expect(() => lineFor(['{name}'], { ...memberOf(1), name })).toThrow('is not safe');
   });
 
-  it('fails by its exit code, or by not being there', async () => {
+  it('fails on a nonzero exit code or a missing program', async () => {
     await expect(runLine(['sh', '-c', 'exit 3'])).rejects.toThrow('sh exited with 3');
     await expect(runLine(['./none'])).rejects.toThrow('program not found: ./none');
   });

@@ -48,7 +48,7 @@ function member(name: string, leader: string, term = 3): MemberView {
 const unstarted: MemberView = { address: '', name: undefined, status: undefined };
 const down = (name: string): MemberView => ({ address: '127.0.0.1:9', name, status: undefined });
 
-it('is noted from 80 % on how much of the memory the data take, until an alarm says more', () => {
+it('notes quota usage from 80% until an alarm is raised', () => {
   const filled = (dataBytes: number, alarms: MemberStatus['alarms'] = []): MemberView => {
     const view = member('n1', 'n1');
     const space = { dataBytes, alarms, quotaBytes: 100 * 1024 * 1024, quotaMember: 'n2' };
@@ -65,31 +65,31 @@ it('is noted from 80 % on how much of the memory the data take, until an alarm s
 });
 
 describe('the leader of a cluster', () => {
-  it('is the one that a majority names', () => {
+  it('is the member that a majority reports', () => {
     expect(leaderOf([member('n1', 'n2'), member('n2', 'n2'), down('n3')])).toBe('n2');
   });
 
-  it('is nobody without a majority, counted over all members', () => {
+  it('is unknown without a majority of all members', () => {
     expect(leaderOf([member('n2', 'n2'), down('n1'), down('n3')])).toBeUndefined();
     expect(leaderOf([member('n1', ''), member('n2', ''), member('n3', '')])).toBeUndefined();
     expect(leaderOf([])).toBeUndefined();
   });
 
-  it('is known whoever was added and never started', () => {
+  it('is found despite members that were added but never started', () => {
     expect(leaderOf([member('n1', 'n1'), unstarted, unstarted])).toBe('n1');
   });
 
-  it('is not an old leader that has not heard of the newer term', () => {
+  it('is not a stale leader from an older term', () => {
     expect(leaderOf([member('n1', 'n1', 3), member('n2', 'n2', 4), member('n3', 'n2', 4)])).toBe('n2');
   });
 
-  it('is nobody while the members of a majority are in different terms', () => {
+  it('is unknown while the majority is split across terms', () => {
     expect(leaderOf([member('n1', 'n1', 3), member('n2', 'n1', 5), down('n3')])).toBeUndefined();
   });
 });
 
-describe('status for people', () => {
-  it('has a row for every member, also for one that does not answer', () => {
+describe('the status table', () => {
+  it('has a row for every member, including unreachable ones', () => {
     expect(statusTable([member('n1', 'n1'), down('n2')], false).split('\n')).toEqual([
       'NAME  ROLE         TERM  APPLIED  REVISION  KEYS  LEASES  WATCHERS  MEMORY   DISK     LEVEL  CLIENT',
       'n1    leader          3       40        12     4       0         0  100 MiB  2.0 KiB      2  127.0.0.1:1',
@@ -97,7 +97,7 @@ describe('status for people', () => {
     ]);
   });
 
-  it('tells one that does not answer from one that was never started', () => {
+  it('distinguishes an unreachable member from one that was never started', () => {
     const rows = statusTable([down('n2'), unstarted], false)
       .split('\n')
       .slice(1);
@@ -107,7 +107,7 @@ describe('status for people', () => {
     ]);
   });
 
-  it('adds hashes when they were asked for', () => {
+  it('adds state hashes on request', () => {
     expect(statusTable([down('n2')], true)).toMatch(/HASH +AT INDEX\n/);
   });
 });
@@ -121,7 +121,7 @@ describe('alarms', () => {
     return { ...view, status: view.status && { ...view.status, alarms } };
   };
 
-  it('are what the leader tells, a line for each matter', () => {
+  it('come from the leader, with one line per distinct message', () => {
     const alarms = alarmsOf([told(member('n2', 'n1'), 'n5'), told(member('n1', 'n1'), 'n2', 'n3')]);
     expect(alarms.map((alarm) => alarm.member)).toEqual(['n2', 'n3']);
     expect(alarms[0]).toEqual({
@@ -133,19 +133,19 @@ describe('alarms', () => {
     expect(alarmLines(alarms)).toEqual(['alarm: see to n2 and n3']);
   });
 
-  it('are what anybody tells while there is no leader', () => {
+  it('come from any member while there is no leader', () => {
     const alarms = alarmsOf([told(member('n2', ''), 'n5'), told(member('n1', ''), 'n5'), down('n3')]);
     expect(alarms.map((alarm) => alarm.member)).toEqual(['n5']);
   });
 });
 
-describe('the note on the level', () => {
+describe('the feature level note', () => {
   const knowing = (name: string, knownLevel: number): MemberView => {
     const { status, ...view } = member(name, 'n1');
     return { ...view, status: status && { ...status, level: 1, knownLevel } };
   };
 
-  it('is there while the cluster does less than its members can', () => {
+  it('appears while members support a higher level than the cluster uses', () => {
     expect(levelNote([member('n1', 'n1'), member('n2', 'n1'), down('n3')])).toEqual([]);
     expect(levelNote([knowing('n1', 1), knowing('n2', 1)])).toEqual([]);
     expect(levelNote([knowing('n1', 2), knowing('n2', 1), down('n3')])).toEqual([
@@ -157,8 +157,8 @@ describe('the note on the level', () => {
   });
 });
 
-describe('status for programs', () => {
-  it('keeps its shape', () => {
+describe('the status JSON', () => {
+  it('has stable field names', () => {
     expect(Object.keys(memberJson(member('n1', 'n1')))).toEqual([
       'name',
       'clientAddress',

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { escapeControls, size, table, time } from '../../src/cli/table.js';
 
 describe('table', () => {
-  it('pads columns to the widest cell and leaves no blanks at the ends', () => {
+  it('pads columns to the widest cell, without trailing spaces', () => {
     const text = table(
       ['NAME', 'ROLE'],
       [
@@ -34,7 +34,7 @@ describe('table', () => {
     expect(table(['A', 'LONG'], [])).toBe('A  LONG');
   });
 
-  it('keeps a cell on its line and takes the power out of terminal escapes', () => {
+  it('escapes newlines and terminal control sequences in a cell', () => {
     expect(table(['A'], [['x\ny\t\u001b[31mz']])).toBe('A\nx\\ny\\t\\x1b[31mz');
   });
 });
@@ -60,7 +60,7 @@ describe('size', () => {
 });
 
 describe('time', () => {
-  it('is UTC to the second, and empty for no time', () => {
+  it('is formatted as UTC with second precision, and is empty for zero', () => {
     expect(time(Date.UTC(2026, 2, 1, 9, 30, 5, 999))).toBe('2026-03-01 09:30:05');
     expect(time(0)).toBe('');
   });

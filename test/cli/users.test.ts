@@ -1,4 +1,4 @@
-/** The commands for users, and the others where users are on. */
+/** The user management commands, and other commands with authentication enabled. */
 import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -19,7 +19,7 @@ import { FakeTerminal } from './fake-terminal.js';
 let api: Api;
 let users: Users;
 let folder: string;
-/** Of the commands that follow. */
+/** The token that subsequent commands use. */
 let token: string;
 const addressOf = ({ server }: Api) => `127.0.0.1:${server.port}`;
 
@@ -46,7 +46,7 @@ afterEach(async () => {
   rmSync(folder, { recursive: true });
 });
 
-/** @param line a + is a space within a word */
+/** @param line the command line; `+` stands for a space within an argument */
 async function quorate(line: string, ...typed: string[]) {
   const terminal = new FakeTerminal();
   Object.assign(terminal.environment, { QUORATE_ENDPOINTS: addressOf(api), QUORATE_TOKEN: token });
@@ -68,7 +68,7 @@ async function done(line: string, ...typed: string[]): Promise<string> {
 const json = async (line: string, ...typed: string[]) => JSON.parse(await done(`${line} --json`, ...typed));
 const ending = (code: number, text: string) => ({ code, errors: expect.stringContaining(text) });
 
-describe('a command that asks each member', () => {
+describe('a command that queries every member', () => {
   it.each(['status', 'audit'])('logs in once: %s', async (command) => {
     await done('auth enable --yes', 'right', 'right');
     const gone = await startApi();
@@ -84,7 +84,7 @@ describe('a command that asks each member', () => {
   });
 });
 
-it('tells what to do about a secret as an argument, and a token whose name is taken', async () => {
+it('explains the errors for a secret passed as an argument and for a duplicate token name', async () => {
   expect(await quorate('whoami --token abc')).toMatchObject(ending(2, 'secrets are read from files'));
   await done('user add ci --no-password');
   await done('token create a --for ci');
@@ -92,7 +92,7 @@ it('tells what to do about a secret as an argument, and a token whose name is ta
 });
 
 describe('auth enable', () => {
-  it('shows the callers of all members, and what it cannot know', async () => {
+  it('lists anonymous callers from all members and reports unreachable members', async () => {
     const [other, gone] = [await startApi(), await startApi()];
     membersAre(api, other, gone);
     await gone.stop();
@@ -107,7 +107,7 @@ describe('auth enable', () => {
     expect(api.replica.machine.auth.enabled).toBe(false);
   });
 
-  it('needs a yes, and the same password twice', async () => {
+  it('requires confirmation and a repeated password', async () => {
     expect(await quorate('auth enable')).toMatchObject(ending(2, '--yes'));
     expect(await quorate('auth enable --yes')).toMatchObject(ending(2, '--new-password-file'));
     expect(await quorate('auth enable', '')).toMatchObject(ending(1, 'nothing was changed'));
@@ -121,12 +121,12 @@ describe('auth enable', () => {
   });
 });
 
-describe('with users on', () => {
+describe('with authentication enabled', () => {
   beforeEach(() => {
     token = users.enable().session('root');
   });
 
-  it('rights are given, shown and taken', async () => {
+  it('permissions can be granted, listed and revoked', async () => {
     await done('role add web --grant service+register+prod/web');
     await done('grant web config write prod/web/*');
     await done('grant web key read a+z');
@@ -151,7 +151,7 @@ describe('with users on', () => {
     expect(await quorate('role show web')).toMatchObject({ code: 3 });
   });
 
-  it('a token goes into a closed file, and signs with the name of its user', async () => {
+  it('a token is written to a private file and makes its user the author', async () => {
     const file = path.join(folder, 'token');
     await done('user add ci --no-password --role root');
     expect(await done(`token create deploy --for ci --grant config+write+prod --ttl 1h --out ${file}`)).not.toContain(
@@ -176,11 +176,11 @@ describe('with users on', () => {
     'whoami --password=marked',
     'user add ann:marked',
     `token revoke qt_marked${'x'.repeat(37)}`,
-  ])('%s is refused without repeating the secret', async (line) => {
+  ])('%s is rejected without echoing the secret', async (line) => {
     expect(await quorate(line)).toMatchObject({ code: 2, errors: expect.not.stringContaining('marked') });
   });
 
-  it('who may register a service may drain it', async () => {
+  it('the register permission allows draining an instance', async () => {
     token = users.with('service register prod/web').secret;
     await done('service register prod/web 127.0.0.1:80 --id a --detach');
     expect(await quorate('service drain prod/web/a')).toMatchObject(ending(0, 'lasts only until'));
@@ -188,7 +188,7 @@ describe('with users on', () => {
     expect(await quorate('service drain prod/other/a')).toMatchObject({ code: 6 });
   });
 
-  it('an export is whole, or prints nothing', async () => {
+  it('export prints either everything or nothing', async () => {
     await done('config put prod/a 1 --content-type text/csv');
     await done('config put prod/a/b 2 --content-type text/plain');
     const whole = await done('export');
@@ -199,12 +199,12 @@ describe('with users on', () => {
     expect(await done('export --documents prod/')).toBe(whole);
   });
 
-  it('a newcomer without a token is told how to get one', async () => {
+  it('a joining member without a token is told how to get one', async () => {
     const newcomer = { name: 'n4', clientAddress: '127.0.0.1:1', peerAddress: '127.0.0.1:2' };
     await expect(joinCluster({ endpoints: [addressOf(api)] }, newcomer, undefined)).rejects.toThrow('--grant members');
   });
 
-  it('a program that is run inherits the login, but no secret that was typed', () => {
+  it('a child program inherits the credentials, but not a typed password', () => {
     const ann = { QUORATE_USER: 'ann', QUORATE_PASSWORD: 'p' };
     expect(inheritedCredentials({ user: 'ann', password: 'p' }, ann)).toEqual(ann);
     expect({ ...ann, ...inheritedCredentials({ tokenFile: '/t' }, ann) }).toEqual({ QUORATE_TOKEN_FILE: '/t' });
@@ -223,27 +223,30 @@ describe('auth reset', () => {
     return warn;
   }
 
-  it.each([2, 150])('works while users are on, in a directory whose name has %i characters', async (length) => {
-    const directory = path.join(folder, 'n'.repeat(length));
-    const own = path.join(directory, 'reset');
-    mkdirSync(own, { recursive: true, mode: 0o755 });
-    writeFileSync(path.join(own, 'socket'), 'stale');
-    const warn = await listen(directory);
-    const note = vi.spyOn(api.server.calls.audit, 'note');
-    expect(await quorate(`auth reset --data ${folder}`)).toMatchObject({ code: 5, questions: [] });
-    users.enable();
-    await until('it listens', () => existsSync(path.join(own, 'socket')));
-    expect(statSync(own).mode & 0o777).toBe(0o700);
-    await done(`auth reset ann --data ${folder}`, 'new', 'new');
-    expect(warn.mock.calls).toEqual([[{ user: 'ann' }, expect.stringContaining('auth reset')]]);
-    expect(note.mock.calls).toEqual([
-      [{ via: 'local' }, { action: 'auth reset', name: 'ann' }, 'ok', expect.any(Number)],
-    ]);
-    await done('auth disable --user ann', 'new');
-    await until('the socket is gone', () => !existsSync(own));
-  });
+  it.each([2, 150])(
+    'works with authentication enabled, in a directory whose name has %i characters',
+    async (length) => {
+      const directory = path.join(folder, 'n'.repeat(length));
+      const own = path.join(directory, 'reset');
+      mkdirSync(own, { recursive: true, mode: 0o755 });
+      writeFileSync(path.join(own, 'socket'), 'stale');
+      const warn = await listen(directory);
+      const note = vi.spyOn(api.server.calls.audit, 'note');
+      expect(await quorate(`auth reset --data ${folder}`)).toMatchObject({ code: 5, questions: [] });
+      users.enable();
+      await until('it listens', () => existsSync(path.join(own, 'socket')));
+      expect(statSync(own).mode & 0o777).toBe(0o700);
+      await done(`auth reset ann --data ${folder}`, 'new', 'new');
+      expect(warn.mock.calls).toEqual([[{ user: 'ann' }, expect.stringContaining('auth reset')]]);
+      expect(note.mock.calls).toEqual([
+        [{ via: 'local' }, { action: 'auth reset', name: 'ann' }, 'ok', expect.any(Number)],
+      ]);
+      await done('auth disable --user ann', 'new');
+      await until('the socket is gone', () => !existsSync(own));
+    },
+  );
 
-  it('refuses what is no request', async () => {
+  it('rejects malformed requests', async () => {
     users.enable();
     await listen(folder);
     const open = () => connect(path.join(folder, 'reset', 'socket'));
@@ -252,7 +255,7 @@ describe('auth reset', () => {
     expect(await readMessage(open().end('x'.repeat(200_000)))).toEqual({});
   });
 
-  it('is only warned of where no socket can be made', async () => {
+  it('only logs a warning if the socket cannot be created', async () => {
     users.enable();
     expect(await listen(path.join(folder, 'missing'))).toHaveBeenCalledOnce();
   });

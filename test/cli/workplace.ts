@@ -1,4 +1,4 @@
-/** For each test an empty folder as the current one, and a member in this process. */
+/** Gives each test an empty working directory and an in-process member. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

@@ -1,4 +1,4 @@
-/** Brings dist up to date before the tests: some of them start real processes, and Node runs only JavaScript. */
+/** Rebuilds dist before the tests run, because some tests start real processes from the compiled code. */
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 

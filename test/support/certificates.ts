@@ -1,4 +1,4 @@
-/** Certificates for tests, made as `quorate certs` makes them. */
+/** Test certificates, created the same way as by `quorate certs`. */
 
 import { silentLog } from '../../src/base/log.js';
 import { certifyClient, certifyMember, type KeyPair, makeAuthority } from '../../src/cli/pki/authority.js';

@@ -1,4 +1,4 @@
-/** Real member processes on free loopback ports, for tests in which processes are the point. Stopped by pid, whatever happens to the test. */
+/** Runs real member processes on free loopback ports. The processes are stopped by pid even if the test fails. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -14,7 +14,7 @@ import { freePorts } from './ports.js';
 import { until } from './until.js';
 
 const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
-/** The same, file by file, so that one can be changed before it starts. */
+/** The unbundled entry point, which lets a preload script patch a module before the member starts. */
 const inParts = fileURLToPath(new URL('../../dist/cli/start.js', import.meta.url));
 const detours = new URL('detours.mjs', import.meta.url).href;
 const otherLimits = new URL('limits.mjs', import.meta.url).href;
@@ -26,11 +26,14 @@ export interface TestMember {
   readonly name: string;
   readonly client: string;
   readonly peer: string;
-  /** Where it answers DNS queries, if the cluster was asked to. */
+  /** The member's DNS address, if the `dns` option is set. */
   readonly dns?: string;
 }
 
-/** Raft's timers: the product's own for measurements, slow ones where no election may happen whatever else the machine does. */
+/**
+ * Raft timer presets: fast for most tests, the defaults for benchmarks, and slow for tests in which host load must not
+ * trigger an election.
+ */
 const raftSettings = {
   quick: 'raft: { heartbeat: 100ms, election: 500ms }',
   default: '',
@@ -39,28 +42,34 @@ const raftSettings = {
 
 export interface TestClusterOptions {
   readonly members?: number;
-  /** The address of all members. Any other than loopback belongs in a network namespace, and needs `insecure: true` or TLS. */
+  /**
+   * The address of all members. A non-loopback address belongs in a network namespace and needs `insecure: true` or
+   * TLS.
+   */
   readonly host?: string;
-  /** Name of the cluster; two of one name have the same identity. */
+  /** The cluster name. Two clusters with the same name have the same cluster ID. */
   readonly cluster?: string;
-  /** Further lines of the settings file, such as `retention: { log: 1MiB }`. */
+  /** Extra lines for the settings file, such as `retention: { log: 1MiB }`. */
   readonly settings?: string;
   readonly logLevel?: string;
-  /** Quick unless told: tests should not wait for elections. */
+  /** Defaults to `quick`, so that tests do not wait long for elections. */
   readonly timers?: keyof typeof raftSettings;
-  /** Members answer DNS queries. */
+  /** Enables the DNS listener on every member. */
   readonly dns?: boolean;
-  /** Other limits than the product's. */
+  /** Overrides for the built-in limits. */
   readonly limits?: Partial<Record<keyof typeof limits, number>>;
-  /** Names the file that tells through which ports a member reaches others (detours.mjs); by default it connects to them. */
+  /**
+   * Returns the path of the file that redirects a member's peer connections (see detours.mjs). By default members
+   * connect directly.
+   */
   readonly detours?: (directory: string, name: string) => string;
-  /** The disks' syncs can be made slow: syncsTake(). */
+  /** Enables `syncsTake()`, which slows down disk syncs. */
   readonly slowSyncs?: boolean;
-  /** Methods, as `module#Class.method`, that can be made to throw: injectFaults(). */
+  /** Methods, written as `module#Class.method`, that `injectFaults()` can make throw. */
   readonly faults?: readonly string[];
-  /** Files that each member may have open. */
+  /** The open file limit of each member. */
   readonly openFiles?: number;
-  /** Members have certificates, and take nothing from each other without; clients() speak TLS. */
+  /** Gives members certificates and requires mutual TLS between them. Clients use TLS too. */
   readonly tls?: boolean | { readonly clients: 'optional' };
 }
 
@@ -68,7 +77,7 @@ export class TestCluster {
   private readonly processes = new Map<string, ChildProcess>();
   private readonly outputs = new Map<string, string>();
   private readonly clients: QuorateClient[] = [];
-  /** Members that are started as ones that join. */
+  /** Names of the members that join an existing cluster when they boot. */
   private readonly joining = new Set<string>();
 
   private constructor(
@@ -91,7 +100,7 @@ export class TestCluster {
     } catch (error) {
       const output = [...cluster.outputs.values()].join('');
       await cluster.stop();
-      throw new Error(`the cluster did not come up:\n${output}`, { cause: error });
+      throw new Error(`the cluster did not start:\n${output}`, { cause: error });
     }
     return cluster;
   }
@@ -128,7 +137,7 @@ export class TestCluster {
     for (const { name } of members) await certificates?.addMember(name);
     await cluster.syncsTake(0);
     if (faults) await cluster.injectFaults([]);
-    // JSON is YAML.
+    // JSON is valid YAML.
     const list = members.map((member) => `  - ${JSON.stringify(member)}\n`);
     await writeFile(
       cluster.settingsPath,
@@ -141,7 +150,7 @@ export class TestCluster {
     return path.join(this.directory, 'cluster.yml');
   }
 
-  /** From now on these of the methods named in `faults` throw in all members, and no others. */
+  /** Makes exactly these methods throw in all members. They must be listed in the `faults` option. */
   injectFaults(methods: readonly string[]): Promise<void> {
     return replaceFile(this.faultsPath, JSON.stringify(methods));
   }
@@ -158,7 +167,7 @@ export class TestCluster {
     return path.join(this.directory, 'sync-ms');
   }
 
-  /** From now on each sync of each member takes so much longer. */
+  /** Adds this delay to every subsequent disk sync of every member. */
   async syncsTake(milliseconds: number): Promise<void> {
     if (!this.slowSyncs) return;
     await replaceFile(this.syncMsPath, String(milliseconds));
@@ -168,18 +177,18 @@ export class TestCluster {
     return this.members.map(({ client }) => client);
   }
 
-  /** Loses everything that a member has on disk. */
+  /** Deletes a member's data directory. */
   removeData(name: string): Promise<void> {
     return rm(this.dataDirectory(name), { recursive: true, force: true });
   }
 
-  /** Starts a member that is not in the settings: it asks the others to take it in. */
+  /** Starts a member that is not in the settings file and joins it to the cluster. */
   async join(name: string): Promise<void> {
     await this.newcomer(name);
     this.boot(name);
   }
 
-  /** Finds addresses for a member that will join. */
+  /** Allocates addresses for a member that will join. */
   async newcomer(name: string): Promise<TestMember> {
     const [client, peer] = await freePorts(2);
     this.rejoin(name, { clientAddress: `127.0.0.1:${client}`, peerAddress: `127.0.0.1:${peer}` });
@@ -187,23 +196,23 @@ export class TestCluster {
     return this.member(name);
   }
 
-  /** How its clients connect. */
+  /** TLS options for clients of this cluster. */
   get tls(): TlsOptions | undefined {
     return this.certificates && { ca: this.certificates.trusted };
   }
 
-  /** From now on boot() starts the member as one that joins. */
+  /** Makes `boot()` start this member in join mode. */
   rejoin(name: string, newcomer?: { readonly clientAddress: string; readonly peerAddress: string }): void {
     if (newcomer) this.members.push({ name, client: newcomer.clientAddress, peer: newcomer.peerAddress });
     this.joining.add(name);
   }
 
-  /** Whether boot() starts the member as one that joins. */
+  /** Whether `boot()` starts this member in join mode. */
   joins(name: string): boolean {
     return this.joining.has(name);
   }
 
-  /** The member was removed from the cluster. */
+  /** Forgets a member that was removed from the cluster. */
   leave(name: string): void {
     this.members.splice(this.members.indexOf(this.member(name)), 1);
   }
@@ -257,18 +266,18 @@ export class TestCluster {
     child.stderr.on('data', collect);
   }
 
-  /** Whether its process is there. */
+  /** Whether the member's process is running. */
   runs(name: string): boolean {
     const child = this.processes.get(name);
     return child !== undefined && child.exitCode === null && child.signalCode === null;
   }
 
-  /** Names of all that were ever started. */
+  /** Names of all members that were ever started. */
   get started(): string[] {
     return [...this.processes.keys()];
   }
 
-  /** What a member has printed, over all its starts. */
+  /** A member's output, across restarts. */
   output(name: string): string {
     return this.outputs.get(name) ?? '';
   }
@@ -279,7 +288,10 @@ export class TestCluster {
     return pid;
   }
 
-  /** Sends a signal and, unless it only pauses or resumes, waits for the end of the process. Returns the exit code. */
+  /**
+   * Sends a signal and returns the exit code. Waits for the process to exit unless the signal only pauses or resumes
+   * it.
+   */
   async signal(name: string, signal: NodeJS.Signals): Promise<number | null> {
     const child = this.processes.get(name);
     if (!child || child.exitCode !== null || child.signalCode !== null) return child?.exitCode ?? null;
@@ -301,7 +313,7 @@ export class TestCluster {
     return child.exitCode;
   }
 
-  /** A client of all members, or of those named; closed with the cluster. */
+  /** Returns a client for the named members (default: all). It is closed when the cluster stops. */
   client(...names: string[]): QuorateClient {
     const endpoints = this.members.filter(({ name }) => names.length === 0 || names.includes(name));
     const client = connect({ endpoints: endpoints.map(({ client: address }) => address), tls: this.tls });
@@ -309,7 +321,7 @@ export class TestCluster {
     return client;
   }
 
-  /** A client that asks this member alone, whatever it hears of others; closed with the cluster. */
+  /** Returns a client that uses only this member and ignores member discovery. It is closed when the cluster stops. */
   pinned(name: string): QuorateClient {
     const client = connectWith(
       { endpoints: [this.member(name).client], tls: this.tls },
@@ -319,7 +331,7 @@ export class TestCluster {
     return client;
   }
 
-  /** The leader that all running members agree on. */
+  /** Waits until all running members agree on a leader, and returns its name. */
   async leader(): Promise<string> {
     const running = this.members.filter(({ name }) => this.runs(name));
     const clients = running.map(({ client }) => connect({ endpoints: [client], tls: this.tls, timeoutMs: 1_000 }));
@@ -343,7 +355,7 @@ export class TestCluster {
     return this.members.map((member) => member.name).filter((other) => other !== name);
   }
 
-  /** Ends every process and removes the data. */
+  /** Kills every process and removes the data. */
   async stop(): Promise<void> {
     await Promise.all(this.clients.map((client) => client.close()));
     await Promise.all([...this.processes.keys()].map((name) => this.kill(name)));

@@ -1,4 +1,4 @@
-/** Runs of the command `quorate` as a process. */
+/** Runs the `quorate` CLI as a child process. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
@@ -7,13 +7,13 @@ import type { TestCluster } from './cluster.js';
 const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
 
 export interface Ran {
-  /** Null: ended by a signal. */
+  /** Null if the process was terminated by a signal. */
   readonly code: number | null;
   readonly output: string;
   readonly errors: string;
 }
 
-/** A run that goes on. */
+/** A CLI process that is still running. */
 export class Running {
   output = '';
   errors = '';
@@ -39,7 +39,7 @@ export class Running {
   }
 }
 
-/** Starts the command in the cluster's directory, with its members as endpoints. */
+/** Starts the CLI in the cluster's directory, with the cluster's members as endpoints. */
 export function start({ directory, endpoints }: TestCluster, ...line: string[]): Running {
   const child = spawn(process.execPath, [main, ...line], {
     cwd: directory,
@@ -49,7 +49,7 @@ export function start({ directory, endpoints }: TestCluster, ...line: string[]):
   return new Running(child);
 }
 
-/** The same, to its end. */
+/** Runs the CLI against the cluster and waits for it to exit. */
 export function quorate(cluster: TestCluster, ...line: string[]): Promise<Ran> {
   return start(cluster, ...line).ended();
 }

@@ -1,4 +1,4 @@
-/** The etcd that Quorate is compared with: the version that test/protocols/etcd/judge/go.mod pins. */
+/** Whether the reference etcd is available. Its version is pinned in test/protocols/etcd/judge/go.mod. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { homedir } from 'node:os';
 import path from 'node:path';
@@ -7,19 +7,18 @@ export function canBuildEtcd(): boolean {
   return Boolean(process.env.ETCD) || !spawnSync('go', ['version']).error;
 }
 
-/** The path of etcd: what ETCD names, or else built with Go, which takes minutes the first time. */
+/** Returns the path in $ETCD, or builds etcd with Go. The first build takes minutes. */
 export function buildEtcd(): string {
   return process.env.ETCD || build('etcd');
 }
 
-/** The same for etcdctl, which has to lie beside what ETCD names. */
+/** Returns the path of etcdctl. If $ETCD is set, etcdctl must be in the same directory. */
 export function buildEtcdctl(): string {
   return process.env.ETCD ? path.join(path.dirname(process.env.ETCD), 'etcdctl') : build('etcdctl');
 }
 
 function build(name: string): string {
-  if (!canBuildEtcd())
-    throw new Error(`${name} is built with Go, which is not installed; or let ETCD name the program`);
+  if (!canBuildEtcd()) throw new Error(`building ${name} requires Go; install Go or set ETCD to the path of etcd`);
   const program = path.join(process.env.XDG_CACHE_HOME ?? path.join(homedir(), '.cache'), 'quorate-etcd', name);
   execFileSync('go', ['build', '-buildvcs=false', '-o', program, `./${name}`], {
     cwd: new URL('../protocols/etcd/judge', import.meta.url),

@@ -1,6 +1,6 @@
 /**
- * A member for tests of the protocols: a real machine and a real watch hub, with a log that confirms every command in the next turn of the event loop.
- * Tests may take the quorum away, move the cluster clock, and see what was submitted.
+ * A fake member for protocol tests. It has a real state machine and watch hub, and a log that commits every command on
+ * the next event loop turn. Tests can remove the quorum, advance the cluster clock and inspect the submitted commands.
  */
 
 import { createHash } from 'node:crypto';
@@ -51,7 +51,7 @@ import type { Snapshot } from '../../src/storage/store.js';
 
 const incarnation = 1;
 
-/** A caller until it is answered; `act` answers it. */
+/** A pending request. `act` produces its response. */
 class Caller implements Waiting {
   private timer: NodeJS.Timeout | undefined;
   private over = false;
@@ -100,10 +100,10 @@ export class FakeReplica implements Replica {
     clientAddress: `127.0.0.1:710${id}`,
     peerAddress: `127.0.0.1:720${id}`,
   }));
-  /** None: clients stay with the members that they were given. */
+  /** Zero, so that clients keep the endpoints they were given. */
   readonly membersHash: number = 0;
   isBehind = false;
-  /** Every change of the membership that was asked for; answered by `onChange`. */
+  /** All requested membership changes. `onChange` decides their outcome. */
   readonly changes: MemberChange[] = [];
   onChange: () => Promise<void> = () => Promise.resolve();
   readonly machine: StateMachine;
@@ -111,7 +111,7 @@ export class FakeReplica implements Replica {
   readonly permissionListeners = new Set<() => void>();
   readonly znodeListeners = new Set<ZnodeListener>();
   readonly subscribers = new Subscribers(() => performance.now());
-  /** The other members are silent. */
+  /** Peer queries get no response from other members. */
   readonly peerQueries = new PeerQueries({
     memberId: this.memberId,
     incarnation,
@@ -121,7 +121,7 @@ export class FakeReplica implements Replica {
   });
   /** Every command that a protocol submitted, in order. */
   readonly submitted: Command[] = [];
-  /** Where each of them waited. */
+  /** The queue that each submitted command used. */
   readonly queues: (CommandQueue | undefined)[] = [];
   readonly stages = new Stages(() => performance.now());
   leader: MemberId | undefined = this.memberId;
@@ -129,16 +129,16 @@ export class FakeReplica implements Replica {
   alarms: readonly Alarm[] = [];
   differsFromMajority = false;
   leaderContactAgeMs = 0;
-  /** What the image of this member consists of. */
+  /** The chunks of this member's Raft snapshot. */
   imageChunks: readonly Uint8Array[] = [Buffer.from('first '), Buffer.from('second')];
   openImages = 0;
-  /** Of the cluster, from the next entry on. */
+  /** The cluster's feature level, effective from the next log entry. */
   level: number | undefined;
-  /** Why the level cannot be raised. */
+  /** The error with which an attempt to raise the feature level fails. */
   refusedLevel: QuorateError | undefined;
-  /** Answers transferLeadership. */
+  /** Handles `transferLeadership`. */
   onTransfer: (to: MemberId | undefined) => Promise<MemberId> = (to) => Promise.resolve(to ?? (2 as MemberId));
-  /** Versions that the machine has read from storage. */
+  /** The number of key versions that the state machine has read from storage. */
   reads = 0;
   private readonly quota = new Quota(
     this.memberId,
@@ -168,7 +168,9 @@ export class FakeReplica implements Replica {
   private readonly forRevision = new Map<Caller, Revision>();
   private readonly versions = new Map<string, KeyVersion>();
 
-  /** @param recentBytes of changes that the hub keeps in memory: few let its watchers read history */
+  /**
+   * @param recentBytes size of the watch hub's buffer of recent changes; a small value forces watchers to read history
+   */
   constructor({ recentBytes = 1 << 20 } = {}) {
     this.machine = new StateMachine({ reader: { read: (ref) => this.version(ref) }, cacheBytes: 1 << 20 });
     this.machine.finishLoad(undefined);
@@ -188,18 +190,18 @@ export class FakeReplica implements Replica {
     });
   }
 
-  /** There has been none for so long that nobody hopes for one any more. */
+  /** Simulates a cluster that has had no leader for a long time. */
   loseLeader(): void {
     this.leader = undefined;
     this.leaderContactAgeMs = 60_000;
   }
 
-  /** Calls that are not answered yet. */
+  /** The number of pending requests. */
   get waiting(): number {
     return this.callers.size;
   }
 
-  /** False: writes and linearizable reads wait until their deadline, or until it is true again. */
+  /** Without a quorum, writes and linearizable reads block until their deadline or until the quorum returns. */
   set quorum(quorum: boolean) {
     this.hasQuorum = quorum;
     this.schedule();
@@ -209,7 +211,7 @@ export class FakeReplica implements Replica {
     this.alarms = [...this.alarms.filter((alarm) => alarm.kind !== kind), ...alarms];
   }
 
-  /** What the data may take of this member's memory. */
+  /** Sets this member's memory quota. */
   set quotaBytes(bytes: number) {
     this.quota.onConnected(this.memberId, bytes);
     this.quota.update(this.members, this.machine);
@@ -270,18 +272,18 @@ export class FakeReplica implements Replica {
     return caller;
   }
 
-  /** Applies a command at once. */
+  /** Applies a command synchronously. */
   apply(command: Command): Outcome {
     return this.run({ command, requestId: '', principal: MEMBER });
   }
 
-  /** Moves the cluster clock, which expires leases. */
+  /** Advances the cluster clock, which can expire leases. */
   advance(ms: number): void {
     this.clock = clusterTime(this.clock + ms);
     this.applyRuns([]);
   }
 
-  /** There are no other members to ask. */
+  /** Waits for local subscribers only, since there are no other members. */
   awaitSubscribers(...[query, deadlineMs, done]: Parameters<Replica['awaitSubscribers']>): Waiting {
     const { memberId, subscribers } = this;
     const alone = { memberId, members: [{ id: memberId }], subscribers };
@@ -386,7 +388,7 @@ export class FakeReplica implements Replica {
   private run(request: Request): Outcome {
     const run = { member: this.memberId, incarnation, firstSequence: ++this.sequence, requests: [request] };
     const outcome = this.applyRuns([run])[0]?.outcome;
-    if (!outcome) throw new Error('the machine answers every command of its own member');
+    if (!outcome) throw new Error('the state machine returned no outcome for a local command');
     return outcome;
   }
 

@@ -1,7 +1,7 @@
 /**
- * A process that keeps so many puts in flight on one connection and begins the next one as soon as one is answered, refused or not:
- *   node greedy-load.mjs HOST:PORT CALLERS MILLISECONDS
- * Prints how many answers of each gRPC code there were, as JSON. It has no other code in common with a member than the codec.
+ * Load generator that keeps CALLERS puts in flight on one connection and never backs off, even after a rejection.
+ * Usage: node greedy-load.mjs HOST:PORT CALLERS MILLISECONDS
+ * Prints the number of responses per gRPC status code as JSON. It shares only the codec with the server.
  */
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import { kvService } from '../../dist/wire/proto/gen/etcd.js';

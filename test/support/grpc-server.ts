@@ -3,12 +3,12 @@ import { limits } from '../../src/base/limits.js';
 import type { ConnectionOptions } from '../../src/net/grpc/connection.js';
 import { GrpcServer } from '../../src/net/grpc/server.js';
 
-/** A gRPC server on a free port of its own. */
+/** A standalone gRPC server on a free port. */
 export class TestGrpcServer {
   readonly server: GrpcServer;
-  /** What handlers threw. */
+  /** Exceptions thrown by handlers. */
   readonly bugs: unknown[] = [];
-  /** Its ends of the connections. */
+  /** The server-side sockets. */
   readonly sockets: Socket[] = [];
   private readonly listener;
 
@@ -40,7 +40,10 @@ export class TestGrpcServer {
     return (this.listener.address() as AddressInfo).port;
   }
 
-  /** Whether the connection of this client is still open here. Others may have connected by mistake: ports are used again. */
+  /**
+   * Whether this client's connection is still open. Matches by port, because unrelated clients can connect when ports
+   * are reused.
+   */
   holds({ port }: { readonly port: number | undefined }): boolean {
     return this.sockets.some((socket) => !socket.destroyed && socket.remotePort === port);
   }

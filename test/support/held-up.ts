@@ -1,9 +1,9 @@
 import { expect } from 'vitest';
 
-/** On a busy machine all calls take longer; one that is held up stands out from the others. */
+/** On a busy host every request is slower, so a stalled request is detected relative to the median latency. */
 const factor = 50;
 
-/** @param times how long each took, milliseconds */
+/** @param times request latencies in milliseconds */
 export function expectNoneHeldUp(times: readonly number[], alwaysAllowedMs: number): void {
   const sorted = [...times].sort((a, b) => a - b);
   const usual = sorted[Math.floor(sorted.length / 2)] ?? 0;

@@ -1,4 +1,4 @@
-/** A client of `/api/v1` that holds every answer and event to its schema. */
+/** A client for `/api/v1` that validates every response and event against its schema. */
 import { get, type IncomingMessage } from 'node:http';
 import { createInterface } from 'node:readline';
 import { expect, onTestFinished } from 'vitest';
@@ -30,18 +30,18 @@ export class HttpApi {
     return fetch(`http://${this.endpoint}${url}`, { method, body, headers });
   }
 
-  /** Rejects with the status and the Failure. */
+  /** Rejects with the HTTP status and the `Failure` body if the request fails. */
   async call<Name extends RouteName>(name: Name, input: Input<Name>): Promise<Output<Name>> {
     const response = await this.send(name, input);
     const answer = await response.json();
     if (!response.ok) throw Object.assign(new Error(), { status: response.status }, Failure.parse(answer));
     const { output }: Route = routes[name];
-    // Parsing drops what the schema does not know.
+    // Parsing strips unknown fields, so this comparison detects fields that the schema lacks.
     if (typeof output !== 'string') expect(answer).toEqual(output.parse(answer));
     return answer as Output<Name>;
   }
 
-  /** Open until the test ends. */
+  /** Opens an event stream that stays open until the test ends. */
   events(after?: number): Promise<EventLog> {
     const { url } = requestOf('GET /events', { after });
     return new Promise((resolve, reject) => {
@@ -74,10 +74,10 @@ export class EventLog {
     return this.unread.some((event) => event.name === name);
   }
 
-  /** Takes the oldest of a kind that fits, and those of the kind before it. */
+  /** Returns the oldest matching event with this name, and discards earlier events with that name. */
   async next<Name extends keyof Events>(name: Name, fits = (_event: Events[Name]) => true): Promise<Events[Name]> {
     for (;;) {
-      const found = await until(`an event ${name} comes`, () => this.unread.find((event) => event.name === name));
+      const found = await until(`a ${name} event arrives`, () => this.unread.find((event) => event.name === name));
       this.unread.splice(this.unread.indexOf(found), 1);
       const event = events[name].parse(JSON.parse(found.data)) as Events[Name];
       if (fits(event)) return event;

@@ -1,6 +1,6 @@
 /**
- * Loaded into a member before everything else (node --import). QUORATE_FAULTS has `methods`, each written as
- * `module#Class.method`, and the path of a `file`. A method throws for as long as that file, a JSON array, lists it.
+ * Preload script (node --import) for fault injection. QUORATE_FAULTS holds `methods`, each written as
+ * `module#Class.method`, and the path of a `file`. A method throws while that file, a JSON array, lists it.
  */
 import { readFileSync } from 'node:fs';
 

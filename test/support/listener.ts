@@ -1,10 +1,10 @@
-/** Which process listens on a port: the kernel knows (Linux). */
+/** Finds the process that listens on a port, using /proc (Linux only). */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 
-/** In /proc/net/tcp. */
+/** The LISTEN state in /proc/net/tcp. */
 const listening = '0A';
 
-/** The one of `pids` that listens on this port of 127.0.0.1; undefined if none does. */
+/** Returns the pid among `pids` that listens on this port of 127.0.0.1, or undefined if none does. */
 export function listenerOn(port: number, pids: readonly number[]): number | undefined {
   const address = `0100007F:${port.toString(16).toUpperCase().padStart(4, '0')}`;
   const sockets = readFileSync('/proc/net/tcp', 'latin1')
@@ -21,7 +21,7 @@ function openFiles(pid: number): string[] {
     try {
       return readlinkSync(`${folder}/${name}`);
     } catch {
-      // Closed since.
+      // The file descriptor has been closed in the meantime.
       return '';
     }
   });

@@ -1,9 +1,9 @@
-/** Machines of a network of their own: network namespaces with an address each, which reach each other and nothing else. They need root. */
+/** Simulated hosts on an isolated network: one network namespace and address per host. Requires root. */
 import { type ChildProcess, execFileSync, type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { networkInterfaces } from 'node:os';
 
-/** Whether they can be had here. */
+/** Whether this process can create network namespaces. */
 export const canMakeMachines: boolean = (() => {
   const name = `quorate-${process.pid}`;
   try {
@@ -15,7 +15,10 @@ export const canMakeMachines: boolean = (() => {
   }
 })();
 
-/** A router that is not there. What is sent by way of it is lost, and unlike with a blackhole route the sender is not told. */
+/**
+ * A nonexistent gateway. Packets routed through it are dropped silently, whereas a blackhole route returns an error to
+ * the sender.
+ */
 const nowhere = { address: '192.0.2.1', hardware: '02:00:00:00:00:01', table: '100' };
 
 let networks = 0;
@@ -32,7 +35,7 @@ export class Machines {
     ip('-n', this.network, 'link', 'add', 'switch', 'up', 'type', 'bridge');
   }
 
-  /** @param addresses IPv4, of one /24 */
+  /** @param addresses IPv4 addresses in a single /24 */
   static make(addresses: readonly string[]): Machines {
     const machines = new Machines();
     for (const address of addresses) machines.add(address);
@@ -48,10 +51,10 @@ export class Machines {
     ip('-n', name, 'route', 'add', 'default', 'via', nowhere.address, 'dev', 'eth0', 'onlink', 'table', nowhere.table);
   }
 
-  /** Gives this process an address among the machines. */
+  /** Connects this process to the simulated network under the given address. */
   enter(address: string): void {
     if (Object.keys(networkInterfaces()).some((name) => name !== 'lo'))
-      throw new Error('this process has a network already: start it with "unshare --net"');
+      throw new Error('this process already has a network interface; start it with "unshare --net"');
     this.plug('own', String(process.pid), address, []);
     this.hasEntered = true;
   }
@@ -64,7 +67,7 @@ export class Machines {
     ip(...there, 'address', 'add', `${address}/24`, 'dev', 'eth0');
   }
 
-  /** Packets in this direction are lost: all, or those to one port, as at a firewall. */
+  /** Drops packets in one direction, like a firewall: all packets, or only those to `port`. */
   cut(from: string, to: string, port?: number): void {
     const only = port === undefined ? [] : ['ipproto', 'tcp', 'dport', String(port)];
     const rule = ['to', to, ...only, 'table', nowhere.table];
@@ -72,12 +75,12 @@ export class Machines {
     this.cuts.push({ from, rule });
   }
 
-  /** Ends all cuts. */
+  /** Removes all packet filters added by `cut()`. */
   heal(): void {
     for (const { from, rule } of this.cuts.splice(0)) ip('-n', this.nameOf(from), 'rule', 'del', ...rule);
   }
 
-  /** Starts a program on a machine; it is killed with the machines. */
+  /** Starts a program on a simulated host. The program is killed when the hosts are removed. */
   start(address: string, line: readonly string[], options: SpawnOptions = {}): ChildProcess {
     const child = spawn('ip', ['netns', 'exec', this.nameOf(address), ...line], options);
     this.running.add(child);
@@ -85,7 +88,7 @@ export class Machines {
     return child;
   }
 
-  /** Runs a program to its end. Returns what it printed. */
+  /** Runs a program to completion and returns its output. */
   async run(address: string, line: readonly string[], options: SpawnOptions = {}): Promise<string> {
     const child = this.start(address, line, { ...options, stdio: ['ignore', 'pipe', 'pipe'] });
     let output = '';
@@ -105,13 +108,13 @@ export class Machines {
         return once(child, 'exit');
       }),
     );
-    // A namespace takes its devices along only after a while.
+    // Deleting a namespace removes its devices only asynchronously.
     if (this.hasEntered) ip('-n', this.network, 'link', 'del', 'own');
     for (const name of [...this.addresses.map((address) => this.nameOf(address)), this.network])
       ip('netns', 'del', name);
   }
 
-  /** Of its network namespace. */
+  /** Returns the name of a host's network namespace. */
   nameOf(address: string): string {
     return `${this.network}-${address}`;
   }

@@ -1,4 +1,4 @@
-/** Runs of a member that is expected to end by itself. */
+/** Helpers for member processes that are expected to exit on their own. */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
@@ -10,12 +10,12 @@ const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
 const deadlineMs = 30_000;
 
 export interface EndedRun {
-  /** Null: it had to be killed. */
+  /** Null if the process had to be killed. */
   readonly exitCode: number | null;
   readonly output: string;
 }
 
-/** Starts a member outside any cluster and waits for its end; one that goes on for half a minute is killed. */
+/** Starts a standalone member and waits for it to exit. Kills it after 30 seconds. */
 export function runToEnd(settings: string, name: string): Promise<EndedRun> {
   return new Promise((resolve, reject) => {
     const child = spawn(process.execPath, [main, 'member', '--name', name, '--settings', settings], {
@@ -34,7 +34,7 @@ export function runToEnd(settings: string, name: string): Promise<EndedRun> {
   });
 }
 
-/** The one sentence with which a run gave up; fails when there are more, or a stack trace, or another exit code. */
+/** Returns the member's fatal error message. Fails on multiple errors, a stack trace or an unexpected exit code. */
 export function lastWords({ exitCode, output }: EndedRun, expected: ExitCode): string {
   expect({ exitCode, output }).toEqual({ exitCode: expected, output });
   const found = complaints(output);
@@ -45,7 +45,7 @@ export function lastWords({ exitCode, output }: EndedRun, expected: ExitCode): s
   return sentence;
 }
 
-/** The same for a member of a cluster, over what it has printed since `from`. */
+/** Returns the fatal error message of a cluster member, looking at its output from offset `from`. */
 export async function lastWordsOf(
   cluster: TestCluster,
   name: string,

@@ -1,4 +1,4 @@
-/** A disk in memory with the behaviour of the real one, for tests and the simulator. */
+/** An in-memory disk that behaves like the real one, for tests and the simulator. */
 import sortedBtree from 'sorted-btree';
 import { assert } from '../../src/base/assert.js';
 import { diskFailure } from '../../src/storage/corruption.js';
@@ -8,20 +8,20 @@ import type { Loss, StoreOptions } from '../../src/storage/store.js';
 
 type Library = typeof sortedBtree;
 
-/** Node hands a CommonJS module's exports over whole, some test runners hand over its default export. */
+/** Node imports a CommonJS module as its exports object, while some test runners unwrap the default export. */
 function constructorOf(loaded: Library | Library['default']): Library['default'] {
   return typeof loaded === 'function' ? loaded : loaded.default;
 }
 const BTree = constructorOf(sortedBtree);
-/** Key as a binary string, so that its order is that of the bytes. Clones share memory until one changes. */
+/** Keys are latin1 strings so that they sort in byte order. Clones are copy-on-write. */
 type Records = InstanceType<typeof BTree<string, Buffer>>;
 
 const PAGE_RECORDS = 1000;
 
-/** Decides when a write ends. By default in the next turn of the event loop; the simulator makes it take simulated time. */
+/** Schedules the completion of a write. The default is the next event loop turn; the simulator uses simulated time. */
 export type WriteDelay = (ends: () => void, synced: boolean) => void;
 
-/** The store of a simulated member. The disk outlives it: the next store on it finds what this one wrote. */
+/** The store of a simulated member. The disk outlives the store, so data survives a simulated restart. */
 export class MemoryStore extends RecordStore {
   constructor(disk: MemoryDisk, options: StoreOptions) {
     super(disk, options);
@@ -31,21 +31,21 @@ export class MemoryStore extends RecordStore {
 export interface MemoryDiskOptions {
   readonly directory?: string;
   readonly delay?: WriteDelay;
-  /** So many synced writes can be lost again. */
+  /** How many synced writes `lose()` can undo. */
   readonly remembers?: number;
 }
 
 export class MemoryDisk implements Disk {
   readonly directory: string;
-  /** Set: the next write fails with it, and nothing of it is kept. */
+  /** If set, the next write fails with this error and stores nothing. */
   failNextWrite: Error | undefined;
   private readonly delay: WriteDelay;
   private records: Records;
   private durable: Records;
-  /** Batches written since the last sync, the one under way included. */
+  /** Batches written since the last sync, including the one in flight. */
   private recent: MemoryBatch[] = [];
   private state: 'closed' | 'open' | 'crashed' = 'closed';
-  /** What was synced before, oldest first: a loss may leave any of it. */
+  /** Earlier synced states, oldest first. `lose()` reverts to one of them. */
   private earlier: Records[] = [];
   private loss: Loss | undefined;
 
@@ -65,8 +65,8 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * The machine loses power: this disk and its store are dead (no done is called any more). Returns the disk as the next start finds it: all that was
-   * synced, and the first `kept` batches of what was not.
+   * Simulates a power failure: this disk and its store stop, and no more callbacks run. Returns the disk as found on
+   * restart, with all synced writes and the first `kept` unsynced batches.
    */
   crash(kept = 0): MemoryDisk {
     this.state = 'crashed';
@@ -74,7 +74,10 @@ export class MemoryDisk implements Disk {
     return this.successor(this.durable, this.earlier);
   }
 
-  /** The same, and what the newest `count` synced writes brought is lost, as far back as this disk remembers. Starts are told until one has written something. */
+  /**
+   * Like `crash()`, but also loses the newest `count` synced writes, up to the `remembers` limit. Every start reports
+   * the loss until something is written.
+   */
   lose(count: number): MemoryDisk {
     this.state = 'crashed';
     const at = Math.max(0, this.earlier.length - count);
@@ -91,7 +94,7 @@ export class MemoryDisk implements Disk {
   }
 
   async open(): Promise<Loss | undefined> {
-    assert(this.state !== 'crashed', 'a crashed disk is replaced by what crash() returned');
+    assert(this.state !== 'crashed', 'a crashed disk must be replaced by the result of crash()');
     if (this.state === 'open')
       throw diskFailure(this.directory, 'open', Object.assign(new Error('locked'), { code: 'LEVEL_LOCKED' }));
     this.state = 'open';
@@ -109,7 +112,7 @@ export class MemoryDisk implements Disk {
     return this.records.get(key.toString('latin1'));
   }
 
-  /** What a crash leaves for sure. */
+  /** Returns the value that is guaranteed to survive a crash. */
   synced(key: Buffer): Buffer | undefined {
     return this.durable.get(key.toString('latin1'));
   }
@@ -119,7 +122,7 @@ export class MemoryDisk implements Disk {
   }
 
   write(batch: DiskBatch, synced: boolean, done: (error: unknown) => void): void {
-    assert(batch instanceof MemoryBatch, 'a batch goes to the disk that made it');
+    assert(batch instanceof MemoryBatch, 'the batch belongs to another kind of disk');
     const failure = this.failNextWrite;
     if (!failure) this.recent.push(batch);
     this.delay(() => {
@@ -144,7 +147,10 @@ export class MemoryDisk implements Disk {
   }
 
   scan(from: Buffer, to: Buffer, snapshot?: DiskSnapshot): Scan {
-    assert(snapshot === undefined || snapshot instanceof MemorySnapshot, 'a snapshot is read on the disk that made it');
+    assert(
+      snapshot === undefined || snapshot instanceof MemorySnapshot,
+      'the snapshot belongs to another kind of disk',
+    );
     return new MemoryScan(snapshot?.records ?? this.records.clone(), from, to);
   }
 

@@ -1,4 +1,4 @@
-/** The transport's twin without a network: messages are handed over as they are, when an injected scheduler says so. */
+/** An in-memory peer transport. Messages are not serialized, and an injected scheduler decides when they arrive. */
 import { setMaxListeners } from 'node:events';
 import { assert } from '../../src/base/assert.js';
 import type { MemberId, Term } from '../../src/base/ids.js';
@@ -13,13 +13,16 @@ import type {
 } from '../../src/replica/transport/transport.js';
 import { Level } from '../../src/wire/proto/gen/internal.js';
 
-/** Something on its way. The scheduler calls `run` when it arrives: later, in another order, or never if it is lost. */
+/** An event in flight. The scheduler calls `run` to deliver it, possibly late or out of order, or never to drop it. */
 export interface Delivery {
   readonly from: MemberId;
   readonly to: MemberId;
-  /** A message may be lost or overtaken. The others stand for what a connection does: they may be late but must come, in order. */
+  /**
+   * A 'message' may be dropped or reordered. The other kinds model connection events, which may be delayed but must
+   * arrive in order.
+   */
   readonly what: 'message' | 'connected' | 'disconnected' | 'removed' | 'snapshot' | 'snapshotAnswer';
-  /** Of a 'message'. */
+  /** Set if `what` is 'message'. */
   readonly message: PeerMessage | undefined;
   run(): void;
 }
@@ -31,11 +34,11 @@ export interface MemoryTransportOptions {
   readonly standing: () => PeerStatus;
 }
 
-/** Where the transports of one cluster meet. */
+/** Connects the in-memory transports of one cluster. */
 export class MemoryNetwork {
   private readonly running = new Map<MemberId, MemoryTransport>();
 
-  /** @param schedule by default everything arrives soon, in order, and nothing is lost */
+  /** @param schedule by default delivers everything promptly and in order */
   constructor(readonly schedule: Scheduler = (delivery) => setImmediate(() => delivery.run())) {}
 
   create(options: MemoryTransportOptions): MemoryTransport {
@@ -47,7 +50,7 @@ export class MemoryNetwork {
     return this.running.get(member);
   }
 
-  /** Breaks the streams between two members in both directions, as a reset connection does; they connect again. */
+  /** Simulates a connection reset between two members in both directions. They then reconnect. */
   reset(a: MemberId, b: MemberId): void {
     const [one, other] = [this.running.get(a), this.running.get(b)];
     if (!one || !other) return;
@@ -62,14 +65,14 @@ export class MemoryNetwork {
 
   /** @internal */
   join(transport: MemoryTransport): void {
-    assert(!this.running.has(transport.self), 'a member runs once at a time');
+    assert(!this.running.has(transport.self), 'the member is already running');
     this.running.set(transport.self, transport);
     for (const other of this.running.values()) {
       if (other !== transport) this.introduce(transport, other);
     }
   }
 
-  /** @internal One knows the other, and tries to connect. */
+  /** @internal Transport `a` has learned of member `id` and tries to connect to it. */
   acquaint(a: MemoryTransport, id: MemberId): void {
     const b = this.running.get(id);
     if (b && this.running.get(a.self) === a) this.introduce(a, b);
@@ -89,7 +92,7 @@ export class MemoryNetwork {
     for (const other of this.running.values()) other.lose(transport, true);
   }
 
-  /** @internal Schedules something that arrives at `to` unless it has stopped by then. */
+  /** @internal Schedules a delivery to `to`, which is dropped if `to` has stopped by then. */
   deliver(
     from: MemberId,
     to: MemoryTransport,
@@ -103,7 +106,7 @@ export class MemoryNetwork {
     this.schedule({ from, to: to.self, what, message, run });
   }
 
-  /** @internal The level of one has changed: some do not talk to it any more, others do again. */
+  /** @internal Disconnects or reconnects peers after a transport's feature level has changed. */
   onLevel(transport: MemoryTransport): void {
     for (const other of this.running.values()) {
       if (other === transport) continue;
@@ -128,15 +131,15 @@ export class MemoryNetwork {
 
 export class MemoryTransport implements Transport {
   private handlers: TransportHandlers | undefined;
-  /** Open streams to peers. A peer that starts again is another transport, and a reset stream another stream. */
+  /** Open streams to peers. A restarted peer is a new transport object, and a reset creates a new stream object. */
   private readonly streams = new Map<MemberId, { readonly to: MemoryTransport; readonly standing: PeerStatus }>();
-  /** @internal Peers that are there, and not talked to because of their level or ours. */
+  /** @internal Running peers that are disconnected because of incompatible feature levels. */
   readonly left = new Set<MemoryTransport>();
   private level: number = since.first;
   private readonly leaving = new AbortController();
   private readonly peers: Set<MemberId>;
   private readonly removed = new Set<MemberId>();
-  /** Peers that called and that setPeers has not named yet. */
+  /** Peers that connected to this member before `setPeers` listed them. */
   private readonly guests = new Set<MemberId>();
 
   /** Use MemoryNetwork.create. */
@@ -145,7 +148,7 @@ export class MemoryTransport implements Transport {
     private readonly options: MemoryTransportOptions,
   ) {
     this.peers = new Set(options.peers);
-    // Every image that is on its way listens.
+    // Every Raft snapshot in flight adds a listener.
     setMaxListeners(0, this.leaving.signal);
   }
 
@@ -154,7 +157,7 @@ export class MemoryTransport implements Transport {
   }
 
   async start(handlers: TransportHandlers): Promise<void> {
-    assert(!this.handlers, 'a transport is started once');
+    assert(!this.handlers, 'the transport is already started');
     this.handlers = handlers;
     this.network.join(this);
   }
@@ -164,15 +167,15 @@ export class MemoryTransport implements Transport {
     if (!stream) return;
     const { to } = stream;
     const arrive = () => {
-      // Its receiver ends a stream on which something comes that it does not know.
+      // The receiver closes the stream when it gets a message that it cannot decode.
       if (to.cannotRead(message)) this.network.reset(this.self, to.self);
-      // What was under way on a stream that broke is lost.
+      // Messages in flight on a broken stream are lost.
       else if (this.streams.get(message.to) === stream || this.stopped) to.handlers?.onMessage(message);
     };
     this.network.deliver(this.self, to, 'message', arrive, message);
   }
 
-  /** What is sent is on its way at once. */
+  /** Nothing is buffered, so there is nothing to flush. */
   flush(): void {}
 
   async sendSnapshot(
@@ -183,14 +186,15 @@ export class MemoryTransport implements Transport {
     sha256: () => Promise<string>,
   ): Promise<boolean> {
     const receiver = this.streams.get(to)?.to;
-    // A stopped peer that this side has not missed yet takes nothing.
+    // The peer may have stopped without this side noticing yet.
     if (!receiver || this.stopped || receiver.stopped) return false;
     const ended = new AbortController();
     const gone = ended.signal;
     const end = () => ended.abort();
     const ends = [this.leaving.signal, receiver.leaving.signal];
     if (ends.some(({ aborted }) => aborted)) end();
-    // Not AbortSignal.any: while somebody listens to such a signal it is never collected, and with it the whole network.
+    // AbortSignal.any would leak: such a signal is never garbage-collected while it has a listener, and it retains the
+    // whole network.
     for (const leaving of ends) leaving.addEventListener('abort', end);
     let failure: { readonly error: unknown } | undefined;
     let hash: string | undefined;
@@ -213,7 +217,7 @@ export class MemoryTransport implements Transport {
       meta,
       chunks: arriving(),
       sha256() {
-        assert(hash !== undefined, 'the hash of an image is asked for after its last chunk');
+        assert(hash !== undefined, 'the snapshot hash was requested before the last chunk');
         return hash;
       },
     };
@@ -235,7 +239,7 @@ export class MemoryTransport implements Transport {
       if (this.removed.has(id)) continue;
       this.removed.add(id);
       const other = this.network.at(id);
-      // It would try to connect again and again.
+      // A removed peer would otherwise keep reconnecting.
       if (other?.knows(this.self) && !before.includes(id)) this.tells(other);
     }
     this.peers.clear();
@@ -251,7 +255,7 @@ export class MemoryTransport implements Transport {
       if (this.peers.has(id) || !other) continue;
       this.lose(other, false);
       other.lose(this, false);
-      // The other calls again.
+      // The peer reconnects.
       if (!this.tells(other)) this.network.acquaint(other, this.self);
     }
     for (const id of this.peers) {
@@ -286,7 +290,7 @@ export class MemoryTransport implements Transport {
     return this.peers.has(member);
   }
 
-  /** @internal Whether it connects to the other, and that one lets it. */
+  /** @internal Whether this transport dials the other one and is accepted. */
   calls(other: MemoryTransport): boolean {
     if (!this.peers.has(other.self)) return false;
     return other.peers.has(this.self) || (this.options.standing().bootstrapped && !other.removed.has(this.self));
@@ -299,7 +303,7 @@ export class MemoryTransport implements Transport {
     this.guests.add(member);
   }
 
-  /** @internal Tells a member that was removed of it. Returns whether it was. */
+  /** @internal Notifies the other member if it has been removed from the cluster, and returns whether it has. */
   tells(other: MemoryTransport): boolean {
     if (!this.removed.has(other.self)) return false;
     this.network.deliver(this.self, other, 'removed', () => {
@@ -313,7 +317,7 @@ export class MemoryTransport implements Transport {
     return this.options.standing().knows;
   }
 
-  /** @internal Neither knows less than the level of the other. */
+  /** @internal Whether each side supports the other's feature level. */
   understands(other: MemoryTransport): boolean {
     return this.knownLevel >= other.level && other.knownLevel >= this.level;
   }
@@ -330,16 +334,16 @@ export class MemoryTransport implements Transport {
     return message.entries.some(({ kind, data }) => kind === 'level' && Level.decode(data).level > this.knownLevel);
   }
 
-  /** @internal Our stream to a peer is accepted. */
+  /** @internal Called when a peer accepts this member's stream. */
   open(to: MemoryTransport): void {
-    // A real link has one stream at a time: it has told the end of the last one before the next is open.
+    // A real link has one stream at a time, and reports the old stream's end before the new one opens.
     if (this.streams.delete(to.self)) this.handlers?.onDisconnected(to.self, false);
     const standing = to.options.standing();
     this.streams.set(to.self, { to, standing });
     this.handlers?.onConnected(to.self, standing);
   }
 
-  /** @internal Our stream to a peer breaks. */
+  /** @internal Called when this member's stream to a peer breaks. */
   lose(to: MemoryTransport, refused: boolean): void {
     const stream = this.streams.get(to.self);
     if (stream?.to !== to) return;

@@ -1,19 +1,19 @@
-/** Consumers of a service that write down how it looked after every event. */
+/** Service consumers that record the instance list after every event. */
 import type { Health, Instance, InstanceSelector, QuorateClient } from '../../src/client/index.js';
 
-/** Healths by id. */
+/** Health by instance ID. */
 export type Looked = Readonly<Record<string, Health>>;
 
-/** A consumer, whatever it follows the service with. */
+/** Base class for a recording consumer, independent of how it follows the service. */
 export abstract class Onlooker {
-  /** How the service looked, from the first complete list on. */
+  /** Every observed state of the service, starting with the first complete list. */
   readonly looks: Looked[] = [];
 
   get now(): Looked | undefined {
     return this.looks.at(-1);
   }
 
-  /** How many were suspect at most. */
+  /** The highest number of SUSPECT instances seen at once. */
   get mostSuspects(): number {
     return Math.max(0, ...this.looks.map(suspectsOf));
   }
@@ -22,7 +22,7 @@ export abstract class Onlooker {
     return Math.min(...this.looks.map((look) => Object.keys(look).length));
   }
 
-  /** Forgets what it saw but for how it looks now. */
+  /** Discards all observations except the latest. */
   forget(): void {
     this.looks.splice(0, this.looks.length - 1);
   }

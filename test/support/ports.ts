@@ -1,16 +1,22 @@
-/** Ports of 127.0.0.1 for servers that are started a moment later, by tests, benchmarks and the demo. */
+/** Allocates loopback ports for servers that tests, benchmarks and the demo start shortly afterwards. */
 import { createSocket } from 'node:dgram';
 import { createServer, type Server } from 'node:net';
 
-/** Below those that systems give to outgoing connections, of which one could take the port before its server does. */
+/**
+ * The range lies below the ephemeral ports, so that an outgoing connection cannot take a port before its server binds
+ * it.
+ */
 const lowestPort = 12_000;
 const highestPort = 32_000;
-/** These are named in what test/compat has recorded, and may be used at the same time. */
+/** Reserved, because the recordings in test/compat contain these ports and may be replayed concurrently. */
 const recordedPorts = { from: 23_000, below: 24_000 };
-/** From a port to the one whose datagrams stand for the claim to it: servers of DNS take the datagrams of their own. */
+/**
+ * Offset from a port to the UDP port that locks it. The port itself cannot be the lock, because DNS servers bind it for
+ * UDP.
+ */
 const toClaim = 32_000;
 
-/** Ports that nobody listens on. As long as this process lives no other call is given one of them, in whichever process of this machine. */
+/** Returns unused ports. While this process lives, no other call in any process on this host returns the same ports. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = [];
   while (ports.length < count) {
@@ -21,13 +27,16 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
-/** One of them. It is free for datagrams, too, which one that the system chooses for TCP need not be. */
+/** Returns one port that is free for both TCP and UDP, which an OS-assigned TCP port does not guarantee. */
 export async function freePort(): Promise<number> {
   const [port = 0] = await freePorts(1);
   return port;
 }
 
-/** A free port could be drawn by two before the first one uses it. What is bound is known to all processes, and ends with its own. */
+/**
+ * Locks a port so that two processes cannot pick it before either binds it. The lock is a bound socket, which all
+ * processes see and which is released on exit.
+ */
 function claim(port: number): Promise<boolean> {
   const socket = createSocket('udp4').unref();
   return new Promise((resolve) => {

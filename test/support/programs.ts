@@ -1,14 +1,14 @@
-/** Programs of the system that tests start. They are stopped by pid, whatever happens to the test. */
+/** External programs started by tests. They are stopped by pid even if the test fails. */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { TestContext } from 'vitest';
 
-/** For a program that was told to end. */
+/** How long a program may take to exit after SIGTERM. */
 const patienceMs = 30_000;
 
 export class Programs {
   private readonly started: ChildProcess[] = [];
-  /** What they have printed. */
+  /** The combined output of all programs. */
   output = '';
 
   /** Starts a program that stays in the foreground. */
@@ -22,12 +22,12 @@ export class Programs {
     return program;
   }
 
-  /** Shows what they have printed, if a test failed. */
+  /** Prints the programs' output if the test failed. */
   report({ task }: Pick<TestContext, 'task'>): void {
     if (task.result?.state === 'fail') console.error(this.output);
   }
 
-  /** Ends a program as its operator would, or by force if it does not care. */
+  /** Stops a program with SIGTERM, and with SIGKILL if it does not exit in time. */
   async end(program: ChildProcess): Promise<void> {
     if (program.exitCode !== null || program.signalCode !== null || program.pid === undefined) return;
     const ended = once(program, 'exit');

@@ -1,11 +1,11 @@
-/** Owners of instances in a process of their own, which can be killed or paused as a whole. */
+/** Registers service instances from a separate process, which a test can kill or pause. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { until } from './until.js';
 
 const client = new URL('../../dist/client/index.js', import.meta.url).href;
 
-/** Registers what it is told to, each instance on a lease of its own, and keeps all alive. */
+/** The child program. It registers each instance with its own lease and keeps the leases alive. */
 const program = `
 const { connect } = await import(process.env.CLIENT);
 const { endpoints, service, ids, ttlMs } = JSON.parse(process.env.INSTANCES);
@@ -31,7 +31,7 @@ export class ProviderProcess {
       });
   }
 
-  /** Resolves when all instances are registered. Kill it also when the test fails. */
+  /** Resolves once all instances are registered. The caller must kill the process, even if the test fails. */
   static async start(endpoints: readonly string[], provided: Provided): Promise<ProviderProcess> {
     const child = spawn(process.execPath, ['--input-type=module', '--eval', program], {
       env: { ...process.env, CLIENT: client, INSTANCES: JSON.stringify({ endpoints, ...provided }) },
@@ -40,7 +40,7 @@ export class ProviderProcess {
     const started = new ProviderProcess(child);
     try {
       await until('its instances are registered', () => {
-        if (child.exitCode !== null) throw new Error(`the provider ended: ${started.output}`);
+        if (child.exitCode !== null) throw new Error(`the provider exited: ${started.output}`);
         return started.output.includes('registered');
       });
     } catch (error) {
@@ -50,7 +50,7 @@ export class ProviderProcess {
     return started;
   }
 
-  /** Nothing happens in it until it goes on; its connections stay open. */
+  /** Freezes the process while its connections stay open. */
   pause(): void {
     this.child.kill('SIGSTOP');
   }

@@ -1,6 +1,6 @@
 import { QuorateError } from '../../src/base/errors.js';
 
-/** The QuorateError that the act throws. */
+/** Returns the QuorateError that the function throws. */
 export function refusal(act: () => unknown): QuorateError {
   try {
     act();
@@ -8,5 +8,5 @@ export function refusal(act: () => unknown): QuorateError {
     if (error instanceof QuorateError) return error;
     throw error;
   }
-  throw new Error('nothing was refused');
+  throw new Error('expected a QuorateError, but nothing was thrown');
 }

@@ -1,4 +1,4 @@
-/** Instances in the state of a fake member, without a calls. */
+/** Writes instances directly into a fake member's state, without an RPC. */
 
 import { NO_LEASE } from '../../src/base/ids.js';
 import { instanceJson } from '../../src/core/model/instance.js';
@@ -7,7 +7,7 @@ import type { FakeReplica } from './fake-replica.js';
 
 const named = { namespace: 'prod', service: 'compute', id: 'i1', address: '10.0.0.1', port: 5_000 };
 
-/** Registers an instance, prod/compute/i1 unless told, for a minute. */
+/** Registers an instance (default: prod/compute/i1) with a one-minute lease. */
 export function register(
   replica: FakeReplica,
   change: InstanceIn = {},

@@ -1,4 +1,4 @@
-/** Text as editors save it. */
+/** Encodes text the way various editors save it. */
 const encoders = {
   'UTF-8': (text: string) => Buffer.from(text, 'utf8'),
   'UTF-8 with a mark': (text: string) => Buffer.from(`\uFEFF${text}`, 'utf8'),
@@ -6,7 +6,7 @@ const encoders = {
   'UTF-16LE with a mark': (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le'),
   'UTF-16BE': (text: string) => Buffer.from(text, 'utf16le').swap16(),
   'UTF-16BE with a mark': (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16(),
-  // Beside the euro only what Latin-1 has, too.
+  // Supports only Latin-1 characters and the euro sign.
   'Windows-1252': (text: string) => Buffer.from(text.replaceAll('€', '\x80'), 'latin1'),
 } as const;
 export type Encoding = keyof typeof encoders;
@@ -15,5 +15,5 @@ export function savedAs(encoding: Encoding, text: string): Buffer {
   return encoders[encoding](text);
 }
 
-/** Ways that say for certain what they are; each also with the line ends of Windows. */
+/** Encodings that can be detected unambiguously. */
 export const certain = ['UTF-8', 'UTF-8 with a mark', 'UTF-16LE with a mark', 'UTF-16BE with a mark'] as const;

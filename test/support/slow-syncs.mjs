@@ -1,6 +1,6 @@
 /**
- * Loaded into a member before everything else (node --import): a disk that takes its time. Each synced write takes longer by as many milliseconds as the file
- * named by QUORATE_SYNC_MS says at that moment.
+ * Preload script (node --import) that simulates a slow disk. Each synced write is delayed by the number of milliseconds
+ * currently in the file named by QUORATE_SYNC_MS.
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';

@@ -1,19 +1,19 @@
-/** Reads the sources as text, for tests about how they hang together. */
+/** Reads source files as text, for architecture tests. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 export interface Import {
-  /** As written: './log.js', 'node:fs', 'yaml'. */
+  /** The specifier as written, such as './log.js', 'node:fs' or 'yaml'. */
   readonly specifier: string;
   /** `import type` or `export type`: nothing is loaded at run time. */
   readonly typeOnly: boolean;
 }
 
 export interface SourceFile {
-  /** From the root of the repository, with forward slashes: 'src/core/raft/log.ts'. */
+  /** Relative to the repository root, with forward slashes: 'src/core/raft/log.ts'. */
   readonly path: string;
   readonly text: string;
-  /** The text without comments and with empty strings. */
+  /** The text with comments removed and string literals emptied. */
   readonly code: string;
   readonly imports: readonly Import[];
 }
@@ -30,13 +30,13 @@ export function sourceFiles(folder: string): SourceFile[] {
     .map((file) => parseSource(file, readFileSync(path.join(root, file), 'utf8')));
 }
 
-/** Splits a file into what the tests look at. */
+/** Extracts the code and the imports of a source file. */
 export function parseSource(file: string, text: string): SourceFile {
   const uncommented = withoutComments(text);
   return { path: file, text, code: withoutStrings(uncommented), imports: importsOf(uncommented) };
 }
 
-/** Where a relative import leads: 'src/core/raft/log.ts'; undefined for a package. */
+/** Resolves a relative import to a path such as 'src/core/raft/log.ts'. Returns undefined for a package. */
 export function resolveImport(file: string, specifier: string): string | undefined {
   if (!specifier.startsWith('.')) return undefined;
   const target = path.posix.join(path.posix.dirname(file), specifier).replace(/\.js$/, '.ts');
@@ -54,7 +54,7 @@ function importsOf(code: string): Import[] {
   return found;
 }
 
-/** Comments become nothing; strings and templates stay as they are. */
+/** Removes comments and leaves strings and templates intact. */
 function withoutComments(text: string): string {
   return text.replace(
     /(\/\/[^\n]*|\/\*[\s\S]*?\*\/)|('(?:[^'\\\n]|\\.)*'|"(?:[^"\\\n]|\\.)*"|`(?:[^`\\]|\\[\s\S])*`|(?<=[=(,:[!&|?{};\n]\s*)\/(?![*/])(?:[^/\\\n[]|\\.|\[(?:[^\]\\\n]|\\.)*\])+\/)/g,

@@ -1,4 +1,7 @@
-/** A streaming call without a connection: what it sends goes to a stream of the test, and what its handler throws late to the test. */
+/**
+ * A streaming RPC without a connection. Its messages go to the given stream, and its handler's asynchronous errors go
+ * to `onFailure`.
+ */
 import { Socket } from 'node:net';
 import { silentLog } from '../../src/base/log.js';
 import type { Replica } from '../../src/replica/types.js';

@@ -1,12 +1,12 @@
-/** Programs of the system that some tests drive the product with. */
+/** Helpers for external tools that some tests use as clients. */
 import { spawn, spawnSync } from 'node:child_process';
 
-/** Undefined: the program is there. Else what to say of the tests that cannot run. */
+/** Returns the reason for skipping tests if the tool is not installed, or undefined if it is. */
 export function missingTool(name: string, packageName: string): string | undefined {
   return spawnSync(name, ['--version']).error && `NOT TRIED WITH ${name}: it is not installed (Debian: ${packageName})`;
 }
 
-/** What a program prints, and the code that it ends with. */
+/** Runs a tool and returns its exit code and output. */
 export function runTool(
   name: string,
   args: readonly string[],

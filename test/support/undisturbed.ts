@@ -1,31 +1,33 @@
-/** What must go on while somebody sends nonsense. */
+/** Checks that a cluster keeps working normally while a test sends it malformed input. */
 import { expect } from 'vitest';
 import type { QuorateClient } from '../../src/client/index.js';
 import type { TestCluster } from './cluster.js';
 import { until } from './until.js';
 
-/** The error lines and stack traces in what a member has printed. */
+/** Returns the error lines and stack traces in a member's output. */
 export function complaints(output: string): string[] {
   return output.split('\n').filter((line) => /"level":"error"|"stack"|^error:|^\s+at /.test(line));
 }
 
-/** One client for each member, by its name. */
+/** One client per member, by member name. */
 export type Callers = ReadonlyMap<string, QuorateClient>;
 
 export function callersOf(cluster: TestCluster): Callers {
   return new Map(cluster.members.map(({ name }) => [name, cluster.client(name)]));
 }
 
-/** The one term that all members are in. */
+/** Waits until all members are in the same term, and returns it. */
 export function termOf(callers: Callers): Promise<number> {
-  return until('all members are in one term', async () => {
+  return until('all members are in the same term', async () => {
     const states = await Promise.all([...callers.values()].map((client) => client.cluster.status()));
     const terms = new Set(states.map(({ term }) => term));
     return terms.size === 1 ? states[0]?.term : undefined;
   });
 }
 
-/** Every member writes and reads, no leader was elected since `term`, and no member has complained. */
+/**
+ * Asserts that every member serves reads and writes, that the term is still `term`, and that no member logged an error.
+ */
 export async function expectUndisturbed(cluster: TestCluster, callers: Callers, term: number): Promise<void> {
   for (const [name, client] of callers) {
     const { version } = await client.config.put(`undisturbed/${name}`, name);
@@ -35,7 +37,7 @@ export async function expectUndisturbed(cluster: TestCluster, callers: Callers, 
   for (const { name } of cluster.members) expect(complaints(cluster.output(name))).toEqual([]);
 }
 
-/** One caller at each member that writes and reads all the time, and a watch that follows what they write. */
+/** Background load: one client per member that continuously writes and reads, and a watch on those writes. */
 export class Bystanders {
   readonly failures: string[] = [];
   private running = true;
@@ -50,7 +52,7 @@ export class Bystanders {
     this.callers = [...callers].map(([member, client]) => this.call(client, `bystanders/${member}`));
   }
 
-  /** Ends them when the watch has seen their last writes. Returns what went wrong, in sentences. */
+  /** Stops the load once the watch has seen the last writes. Returns a message for each failure. */
   async stop(): Promise<string[]> {
     this.running = false;
     await Promise.all(this.callers);
@@ -59,7 +61,7 @@ export class Bystanders {
     );
     this.abort.abort();
     await this.watching;
-    if (this.written.size === 0) this.failures.push('nobody has written anything');
+    if (this.written.size === 0) this.failures.push('no write succeeded');
     return this.failures;
   }
 
@@ -70,7 +72,7 @@ export class Bystanders {
         this.written.set(name, version);
         const read = await client.config.get(name);
         if (read?.version !== version)
-          this.failures.push(`${name} is read in version ${read?.version}, not ${version}`);
+          this.failures.push(`a read of ${name} returned version ${read?.version}, expected ${version}`);
       } catch (error) {
         this.failures.push(String(error));
       }

@@ -1,9 +1,9 @@
-/** Waits for a condition instead of a time. */
+/** Polls for a condition instead of sleeping. */
 import { setTimeout as delay } from 'node:timers/promises';
 
 /**
- * Calls `probe` until it returns something other than undefined or false, and returns that.
- * @throws when the deadline passes first, naming what was waited for
+ * Calls `probe` until it returns a value other than undefined or false, and returns that value.
+ * @throws if the deadline passes first; the message includes `what`
  */
 export async function until<T>(
   what: string,
@@ -15,7 +15,7 @@ export async function until<T>(
   for (;;) {
     const found = await probe();
     if (found !== undefined && found !== false) return found;
-    if (performance.now() > end) throw new Error(`waited ${deadlineMs} ms in vain until ${what}`);
+    if (performance.now() > end) throw new Error(`timed out after ${deadlineMs} ms waiting until ${what}`);
     await delay(pollMs);
   }
 }

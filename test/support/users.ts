@@ -1,4 +1,4 @@
-/** Users and rights for a FakeReplica, without a call or a hash. */
+/** Sets up users and permissions in a FakeReplica, without RPCs or password hashing. */
 
 import { present } from '../../src/base/assert.js';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
@@ -24,13 +24,13 @@ export class Users {
     if (result.kind === 'error') throw new Error(result.message);
   }
 
-  /** With the administrator root. */
+  /** Enables authentication, with root as the administrator. */
   enable(): this {
     this.change({ action: 'enable', signingKey, admin: { user: 'root', passwordHash: 'none' } });
     return this;
   }
 
-  /** A new user with a role of the same name, and what it shows as `Bearer`. */
+  /** Creates a user and a role of the same name with these grants. Returns the name and a bearer token. */
   with(...grants: readonly string[]): { name: string; secret: string } {
     const name = `user${++this.made}`;
     this.change({ action: 'addRole', role: name, grants: grants.map(parseGrant) });
@@ -39,7 +39,7 @@ export class Users {
   }
 
   session(user: string): string {
-    const { id } = present(this.replica.machine.auth.users.get(user)?.password, 'it has a password');
+    const { id } = present(this.replica.machine.auth.users.get(user)?.password, 'the user has a password');
     return signSession({ principal: id, untilMs: Date.now() + dayMs }, signingKey);
   }
 

@@ -1,13 +1,17 @@
 /**
- * Concurrent writers whose end state shows whether every acknowledged write was applied exactly once: counters incremented by if_version
- * writes (a write applied twice or lost makes the counter differ from the acknowledgements), and unique documents that must not exist before.
+ * Concurrent writers whose final state shows whether every acknowledged write was applied exactly once. They increment
+ * counters with if_version writes, so a lost or duplicated write changes the count, and they create unique documents
+ * that must not already exist.
  */
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { QuorateError } from '../../src/base/errors.js';
 import type { QuorateClient } from '../../src/client/index.js';
 
-/** Each caller rests between two rounds: together they make some hundred calls a second, and leave the processors to the members and to other tests. */
+/**
+ * Pause between a writer's rounds. It limits the load to a few hundred requests per second, leaving CPU time for the
+ * members and other tests.
+ */
 const restMs = 10;
 
 export class Workload {
@@ -18,11 +22,11 @@ export class Workload {
   private readonly ackedAt: number[] = [];
   readonly failures: string[] = [];
 
-  /** Begins to write with so many callers through the clients in turn. */
+  /** Starts `callers` writers, distributed round-robin over the clients. */
   constructor(
     clients: readonly QuorateClient[],
     callers: number,
-    /** Keeps the documents of several loads apart. */
+    /** Separates the documents of concurrent workloads. */
     private readonly name = 'load',
     private readonly timeoutMs = 10_000,
   ) {
@@ -64,13 +68,13 @@ export class Workload {
     } catch (error) {
       const reason = error instanceof QuorateError ? error.reason : String(error);
       if (reason !== expected) this.failures.push(`${reason}: ${String(error)}`);
-      // The test is over: its clients are closed.
+      // The test has ended and closed its clients.
       if (reason === 'CANCELLED') this.running = false;
       return failed;
     }
   }
 
-  /** Longest time between two acknowledgements since then, ms. */
+  /** Returns the longest gap between two acknowledgments after `since`, in milliseconds. */
   longestPause(since: number): number {
     let longest = 0;
     let last = since;
@@ -82,13 +86,13 @@ export class Workload {
     return longest;
   }
 
-  /** Ends the callers; each finishes its last call. */
+  /** Stops the writers and waits for their in-flight requests. */
   async stop(): Promise<void> {
     this.running = false;
     await Promise.all(this.callers);
   }
 
-  /** What is wrong with the end state, in sentences; empty: nothing. */
+  /** Verifies the final state and returns a message for each violation. */
   async violations(client: QuorateClient): Promise<string[]> {
     const wrong: string[] = [];
     for (const [name, count] of this.increments) {

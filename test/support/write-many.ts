@@ -1,6 +1,6 @@
 import type { QuorateClient } from '../../src/client/index.js';
 
-/** Writes so many values of so many bytes to a hundred documents, 32 at a time. */
+/** Writes `count` values of `bytes` bytes across 100 documents, with 32 writes in flight. */
 export async function writeMany(
   client: QuorateClient,
   { count, bytes }: { readonly count: number; readonly bytes: number },

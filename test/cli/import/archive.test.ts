@@ -15,7 +15,7 @@ function stored(key: string) {
   return found && [found.contentType, Buffer.from(found.value).toString()];
 }
 
-describe('an export of Apollo', () => {
+describe('an Apollo export', () => {
   const items = (...list: object[]) =>
     JSON.stringify(list.map((item, i) => ({ id: 0, namespaceId: 0, type: 0, lineNum: i + 1, ...item })).reverse());
 
@@ -32,7 +32,7 @@ describe('an export of Apollo', () => {
     expect(stored(`idle/T.db.${format}`)).toBeUndefined();
   });
 
-  it('becomes the files that its items stand for', async () => {
+  it('is converted from items to documents', async () => {
     exported({
       'ann/shop/app.metadata': '{}',
       'base+T.db.appnamespace.metadata': '{"name":"T.db","appId":"base","isPublic":true}',
@@ -61,7 +61,7 @@ describe('an export of Apollo', () => {
   });
 });
 
-describe('an export of Nacos', () => {
+describe('a Nacos export', () => {
   const dubbo = 'com.x.Y:::provider:shop';
 
   it.each([
@@ -78,7 +78,7 @@ describe('an export of Nacos', () => {
     expect(unescapeNacosName(escaped)).toBe(name);
   });
 
-  it('has no original for a name that the escape never produces', () => {
+  it('does not unescape a name that escaping never produces', () => {
     expect(['x--a', 'x--a_b_c'].map(unescapeNacosName)).toEqual([undefined, undefined]);
   });
 
@@ -118,7 +118,7 @@ describe('an export of Nacos', () => {
     expect([stored('G/a')?.[1], stored('G/b')?.[1]]).toEqual(['商店', '配置']);
   });
 
-  it.each(['', 'packed-again/'])('keeps bytes and types, below "%s"', async (folder) => {
+  it.each(['', 'packed-again/'])('preserves bytes and content types under "%s"', async (folder) => {
     exported({
       [`${folder}.metadata.yml`]:
         "\uFEFFmetadata:\r\n- appName: ''\r\n  dataId: 007\r\n  desc: null\r\n  group: G\r\n  type: json\r\n",
@@ -134,7 +134,7 @@ describe('an export of Nacos', () => {
     expect(stored('app.yaml')).toEqual(['application/yaml', 'a: 1\r\n']);
   });
 
-  it('is published 128 a revision, once, and overwrites only when told to', async () => {
+  it('is published idempotently, 128 documents per revision, and overwrites only with --force', async () => {
     exported(Object.fromEntries(Array.from({ length: 129 }, (_, i) => [`G/d${i}`, 'theirs'])));
     const { machine } = api().replica;
     await quorate('config put prod/G/d7 ours');
@@ -155,7 +155,7 @@ describe('an export of Nacos', () => {
     expect(stored('G/app.yaml')?.[1]).toBe('server:\n  port: 9090\n');
   });
 
-  it('goes into the own part of a document that has got layers since', async () => {
+  it('updates the overrides of a document that was layered after the first import', async () => {
     exported({ 'G/base.yaml': 'a: 1\n', 'G/app.yaml': 'b: 1\n' });
     await quorate(nacos);
     await quorate('config layers prod/G/app.yaml prod/G/base.yaml');
@@ -165,7 +165,7 @@ describe('an export of Nacos', () => {
     expect(stored('G/app.yaml')?.[1]).toBe('a: 1\nb: 2\n');
   });
 
-  it('warns of options that do nothing and of text in GBK, and names a folder as such', async () => {
+  it('warns about ineffective options and GBK text, and rejects a directory', async () => {
     exported({ 'G/a': Buffer.from('c9ccb5ea', 'hex') });
     expect((await quorate(`${nacos} --rename G=H --rename H=I --rename ^PROD=x --skip a`)).errors.split('\n')).toEqual([
       'warning: --rename ^PROD=x has no effect on names such as prod/I/a',
@@ -175,14 +175,14 @@ describe('an export of Nacos', () => {
     expect(await quorate('import --from-apollo .')).toMatchObject(failure(2, 'it is a directory'));
   });
 
-  it('lists all names that cannot stay', async () => {
+  it('lists all invalid names', async () => {
     exported({ 'G/a:b': '1', 'G/a-b': '2', 'G/配置': '3' });
     expect((await quorate(nacos)).errors).toMatch(/^prod\/G\/配置: .*\n.*--rename or --skip the 1/);
     expect(await quorate(`${nacos} --rename :=-`)).toMatchObject(failure(2, 'map to this name'));
     expect((await quorate(`${nacos} --rename :=_ --skip '*配*'`)).output).toContain('2 documents published');
   });
 
-  it('does not publish in the open what was encrypted or is called secret', async () => {
+  it('does not publish encrypted entries or --secret matches in plain text', async () => {
     exported({ 'G/cipher-aes-db': 'x', 'G/password': 'y' });
     expect((await quorate(`${nacos} --dry-run --secret '*/pass*'`)).output.match(/\(secret\)/g)).toHaveLength(2);
     expect(await quorate(`${nacos} --secret password`)).toMatchObject(failure(2, 'matches no document'));
@@ -192,7 +192,7 @@ describe('an export of Nacos', () => {
   });
 });
 
-it('says what is wrong with an archive or the options', async () => {
+it('explains errors in the archive or the options', async () => {
   const good = { 'G/a': 'some text' };
   for (const [bytes, line, sentence] of [
     [zipOf(good).subarray(0, 60), nacos, 'cannot be read as a zip file'],
@@ -210,7 +210,7 @@ it('says what is wrong with an archive or the options', async () => {
   }
 });
 
-it('matches patterns against whole names', () => {
+it('matches patterns against entire names', () => {
   const patterns = ['aba', '*', 'a*a', '*b*', 'ab*ba', 'b*', 'a.a', 'ab', '*a*a*a*'];
   expect(patterns.filter((pattern) => matches('aba', pattern))).toEqual(['aba', '*', 'a*a', '*b*']);
 });

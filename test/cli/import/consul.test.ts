@@ -1,4 +1,4 @@
-/** From a Consul into a cluster. A fake member stands for Consul: it speaks the same API, which test/protocols/consul compares with the real one. */
+/** Imports from Consul. A fake member plays the source; test/protocols/consul compares its API with real Consul. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -57,7 +57,7 @@ it('copies keys with their flags, and services with nodes and checks', async () 
   expect(JSON.parse(terminal.output)).toMatchObject({ same: true, keys: 152 });
 });
 
-it('copies a part of the keys, and no services then', async () => {
+it('copies only the keys under a prefix, and no services', async () => {
   for (const key of ['a/1', 'b/1']) await consul.put(`kv/${key}`, '1');
   await consul.put('agent/service/register', { Name: 'web' });
   await run({ prefix: 'a/' });
@@ -65,7 +65,7 @@ it('copies a part of the keys, and no services then', async () => {
   expect((await cluster.get('catalog/services')).json).toEqual({ consul: [] });
 });
 
-it('keeps up with changes until it is interrupted', async () => {
+it('replicates changes until interrupted', async () => {
   await consul.put('kv/a', '1');
   await consul.put('kv/b', '1');
   await consul.put('agent/service/register', { Name: 'web', Port: 80 });
@@ -88,7 +88,7 @@ it('keeps up with changes until it is interrupted', async () => {
   expect(JSON.parse(terminal.output)).toMatchObject({ same: true, keys: 1 });
 });
 
-it('stops at the quota and says so, without retrying', async () => {
+it('reports an exceeded quota and stops without retrying', async () => {
   for (let n = 0; n < 150; n++) await consul.put(`kv/many/${n}`, String(n));
   cluster.api.replica.quotaBytes = 30_000;
   await expect(run()).rejects.toThrow(/^the import stopped at txn because of the cluster's quota \(NO_SPACE\)/);

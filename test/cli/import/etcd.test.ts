@@ -16,7 +16,7 @@ import { FakeTerminal } from '../fake-terminal.js';
 
 const { call, stream } = EtcdServer.prototype;
 
-/** A client of one side. */
+/** A client for the source or the target. */
 class Side {
   readonly server: EtcdServer;
 
@@ -88,7 +88,7 @@ async function importing(...options: string[]) {
   return { code, ...JSON.parse(terminal.output || '{}') };
 }
 
-/** Starts to follow. The returned function presses Ctrl-C and returns the exit code. */
+/** Starts an import with --follow. The returned function presses Ctrl-C and returns the exit code. */
 async function following() {
   const running = start('--follow');
   await until('it follows', () => terminal.output.includes('replicating changes'));
@@ -207,7 +207,7 @@ describe.each(sources)('from $name', { timeout: 60_000 }, ({ startSource }) => {
     expect((await importing()).names.skippedLeases).toContain('ff');
   });
 
-  test('it catches up if the watch is behind at Ctrl-C', async () => {
+  test('catches up if the watch is behind at Ctrl-C', async () => {
     vi.spyOn(EtcdServer.prototype, 'stream').mockImplementation(async function (this: EtcdServer, method) {
       const opened = await stream.call(this, method);
       // The request is never sent, so no event arrives.
@@ -224,7 +224,7 @@ describe.each(sources)('from $name', { timeout: 60_000 }, ({ startSource }) => {
   test.each([
     ['a', 1],
     ['outside', 0],
-  ])('with a writer of %j that never stops, the exit code is %i', async (key, code) => {
+  ])('exits with the right code while %j is written continuously (%i)', async (key, code) => {
     let value = 0;
     intercept(() => there.put(key, String(value++)));
     expect(await importing('--prefix', 'a')).toMatchObject({ code, same: code === 0, changing: code === 1 });
@@ -270,7 +270,7 @@ describe.each(sources)('from $name', { timeout: 60_000 }, ({ startSource }) => {
     expect(await importing()).toMatchObject({ code: 0, puts: 1 });
   });
 
-  test('without its files, it cannot rule out that an extra key is its own copy', async () => {
+  test('without its state files, cannot rule out that an extra key is its own copy', async () => {
     await importing();
     await there.delete('b');
     await Promise.all([rm(stateFile()), rm(`${stateFile()}.keys`)]);
@@ -332,7 +332,7 @@ describe.each(sources)('from $name', { timeout: 60_000 }, ({ startSource }) => {
     for await (const { key } of scan(server, rangeOf(''), { revision: '0' })) found.push(key.toString('latin1'));
     server.close();
     expect(found).toEqual([...keys.map((key) => key.toString('latin1')), 'a', 'b'].sort());
-    // Requests that reach to the end of the range count each key 100 times.
+    // For comparison, requests that extend to the end of the range would count each key 100 times.
     expect(counted / keys.length).toBeLessThan(25);
   });
 });

@@ -6,8 +6,8 @@ class PersonsTerminal extends FakeTerminal {
   override readonly interactive = true;
 }
 
-describe('the progress', () => {
-  it('is a bar at a terminal, and gives way to what is said', () => {
+describe('import progress', () => {
+  it('is a bar on a terminal, and is cleared before a message is printed', () => {
     const terminal = new PersonsTerminal();
     const bar = new ProgressBar(terminal, false);
     bar.show(50, 200);
@@ -15,7 +15,7 @@ describe('the progress', () => {
     expect(terminal.output).toBe('\r[########......................]  25 %  50 of 200 keys\u001b[K\r\u001b[Kdone\n');
   });
 
-  it('is no bar in a log, nor where programs read', () => {
+  it('is not drawn in a pipe or with machine-readable output', () => {
     const terminal = new FakeTerminal();
     new ProgressBar(terminal, false).show(50, 200);
     new ProgressBar(terminal, true).line('a line');

@@ -1,4 +1,4 @@
-/** Imports where there are users. A second member stands in for the etcd and the Consul. */
+/** Imports with authentication enabled. A second member plays the etcd or Consul source. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -64,7 +64,7 @@ function logInHere(): void {
   Object.assign(terminal.environment, { QUORATE_USER: 'root', QUORATE_PASSWORD: password });
 }
 
-test('brings names, roles and grants, opens nothing, and has nothing to add the second time', async () => {
+test('imports users, roles and grants idempotently, without granting new access', async () => {
   expect(await asRoot()).toBe(0);
   expect(usersHere()).toEqual({ ann: ['app', 'etcd-anonymous', 'etcd-dns'], root: ['root'] });
   expect(rolesHere()).toEqual({
@@ -79,7 +79,7 @@ test('brings names, roles and grants, opens nothing, and has nothing to add the 
   expect(terminal.output).toContain('"auth":{"users":[],"roles":[],"notes":[]}');
 });
 
-test('in a cluster with users nobody gets more than they had', async () => {
+test('does not extend the permissions of existing users and roles', async () => {
   logInHere();
   here.change({ action: 'addRole', role: 'app', grants: [parseGrant('config write prod/*')] });
   here.change({ action: 'addUser', user: 'ann' });
@@ -98,13 +98,13 @@ test('in a cluster with users nobody gets more than they had', async () => {
   expect(said()).not.toContain('\u001b');
 });
 
-test('who may only write keys copies those', async () => {
+test('a user with only key permissions imports the keys and skips users', async () => {
   terminal.environment.QUORATE_TOKEN = here.enable().with('key readwrite *').secret;
   expect([await asRoot(), has('a')]).toEqual([0, true]);
   expect(said()).toContain('skipped: users and roles');
 });
 
-test.each(['--no-users', '--prefix=a'])('%s brings no users', async (option) => {
+test.each(['--no-users', '--prefix=a'])('%s imports no users', async (option) => {
   expect([await asRoot(option), has('a'), usersHere()]).toEqual([0, true, {}]);
 });
 
@@ -121,7 +121,7 @@ test('the password comes from a file or the terminal, never from an argument', a
   expect(terminal.errors.at(-1)).toMatch(/etcd denied access .* --etcd-user/);
 });
 
-test('while it follows, it logs in anew on both sides', async () => {
+test('--follow logs in again on both sides after a password change', async () => {
   logInHere();
   const running = asRoot('--follow');
   await until('it follows', () => source.replica.hub.size === 1);
@@ -132,7 +132,7 @@ test('while it follows, it logs in anew on both sides', async () => {
   expect(await running).toBe(0);
 });
 
-test('from a Consul it logs in to the cluster by password or token', async () => {
+test('an import from Consul logs in to the cluster with a password or a token', async () => {
   there.change({ action: 'disable' });
   const fromConsul = async (key: string) => {
     await fetch(`http://${at(source)}/v1/kv/${key}`, { method: 'PUT', body: '1' });

@@ -1,6 +1,6 @@
 import { crc32, deflateRawSync } from 'node:zlib';
 
-/** Little-endian, 32 bits each. */
+/** Encodes numbers as 32-bit little-endian integers. */
 function words(...numbers: number[]): Buffer {
   const bytes = Buffer.alloc(4 * numbers.length);
   for (const [i, number] of numbers.entries()) bytes.writeUInt32LE(number, 4 * i);
@@ -9,7 +9,10 @@ function words(...numbers: number[]): Buffer {
 
 const hex = (text: string) => Buffer.from(text, 'hex');
 
-/** Laid out as by Java's ZipOutputStream: deflated, names in UTF-8, sizes after the data. @param claims said of each entry instead of the truth */
+/**
+ * Builds a zip file the way Java's ZipOutputStream does: deflated, with UTF-8 names and sizes after the data.
+ * @param claims false values to write for every entry
+ */
 export function zipOf(files: Record<string, string | Buffer>, claims: { crc?: number; size?: number } = {}): Buffer {
   const versionFlagsMethodTime = hex('14000808080000002100');
   const directory: Buffer[] = [];

@@ -1,4 +1,4 @@
-/** From one member in this process to another; `npm run verify -- zookeeper` imports from a real ZooKeeper. */
+/** Imports between two in-process members. `npm run verify -- zookeeper` imports from a real ZooKeeper. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -69,7 +69,7 @@ test('--prefix copies one subtree and its parents, for administrators only', asy
   expect(target.replica.machine.status().keys).toBe(2);
 });
 
-test('what cannot be imported is named', async () => {
+test('reports invalid options and nodes that cannot be imported', async () => {
   const { source, importing } = await setUp();
   expect((await importing(['--prefix', 'app'])).code).toBe(CommandExit.USAGE);
   expect((await importing(['--follow'])).code).toBe(CommandExit.USAGE);
@@ -127,7 +127,7 @@ test('children that the source does not list are a difference', async () => {
   expect(await importing()).toEqual({ code: 1, said: expect.stringContaining('not list all children of "/app"') });
 });
 
-test('stops at the quota and says so', async () => {
+test('reports an exceeded quota and stops', async () => {
   const { target, importing } = await setUp();
   target.replica.quotaBytes = target.replica.space.usedBytes;
   expect(await importing()).toEqual({

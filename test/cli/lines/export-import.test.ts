@@ -1,4 +1,4 @@
-/** What one cluster prints another takes. */
+/** Exports from one cluster and imports into another. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -31,7 +31,7 @@ async function quorate(cluster: TestCluster, line: string, input = '') {
   return { code, output: terminal.output, errors: terminal.errors.join('\n') };
 }
 
-test('everything that is exported is imported, and prints alike again', async () => {
+test('an export survives a round trip through import', async () => {
   const bulk = source.client().bulk({ author: 'ann' });
   for (let i = 0; i < 250; i++) await bulk.put(`a/${i}`, `value ${i}`);
   await bulk.put(Buffer.from([1, 255]), Buffer.from([0, 254]));
@@ -71,7 +71,7 @@ test('everything that is exported is imported, and prints alike again', async ()
   );
 });
 
-test('standard input, deletions, and blank lines', async () => {
+test('import reads standard input, applies deletions and skips blank lines', async () => {
   const input = '{"key":"x","value":"1"}\n\n{"key":"y","value":"2"}\r\n{"key":"x","delete":true}';
   const { code, output } = await quorate(target, 'import -', input);
   expect(code).toBe(0);
@@ -80,7 +80,7 @@ test('standard input, deletions, and blank lines', async () => {
   expect((await quorate(target, 'export --prefix y')).output).toBe('{"key":"y","value":"2"}\n');
 });
 
-test('what the cluster refuses is told, and the rest is written', async () => {
+test('import reports rejected lines and writes the rest', async () => {
   const input = '{"key":"/quorate/x","value":"1"}\n{"key":"fine","value":"2"}\n{"document":"app/none","delete":true}\n';
   const { code, output, errors } = await quorate(target, 'import -', input);
   expect(code).toBe(1);
@@ -96,7 +96,7 @@ test('every rejected line is listed', async () => {
   expect((await quorate(target, 'import -', input)).errors.match(/^rejected: /gm)).toHaveLength(8);
 });
 
-test('an export lists what it cannot carry, within its scope', async () => {
+test('export lists the in-scope data that it cannot represent', async () => {
   const consul = (route: string, body: string) =>
     fetch(`http://${source.endpoints[0]}/v1/${route}`, { method: 'PUT', body });
   await consul('kv/flagged?flags=7', '1');
@@ -127,14 +127,14 @@ test('an export lists what it cannot carry, within its scope', async () => {
   expect(await leftOut('export --documents spring/')).toEqual([]);
 });
 
-test('a line that is none ends it, with its number', async () => {
+test('import stops at a malformed line and reports its number', async () => {
   const { code, errors } = await quorate(target, 'import -', '{"key":"z","value":"1"}\nnonsense\n');
   expect(code).toBe(2);
   expect(errors).toMatch(/line 2 is not JSON .*; the preceding lines were written/);
   expect((await quorate(target, 'export --prefix z')).output).toBe('{"key":"z","value":"1"}\n');
 });
 
-test('what does not go together is refused before anything is sent', async () => {
+test('invalid arguments are rejected before anything is sent', async () => {
   expect((await quorate(target, 'import')).code).toBe(2);
   expect((await quorate(target, 'import - --prefix a')).code).toBe(2);
   expect((await quorate(target, 'export --prefix /quorate/x')).code).toBe(2);

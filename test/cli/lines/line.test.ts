@@ -11,14 +11,14 @@ const lines: Line[] = [
   { kind: 'document', name: 'prod/gone', value: undefined, contentType: '' },
 ];
 
-describe('a line', () => {
-  test.each(lines)('comes back as it was: %#', (line) => {
+describe('an export line', () => {
+  test.each(lines)('survives a round trip: %#', (line) => {
     const text = formatLine(line);
     expect(text).not.toContain('\n');
     expect(parseLine(text)).toEqual(line);
   });
 
-  test('is what the documentation shows', () => {
+  test('matches the documented format', () => {
     expect(lines.map(formatLine).slice(1, 6)).toEqual([
       '{"key64":"AP8=","value64":"/g=="}',
       '{"key":"empty","value":""}',
@@ -44,7 +44,7 @@ describe('a line', () => {
     ['{"document":"a","value":"1"}', 'not "namespace/key"'],
     ['{"document":"a/b","value":"1","contentType":1}', 'a contentType that is not a string'],
     ['{"key":"a","delete":1}', 'neither true nor false'],
-  ])('is refused with what is wrong: %s', (text, sentence) => {
+  ])('is rejected with an explanation: %s', (text, sentence) => {
     expect(() => parseLine(text)).toThrow(sentence);
   });
 });

@@ -19,23 +19,23 @@ async function linesOf(input: Uint8Array, terminal: FakeTerminal = new FakeTermi
 const lines = ['{"key":"größe","value":"10 €"}', '', '{"key":"b","value":"two\u2028lines"}'];
 
 describe.each(certain)('lines in %s', (encoding) => {
-  test.each(['\n', '\r\n'])('are the same with the line end %j, at the end of the file or not', async (end) => {
+  test.each(['\n', '\r\n'])('are read with the line ending %j, with or without a final one', async (end) => {
     expect(await linesOf(savedAs(encoding, lines.join(end)))).toEqual(lines);
     expect(await linesOf(savedAs(encoding, lines.join(end) + end))).toEqual(lines);
     expect(await linesOf(savedAs(encoding, lines.join(end)), new SlowTerminal())).toEqual(lines);
   });
 });
 
-test('a file of a Mac of old has lines, too', async () => {
+test('reads classic Mac OS line endings', async () => {
   expect(await linesOf(savedAs('UTF-8', lines.join('\r')))).toEqual(lines);
 });
 
-test('nothing has no lines', async () => {
+test('reads no lines from empty input', async () => {
   expect(await linesOf(Buffer.alloc(0))).toEqual([]);
 });
 
 test.each(['Windows-1252', 'UTF-16LE', 'UTF-16BE'] as const)(
-  '%s without a mark is refused by its name',
+  'rejects %s without a BOM and names the encoding',
   async (encoding) => {
     await expect(linesOf(savedAs(encoding, `{"key":"ü"}\n{}`))).rejects.toThrow(
       `line 1 of standard input is not UTF-8 but seems to be ${encoding}`,

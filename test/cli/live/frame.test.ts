@@ -50,8 +50,8 @@ function shown(board: Board, options: Partial<FrameOptions> = {}): string[] {
   return frame(board, { title: 'prod/web', ...size, ...options });
 }
 
-describe('a picture of instances', () => {
-  test('shows what is there, how it is, since when, and why it is not well', () => {
+describe('the live instance table', () => {
+  test('shows each instance with its state, age and failure reason', () => {
     expect(shown(boardOf(failing, instance('w1'))).map((line) => line.trimEnd())).toEqual([
       'prod/web: 2 instances, 1 usable (1 FAILING), revision 7',
       '',
@@ -61,16 +61,19 @@ describe('a picture of instances', () => {
     ]);
   });
 
-  test.each([200, 120, 100, 80, 60, 40, 25, 10])('keeps within %d columns, and to what matters most', (columns) => {
-    const lines = shown(boardOf(failing, instance('w1')), { columns });
-    expect(Math.max(...lines.map(textWidth))).toBeLessThanOrEqual(columns);
-    const text = lines.join('\n');
-    expect(text).toContain('w2');
-    if (columns >= 25) expect(text).toMatch(/w2 +UP +FAILING/);
-    if (columns === 80) expect(text).toMatch(/ADDRESS .*REASON.*\n.*\n.*10\.0\.0\.5:80 .*http check of \/…?r?e?a?/);
-  });
+  test.each([200, 120, 100, 80, 60, 40, 25, 10])(
+    'fits into %d columns and keeps the most important ones',
+    (columns) => {
+      const lines = shown(boardOf(failing, instance('w1')), { columns });
+      expect(Math.max(...lines.map(textWidth))).toBeLessThanOrEqual(columns);
+      const text = lines.join('\n');
+      expect(text).toContain('w2');
+      if (columns >= 25) expect(text).toMatch(/w2 +UP +FAILING/);
+      if (columns === 80) expect(text).toMatch(/ADDRESS .*REASON.*\n.*\n.*10\.0\.0\.5:80 .*http check of \/…?r?e?a?/);
+    },
+  );
 
-  test('keeps within the rows, and counts what it leaves out', () => {
+  test('fits into the terminal height and counts the omitted rows', () => {
     const board = boardOf(...Array.from({ length: 50 }, (_, i) => instance(`w${String(i).padStart(2, '0')}`)));
     const lines = shown(board, { rows: 10 });
     expect(lines).toHaveLength(10);
@@ -80,19 +83,19 @@ describe('a picture of instances', () => {
     expect(shown(board, { rows: 2 })).toHaveLength(2);
   });
 
-  test('names services when there may be several, and leaves out columns that say nothing', () => {
+  test('has a service column when watching several services, and hides empty columns', () => {
     const [, , title, row] = shown(boardOf(instance('w1', { zone: '', version: '' })), { withService: true });
     expect(title).toMatch(/^SERVICE {2}INSTANCE/);
     expect(title).not.toMatch(/ZONE|VERSION|REASON/);
     expect(row).toMatch(/^web {6}w1/);
   });
 
-  test('says that there is nothing, or that nothing is known yet', () => {
+  test('distinguishes an empty service from one that has not loaded yet', () => {
     expect(shown(boardOf())).toContain('no instances');
     expect(shown(new Board())).toContain('waiting for the cluster');
   });
 
-  test('says when nothing comes any more', () => {
+  test('reports when the cluster stops responding', () => {
     const board = boardOf(instance('w1'));
     expect(shown(board, { now: 4_000 }).join()).not.toContain('no response');
     const silent = shown(board, { now: 8_000 });
@@ -102,7 +105,7 @@ describe('a picture of instances', () => {
     expect(shown(board, { now: 9_000 }).join()).not.toContain('no response');
   });
 
-  test('colours states, and lets changes stand out for a moment', () => {
+  test('colors states and briefly highlights changes', () => {
     const board = boardOf(instance('w1'), failing, instance('w3', { status: 'DRAINING' }));
     const row = (id: string, now: number) => shown(board, { colours: true, now }).find((line) => line.includes(id));
     expect(row('w1', 1_000)).toContain('\u001b[32mw1');
@@ -116,7 +119,7 @@ describe('a picture of instances', () => {
     expect(row('w1', 7_000)).toContain('\u001b[32mw1');
   });
 
-  test('lets what is gone stay for a moment, also when it was missed', () => {
+  test('briefly shows removed instances, also after a resync', () => {
     const board = boardOf(instance('w1'), instance('w2'));
     board.apply({ kind: 'changes', revision: 8, updated: [], removed: [instance('w1')], conflated: false }, 2_000);
     board.apply({ kind: 'snapshot', revision: 9, resync: true, items: [] }, 3_000);
@@ -126,14 +129,14 @@ describe('a picture of instances', () => {
     expect(shown(board, { now: 7_500 })).toContain('no instances');
   });
 
-  test('lets nobody steer the terminal', () => {
+  test('escapes terminal control sequences', () => {
     const lines = shown(boardOf(instance('w1', { zone: 'a\u001b[2Jb\nc' })));
     expect(lines.join('')).not.toContain('\u001b');
     expect(lines.join('|')).toContain('a\\x1b[2Jb\\nc');
   });
 });
 
-describe('text in columns', () => {
+describe('text formatting', () => {
   test.each([
     ['abc', 5, 'abc  '],
     ['abc', 3, 'abc'],
@@ -155,5 +158,5 @@ describe('text in columns', () => {
     [wall - 7_200_000, '2h'],
     [wall - 200_000_000, '2d'],
     [wall + 5_000, '0s'],
-  ])('since %d is %j', (since, text) => expect(age(since, wall)).toBe(text));
+  ])('the age of timestamp %d is %j', (since, text) => expect(age(since, wall)).toBe(text));
 });

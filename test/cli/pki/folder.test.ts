@@ -1,4 +1,4 @@
-/** The folder of a CA, and the change of the CA: at each step everybody trusts everybody. */
+/** The CA directory and CA rotation. All members must trust each other at every step. */
 import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -49,13 +49,13 @@ async function trust(server: CredentialTexts, client: CredentialTexts): Promise<
   return both.every(Boolean);
 }
 
-test('only its owner may read what signs', async () => {
+test('only the owner can read the CA key', async () => {
   expect((await stat(folder.file('ca.key'))).mode & 0o777).toBe(0o600);
   expect(folder.authority.cluster).toBe('shop');
   expect(await readFile(folder.file('ca.crt'), 'utf8')).not.toContain('PRIVATE');
 });
 
-test('while the CA changes, members with old and with new certificates trust each other', async () => {
+test('members with old and new certificates trust each other during CA rotation', async () => {
   const old = await member('n1');
   await folder.startRotation();
   expect(folder.isRotating).toBe(true);
@@ -76,7 +76,7 @@ test('while the CA changes, members with old and with new certificates trust eac
   expect(await trust(after, old)).toBe(false);
 });
 
-test('what is wrong with a certificate is said', async () => {
+test('inspect reports the problems of a certificate', async () => {
   const file = path.join(directory, 'n1.crt');
   const { authority } = folder;
   const problemsOf = async (days?: number, signer = authority) => {

@@ -1,4 +1,4 @@
-/** Ends that come at an awkward moment. */
+/** Shutdown races in `quorate run`. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { runRegistered } from '../../../src/cli/run/runner.js';
 import { type DeregisterRequest, registryService } from '../../../src/wire/proto/gen/quorate.js';
@@ -13,7 +13,7 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.stop());
 
-/** A run of a program that ends when it is told to. */
+/** Starts a run with a fake program that exits on request. */
 function begin() {
   const ended = new AbortController();
   const hurried = new AbortController();
@@ -39,7 +39,7 @@ function begin() {
   return { done, said, end: () => ended.abort(), hurry: () => hurried.abort() };
 }
 
-it('a registration that was on its way when the program is to end is taken back', async () => {
+it('a registration in flight at shutdown is deregistered', async () => {
   const deregistered: DeregisterRequest[] = [];
   let answer: (() => void) | undefined;
   const [member] = cluster.members;
@@ -60,7 +60,7 @@ it('a registration that was on its way when the program is to end is taken back'
   expect(said).toEqual(['registered', 'draining', 'drained', 'deregistered']);
 });
 
-it('does not wait long for a store that does not answer, and not at all when it is hurried', async () => {
+it('waits only briefly for an unresponsive cluster, and not at all on a forced shutdown', async () => {
   let asked = 0;
   cluster.member(0).onUnary(registryService.register, () => asked++);
   const patient = begin();

@@ -3,13 +3,13 @@ import { printable } from '../../../src/cli/printable.js';
 import { errorMessageOf, prettyPrinter } from '../../../src/cli/up/log-line.js';
 
 describe('errorMessageOf', () => {
-  it('finds the message of an error in each form of the log', () => {
+  it('extracts the error message from each log format', () => {
     expect(errorMessageOf('error: port 1 is taken')).toBe('port 1 is taken');
     expect(errorMessageOf('{"level":"error","time":"x","msg":"port 1 is taken"}')).toBe('port 1 is taken');
     expect(errorMessageOf('[10:00:00.000] ERROR: port 1 is taken')).toBe('port 1 is taken');
   });
 
-  it('finds none in other lines', () => {
+  it('returns undefined for other lines', () => {
     expect(errorMessageOf('{"level":"info","msg":"member is up"}')).toBeUndefined();
     expect(errorMessageOf('{"level":"error","msg":"cut o')).toBeUndefined();
     expect(errorMessageOf('[10:00:00.000] INFO: member is up')).toBeUndefined();
@@ -24,7 +24,7 @@ describe('readable', () => {
     expect(show('Error: plain')).toBe('Error: plain');
   });
 
-  it('prints its own colours, and no escape sequence of a message or a broken line', () => {
+  it('prints its own colors but escapes control sequences in messages and malformed lines', () => {
     const show = (line: string) => printable(prettyPrinter(true)(line));
     const line = show(JSON.stringify({ level: 'warn', msg: 'a\u001b[8mb' }));
     expect(line).toContain('\u001b[33mWARN');

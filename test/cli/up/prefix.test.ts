@@ -8,7 +8,7 @@ describe('prefixOf', () => {
     expect(prefixOf(['n1', 'backup'], 1, false)).toBe('backup | ');
   });
 
-  it('gives members different colours on a terminal', () => {
+  it('gives members different colors on a terminal', () => {
     const first = printable(prefixOf(['n1', 'n2'], 0, true));
     expect(first).toContain('\u001b[');
     expect(first.slice(0, 5)).not.toBe(printable(prefixOf(['n1', 'n2'], 1, true)).slice(0, 5));
@@ -24,16 +24,16 @@ describe('Lines', () => {
     return seen;
   }
 
-  it('joins lines over chunks, also inside a character', () => {
+  it('joins lines across chunks, even within a multibyte character', () => {
     const bytes = Buffer.from('aü\r\nb');
     expect(cut(bytes.subarray(0, 2), bytes.subarray(2))).toEqual(['aü', 'b']);
   });
 
-  it('keeps empty lines and ends with the last line only if there is one', () => {
+  it('keeps empty lines and emits no extra line after a final newline', () => {
     expect(cut(Buffer.from('a\n\nb\n'))).toEqual(['a', '', 'b']);
   });
 
-  it('does not gather an endless line', () => {
+  it('splits a line that exceeds the length limit', () => {
     expect(cut(Buffer.from('x'.repeat(11)), Buffer.from('y\n'))).toEqual(['x'.repeat(11), 'y']);
   });
 });

@@ -1,4 +1,4 @@
-/** `quorate up` as a process of its own. */
+/** Runs `quorate up` as a child process. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
@@ -24,31 +24,31 @@ export class UpProcess {
   /** Waits for the ready line. */
   async ready(): Promise<{ leader: string; endpoints: string[] }> {
     const line = await until('the cluster is ready', () => {
-      if (this.ended) throw new Error(`up ended with ${this.child.exitCode}:\n${this.stdout}${this.stderr}`);
+      if (this.ended) throw new Error(`up exited with ${this.child.exitCode}:\n${this.stdout}${this.stderr}`);
       return /^ready: leader (\S+), endpoints (\S+)$/m.exec(this.stdout) ?? undefined;
     });
     return { leader: line[1] ?? '', endpoints: (line[2] ?? '').split(',') };
   }
 
-  /** Process ids of the members, in the order of the settings. */
+  /** The members' pids, in the order of the settings file. */
   get members(): Map<string, number> {
     const started = this.stdout.matchAll(/^(\S+) +\| started as process (\d+)$/gm);
     return new Map([...started].map(([, name = '', id]) => [name, Number(id)]));
   }
 
-  /** The exit code, when it has ended by itself. */
+  /** Waits for the process to exit and returns its exit code. */
   async exitCode(): Promise<number | null> {
     if (!this.ended) await once(this.child, 'close');
     return this.child.exitCode;
   }
 
-  /** Sends a signal and waits for the end. */
+  /** Sends a signal and waits for the process to exit. */
   async signal(signal: NodeJS.Signals): Promise<number | null> {
     if (!this.ended) this.child.kill(signal);
     return this.exitCode();
   }
 
-  /** Ends everything at once, for the end of a test. */
+  /** Kills the process and its members during test cleanup. */
   async stop(): Promise<void> {
     for (const id of this.members.values()) if (alive(id)) process.kill(id, 'SIGKILL');
     await this.signal('SIGKILL');
@@ -59,7 +59,7 @@ export class UpProcess {
   }
 }
 
-/** Whether a process of this id exists. */
+/** Whether a process with this pid exists. */
 export function alive(id: number): boolean {
   try {
     process.kill(id, 0);

@@ -25,7 +25,7 @@ function up(settings: string): UpProcess {
 }
 
 describe('quorate up', () => {
-  it('boots all members, goes on when one dies, stops gracefully, and finds the data again', async () => {
+  it('boots all members, survives the death of one, stops gracefully, and keeps data across restarts', async () => {
     const cluster = await prepare(3);
     const first = up(cluster.settingsPath);
     const { leader, endpoints } = await first.ready();
@@ -53,7 +53,7 @@ describe('quorate up', () => {
     expect(await second.signal('SIGTERM')).toBe(0);
   });
 
-  it('does not leave members behind when it is killed itself', async () => {
+  it('leaves no members running when it is killed', async () => {
     const cluster = await prepare(1);
     const process = up(cluster.settingsPath);
     await process.ready();
@@ -62,7 +62,7 @@ describe('quorate up', () => {
     await until('the member has stopped too', () => !ids.some(alive));
   });
 
-  it.each(['client', 'peer'] as const)('says which %s port is taken, and exits with 69', async (door) => {
+  it.each(['client', 'peer'] as const)('reports which %s port is in use and exits with 69', async (door) => {
     const cluster = await prepare(3);
     const address = cluster.members[1]?.[door] ?? '';
     const blocker = createServer().listen(Number(address.split(':')[1]), '127.0.0.1');
@@ -77,7 +77,7 @@ describe('quorate up', () => {
     expect([...process.members.values()].filter(alive)).toEqual([]);
   });
 
-  it('does not take another cluster at its addresses for its own', async () => {
+  it('does not mistake another cluster on the same addresses for its own', async () => {
     const cluster = await prepare(1);
     await up(cluster.settingsPath).ready();
     const second = up(cluster.settingsPath);
@@ -86,7 +86,7 @@ describe('quorate up', () => {
     expect(second.stderr).toMatch(/^error: the client address \S+ of n1 is in use by another process: .*\n$/);
   });
 
-  it('says where the settings are wrong, and exits with 78', async () => {
+  it('reports the location of a settings error and exits with 78', async () => {
     const cluster = await prepare(1);
     const file = path.join(cluster.directory, 'wrong.yml');
     await writeFile(

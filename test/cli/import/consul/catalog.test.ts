@@ -134,7 +134,7 @@ describe.each(['host-a', 'ip-10-0-0-5'])('a program on the node %s that register
     ['the same ID', { ID: 'web' }],
     ['the same ID and another port', { ID: 'web', Port: 81 }],
     ['a new ID', { ID: 'web-2f9c' }],
-  ])('with %s replaces its copy for good', async (_name, fields) => {
+  ])('with %s permanently replaces its imported copy', async (_name, fields) => {
     await test.run();
     await register(fields);
     const live = [`ip-10-0-0-5/${fields.ID}`, 'other/web'];
@@ -217,12 +217,12 @@ it('does not confuse hosts whose services all listen on loopback', async () => {
   expect(await test.instances('web')).toEqual(['ip-10-0-0-5/web', 'other/web']);
 });
 
-describe('a host whose node was imported under the name that the cluster gives it', () => {
+describe('a host whose imported node has the name that the cluster derives from its address', () => {
   const node = 'ip-10-0-0-5';
   beforeEach(() => test.callFrom('10.0.0.5'));
 
   it.each([[[alive]], [[critical('serfHealth')]], [[]]])(
-    'holds a lock, whatever Consul says of it (%j)',
+    'keeps its lock regardless of its node checks in Consul (%j)',
     async (checks) => {
       consul.setNode(node, webNode('10.0.0.5', [ping], checks));
       await test.run();
@@ -241,7 +241,7 @@ describe('a host whose node was imported under the name that the cluster gives i
     expect((await test.cluster.put('session/create')).status).toBe(200);
   });
 
-  it('does not see the copies as its own, so that its programs register them', async () => {
+  it('does not see imported copies in the agent API, so its programs register again', async () => {
     consul.setNode(node, webNode('10.0.0.5', [ping], [alive, critical('disk')]));
     await test.run();
     const { cluster } = test;
@@ -272,7 +272,7 @@ it('needs no administrator', async () => {
   expect(await test.run()).toEqual({ code: 0, text: expect.stringContaining('(0 services, 0 nodes)') });
 });
 
-it('takes over the copies of an import that left no marks', async () => {
+it('adopts the copies of an earlier import that did not label them', async () => {
   const maintenance = { ...critical('_service_maintenance:web'), ServiceID: 'web' };
   const Service = { Service: 'web', Port: 80 };
   await test.cluster.put('catalog/register', { Node: 'host-a', Address: '10.0.0.1', Service, Check: maintenance });

@@ -21,7 +21,7 @@ beforeEach(async () => {
 
 const clientVariables = () => ({ CONSUL_CLIENT_CERT: file('cert.pem'), CONSUL_CLIENT_KEY: file('key.pem') });
 
-it('presents the client certificate of the flags', async () => {
+it('presents the client certificate given by the flags', async () => {
   const flags = [
     '--consul-cacert',
     file('cas/ca.pem'),

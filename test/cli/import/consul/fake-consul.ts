@@ -1,4 +1,4 @@
-/** A stand-in for the read side of Consul. Its statuses and headers are those of Consul 1.14.11, unless `version` is older. */
+/** A fake of Consul's read API. Its status codes and headers match Consul 1.14.11, unless `version` is older. */
 import { EventEmitter, once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createSecureServer, type ServerOptions } from 'node:https';
@@ -22,7 +22,7 @@ export interface FakeService {
 export interface FakeNode {
   readonly Address: string;
   readonly checks?: readonly FakeCheck[];
-  /** By ID. */
+  /** Services by ID. */
   readonly services?: Readonly<Record<string, FakeService>>;
 }
 
@@ -42,9 +42,9 @@ export class FakeConsul {
   version = '1.14.11';
   /** Policies by token; '' is the anonymous token. Undefined if ACLs are disabled. */
   acls: Record<string, Policy> | undefined;
-  /** A client agent that has ACLs disabled, in front of servers that enforce them. */
+  /** Simulates a client agent with ACLs disabled in front of servers that enforce them. */
   agentIgnoresAcls = false;
-  /** Responses of other endpoints, by path. A number is a status. */
+  /** Responses of other endpoints, by path. A number is an HTTP status code. */
   readonly others: Record<string, object | number> = { 'catalog/datacenters': ['dc1'] };
   /** Called before each response. */
   onRequest: (path: string, request: IncomingMessage) => void = () => {};
@@ -71,14 +71,14 @@ export class FakeConsul {
     this.server.close().closeAllConnections();
   }
 
-  /** Undefined deletes the key. */
+  /** Sets a key, or deletes it if `content` is undefined. */
   setKey(key: string, content: string | FakeKey | undefined): void {
     if (content === undefined) this.keys.delete(key);
     else this.keys.set(key, typeof content === 'string' ? { value: content } : content);
     this.changed();
   }
 
-  /** Undefined deletes the node. */
+  /** Sets a node, or deletes it if `node` is undefined. */
   setNode(name: string, node: FakeNode | undefined): void {
     if (node) this.nodes.set(name, node);
     else this.nodes.delete(name);
@@ -111,7 +111,7 @@ export class FakeConsul {
     response.setHeader('x-consul-index', this.index);
     if (filtered && token !== '' && this.minor >= 11) response.setHeader('x-consul-results-filtered-by-acls', 'true');
     if (!found) return void response.writeHead(404).end();
-    // Indented, as by an agent in -dev mode.
+    // An agent in -dev mode indents its JSON.
     response.end(JSON.stringify(found, undefined, 4).replace(/"Flags": "(\d+)"/g, '"Flags": $1'));
   }
 

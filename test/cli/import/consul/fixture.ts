@@ -1,4 +1,4 @@
-/** A stand-in for Consul, a member, and the import between them. */
+/** Fixture for import tests: a fake Consul as the source and a member as the target. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import type { ServerOptions } from 'node:https';
 import { tmpdir } from 'node:os';
@@ -69,7 +69,7 @@ export class ImportFixture {
     return stop;
   }
 
-  /** Makes the member take this test's requests for those of a host with this address. Nothing connects to it. */
+  /** Makes the member treat this test's requests as coming from the given address. Nothing connects to that address. */
   callFrom(address: string): void {
     for (const member of this.cluster.api.replica.members) Object.assign(member, { clientAddress: `${address}:7101` });
   }

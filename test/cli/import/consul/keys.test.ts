@@ -68,7 +68,7 @@ describe('with ACLs', () => {
     expect(await test.keys()).toHaveLength(50);
   });
 
-  it('does not take hidden entries for deleted ones', async () => {
+  it('does not treat entries hidden by ACLs as deleted', async () => {
     test.environment.CONSUL_HTTP_TOKEN = 'all';
     await test.run();
     test.environment.CONSUL_HTTP_TOKEN = '';
@@ -93,15 +93,18 @@ describe('a second run', () => {
     expect(await test.keys()).toEqual(['a', 'foreign']);
   });
 
-  it.each([[['2']], [['2', '1']]])('keeps such a key if it was set to %j in the cluster', async (values) => {
-    for (const value of values) await test.cluster.put('kv/b', value);
-    consul.setKey('b', undefined);
-    await expectFailure(test.run(), /changed in the cluster and therefore kept \(1\): "b"/);
-    expect(await test.run('--keep-extra')).toEqual(equal);
-    expect(await test.keys()).toEqual(['a', 'b']);
-  });
+  it.each([[['2']], [['2', '1']]])(
+    'keeps a key deleted in Consul if it was set to %j in the cluster',
+    async (values) => {
+      for (const value of values) await test.cluster.put('kv/b', value);
+      consul.setKey('b', undefined);
+      await expectFailure(test.run(), /changed in the cluster and therefore kept \(1\): "b"/);
+      expect(await test.run('--keep-extra')).toEqual(equal);
+      expect(await test.keys()).toEqual(['a', 'b']);
+    },
+  );
 
-  it('keeps reporting such a key if the state file was lost', async () => {
+  it('keeps reporting a key deleted in Consul if the state file was lost', async () => {
     await rm(test.stateFile);
     consul.setKey('b', undefined);
     for (let run = 0; run < 2; run++) await expectFailure(test.run(), /possibly from an earlier import \(1\): "b"/);
@@ -120,7 +123,7 @@ describe('a second run', () => {
     expect(await test.run('--prefix', 'a')).toEqual({ code: 2, text: expect.stringContaining('another import') });
   });
 
-  it('does not take the 404 of a proxy for an empty store', async () => {
+  it("does not treat a proxy's 404 as an empty store", async () => {
     consul.others['kv/'] = 404;
     await expectFailure(test.run(), /with 404/);
     expect(await test.keys()).toEqual(['a', 'b']);
@@ -190,7 +193,7 @@ it('lists the features that it cannot import', async () => {
   expect(code).toBe(0);
 });
 
-it('warns and goes on if the state file cannot be written', async () => {
+it('warns and continues if the state file cannot be written', async () => {
   consul.setKey('a', '1');
   const state = path.join(test.directory, 'missing/state.json');
   const result = await test.command(['--from-consul', consul.address, '--state', state]);
