@@ -11,7 +11,7 @@ const ids = [1, 2, 3] as MemberId[];
 const web = { namespace: 'ns', services: ['web'] };
 const query = { namespace: 'ns', service: 'web', revision: revision(9) };
 
-/** Three members whose messages arrive at once, or not at all. */
+/** Three members whose messages are either delivered immediately or lost. */
 class Trio {
   now = 0;
   msPerReading = 0;
@@ -19,7 +19,7 @@ class Trio {
   readonly subscribers = ids.map(() => new Subscribers(() => this.now));
   readonly drains: Drains[];
   readonly dead = new Set<MemberId>();
-  /** Takes messages but answers none. */
+  /** Members that receive queries but never respond. */
   readonly mute = new Set<MemberId>();
 
   constructor() {
@@ -45,7 +45,7 @@ class Trio {
     return this.subscribers[i] as Subscribers;
   }
 
-  /** A watch that was told of revision 9. */
+  /** Adds a watch that has been sent revision 9, and returns a function that ends it. */
   watch(i: number, name: string): () => void {
     return this.of(i).add(name, web, { told: 9, lastChange: 9 });
   }
@@ -75,7 +75,7 @@ class Trio {
   }
 }
 
-/** Its members are those of the trio at every moment. */
+/** Returns a host that always reflects the current member list. */
 function hostOf(trio: Trio, i: number): DrainsHost {
   return {
     memberId: ids[i] as MemberId,
@@ -92,11 +92,11 @@ beforeEach(() => {
   trio = new Trio();
 });
 
-test('without subscribers nobody waits', () => {
+test('a drain completes immediately without subscribers', () => {
   expect(trio.wait().known).toEqual({ subscribers: 0, acknowledged: 0, missing: [], silent: [] });
 });
 
-test('subscribers of all members are waited for', () => {
+test('waits for the subscribers of all members', () => {
   trio.watch(0, 'a');
   trio.watch(1, 'b');
   trio.watch(2, 'c');
@@ -112,7 +112,7 @@ test('subscribers of all members are waited for', () => {
   expect(result.known).toEqual({ subscribers: 3, acknowledged: 3, missing: [], silent: [] });
 });
 
-test('when the time is up the answer names who has not acknowledged, and who has not answered', () => {
+test('on timeout, lists the missing subscribers and the unresponsive members', () => {
   trio.watch(0, 'a');
   trio.watch(1, 'b');
   trio.mute.add(3 as MemberId);
@@ -123,13 +123,13 @@ test('when the time is up the answer names who has not acknowledged, and who has
   expect(result.known).toEqual({ subscribers: 2, acknowledged: 0, missing: ['a', 'b'], silent: [3] });
 });
 
-test('a subscriber that moves to another member is waited for all the time', () => {
+test('keeps waiting for a subscriber that moves to another member', () => {
   const end = trio.watch(1, 'a');
   const result = trio.wait();
   trio.pass(100);
   end();
   trio.pass(limits.subscriberReturnMs / 2);
-  expect(result.known, 'on its way').toBeUndefined();
+  expect(result.known, 'reconnecting').toBeUndefined();
   trio.watch(2, 'a');
   trio.pass(limits.subscriberReturnMs * 2);
   expect(result.known, 'arrived').toBeUndefined();
@@ -138,7 +138,7 @@ test('a subscriber that moves to another member is waited for all the time', () 
   expect(result.known).toMatchObject({ subscribers: 1, acknowledged: 1 });
 });
 
-test('one that is found elsewhere with its acknowledgement need not be waited for', () => {
+test('does not wait for a subscriber that has acknowledged on another member', () => {
   trio.watch(1, 'a')();
   trio.watch(0, 'a');
   trio.of(0).acknowledge('a', 9);
@@ -147,7 +147,7 @@ test('one that is found elsewhere with its acknowledgement need not be waited fo
   expect(result.known).toMatchObject({ subscribers: 1, acknowledged: 1 });
 });
 
-test('one that does not come back is waited for only so long', () => {
+test('stops waiting for a disconnected subscriber after the grace period', () => {
   trio.watch(1, 'a')();
   const result = trio.wait();
   trio.pass(limits.subscriberReturnMs - 100);
@@ -159,7 +159,7 @@ test('one that does not come back is waited for only so long', () => {
 test.each([
   [true, limits.subscriberReturnMs],
   [false, limits.memberUnreachableMs],
-])('a dead member is waited for while its clients may be on their way (refused: %s)', (refused, ms) => {
+])('waits for the clients of a dead member to reconnect (connection refused: %s)', (refused, ms) => {
   trio.watch(2, 'a');
   const result = trio.wait();
   trio.pass(100);
@@ -170,7 +170,7 @@ test.each([
   expect(result.known).toEqual({ subscribers: 0, acknowledged: 0, missing: [], silent: [3] });
 });
 
-test('a member that comes back is asked again', () => {
+test('queries a member again when it comes back', () => {
   trio.watch(2, 'a');
   trio.die(3 as MemberId, true);
   const result = trio.wait();
@@ -183,7 +183,7 @@ test('a member that comes back is asked again', () => {
   expect(result.known).toEqual({ subscribers: 1, acknowledged: 1, missing: [], silent: [] });
 });
 
-test('a member that comes back at once has forgotten its subscribers: they are waited for until they are somewhere', () => {
+test('waits for the subscribers of a quickly restarted member to reconnect', () => {
   trio.watch(2, 'a');
   trio.die(3 as MemberId, true);
   trio.pass(500);
@@ -192,7 +192,7 @@ test('a member that comes back at once has forgotten its subscribers: they are w
   trio.drains[2] = trio.drainsOf(2, true);
   const result = trio.wait();
   trio.pass(500);
-  expect(result.known, 'on its way').toBeUndefined();
+  expect(result.known, 'reconnecting').toBeUndefined();
   trio.watch(1, 'a');
   trio.pass(limits.subscriberReturnMs * 2);
   expect(result.known, 'arrived').toBeUndefined();
@@ -201,7 +201,7 @@ test('a member that comes back at once has forgotten its subscribers: they are w
   expect(result.known).toEqual({ subscribers: 1, acknowledged: 1, missing: [], silent: [] });
 });
 
-test('neither does a member that has just started know of its own', () => {
+test('a member that just restarted waits for its own subscribers to reconnect', () => {
   trio.drains[0] = trio.drainsOf(0, true);
   const [patient, hasty] = [trio.wait(), trio.wait(1_000)];
   trio.pass(1_000);
@@ -217,7 +217,7 @@ test('neither does a member that has just started know of its own', () => {
   expect(patient.known).toEqual({ subscribers: 0, acknowledged: 0, missing: [], silent: [] });
 });
 
-test('when more vanish than are named, those without a name are waited for as well', () => {
+test('waits for disconnected subscribers beyond the listing limit', () => {
   const count = limits.drainSubscribersListed + 1;
   const ends = Array.from({ length: count }, (_, i) => trio.watch(1, `s${i}`));
   for (const end of ends) end();
@@ -232,14 +232,14 @@ test('when more vanish than are named, those without a name are waited for as we
   expect(result.known).toEqual({ subscribers: count - 1, acknowledged: count - 1, missing: [], silent: [] });
 });
 
-test('clients of a member that was removed are waited for until they are somewhere', () => {
+test('waits for the clients of a removed member to reconnect', () => {
   trio.watch(2, 'a');
   trio.pass(100);
   trio.members = trio.members.slice(0, 2);
   trio.die(3 as MemberId, true);
   const result = trio.wait();
   trio.pass(500);
-  expect(result.known, 'on its way').toBeUndefined();
+  expect(result.known, 'reconnecting').toBeUndefined();
   trio.watch(1, 'a');
   trio.pass(limits.subscriberReturnMs * 2);
   expect(result.known, 'arrived').toBeUndefined();
@@ -249,7 +249,7 @@ test('clients of a member that was removed are waited for until they are somewhe
 });
 
 test.each([true, false])(
-  'a member that was cut off before it was removed may serve on: it is waited for as if it were one (the loss was noticed: %s)',
+  'waits for a member that was partitioned before its removal, because it may still be serving (disconnect noticed: %s)',
   (noticed) => {
     trio.watch(2, 'a');
     if (noticed) trio.die(3 as MemberId, false);
@@ -266,7 +266,7 @@ test.each([true, false])(
   },
 );
 
-test('a member that hears of its removal leaves its clients to the others', () => {
+test('waits only for the grace period once a removed member has shut down', () => {
   trio.watch(2, 'a');
   trio.dead.add(3 as MemberId);
   trio.members = trio.members.slice(0, 2);
@@ -279,7 +279,7 @@ test('a member that hears of its removal leaves its clients to the others', () =
   expect(result.known).toEqual({ subscribers: 0, acknowledged: 0, missing: [], silent: [] });
 });
 
-test('that a member was dead once says nothing of it when it is back', () => {
+test('ignores an earlier outage of a member that has reconnected', () => {
   trio.die(3 as MemberId, true);
   trio.pass(limits.memberUnreachableMs);
   trio.dead.clear();
@@ -294,7 +294,7 @@ test('that a member was dead once says nothing of it when it is back', () => {
   expect(result.known).toEqual({ subscribers: 0, acknowledged: 0, missing: [], silent: [] });
 });
 
-test('what a member said long ago does not count: somebody may have come to it since', () => {
+test('ignores a stale response, because a subscriber may have moved to that member since', () => {
   const end = trio.watch(1, 'a');
   const result = trio.wait(20_000);
   trio.pass(100);
@@ -307,7 +307,7 @@ test('what a member said long ago does not count: somebody may have come to it s
   expect(result.known).toMatchObject({ silent: [3] });
 });
 
-test('who no longer waits hears nothing; who waits when the member stops is told', () => {
+test('fails pending drains on shutdown, but does not call back canceled ones', () => {
   trio.watch(0, 'a');
   const [gone, waits] = [trio.wait(), trio.wait()];
   gone.cancel();
@@ -316,7 +316,7 @@ test('who no longer waits hears nothing; who waits when the member stops is told
   expect(waits.error?.reason).toBe('MEMBER_STOPPING');
 });
 
-test('a member that has restarted and answers is never reported as silent, however the clock moves between two readings', () => {
+test('never reports a restarted, responsive member as silent, even if the clock advances between readings', () => {
   for (let start = 1; start <= 40; start++) {
     trio = new Trio();
     trio.die(3 as MemberId, true);

@@ -1,4 +1,7 @@
-/** Three members with real replicas, stores and transports in memory. Nothing happens but what the test lets happen: time, turns, disks and network are its own. */
+/**
+ * A three-member cluster with real replicas and in-memory stores and transports. The test controls time, the event
+ * loop, the disks and the network.
+ */
 import { assert, present } from '../../src/base/assert.js';
 import type { ClusterId, Key, LeaseId, MemberId, Revision } from '../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
@@ -28,24 +31,24 @@ const infos = [1, 2, 3].map((id) => ({
 }));
 
 export interface Options {
-  /** Log kept behind the applied index, bytes; small: trimmed at once. */
+  /** The bytes of log to retain behind the applied index. A small value causes immediate trimming. */
   readonly keepLogBytes?: number;
   readonly retentionMs?: number;
   readonly bounds?: Partial<ReplicaBounds>;
-  /** Bytes of data that each member takes. */
+  /** Each member's memory quota, in bytes. */
   readonly quotas?: readonly (number | undefined)[];
-  /** Of the version that the members run at first. */
+  /** The highest feature level that the members initially support. */
   readonly knownLevel?: number;
 }
 
-/** What a caller got. */
+/** Records the response to a request. */
 export class Answer {
   calls = 0;
   reason: string | undefined;
   outcome: Outcome | undefined;
   waiting: Waiting | undefined;
 
-  /** OK, or why not; undefined while nothing was answered. */
+  /** 'OK' or the error reason. Undefined while the request is pending. */
   get said(): string | undefined {
     return this.calls === 0 ? undefined : (this.reason ?? 'OK');
   }
@@ -68,15 +71,15 @@ export class TestMember {
   transport: MemoryTransport | undefined;
   store: MemoryStore | undefined;
   disk: MemoryDisk;
-  /** What the member could not go on with. */
+  /** The first fatal error that the member reported. */
   fatal: unknown;
-  /** It has lost data, and who else has, when no majority is left that has everything. */
+  /** Set when so many members have lost data that no intact majority remains. Lists the other affected members. */
   hopeless: readonly string[] | undefined;
-  /** Its disk does not finish the writes for which this says yes. */
+  /** The disk stalls any write for which this returns true. */
   stuckAt: (synced: boolean) => boolean = () => false;
-  /** Of the version that is started next. */
+  /** The highest supported feature level, effective from the next start. */
   knownLevel: number;
-  /** Bytes of data that it takes from its next start on. */
+  /** The memory quota, effective from the next start. */
   quotaBytes: number | undefined;
   private held: (() => void)[] = [];
   private starts = 0;
@@ -95,7 +98,7 @@ export class TestMember {
   }
 
   async start(): Promise<void> {
-    assert(!this.replica, 'a member is started once');
+    assert(!this.replica, 'the member is not already running');
     const { cluster, id } = this;
     const info = present(infos[id - 1], 'the member is known');
     const identity: Identity = { clusterId, memberId: id, memberName: info.name };
@@ -147,7 +150,7 @@ export class TestMember {
     await cluster.settle();
   }
 
-  /** The machine loses power: what was not synced is gone, but for the first `kept` batches. */
+  /** Simulates a power loss. Unsynced writes are lost, except for the first `kept` batches. */
   async crash(kept = 0): Promise<void> {
     const { transport } = this;
     this.replica = undefined;
@@ -158,7 +161,7 @@ export class TestMember {
     await this.cluster.settle();
   }
 
-  /** As a signal does, without the protocols. */
+  /** Shuts down the replica, transport and store gracefully. */
   async stop(): Promise<void> {
     const { replica, transport, store } = this;
     if (!replica || !transport || !store) return;
@@ -169,39 +172,39 @@ export class TestMember {
     await this.cluster.settle();
   }
 
-  /** Its data directory is gone. */
+  /** Simulates losing the data directory. */
   loseData(): void {
-    assert(!this.replica, 'a member that runs has its data');
+    assert(!this.replica, 'the member is stopped');
     this.disk = this.emptyDisk();
   }
 
-  /** The newest synced writes are gone, and the next start is told. */
+  /** Discards the latest synced writes. The next start detects the loss. */
   loseEnd(writes: number): void {
-    assert(!this.replica, 'a member that runs has its data');
+    assert(!this.replica, 'the member is stopped');
     this.disk = this.disk.lose(writes);
   }
 
-  /** The operator lets it go on with what is left. */
+  /** Accepts the data loss as an operator would, so that the member continues with its remaining data. */
   async acceptLoss(): Promise<void> {
     const { cluster } = this;
     const store = new MemoryStore(this.disk, { onFatal: () => {} });
-    const stored = await cluster.during(store.open(async (found) => present(found, 'it had data')));
+    const stored = await cluster.during(store.open(async (found) => present(found, 'the member has data')));
     await cluster.during(endRecovery(store, stored));
     await cluster.during(store.close());
   }
 
-  /** A write is under way and does not end. */
+  /** True while a disk write is stalled. */
   get isStuck(): boolean {
     return this.held.length > 0;
   }
 
-  /** The write that is under way ends. */
+  /** Completes the stalled write. */
   async finishWrite(): Promise<void> {
     for (const ends of this.held.splice(0)) this.cluster.later(ends);
     await this.cluster.settle();
   }
 
-  /** Writes end again. */
+  /** Completes the stalled write and stops stalling. */
   async unstick(): Promise<void> {
     this.stuckAt = () => false;
     await this.finishWrite();
@@ -221,7 +224,7 @@ export class TestMember {
     return this.submit(put(key, value));
   }
 
-  /** A linearizable read; `seen` is the key's version when it was allowed to look. */
+  /** Starts a linearizable read. `seen` is the key's version when the read barrier completes. */
   read(key: string, deadlineMs = 60_000): Answer & { seen: number | undefined } {
     const answer: Answer & { seen: number | undefined } = Object.assign(new Answer(), { seen: undefined });
     answer.waiting = this.running.readBarrier(this.cluster.now + deadlineMs, (error) => {
@@ -232,7 +235,7 @@ export class TestMember {
     return answer;
   }
 
-  /** How often a key was put; 0: never. */
+  /** Returns the key's version, or 0 if the key does not exist. */
   versionOf(key: string): number {
     return this.get(key)?.version ?? 0;
   }
@@ -270,7 +273,10 @@ export class TestCluster {
   now = 0;
   readonly network: MemoryNetwork;
   readonly members: readonly TestMember[];
-  /** Messages that it says no to are lost; images, the answers to them and new connections wait for heal(). */
+  /**
+   * The network filter. Rejected messages are dropped; rejected snapshots, snapshot replies and connections wait for
+   * heal().
+   */
   passes: (delivery: Delivery) => boolean = () => true;
   private queue: (() => void)[] = [];
   private late: Delivery[] = [];
@@ -285,7 +291,7 @@ export class TestCluster {
     this.members = infos.map(({ id }) => new TestMember(this, id));
   }
 
-  /** All members running, and a leader that has applied an entry of its term. */
+  /** Starts all members and waits until a leader has applied an entry in its term. */
   static async start(options?: Options): Promise<TestCluster> {
     const cluster = new TestCluster(options);
     for (const member of cluster.members) await member.start();
@@ -306,12 +312,12 @@ export class TestCluster {
     return leaders.sort((a, b) => b.running.status().term - a.running.status().term)[0];
   }
 
-  /** The members that run and do not lead, the lowest id first. */
+  /** The running members other than the leader, ordered by ID. */
   get followers(): readonly TestMember[] {
     return this.running.filter((member) => member !== this.leader);
   }
 
-  /** Cuts these members off from the others, in both directions. */
+  /** Partitions these members from the others in both directions. */
   isolate(...away: TestMember[]): void {
     const ids = new Set(away.map(({ id }) => id));
     this.passes = ({ from, to }) => ids.has(from) === ids.has(to);
@@ -321,12 +327,12 @@ export class TestCluster {
     for (const delivery of this.late.splice(0)) this.later(() => delivery.run());
   }
 
-  /** Does something soon, after what waits now. */
+  /** Queues a callback after all currently queued ones. */
   later(callback: () => void): void {
     this.queue.push(callback);
   }
 
-  /** Lets everything happen that needs no time to pass. */
+  /** Runs queued callbacks until idle, without advancing time. */
   async settle(): Promise<void> {
     for (let idle = 0; idle < 2; idle++) {
       if (this.queue.length > 0) idle = 0;
@@ -335,7 +341,7 @@ export class TestCluster {
     }
   }
 
-  /** Lets things happen until the promise settles. */
+  /** Runs queued callbacks until the promise settles. */
   async during<T>(promise: Promise<T>): Promise<T> {
     let settled = false;
     const ends = (): void => {
@@ -343,7 +349,7 @@ export class TestCluster {
     };
     promise.then(ends, ends);
     for (let rounds = 0; !settled; rounds++) {
-      assert(rounds < 1_000, 'what the test waits for goes on');
+      assert(rounds < 1_000, 'the awaited promise settles');
       await this.settle();
     }
     return promise;
@@ -360,12 +366,12 @@ export class TestCluster {
   /** Ticks until the condition holds. */
   async until(what: string, condition: () => boolean, ticks = 400): Promise<void> {
     for (let i = 0; !condition(); i++) {
-      if (i >= ticks) throw new Error(`waited ${ticks} ticks in vain until ${what}`);
+      if (i >= ticks) throw new Error(`timed out after ${ticks} ticks waiting until ${what}`);
       await this.tick();
     }
   }
 
-  /** A leader among the running members that the others follow and that can commit. Returns it. */
+  /** Waits until all running members follow a leader that can commit, and returns that leader. */
   async elected(): Promise<TestMember> {
     await this.until('a leader is elected', () => {
       const id = this.leader?.id;
@@ -379,10 +385,10 @@ export class TestCluster {
     return leader;
   }
 
-  /** Every member has applied what the leader has, and written it. */
+  /** Waits until every running member has applied and persisted the leader's entire log. */
   async even(): Promise<void> {
     await this.settle();
-    await this.until('all members have applied the same', () => {
+    await this.until('all members have applied the same entries', () => {
       const last = this.leader?.running.status().lastIndex;
       return this.running.every(
         ({ running, store }) => running.status().appliedIndex === last && store?.chainIndex === last,

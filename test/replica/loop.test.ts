@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Loop } from '../../src/replica/loop.js';
 
-it('takes no step after one that failed, also one that was due before', () => {
+it('runs no step after a failure, including steps that were already scheduled', () => {
   const due: (() => void)[] = [];
   const taken: string[] = [];
   const failures: unknown[] = [];

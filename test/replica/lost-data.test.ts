@@ -1,11 +1,14 @@
-/** Members that lose the ends of their logs: the others make them whole; where too many do, they give up, and go on with what is left when that is accepted. */
+/**
+ * Members that lose the end of their log recover from the others. If too many do, they halt until an operator accepts
+ * the loss.
+ */
 import { afterEach, expect, it } from 'vitest';
 import { TestCluster, type TestMember } from './harness.js';
 
 let cluster: TestCluster;
 afterEach(() => cluster.stop());
 
-/** Each in an entry of its own. */
+/** Writes `count` keys, each in its own log entry. */
 async function write(member: TestMember, count: number): Promise<void> {
   for (let i = 0; i < count; i++) {
     const answer = member.put(`x/${i}`);
@@ -13,7 +16,7 @@ async function write(member: TestMember, count: number): Promise<void> {
   }
 }
 
-it('one is made whole by the others, and shows nothing before', async () => {
+it('a member that lost data serves no reads until it has recovered from the others', async () => {
   cluster = await TestCluster.start();
   const [lost, other] = cluster.followers as [TestMember, TestMember];
   await write(other, 12);
@@ -29,12 +32,12 @@ it('one is made whole by the others, and shows nothing before', async () => {
   await cluster.tick(200);
   expect(lost.hopeless).toBeUndefined();
   cluster.heal();
-  await cluster.until('it is whole', () => !lost.running.isBehind);
+  await cluster.until('the member has recovered', () => !lost.running.isBehind);
   await cluster.even();
   expect(lost.versionOf('x/11')).toBe(1);
 });
 
-it('all give up, and what is left anywhere is there when that is accepted', async () => {
+it('if all members lose data they halt, and continue from the longest log once the loss is accepted', async () => {
   cluster = await TestCluster.start();
   await write(cluster.member(1), 30);
   await cluster.even();
@@ -46,7 +49,7 @@ it('all give up, and what is left anywhere is there when that is accepted', asyn
   expect(cluster.leader).toBeUndefined();
   for (const member of members) {
     await member.stop();
-    // A later start finds nothing missing, and must not have forgotten.
+    // A later start detects no new loss, but must remember the earlier one.
     await member.start();
     expect(member.running.status().recovering).toBe(true);
     await member.stop();

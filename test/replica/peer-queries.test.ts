@@ -19,19 +19,19 @@ function asking(incarnation = 1, level: number = since.peerQueries) {
   return { inquiries, sent, answer: inquiries.query(peer, Buffer.from('?'), 100) };
 }
 
-it('sends nothing while members may be of a version that does not know the message', async () => {
+it('sends no query below the required feature level', async () => {
   const { answer, sent } = asking(1, since.first);
   expect([await answer, sent]).toEqual([undefined, []]);
 });
 
-it('gives up when the time is over, or the connection', async () => {
+it('resolves to undefined on timeout or disconnect', async () => {
   const [late, lost] = [asking(), asking()];
   late.inquiries.expire(100);
   lost.inquiries.onDisconnected(peer, false);
   expect([await late.answer, await lost.answer]).toEqual([undefined, undefined]);
 });
 
-it('takes no answer to a question of an earlier run', async () => {
+it('ignores a response meant for an earlier incarnation', async () => {
   const [earlier, now] = [asking(1), asking(2)];
   for (const [at, question] of [...earlier.sent, ...now.sent].entries())
     now.inquiries.onMessage({ ...question, from: peer, to: self, answer: true, data: Buffer.of(at) });

@@ -42,7 +42,7 @@ function committed(at: number): HardState {
   return { term: term(1), votedFor: undefined, commit: index(at), recovering: false };
 }
 
-describe('the batches of a persister', () => {
+describe('Persister', () => {
   let written: StoreBatch[];
   let finish: (() => void)[];
   let persister: Persister;
@@ -61,7 +61,7 @@ describe('the batches of a persister', () => {
     persister = new Persister(store, { onPersisted: () => {}, onAppliedPersisted: () => {} });
   });
 
-  it('an entry does not wait for a few machine writes; they and the news of their commit follow later, together', () => {
+  it('writes an entry immediately, and defers a few state writes and the commit index to a later batch', () => {
     persister.add(ready({ hardState: committed(4), hardStateOptional: true }));
     persister.addApplied([write], metaAt(4), members, 1_000);
     persister.add(ready({ entries: [entry] }));
@@ -75,7 +75,7 @@ describe('the batches of a persister', () => {
     expect(applied()[1]).toEqual([4]);
   });
 
-  it('machine writes go with an entry when they are many or have waited', () => {
+  it('writes state with an entry if the state writes are many or overdue', () => {
     persister.addApplied(
       Array.from({ length: 64 }, () => write),
       metaAt(4),
@@ -91,7 +91,7 @@ describe('the batches of a persister', () => {
     expect(applied()).toEqual([[4], [5]]);
   });
 
-  it('a vote goes at once, and takes the news of a commit along', () => {
+  it('writes a vote immediately, together with the commit index', () => {
     persister.addApplied([write], metaAt(4), members, 1_000);
     persister.add(ready({ hardState: committed(4) }));
     persister.flush(1_000, false);

@@ -4,7 +4,7 @@ import { index, revision } from '../../src/base/ids.js';
 import { Reads } from '../../src/replica/reads.js';
 
 describe('Reads', () => {
-  it('shares one round among all that wait, and the next among those that came meanwhile (dissertation §6.4)', () => {
+  it('batches waiting reads into one round and later reads into the next (dissertation §6.4)', () => {
     const reads = new Reads();
     const done: string[] = [];
     reads.add(100, () => done.push('a'));
@@ -17,7 +17,7 @@ describe('Reads', () => {
     expect(reads.nextRound()).toBeDefined();
   });
 
-  it('waits until the index of the round is applied', () => {
+  it('waits until the read index is applied', () => {
     const reads = new Reads();
     let done = false;
     reads.add(100, () => {
@@ -30,7 +30,7 @@ describe('Reads', () => {
     expect(done).toBe(true);
   });
 
-  it('asks again when a round failed and ignores answers to other rounds', () => {
+  it('retries a failed round and ignores results of other rounds', () => {
     const reads = new Reads();
     let done = 0;
     reads.add(100, () => {
@@ -46,7 +46,7 @@ describe('Reads', () => {
     expect(done).toBe(1);
   });
 
-  it('tells NO_QUORUM at the deadline wherever the reader waits, once', () => {
+  it('fails a read once with NO_QUORUM at its deadline, in any stage', () => {
     const reads = new Reads();
     const reasons: (string | undefined)[] = [];
     const note = (error: { reason: string } | undefined) => reasons.push(error?.reason);
@@ -63,7 +63,7 @@ describe('Reads', () => {
     expect(reasons).toHaveLength(3);
   });
 
-  it('lets a reader of a revision go when it is applied', () => {
+  it('completes a read for a revision once that revision is applied', () => {
     const reads = new Reads();
     let done = false;
     reads.addForRevision(revision(5), 100, () => {
@@ -75,7 +75,7 @@ describe('Reads', () => {
     expect(done).toBe(true);
   });
 
-  it('refuses what is beyond its bound, and counts callers that are gone no more', () => {
+  it('sheds reads over its limit and does not count canceled ones', () => {
     const reads = new Reads(1, 2);
     const reasons: (string | undefined)[] = [];
     const done = (error: QuorateError | undefined): void => void reasons.push(error?.reason);

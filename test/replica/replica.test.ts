@@ -29,7 +29,7 @@ async function start(options?: Options): Promise<Roles> {
   return roles();
 }
 
-/** Messages of these kinds on this way are lost. */
+/** Drops messages of the given kinds on a link. An undefined endpoint matches any member. */
 function lose(from: TestMember | undefined, to: TestMember | undefined, ...kinds: PeerMessage['kind'][]): void {
   cluster.passes = (delivery) =>
     !(
@@ -40,7 +40,7 @@ function lose(from: TestMember | undefined, to: TestMember | undefined, ...kinds
     );
 }
 
-/** More than the log keeps with `small`, in entries of their own. */
+/** Each value is larger than the log retention in `small`. */
 const large = Buffer.alloc(1_200_000);
 const small = { keepLogBytes: 1_000_000 };
 
@@ -54,11 +54,11 @@ async function fillLog(at: TestMember, puts = 12): Promise<void> {
 }
 
 describe('a command', () => {
-  it('of a caller at a follower is answered when it is applied there', async () => {
+  it('submitted to a follower completes when that follower applies it', async () => {
     const { leader, followers } = await start();
     const answer = followers[0].put('a');
     expect(answer.said).toBeUndefined();
-    await cluster.until('it is answered', () => answer.calls > 0);
+    await cluster.until('the request completes', () => answer.calls > 0);
     expect(answer.said).toBe('OK');
     expect(followers[0].versionOf('a')).toBe(1);
     await cluster.even();
@@ -79,7 +79,7 @@ describe('a command', () => {
     for (const member of cluster.running) expect([0, 1, 2].map((i) => member.versionOf(`k${i}`))).toEqual([1, 1, 1]);
   });
 
-  it('is applied once when its member does not hear that it is committed and sends it to the next leader again', async () => {
+  it('is applied once when its member misses the commit and resends it to the next leader', async () => {
     const { leader, followers } = await start();
     const [caller, other] = followers;
     lose(leader, caller, 'appendRequest');
@@ -93,11 +93,11 @@ describe('a command', () => {
     await cluster.even();
     expect([answer.said, answer.calls]).toEqual(['OK', 1]);
     const next = caller.put('a');
-    await cluster.until('the next one is answered', () => next.calls > 0);
+    await cluster.until('the next request completes', () => next.calls > 0);
     expect([caller.versionOf('a'), other.versionOf('a')]).toEqual([2, 2]);
   });
 
-  it('is applied once when the old leader has it in a log that is overruled', async () => {
+  it("is applied once when the old leader's copy is overwritten", async () => {
     const { leader, followers } = await start();
     cluster.isolate(leader);
     const answer = leader.put('a');
@@ -106,13 +106,13 @@ describe('a command', () => {
       followers.some(({ running }) => running.status().role === 'leader'),
     );
     cluster.heal();
-    await cluster.until('it is answered', () => answer.calls > 0);
+    await cluster.until('the request completes', () => answer.calls > 0);
     await cluster.even();
     expect(answer.said).toBe('OK');
     for (const member of cluster.members) expect(member.versionOf('a')).toBe(1);
   });
 
-  it('that arrives at a leader long after its member has started anew is not applied', async () => {
+  it('that reaches the leader after its member has restarted is not applied', async () => {
     const { leader, followers } = await start();
     const [caller] = followers;
     const late: (() => void)[] = [];
@@ -129,15 +129,15 @@ describe('a command', () => {
     await caller.start();
     await cluster.elected();
     const answer = caller.put('a');
-    await cluster.until('it is answered', () => answer.calls > 0);
+    await cluster.until('the request completes', () => answer.calls > 0);
     for (const arrive of late) arrive();
     await cluster.tick(2);
     const next = caller.put('a');
-    await cluster.until('the next one is answered', () => next.calls > 0);
+    await cluster.until('the next request completes', () => next.calls > 0);
     expect([leader.versionOf('late'), leader.versionOf('a')]).toEqual([0, 2]);
   });
 
-  it('gets through although a message was lost and others keep coming', async () => {
+  it('is retransmitted after a lost message even while other commands keep arriving', async () => {
     const { leader, followers } = await start();
     const [caller] = followers;
     lose(caller, leader, 'forward');
@@ -153,7 +153,7 @@ describe('a command', () => {
     expect(answers[5]?.said).toBe('OK');
   });
 
-  it('gets NO_QUORUM at its deadline and is not applied later if no leader had it', async () => {
+  it('fails with NO_QUORUM at its deadline and is not applied later if no leader received it', async () => {
     const { followers } = await start();
     const [caller] = followers;
     cluster.isolate(caller);
@@ -165,23 +165,23 @@ describe('a command', () => {
     await cluster.tick(11);
     expect([answer.said, next.said]).toEqual(['NO_QUORUM', undefined]);
     cluster.heal();
-    await cluster.until('the next one is answered', () => next.calls > 0);
+    await cluster.until('the next request completes', () => next.calls > 0);
     expect([answer.calls, next.said]).toEqual([1, 'OK']);
     expect([caller.versionOf('a'), caller.versionOf('b')]).toEqual([0, 1]);
   });
 
-  it('that is cancelled is not answered', async () => {
+  it('that is canceled gets no response', async () => {
     const { followers } = await start();
     const answer = followers[0].put('a');
     answer.waiting?.cancel();
     const next = followers[0].put('b');
-    await cluster.until('the next one is answered', () => next.calls > 0);
+    await cluster.until('the next request completes', () => next.calls > 0);
     expect([answer.calls, followers[0].versionOf('a')]).toEqual([0, 0]);
   });
 });
 
 describe('a linearizable read', () => {
-  it('at a follower waits until what was acknowledged elsewhere is applied there', async () => {
+  it('on a follower waits until acknowledged writes are applied there', async () => {
     const { leader, followers } = await start();
     const [reader] = followers;
     lose(leader, reader, 'appendRequest');
@@ -192,11 +192,11 @@ describe('a linearizable read', () => {
     await cluster.tick();
     expect(read.said).toBeUndefined();
     cluster.heal();
-    await cluster.until('it is answered', () => read.calls > 0);
+    await cluster.until('the request completes', () => read.calls > 0);
     expect([read.said, read.seen]).toEqual(['OK', 1]);
   });
 
-  it('at a leader that was cut off does not show the old value', async () => {
+  it('on a partitioned leader does not return a stale value', async () => {
     const { leader, followers } = await start();
     cluster.isolate(leader);
     const read = leader.read('a', 20 * electionMs);
@@ -204,11 +204,11 @@ describe('a linearizable read', () => {
     await cluster.until('the others have gone on', () => written.calls > 0);
     expect(read.said).toBeUndefined();
     cluster.heal();
-    await cluster.until('it is answered', () => read.calls > 0);
+    await cluster.until('the request completes', () => read.calls > 0);
     expect([read.said, read.seen]).toEqual(['OK', 1]);
   });
 
-  it('gets NO_QUORUM at its deadline', async () => {
+  it('fails with NO_QUORUM at its deadline', async () => {
     const { leader } = await start();
     cluster.isolate(leader);
     const read = leader.read('a', electionMs);
@@ -216,13 +216,13 @@ describe('a linearizable read', () => {
     expect(read.said).toBe('NO_QUORUM');
   });
 
-  it('does not take the answer to a read that its member asked for before it started anew', async () => {
+  it('ignores a read index that its member requested before restarting', async () => {
     const { leader, followers } = await start();
     const [reader, other] = followers;
     const before = leader.put('a');
     await cluster.even();
     expect(before.said).toBe('OK');
-    // The round of the first read stays open, while a write is acknowledged by way of the other member.
+    // The first read's round stays open while a write through the other follower is acknowledged.
     lose(undefined, leader, 'heartbeatReply');
     reader.read('a');
     await cluster.settle();
@@ -243,13 +243,13 @@ describe('a linearizable read', () => {
     await cluster.tick(2);
     expect(read.seen).toBeUndefined();
     cluster.heal();
-    await cluster.until('it is answered', () => read.calls > 0);
+    await cluster.until('the request completes', () => read.calls > 0);
     expect(read.seen).toBe(2);
   });
 });
 
-describe('an image', () => {
-  it('that holds commands of callers here tells them that the outcome is unknown; what comes after it is answered', async () => {
+describe('a Raft snapshot', () => {
+  it('that includes local pending writes fails them with OUTCOME_UNKNOWN, and later writes succeed', async () => {
     const { leader, followers } = await start(small);
     const [behind, other] = followers;
     lose(leader, behind, 'appendRequest');
@@ -268,7 +268,7 @@ describe('an image', () => {
     expect(behind.store?.chainHash).toBe(leader.store?.chainHash);
   });
 
-  it('is not taken for the disk: a vote given while it is installed is on disk before it is sent', async () => {
+  it('being installed does not let a vote be sent before it is persisted', async () => {
     const { leader, followers } = await start(small);
     const [behind, other] = followers;
     cluster.isolate(behind);
@@ -276,7 +276,7 @@ describe('an image', () => {
     behind.stuckAt = (synced) => synced;
     cluster.heal();
     await cluster.until(
-      'the image is about to be installed',
+      'the snapshot is about to be installed',
       () => behind.isStuck && behind.running.status().firstIndex > 1,
     );
     await leader.crash();
@@ -297,13 +297,13 @@ describe('an image', () => {
     expect(behind.running.status().term).toBeGreaterThanOrEqual(votedIn);
   });
 
-  it('goes to a member that needs entries just when they are trimmed', async () => {
+  it('is sent to a member whose missing entries are being trimmed', async () => {
     const { leader, followers } = await start({ keepLogBytes: 36_000_000 });
     const [behind, other] = followers;
     cluster.isolate(behind);
     const store = present(leader.store, 'the leader runs');
     const trimLog = store.trimLog.bind(store);
-    // The first write of a trim moves the start of the log; those that take the entries away come later.
+    // The first write of a trim moves the start of the log. Later writes delete the entries.
     vi.spyOn(store, 'trimLog').mockImplementation((start) => {
       let unsynced = 0;
       leader.stuckAt = (synced) => !synced && ++unsynced > 1;
@@ -323,7 +323,7 @@ describe('an image', () => {
 });
 
 describe('leadership', () => {
-  it('is handed over on wish of any member, without a command lost', async () => {
+  it('can be transferred through any member without losing commands', async () => {
     const { leader, followers } = await start();
     const [target, other] = followers;
     const answers = [leader, target, other].map((member) => member.put(`from/${member.id}`));
@@ -337,7 +337,7 @@ describe('leadership', () => {
     for (const member of cluster.members) expect(member.versionOf('later')).toBe(1);
   });
 
-  it('is not handed over to a stranger, and not when nobody can be reached', async () => {
+  it('is not transferred to a non-member or an unreachable member', async () => {
     const { leader, followers } = await start();
     await expect(leader.running.transferLeadership(9 as MemberId)).rejects.toMatchObject({
       reason: 'MEMBER_NOT_FOUND',
@@ -350,7 +350,7 @@ describe('leadership', () => {
     await refused;
   });
 
-  it('goes on with the retention of the leader before', async () => {
+  it('transfer preserves the automatic compaction schedule', async () => {
     const { followers } = await start({ retentionMs: 2_000 });
     const [target] = followers;
     const write = async (ticks: number): Promise<void> => {
@@ -366,7 +366,7 @@ describe('leadership', () => {
     expect(target.running.machine.compactedRevision).toBeGreaterThan(1);
   });
 
-  it('goes on with what waited when a hand-over fails', async () => {
+  it('transfer that fails lets the queued commands proceed', async () => {
     const { leader, followers } = await start();
     const [target] = followers;
     lose(leader, target, 'timeoutNow');
@@ -384,7 +384,7 @@ describe('leadership', () => {
 });
 
 describe('a member', () => {
-  it('that stops tells all who wait, keeps what it applied, and the others go on', async () => {
+  it('that stops fails its pending requests and keeps its applied state, while the others continue', async () => {
     const { leader, followers } = await start();
     const done = leader.put('done');
     await cluster.even();
@@ -423,7 +423,7 @@ describe('a member', () => {
     expect(lost.versionOf('a')).toBe(1);
   });
 
-  it('that lost its data takes no image either before it knows that it has to recover', async () => {
+  it('that lost its data accepts no snapshot before it knows that it must recover', async () => {
     const { followers } = await start(small);
     const [lost, other] = followers;
     await lost.crash();
@@ -440,7 +440,7 @@ describe('a member', () => {
     expect(lost.versionOf('large/0')).toBe(1);
   });
 
-  it('of a new cluster takes part in its election although another one was felled as a candidate', async () => {
+  it('of a new cluster takes part in the election even if an earlier candidate crashed', async () => {
     cluster = new TestCluster();
     for (const member of cluster.members) await member.start();
     for (const member of cluster.members) member.stuckAt = (synced) => synced;
@@ -456,7 +456,7 @@ describe('a member', () => {
   });
 });
 
-it("goes on when a caller's callback throws inside the loop", async () => {
+it('keeps running when a request callback throws inside the loop', async () => {
   const { leader } = await start();
   const replica = present(leader.replica, 'a running leader');
   const bug = (): never => {

@@ -1,4 +1,4 @@
-/** Damage is found, named, and never served as data. */
+/** Corruption must be detected and reported, and never served as data. */
 import { mkdir, open, rm, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
@@ -25,13 +25,13 @@ async function failure(action: Promise<unknown>): Promise<FatalError> {
   return error as FatalError;
 }
 
-/** Nothing tells then what was synced. */
+/** Deletes the sync marker, so that the store cannot tell how much was synced. */
 function forgetSynced(directory: string): Promise<void> {
   return rm(path.join(directory, 'synced'));
 }
 
 describe('records', () => {
-  test('a flipped byte in the value of any record is found, and the sentence names the record', async () => {
+  test('detects a flipped byte in any record value and names the record in the error', async () => {
     const original = await directories.make();
     await fill(original);
     const all: Buffer[] = [];
@@ -58,7 +58,7 @@ describe('records', () => {
     }
   });
 
-  test('read() finds a flipped byte too', async () => {
+  test('read() detects a flipped byte', async () => {
     const directory = await directories.make();
     await fill(directory);
     const version = Buffer.from('4d0000000176000000000000000300000000', 'hex');
@@ -75,14 +75,15 @@ describe('records', () => {
     await store.close();
   });
 
-  test('any record that is missing is missed', async () => {
+  test('detects any missing record', async () => {
     const original = await directories.make();
     await fill(original);
     const all: Buffer[] = [];
     await withRaw(original, async (db) => {
       for await (const key of db.keys()) all.push(key);
     });
-    // A hard state may be absent; bulk streams, leases, origins and requests come and go, and are only covered by the database's own order.
+    // The hard state is optional. Bulk streams, leases, origins and requests come and go, so the store cannot detect a
+    // missing one by itself.
     const counted = all.filter((key) => !/^(h|M....[blor])/s.test(key.toString('latin1')));
     expect(counted.length).toBeGreaterThan(20);
     for (const key of counted) {
@@ -92,7 +93,7 @@ describe('records', () => {
     }
   });
 
-  test('a record that nothing writes is damage', async () => {
+  test('treats an unknown record as corruption', async () => {
     const directory = await directories.make();
     await fill(directory);
     await withRaw(directory, (db) => db.put(Buffer.from('N'), Buffer.alloc(9)));
@@ -100,8 +101,8 @@ describe('records', () => {
   });
 });
 
-describe('files of the database', () => {
-  test('a flipped byte anywhere in a table is found or harmless', async () => {
+describe('database files', () => {
+  test('a flipped byte anywhere in a table is detected or harmless', async () => {
     const original = await directories.make();
     await fill(original);
     const expected = await contents(original);
@@ -121,7 +122,7 @@ describe('files of the database', () => {
     expect(found).toBeGreaterThan(15);
   });
 
-  test('a flipped byte anywhere in the write-ahead log is found, and what is before it is left', async () => {
+  test('detects a flipped byte anywhere in the write-ahead log and keeps the data before it', async () => {
     const original = await directories.make();
     await fill(original);
     const { size } = await largestFile(original, '.log');
@@ -138,7 +139,7 @@ describe('files of the database', () => {
     }
   });
 
-  test('a write-ahead log that a crash cut off opens with a whole number of batches', async () => {
+  test('recovers a write-ahead log truncated by a crash at a batch boundary', async () => {
     const original = await directories.make();
     await fill(original);
     const { size } = await largestFile(original, '.log');
@@ -156,7 +157,7 @@ describe('files of the database', () => {
     expect(seen.size).toBeGreaterThan(3);
   });
 
-  test('zeros that a crash left at the end of the write-ahead log are no damage; zeros in the middle are', async () => {
+  test('tolerates zeros at the end of the write-ahead log, but not in the middle', async () => {
     const original = await directories.make();
     await fill(original);
     const atEnd = await directories.copy(original);
@@ -178,8 +179,8 @@ describe('files of the database', () => {
   });
 });
 
-describe("directories that are not this member's", () => {
-  test('another cluster, another member, a newer format', async () => {
+describe('opening the wrong data directory', () => {
+  test('fails for another cluster, another member or a newer format', async () => {
     const directory = await directories.make();
     await fill(directory);
     const refused = (as: Partial<typeof identity>) => failure(levelStore(directory).open({ ...identity, ...as }));
@@ -203,7 +204,7 @@ describe("directories that are not this member's", () => {
     expect(error.exitCode).toBe(ExitCode.DATA);
   });
 
-  test('a database of something else', async () => {
+  test('fails for a database that Quorate did not create', async () => {
     const directory = await directories.make();
     await withRaw(directory, (db) => db.put(Buffer.from('user:1'), Buffer.from('{}')));
     expect((await failure(levelStore(directory).open(identity))).message).toMatch(
@@ -211,7 +212,7 @@ describe("directories that are not this member's", () => {
     );
   });
 
-  test('one that another process uses, or this one', async () => {
+  test('fails if the directory is already in use', async () => {
     const directory = await directories.make();
     const store = levelStore(directory);
     await store.open(identity);
@@ -219,7 +220,7 @@ describe("directories that are not this member's", () => {
     await store.close();
   });
 
-  test('a file in the place of the directory or of its parent', async () => {
+  test('fails if the directory or its parent is a file', async () => {
     const file = await directories.make();
     await mkdir(path.dirname(file), { recursive: true });
     await writeFile(file, 'x');
@@ -227,7 +228,7 @@ describe("directories that are not this member's", () => {
     expect((await failure(levelStore(path.join(file, 'db')).open(identity))).message).toMatch(/is a file/);
   });
 
-  test('the refusal leaves the directory usable for its owner', async () => {
+  test('leaves the directory usable for its owner', async () => {
     const directory = await directories.make();
     await fill(directory);
     await failure(levelStore(directory).open({ ...identity, clusterId: 78 as ClusterId }));

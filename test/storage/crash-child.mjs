@@ -1,7 +1,7 @@
 /**
- * The process that crash.test.ts kills. Writes to the store in the given directory for ever, and says on its output what each write will have made of
- * it ("try") and when that is done ("done"). Everything is a function of index and term, so the next process can check what it finds.
- * Arguments: directory, seed, and the states (JSON array) of which it must find one.
+ * The process that crash.test.ts kills. It writes to the store forever and prints the expected state before each write
+ * ("try") and after it completes ("done"). All data is a function of index and term, so the next process can verify it.
+ * Arguments: the directory, the seed, and a JSON array of the allowed initial states.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeSync } from 'node:fs';
@@ -26,7 +26,7 @@ function entry(index, term) {
   return { index, term, kind: 'commands', data: Buffer.alloc(20 + ((index * 37) % 400), index + term) };
 }
 
-/** Applying entry `index` writes revision index + 1, forgets an old one, and replaces a lease and the origin. */
+/** Applying entry `index` writes revision index + 1, drops an old revision, and replaces a lease and the origin. */
 function applied(index) {
   const revision = index + 1;
   const version = {
@@ -67,7 +67,7 @@ async function records(store) {
   return all;
 }
 
-/** The machine must be exactly what applying 1..index makes in a store that never crashed. */
+/** Checks that the state machine equals the result of applying entries 1 to `index` in a store that never crashed. */
 async function checkMachine(store, index) {
   const modelDirectory = mkdtempSync(path.join(tmpdir(), 'quorate-crash-model-'));
   const model = new LevelStore(modelDirectory, { onFatal });
@@ -123,7 +123,7 @@ async function main() {
         write(store, { applied: range(state.applied + 1, upTo).map(applied) }),
       );
     } else if (dice < 17) {
-      // A new term whose leader does not have the end of our log.
+      // Simulate a new leader that overwrites the end of the log.
       const term = state.term + 1;
       const first = state.applied + 1 + below(state.last - state.applied + 1);
       await step({ ...state, term, last: first, lastTerm: term }, () =>
@@ -143,7 +143,7 @@ async function main() {
     }
   }
 
-  /** Replaces everything by an image of itself. */
+  /** Replaces the store's contents with a Raft snapshot of itself. */
   async function install() {
     const image = await store.openSnapshot();
     const staged = await store.stageSnapshot();

@@ -1,4 +1,7 @@
-/** kill -9 at random points of a write load: what was acknowledged is there, and the machine stands at exactly one index. */
+/**
+ * Sends SIGKILL at random points under write load. Acknowledged writes must survive, and the state machine must be
+ * consistent at one index.
+ */
 import { fork } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
@@ -11,13 +14,13 @@ const directories = new Directories();
 afterEach(() => directories.remove());
 
 interface Round {
-  /** The store must be in one of these: the last state that was acknowledged, or what was being written then. */
+  /** The allowed states after the kill: the last acknowledged state, or the state being written. */
   readonly allowed: readonly string[];
   readonly acknowledged: number;
   readonly output: string;
 }
 
-/** Runs the child until it has said `lines` things, and kills it. */
+/** Runs the child until it has printed `lines` lines, then kills it. */
 async function runAndKill(directory: string, seed: number, allowed: readonly string[], lines: number): Promise<Round> {
   const process = fork(child, [directory, String(seed), `[${allowed.join(',')}]`], {
     stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
@@ -46,7 +49,7 @@ async function runAndKill(directory: string, seed: number, allowed: readonly str
 
 const rounds = Number(process.env.CRASH_ROUNDS ?? 10);
 
-test(`${rounds} kills`, { timeout: 30_000 + rounds * 2_000 }, async () => {
+test(`acknowledged writes survive ${rounds} kills`, { timeout: 30_000 + rounds * 2_000 }, async () => {
   const directory = await directories.make();
   const random = seededRandom(Number(process.env.CRASH_SEED ?? 7));
   let allowed: readonly string[] = ['{"last":0,"lastTerm":0,"start":0,"applied":0,"term":0}'];

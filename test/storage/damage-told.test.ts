@@ -6,7 +6,7 @@ import type { Store } from '../../src/storage/store.js';
 import { MemoryDisk, MemoryStore } from '../support/memory-store.js';
 import { entries, identity, onePut, write } from './samples.js';
 
-/** Gives every value that a scan reads with its last bit flipped. */
+/** A disk that flips the last bit of every scanned value. */
 class FlippingDisk extends MemoryDisk {
   flips = false;
 
@@ -26,7 +26,7 @@ class FlippingDisk extends MemoryDisk {
 
 const reads: [string, (store: Store) => Promise<unknown>][] = [
   ['history', (store) => store.scanVersions(0 as Revision, 9 as Revision, 1_000)],
-  ['an image', async (store) => (await store.openSnapshot()).hash()],
+  ['a Raft snapshot', async (store) => (await store.openSnapshot()).hash()],
   [
     'the log',
     (store) => store.readEntries(entries(1, 1)[0]?.index ?? never(), entries(2, 2)[0]?.index ?? never(), 1_000),
@@ -37,7 +37,7 @@ function never(): never {
   throw new Error('there are entries');
 }
 
-test.each(reads)('damage found by a read of %s stops the member, once', async (_what, read) => {
+test.each(reads)('corruption found while reading %s stops the member and is reported once', async (_what, read) => {
   const disk = new FlippingDisk({ directory: 'here' });
   const fatals: FatalError[] = [];
   const store = new MemoryStore(disk, { onFatal: (error) => fatals.push(error) });

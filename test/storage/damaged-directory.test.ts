@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { ExitCode, FatalError } from '../../src/base/errors.js';
 import { CorruptDirectory, corruption } from '../../src/storage/corruption.js';
 
-test('a damaged directory tells what is wrong apart from the way out, which others know better', () => {
+test('a corruption error keeps its description when its advice is replaced', () => {
   const cause = new Error('read');
   const found = corruption('/data/n1', 'the file x.ldb is missing', cause);
   expect(found).toBeInstanceOf(FatalError);

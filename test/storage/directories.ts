@@ -1,4 +1,4 @@
-/** Data directories of tests: filled, copied and damaged. */
+/** Helpers that create, fill, copy and corrupt data directories. */
 import { cp, link, mkdtemp, open, readdir, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -9,7 +9,7 @@ import type { Files, Verified } from '../../src/storage/leveldb-files/open-files
 import type { Store } from '../../src/storage/store.js';
 import { applied, drop, entries, entry, hardState, identity, lease, member, onePut, put, write } from './samples.js';
 
-/** Temporary directories that one test file uses; remove() them all. */
+/** Tracks the temporary directories of a test file. Call remove() to delete them. */
 export class Directories {
   private readonly made: string[] = [];
 
@@ -18,7 +18,7 @@ export class Directories {
     this.made.push(directory);
     return path.join(directory, 'db');
   }
-  /** As a kill -9 would leave it, if a store runs there. Second names stay second names. */
+  /** Copies a directory, preserving hard links. For a running store, the copy is what SIGKILL would leave. */
   async copy(of: string): Promise<string> {
     const directory = await this.make();
     await cp(of, directory, { recursive: true });
@@ -46,12 +46,12 @@ export function levelStore(directory: string, verified?: Promise<Verified>): Lev
   });
 }
 
-/** Files for a store that is to believe that they are those of its directory. */
+/** Wraps files so that a store accepts them as the verified files of its directory. */
 export function verified(files: Files | undefined): Promise<Verified> {
   return Promise.resolve({ take: async () => files });
 }
 
-/** A store with records of every kind, in several synced batches. */
+/** Fills a store with records of every kind, in several synced batches. */
 export async function fill(directory: string): Promise<void> {
   const store = levelStore(directory);
   await store.open(identity);
@@ -93,7 +93,10 @@ export async function fill(directory: string): Promise<void> {
   await store.close();
 }
 
-/** Everything that a member would see of a directory. @throws FatalError */
+/**
+ * Loads everything that a member would read from a directory.
+ * @throws FatalError if the directory is corrupt
+ */
 export async function contents(directory: string, verified?: Promise<Verified>): Promise<unknown> {
   const store: Store = levelStore(directory, verified);
   const { boots, incarnation, ...state } = await store.open(identity);

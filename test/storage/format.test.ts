@@ -1,4 +1,4 @@
-/** Who may open a directory: its format is the level that a version must know. */
+/** A data directory's format is the feature level that a version must support to open it. */
 import { expect, test } from 'vitest';
 import type { FatalError } from '../../src/base/errors.js';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
@@ -27,7 +27,7 @@ async function imageOf(level: number): Promise<{ bytes: Buffer; sha256: string }
   return { bytes: Buffer.concat(chunks), sha256 };
 }
 
-test('a new directory is of the newest format, an old one keeps its own', async () => {
+test('a new directory gets the latest format, and an existing one keeps its format', async () => {
   expect((await open(new MemoryDisk())).format).toBe(KNOWN_LEVEL);
   const disk = new MemoryDisk();
   await (await open(disk, 1)).close();
@@ -38,7 +38,7 @@ test('a new directory is of the newest format, an old one keeps its own', async 
   expect((await open(disk, 1)).format).toBe(1);
 });
 
-test('an entry of a level raises the format in the same write', async () => {
+test('a feature level entry raises the format in the same write', async () => {
   const disk = new MemoryDisk();
   await (await open(disk, 1)).close();
   const store = await open(disk, 3);
@@ -53,7 +53,7 @@ test('an entry of a level raises the format in the same write', async () => {
   expect(await again.readEntries(raise(2, 3).index, raise(2, 3).index, 1e6)).toEqual([raise(2, 3)]);
 });
 
-test('the level is kept with the state, and counts in its hash', async () => {
+test('the feature level is stored with the state and included in the chain hash', async () => {
   const disk = new MemoryDisk();
   const store = await open(disk);
   await write(store, { entries: [entry(1)], applied: [applied(1, [put(2)], { level: 2 })] });
@@ -66,7 +66,7 @@ test('the level is kept with the state, and counts in its hash', async () => {
   expect(other.chainHash).not.toBe(chainHash);
 });
 
-test('an image raises the format, and is refused by a version that does not know its level', async () => {
+test('a Raft snapshot raises the format, and a version that does not support its feature level rejects it', async () => {
   const { bytes, sha256 } = await imageOf(3);
   const disk = new MemoryDisk();
   await (await open(disk, 1)).close();

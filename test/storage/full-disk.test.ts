@@ -1,4 +1,4 @@
-/** A full disk stops the member with one sentence, loses nothing that was acknowledged, and is no damage once there is room. */
+/** A full disk must stop the member with a clear error, lose no acknowledged write, and leave no corruption. */
 import { execFileSync } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -8,7 +8,7 @@ import { ExitCode, type FatalError } from '../../src/base/errors.js';
 import { LevelStore } from '../../src/storage/leveldb.js';
 import { applied, entry, identity, put } from './samples.js';
 
-/** A file system of four MiB; undefined when this user may not mount one. */
+/** Mounts a 4 MiB file system. Returns undefined if this user cannot mount one. */
 async function smallDisk(): Promise<string | undefined> {
   const directory = await mkdtemp(path.join(tmpdir(), 'quorate-full-'));
   onTestFinished(() => rm(directory, { recursive: true, force: true }));
@@ -21,7 +21,7 @@ async function smallDisk(): Promise<string | undefined> {
   return directory;
 }
 
-/** Writes until the disk is full: what was acknowledged, and how it ended. */
+/** Writes until the disk is full. Returns the last acknowledged index and the fatal error. */
 async function writeUntilFull(directory: string): Promise<{ acknowledged: number; fatal: FatalError; fatals: number }> {
   let fatals = 0;
   let onFatal: (error: FatalError) => void = () => undefined;
@@ -53,22 +53,22 @@ async function writeUntilFull(directory: string): Promise<{ acknowledged: number
   };
   next();
   const fatal = await failed;
-  // Nothing is accepted any more, and nobody is told twice.
+  // Later writes fail with the same error, and onFatal is not called again.
   await expect(store.sync()).rejects.toBe(fatal);
   await store.close();
   return { acknowledged, fatal, fatals };
 }
 
-test('a full disk', async ({ skip }) => {
+test('a full disk stops the store without losing acknowledged writes', async ({ skip }) => {
   const disk = await smallDisk();
   if (!disk) {
-    console.warn('the full disk was not tested: a small file system can be mounted only by root');
+    console.warn('skipped the full disk test: only root can mount a small file system');
     skip();
     return;
   }
   const directory = path.join(disk, 'db');
   const ballast = path.join(disk, 'ballast');
-  // The room that opening needs again: it writes out what is in the write-ahead log.
+  // Reserve the space that reopening needs to flush the write-ahead log to a table.
   await writeFile(ballast, Buffer.alloc(2_500_000));
   const { acknowledged, fatal, fatals } = await writeUntilFull(directory);
   expect(fatal.message).toBe(

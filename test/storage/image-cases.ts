@@ -1,4 +1,4 @@
-/** The part of the suite about whole machines: loading, images, the chain hash. */
+/** The store suite's tests for loading state, Raft snapshots and the chain hash. */
 import { describe, expect, test } from 'vitest';
 import { clusterTime, type Index, index, keyOfText, type LeaseId, revision } from '../../src/base/ids.js';
 import { limits } from '../../src/base/limits.js';
@@ -21,7 +21,7 @@ import {
 
 export interface Cases {
   store(): Store;
-  /** A second member, empty. */
+  /** Opens a second, empty store. */
   another(): Promise<Store>;
   load(from?: Store): Promise<SnapshotRecord[]>;
   reopen(): Promise<StoredState>;
@@ -83,8 +83,8 @@ async function read(store: Store): Promise<{ chunks: Buffer[]; sha256: string; a
 }
 
 export function imageCases({ store, another, load, reopen }: Cases): void {
-  describe('loading the machine', () => {
-    test('every record comes back, versions last and in revision order', async () => {
+  describe('loading the state machine', () => {
+    test('returns every record, with versions last and in revision order', async () => {
       const others = [
         leaseWrite(lease('a')),
         leaseWrite(lease('b'), 6000),
@@ -101,11 +101,11 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       expect(found).toEqual(expect.arrayContaining(others));
     });
 
-    test('an empty machine has no records', async () => {
+    test('returns no records for an empty state machine', async () => {
       expect(await load()).toEqual([]);
     });
 
-    test('removed leases and requests do not come back; the newest state of an origin does', async () => {
+    test('omits deleted leases and requests, and returns the latest state of each origin', async () => {
       const first = [
         leaseWrite(lease('a')),
         leaseWrite(lease('b')),
@@ -124,15 +124,15 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       expect(await load()).toEqual([leaseWrite(lease('b')), originWrite(1, 2)]);
     });
 
-    test('more records than a page holds are all visited', async () => {
+    test('visits all records across several pages', async () => {
       const writes = Array.from({ length: 5000 }, (_, i) => put(i + 2));
       await write(store(), { entries: entries(1, 1), applied: [applied(1, writes)] });
       expect(await load()).toEqual(writes);
     });
   });
 
-  describe('slices of an image', () => {
-    /** Reads slice after slice. */
+  describe('snapshot slices', () => {
+    /** Hashes a snapshot slice by slice, and returns each hash with its end key. */
     async function slices(of: Store, maxBytes: number): Promise<[string, string][]> {
       const image = await of.openSnapshot();
       const found: [string, string][] = [];
@@ -150,7 +150,7 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       return found;
     }
 
-    test('are equal where the records are, and cover all of them', async () => {
+    test('have equal hashes for equal records, and cover all records', async () => {
       const other = await another();
       const writes = Array.from({ length: 2500 }, (_, i) => put(i + 2));
       await write(store(), { entries: entries(1, 1), applied: [applied(1, writes)] });
@@ -182,7 +182,7 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       expect(other.chainIndex).toBe(3);
     });
 
-    test('differs when anything that was applied differs', async () => {
+    test('changes with any difference in the applied writes', async () => {
       const seen = new Set<string>();
       const variants = [
         [onePut(1)],
@@ -202,7 +202,7 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       expect(seen.size).toBe(variants.length);
     });
 
-    test('goes on after a restart and after an install', async () => {
+    test('continues after a restart and after a snapshot install', async () => {
       const other = await another();
       await write(other, { entries: entries(1, 3), applied: steps });
       await write(store(), { entries: entries(1, 3), applied: steps.slice(0, 2) });
@@ -219,7 +219,7 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
     });
   });
 
-  describe('images', () => {
+  describe('Raft snapshots', () => {
     const writes = [
       put(2),
       put(3),
@@ -228,7 +228,7 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       requestWrite('r', { result: { kind: 'setStatus' }, revision: revision(3) }),
     ];
 
-    test('have equal bytes on members that came to the same state by different ways', async () => {
+    test('are byte-identical on members that reached the same state differently', async () => {
       const other = await another();
       await write(store(), {
         entries: entries(1, 2),
@@ -246,7 +246,7 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       await staged.commit(start(3), one.sha256, hardState(1, undefined, 3));
     });
 
-    test('show the machine at one index while writes go on', async () => {
+    test('capture the state at one index while writes continue', async () => {
       await write(store(), { entries: entries(1, 9), applied: [applied(1, writes)] });
       const before = await read(store());
       const image = await store().openSnapshot();
@@ -260,7 +260,7 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       expect((await read(store())).at).toBe(2);
     });
 
-    test('are cut into chunks of one size', async () => {
+    test('are split into fixed-size chunks', async () => {
       const large = Array.from({ length: 30 }, (_, i) => put(i + 2, 0, { value: Buffer.alloc(40_000, i) }));
       await write(store(), { entries: entries(1, 1), applied: [applied(1, large)] });
       const { chunks, sha256 } = await read(store());
@@ -271,7 +271,7 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       await image.close();
     });
 
-    test('replace log and machine in one step', async () => {
+    test('replace the log and state machine atomically', async () => {
       await write(store(), { entries: entries(1, 5), applied: [applied(5, writes)] });
       const image = await read(store());
       const other = await another();
@@ -282,7 +282,7 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       });
       const staged = await other.stageSnapshot();
       const bytes = Buffer.concat(image.chunks);
-      // Any cut must do, not only the sender's.
+      // The receiver must accept any chunk boundaries, not only the sender's.
       for (let at = 0; at < bytes.length; at += 7) await staged.write(bytes.subarray(at, at + 7));
       expect(await load(other)).toEqual([leaseWrite(lease('old')), put(7)]);
       const state = await staged.commit(start(5), image.sha256, hardState(3, undefined, 5));
@@ -297,7 +297,7 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       expect(state.machine).toMatchObject({ appliedIndex: 5, chainHash: store().chainHash });
       expect(other).toMatchObject({ syncedApplied: 5, chainIndex: 5, chainHash: store().chainHash });
       expect(await load(other)).toEqual(await load());
-      // The replaced state stays readable for the machine that is still in use.
+      // The replaced state stays readable for the old state machine, which is still in use.
       expect(other.read({ revision: revision(7), sub: 0 })).toEqual(version(7));
       await other.clearReplaced();
       expect(() => other.read({ revision: revision(7), sub: 0 })).toThrow(/must exist on disk/);
@@ -320,7 +320,7 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       }
     });
 
-    test('an image with the wrong hash, cut short, garbled or for another index changes nothing', async () => {
+    test('change nothing if they have a wrong hash or index, or are truncated or corrupt', async () => {
       const other = await another();
       await write(other, { entries: entries(1, 5), applied: [applied(5, writes)] });
       const image = await read(other);
@@ -345,7 +345,7 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       expect(await load()).toEqual([put(2)]);
     });
 
-    test('a new one replaces an unfinished one', async () => {
+    test('replace an unfinished staged snapshot', async () => {
       const other = await another();
       await write(other, { entries: entries(1, 5), applied: [applied(5, writes)] });
       const image = await read(other);
@@ -359,7 +359,7 @@ export function imageCases({ store, another, load, reopen }: Cases): void {
       expect(await load()).toHaveLength(writes.length);
     });
 
-    test('an aborted or forgotten one leaves nothing behind', async () => {
+    test('leave nothing behind when aborted or abandoned', async () => {
       const other = await another();
       await write(other, { entries: entries(1, 5), applied: [applied(5, writes)] });
       const { chunks } = await read(other);

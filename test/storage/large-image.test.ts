@@ -1,4 +1,7 @@
-/** An image that spans several LevelDB tables must equal that of an in-memory store with the same batches, whatever is written meanwhile. */
+/**
+ * A Raft snapshot that spans several LevelDB tables must equal that of an in-memory store with the same batches,
+ * despite concurrent writes.
+ */
 import { readdir, readFile, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -21,7 +24,7 @@ async function opened(store: Store): Promise<Store> {
   return store;
 }
 
-/** Each writes versions, and drops one of every earlier batch. */
+/** Builds a batch that writes new versions and drops one version from each earlier batch. */
 function batchAt(at: number, bytes = valueBytes) {
   const puts = Array.from({ length: versionsOfBatch }, (_, sub) =>
     put(at + 1, sub, { value: Buffer.alloc(bytes, `<${at}.${sub}>`) }),
@@ -30,7 +33,7 @@ function batchAt(at: number, bytes = valueBytes) {
   return { applied: [applied(at, [...puts, ...drops])] };
 }
 
-/** A store on disk, and the hash that its image must have. */
+/** Fills a LevelDB store and an in-memory store identically, and returns both with the expected snapshot hash. */
 async function filled(store: (directory: string) => Store = levelStore) {
   const directory = await directories.make();
   const level = await opened(store(directory));
@@ -51,8 +54,8 @@ async function filesIn(directory: string, ending: string): Promise<string[]> {
   return (await readdir(directory)).filter((name) => name.endsWith(ending)).map((name) => path.join(directory, name));
 }
 
-describe('a large image of a running database', () => {
-  it('has what is in tables and in the write-ahead log, and nothing that was written or dropped after it was opened', async () => {
+describe('a large snapshot of a running database', () => {
+  it('includes tables and the write-ahead log, but no changes made after it was opened', async () => {
     const { level, memory } = await filled();
     for (const each of [level, memory]) await write(each, batchAt(batches + 1, 10));
     const image = await level.openSnapshot();
@@ -60,14 +63,14 @@ describe('a large image of a running database', () => {
     expect(await hashOf(image)).toBe(await hashOf(await memory.openSnapshot()));
   });
 
-  it('has all of a batch that was under way, or none of it', async () => {
+  it('includes an in-flight batch entirely or not at all', async () => {
     const { level, memory, expected } = await filled();
     const hashes = new Map([[batches, expected]]);
     for (let at = batches + 1; at <= batches + 4; at++) {
       await write(memory, batchAt(at, 10));
       hashes.set(at, await hashOf(await memory.openSnapshot()));
       const written = write(level, batchAt(at, 10));
-      // The database's thread gets the time to write it; this one has not heard of that yet.
+      // Block this thread, so that LevelDB finishes the write before its callback can run.
       if (at % 2 === 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
       const image = await level.openSnapshot();
       await written;
@@ -90,17 +93,17 @@ describe('a large image of a running database', () => {
     expect(await hashOf(image)).toBe(expected);
   });
 
-  it('lacks nothing that was cut from the write-ahead log', async () => {
+  it('is complete even if the write-ahead log was truncated', async () => {
     const { directory, level, memory } = await filled();
     for (const each of [level, memory]) await write(each, batchAt(batches + 1, 10));
     for (const log of await filesIn(directory, '.log')) await truncate(log);
     expect(await hashOf(await level.openSnapshot())).toBe(await hashOf(await memory.openSnapshot()));
   });
 
-  it('names a record that is damaged', async () => {
+  it('names a corrupt record', async () => {
     const onFatal = vi.fn();
     const { directory, level } = await filled((directory) => new LevelStore(directory, { onFatal }));
-    // Afterwards no table is being copied.
+    // Compact first, so that no background compaction is copying a table.
     await Reflect.get(level, 'disk').db.compactRange(Buffer.of(0), Buffer.of(0xff));
     for (const table of await filesIn(directory, '.ldb')) {
       const bytes = await readFile(table);

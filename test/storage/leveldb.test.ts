@@ -21,7 +21,7 @@ storeSuite('store on LevelDB', async () => {
   };
 });
 
-it('leaves no batch of LevelDB open for a chunk of an image that ends no record', async () => {
+it('leaks no LevelDB batch for a snapshot chunk that completes no record', async () => {
   const directories = new Directories();
   const [sender, receiver] = [levelStore(await directories.make()), levelStore(await directories.make())];
   onTestFinished(async () => {

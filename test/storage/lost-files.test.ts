@@ -1,4 +1,7 @@
-/** What a start makes of a directory whose files were deleted, cut or put back: everything is there, or what is lost is told. */
+/**
+ * Tests startup after files were deleted, truncated or replaced. The store must either recover all data or report the
+ * loss.
+ */
 import { copyFile, cp, mkdir, open, readdir, readFile, rename, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -12,7 +15,7 @@ import { entry, identity, onePut, write } from './samples.js';
 const directories = new Directories();
 afterEach(() => directories.remove());
 
-/** As a member finds it at a start; the directory is as after a kill then. */
+/** Opens and closes the store, and returns the state found at startup. The directory is left as after a kill. */
 async function start(directory: string): Promise<StoredState> {
   const store = levelStore(directory);
   const state = await store.open(identity);
@@ -28,7 +31,7 @@ async function refusal(directory: string): Promise<CorruptDirectory> {
   return error as CorruptDirectory;
 }
 
-/** Names and contents of database files. */
+/** Returns the names and contents of the database files. */
 async function listing(directory: string): Promise<Map<string, string>> {
   const found = new Map<string, string>();
   for (const name of (await readdir(directory)).sort()) {
@@ -42,22 +45,22 @@ async function deleteSecondNames(directory: string): Promise<void> {
   await rm(path.join(directory, 'links'), { recursive: true });
 }
 
-/** Entries 1 to 12 in the newest log. */
+/** A directory with entries 1 to 12 in its latest write-ahead log. */
 let filled: string;
 beforeEach(async () => {
   filled = await directories.make();
   await fill(filled);
 });
 
-describe('the newest write-ahead log', () => {
+describe('the latest write-ahead log', () => {
   const log = () => largestFile(filled, '.log');
 
-  test('is back when only its name was deleted', async () => {
+  test('is restored from its hard link after deletion', async () => {
     await rm((await log()).file);
     expect(await start(filled)).toMatchObject({ lastIndex: 12, loss: undefined, hardState: { recovering: false } });
   });
 
-  test('is missed when it is gone', async () => {
+  test('is reported as lost if its hard link is gone too', async () => {
     const { file, size } = await log();
     await deleteSecondNames(filled);
     await rm(file);
@@ -67,7 +70,7 @@ describe('the newest write-ahead log', () => {
     expect(hardState.recovering).toBe(true);
   });
 
-  test('tables that the manifest does not list are kept when something is lost', async () => {
+  test('being truncated causes tables missing from the manifest to be set aside', async () => {
     await writeFile(path.join(filled, '000099.ldb'), 'half a table');
     await truncate((await log()).file, 0);
     await start(filled);
@@ -75,18 +78,18 @@ describe('the newest write-ahead log', () => {
     expect(await readdir(path.join(filled, 'aside'))).toContain('000099.ldb');
   });
 
-  test.each([0, 0.5, 0.99])('is missed what was cut from it after %d of its bytes', async (share) => {
+  test.each([0, 0.5, 0.99])('is reported as lost when truncated to %d of its size', async (share) => {
     const { file, size } = await log();
     await truncate(file, Math.floor(share * size));
     const { loss, lastIndex, hardState } = await start(filled);
     expect(loss?.what).toMatch(new RegExp(`${path.basename(file)} ends after \\d+ bytes; ${size} bytes of it were`));
     expect(lastIndex).toBeLessThan(12);
     expect(hardState.recovering).toBe(true);
-    // The member recovers until it has caught up, and later starts can still say why.
+    // The member keeps recovering until it has caught up, and later starts still report the reason.
     expect(await start(filled)).toMatchObject({ lastIndex, loss, hardState: { recovering: true } });
   });
 
-  test('is missed what was cut from it between two batches', async () => {
+  test('is reported as lost when truncated at a batch boundary', async () => {
     const other = await directories.make();
     const store = levelStore(other);
     await store.open(identity);
@@ -102,15 +105,15 @@ describe('the newest write-ahead log', () => {
     expect(await start(killed)).toMatchObject({ lastIndex: 3, loss: { what: expect.stringContaining('ends after') } });
   });
 
-  test('that was never synced may be torn', async () => {
-    // A directory that no note was made for says nothing about that.
+  test('may have a torn end if it was never synced', async () => {
+    // Without a sync marker, nothing is known to have been synced.
     await rm(path.join(filled, 'synced'));
     const { file, size } = await log();
     await truncate(file, size - 10);
     expect(await start(filled)).toMatchObject({ lastIndex: 11, loss: undefined, hardState: { recovering: false } });
   });
 
-  test('a loss is told at every start, also after one that was refused', async () => {
+  test('is reported as lost at every start, even after a failed start', async () => {
     const { file } = await log();
     await truncate(file, 0);
     const refused = levelStore(filled).open(() => Promise.reject(new Error('nobody tells who this is')));
@@ -122,14 +125,14 @@ describe('the newest write-ahead log', () => {
 describe('CURRENT and the manifest', () => {
   const manifest = async () => path.join(filled, (await readFile(path.join(filled, 'CURRENT'), 'utf8')).trim());
 
-  test.each([true, false])('a missing CURRENT is made again (second names: %s)', async (hasSecondNames) => {
+  test.each([true, false])('recreates a missing CURRENT (hard links: %s)', async (hasSecondNames) => {
     await start(filled);
     if (!hasSecondNames) await deleteSecondNames(filled);
     await rm(path.join(filled, 'CURRENT'));
     expect(await start(filled)).toMatchObject({ lastIndex: 12, loss: undefined });
   });
 
-  test('one that was put back from an earlier time is set right', async () => {
+  test('repairs an outdated CURRENT', async () => {
     const current = path.join(filled, 'CURRENT');
     await copyFile(current, `${filled}.old`);
     await start(filled);
@@ -137,20 +140,20 @@ describe('CURRENT and the manifest', () => {
     expect(await start(filled)).toMatchObject({ lastIndex: 12, loss: undefined });
   });
 
-  test('a deleted manifest is back', async () => {
+  test('restores a deleted manifest', async () => {
     await start(filled);
     await rm(await manifest());
     expect(await start(filled)).toMatchObject({ lastIndex: 12, loss: undefined });
   });
 
-  test('a manifest that was cut is copied back', async () => {
+  test('restores a truncated manifest from its copy', async () => {
     await start(filled);
     const file = await manifest();
     await truncate(file, (await stat(file)).size >> 1);
     expect(await start(filled)).toMatchObject({ lastIndex: 12, loss: undefined });
   });
 
-  test('without a copy it is refused, and nothing is deleted', async () => {
+  test('fails on a truncated manifest without a copy, and deletes nothing', async () => {
     await start(filled);
     await deleteSecondNames(filled);
     const file = await manifest();
@@ -158,7 +161,7 @@ describe('CURRENT and the manifest', () => {
     expect((await refusal(filled)).what).toContain(path.basename(file));
   });
 
-  test('one cut before its last change, which says that a log is in a table, is copied back', async () => {
+  test('restores a manifest truncated just before the edit that records a log flush', async () => {
     const store = levelStore(filled);
     await store.open(identity);
     await write(store, { entries: [entry(13)], applied: [onePut(13)] });
@@ -173,7 +176,7 @@ describe('CURRENT and the manifest', () => {
     await refusal(killed);
   });
 
-  test('without both nothing is created where a database was', async () => {
+  test('does not create a new database if both are missing', async () => {
     await start(filled);
     await rm(await manifest());
     await rm(path.join(filled, 'CURRENT'));
@@ -181,14 +184,14 @@ describe('CURRENT and the manifest', () => {
     expect((await refusal(filled)).what).toMatch(/CURRENT and MANIFEST are missing/);
   });
 
-  test('a new directory is for its owner alone', async () => {
+  test('makes a new directory accessible only to its owner', async () => {
     const made = await directories.make();
     await start(made);
     expect((await stat(made)).mode & 0o777).toBe(0o700);
     expect((await stat(path.join(made, 'synced'))).mode & 0o777).toBe(0o600);
   });
 
-  test('a database that was about to be made is made', async () => {
+  test('completes an interrupted database creation', async () => {
     const begun = await directories.make();
     await mkdir(begun, { recursive: true });
     await writeFile(path.join(begun, 'MANIFEST-000001'), '');
@@ -203,12 +206,12 @@ describe('tables', () => {
     table = (await largestFile(filled, '.ldb')).file;
   });
 
-  test('a missing one is refused', async () => {
+  test('fails to open if a table is missing', async () => {
     await rm(table);
     expect((await refusal(filled)).what).toBe(`database file ${path.basename(table)} is missing`);
   });
 
-  test('another one in its place is refused', async () => {
+  test('fails to open if a table was replaced by another file', async () => {
     const other = await directories.make();
     await fill(other);
     await start(other);
@@ -221,7 +224,7 @@ describe('tables', () => {
 });
 
 describe('after a crash', () => {
-  test('a log that is in tables already is not looked at', async () => {
+  test('ignores a log that was already flushed to tables', async () => {
     const obsolete = (await largestFile(filled, '.log')).file;
     const copy = `${filled}.log`;
     await copyFile(obsolete, copy);
@@ -232,7 +235,9 @@ describe('after a crash', () => {
     expect(await start(filled)).toMatchObject({ lastIndex: 12, loss: undefined });
   });
 
-  /** The database wrote entry 13 to one log and entry 14 to the next one, and was killed before the first was made a table. */
+  /**
+   * Simulates a kill after entry 13 was written to one log and entry 14 to the next, before the first log was flushed.
+   */
   async function withTwoLogs(options: { readonly cut: number; readonly syncedBefore: 13 | 14 | 15 }): Promise<string> {
     const directory = await directories.make();
     const store = levelStore(filled);
@@ -256,13 +261,13 @@ describe('after a crash', () => {
     return directory;
   }
 
-  test('two logs are read', async () => {
+  test('reads both live logs', async () => {
     const directory = await withTwoLogs({ cut: 0, syncedBefore: 14 });
     expect(await start(directory)).toMatchObject({ lastIndex: 14, loss: undefined });
   });
 
   test.each([1, 70])(
-    'the older log may lack an end that was not synced (%i bytes); nothing after it is used',
+    'tolerates an unsynced end missing from the older log (%i bytes) and ignores later data',
     async (cut) => {
       const directory = await withTwoLogs({ cut, syncedBefore: 13 });
       expect(await start(directory)).toMatchObject({
@@ -270,22 +275,22 @@ describe('after a crash', () => {
         loss: undefined,
         hardState: { recovering: false },
       });
-      // What was left out is kept until a start has found all well.
+      // The ignored data is kept until a later start finds no problem.
       expect(await readdir(path.join(directory, 'aside'))).toContain('000099');
       await start(directory);
       expect(await readdir(directory)).not.toContain('aside');
     },
   );
 
-  test('the older log lacks an end that was synced', async () => {
+  test('enters recovery if the older log is missing synced data', async () => {
     const directory = await withTwoLogs({ cut: 1, syncedBefore: 14 });
     expect(await start(directory)).toMatchObject({ lastIndex: 12, hardState: { recovering: true } });
-    // What is left may be all that there is.
+    // The files that were set aside may be the only remaining copy.
     await start(directory);
     expect(await readdir(directory)).toContain('aside');
   });
 
-  test('nothing tells whether the missing end was synced', async () => {
+  test('reports a loss if it is unknown whether the missing end was synced', async () => {
     const directory = await withTwoLogs({ cut: 1, syncedBefore: 13 });
     await rm(path.join(directory, 'synced'));
     expect((await start(directory)).loss?.what).toMatch(/ends after \d+ bytes/);

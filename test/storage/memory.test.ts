@@ -16,7 +16,7 @@ storeSuite('store in memory', async () => {
   };
 });
 
-describe('a crash of the disk in memory', () => {
+describe('a crash of the in-memory disk', () => {
   async function three(): Promise<{ disk: MemoryDisk; store: MemoryStore }> {
     const disk = new MemoryDisk();
     const store = new MemoryStore(disk, { onFatal });
@@ -30,7 +30,7 @@ describe('a crash of the disk in memory', () => {
     return (await new MemoryStore(disk, { onFatal }).open(identity)).machine?.appliedIndex;
   }
 
-  test('loses what was not synced, and keeps as many later batches as it is told', async () => {
+  test('loses unsynced batches except for the requested number', async () => {
     for (const kept of [0, 1, 2]) {
       const { disk } = await three();
       expect(disk.unsyncedBatches).toBe(2);
@@ -38,7 +38,7 @@ describe('a crash of the disk in memory', () => {
     }
   });
 
-  test('a write that is under way is never reported done, and may have happened', async () => {
+  test('never acknowledges an in-flight write, which may or may not be durable', async () => {
     for (const kept of [0, 9]) {
       const { disk, store } = await three();
       const done = write(store, { entries: entries(4, 4), applied: [] });
@@ -54,14 +54,14 @@ describe('a crash of the disk in memory', () => {
     }
   });
 
-  test('a closed disk keeps everything', async () => {
+  test('loses nothing after a clean close', async () => {
     const { disk, store } = await three();
     await store.close();
     expect(await appliedAfter(disk)).toBe(3);
   });
 });
 
-test('a failed write is told once, and nothing is written after it', async () => {
+test('reports a failed write once and writes nothing afterward', async () => {
   const disk = new MemoryDisk({ directory: 'here' });
   const fatals: FatalError[] = [];
   const store = new MemoryStore(disk, { onFatal: (error) => fatals.push(error) });

@@ -1,4 +1,4 @@
-/** The records laid out by hand are the protobuf messages that the .proto file names. */
+/** The handwritten record encodings must match the messages in the .proto file. */
 
 import { crc32 } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
@@ -42,7 +42,7 @@ function body(write: (out: RecordBuffer) => void): Buffer {
 }
 
 describe('versions', () => {
-  test('are read alike by protobufjs and by hand, whoever wrote them', () => {
+  test('are interchangeable between protobufjs and the handwritten codec', () => {
     for (let round = 0; round < 300; round++) {
       const ref = { revision: revision(round + 1), sub: below(3) };
       const one = version(ref.revision, ref.sub, {
@@ -76,7 +76,7 @@ describe('versions', () => {
     }
   });
 
-  test('cut off anywhere are refused or at least not misread as longer', () => {
+  test('either fail to decode or keep the correct key when truncated', () => {
     const whole = body((out) => writeVersion(out, version(300, 0, { lease: lease('ab') })));
     const ref = { revision: revision(300), sub: 0 };
     for (let length = 1; length < whole.length; length++) {
@@ -91,7 +91,7 @@ describe('versions', () => {
   });
 });
 
-test('leases, origins and entries are the messages of the .proto file', () => {
+test('leases, origins and entries match the messages in the .proto file', () => {
   const deadline = clusterTime(1_700_000_000_000);
   expect(
     wire.LeaseRecord.decode(
@@ -131,8 +131,8 @@ test('the checksum covers key and value but not the generation', () => {
   expect(crc32(Buffer.from('123456789'))).toBe(0xcbf43926);
 });
 
-// The check value of the catalogue of parametrised CRC algorithms for CRC-32/ISCSI.
-test('CRC-32C', () => {
+// The check value for CRC-32/ISCSI from the catalogue of parametrised CRC algorithms.
+test('CRC-32C matches the standard check value', () => {
   const digits = Buffer.from('123456789');
   expect(crc32c(digits, 0, 9)).toBe(0xe3069283);
   expect(crc32c(digits, 4, 9, crc32c(digits, 0, 4))).toBe(0xe3069283);

@@ -1,4 +1,4 @@
-/** What becomes of files under a running store is found by its next look at them. */
+/** A running store must detect changes to its files at the next check. */
 import { readdir, readFile, rename, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -28,7 +28,7 @@ afterEach(async () => {
 
 const append = (at: number) => write(store, { entries: [entry(at)], applied: [onePut(at)] });
 
-/** What a start after a kill at this moment finds. */
+/** Returns the state that a restart would find if the process were killed now. */
 async function afterKill(): Promise<unknown> {
   const killed = levelStore(await directories.copy(directory));
   const { loss, lastIndex } = await killed.open(identity);
@@ -36,20 +36,20 @@ async function afterKill(): Promise<unknown> {
   return { loss, lastIndex };
 }
 
-test('nothing happened', async () => {
+test('reports nothing for intact files', async () => {
   expect(await store.check()).toBeUndefined();
   await append(16);
   expect(await store.check()).toBeUndefined();
 });
 
-test('a deleted log is back', async () => {
+test('restores a deleted log', async () => {
   await rm(log);
   expect(await store.check()).toContain(path.basename(log));
   expect(await store.check()).toBeUndefined();
   expect(await afterKill()).toEqual({ lastIndex: 15, loss: undefined });
 });
 
-test('a deleted log that has no second name is written out', async () => {
+test('flushes to a table if a deleted log has no hard link', async () => {
   await rm(path.join(directory, 'links'), { recursive: true });
   await rm(log);
   expect(await store.check()).toContain(path.basename(log));
@@ -59,13 +59,13 @@ test('a deleted log that has no second name is written out', async () => {
   expect(await afterKill()).toEqual({ lastIndex: 16, loss: undefined });
 });
 
-test.each([0, 100])('a log cut after %i bytes is written out', async (length) => {
+test.each([0, 100])('flushes to a table if the log is truncated to %i bytes', async (length) => {
   await truncate(log, length);
   expect(await store.check()).toContain(path.basename(log));
   expect(await afterKill()).toEqual({ lastIndex: 15, loss: undefined });
 });
 
-test.each([0, 100])('so is one to which the database wrote on (%i)', async (length) => {
+test.each([0, 100])('flushes to a table if the log is truncated to %i bytes and then appended to', async (length) => {
   await store.check();
   await append(16);
   await truncate(log, length);
@@ -74,14 +74,14 @@ test.each([0, 100])('so is one to which the database wrote on (%i)', async (leng
   expect(await afterKill()).toEqual({ lastIndex: 17, loss: undefined });
 });
 
-test('another file in the place of the log is replaced', async () => {
+test('repairs a log that was replaced by another file', async () => {
   await writeFile(`${directory}.other`, 'x');
   await rename(`${directory}.other`, log);
   expect(await store.check()).toContain(path.basename(log));
   expect(await afterKill()).toEqual({ lastIndex: 15, loss: undefined });
 });
 
-test('CURRENT and the manifest are back', async () => {
+test('restores CURRENT and the manifest', async () => {
   const manifest = (await readFile(path.join(directory, 'CURRENT'), 'utf8')).trim();
   for (const name of ['CURRENT', manifest]) {
     await rm(path.join(directory, name));
@@ -98,7 +98,7 @@ test('a deleted table stops the member', async () => {
   expect(error).toMatchObject({ what: expect.stringContaining(path.basename(table)) });
 });
 
-test('so does a deleted directory', async () => {
+test('a deleted directory stops the member', async () => {
   await rename(directory, `${directory}.gone`);
   await expect(store.check()).rejects.toMatchObject({
     exitCode: ExitCode.DISK,
@@ -107,7 +107,7 @@ test('so does a deleted directory', async () => {
   await rename(`${directory}.gone`, directory);
 });
 
-test('only logs that are needed keep a second name', async () => {
+test('keeps hard links only for live logs', async () => {
   const linked = async () => (await readdir(path.join(directory, 'links'))).filter((name) => /^\d+$/.test(name));
   expect(await linked()).toEqual([path.basename(log, '.log')]);
   for (let at = 16; (await stat(log).catch(() => undefined)) !== undefined; at++)

@@ -1,4 +1,4 @@
-/** Small builders of what a store is given. */
+/** Builders for store test data. */
 import {
   type ClusterId,
   clusterTime,
@@ -71,7 +71,7 @@ export function meta(at: number, fields: Partial<StateMachineMeta> = {}): StateM
 export function applied(at: number, writes: readonly Write[], fields: Partial<StateMachineMeta> = {}): AppliedWrites {
   return { writes, meta: meta(at, fields), membership };
 }
-/** Entry `at` applied with one put at revision at + 1. */
+/** The writes of applying entry `at`: one put at revision at + 1. */
 export const onePut = (at: number): AppliedWrites => applied(at, [put(at + 1)]);
 
 export const start = (at: number, inTerm = 1): SnapshotMeta => ({ index: index(at), term: term(inTerm), membership });

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { corruption } from '../../src/storage/corruption.js';
 import { quarantine } from '../../src/storage/lost-data.js';
 
-it('A damaged directory is put aside once; a second one stays where it is, and so does the first', async () => {
+it('quarantines a corrupt directory only once, and touches neither directory the second time', async () => {
   const parent = await mkdtemp(path.join(tmpdir(), 'quorate-'));
   onTestFinished(() => rm(parent, { recursive: true, force: true }));
   const directory = path.join(parent, 'n1');

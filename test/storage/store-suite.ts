@@ -1,4 +1,4 @@
-/** What every store must do: run on LevelDB and on its twin in memory. */
+/** The contract tests for a store, run against both LevelDB and the in-memory implementation. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { index, type Revision, revision } from '../../src/base/ids.js';
 import { limits } from '../../src/base/limits.js';
@@ -8,7 +8,7 @@ import { Level } from '../../src/wire/proto/gen/internal.js';
 import { imageCases } from './image-cases.js';
 import { applied, drop, entries, entry, hardState, identity, onePut, put, start, version, write } from './samples.js';
 
-/** A place on which stores are opened one after the other. */
+/** A storage location on which stores can be opened in succession. */
 export interface Bench {
   store(now?: () => number): Store;
   dispose(): Promise<void>;
@@ -31,7 +31,7 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
       await store.close();
       return open(bench, now);
     }
-    /** A second member. */
+    /** Opens a second, empty store. */
     async function another(): Promise<Store> {
       const first = store;
       await open(await makeBench());
@@ -65,13 +65,13 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
         expect(await reopen()).toMatchObject({ fresh: false, boots: 3, hardState: hardState(1, 1, 0, true) });
       });
 
-      test('the incarnation grows at every start, whatever the clock does, and follows the clock', async () => {
+      test('the incarnation follows the clock but increases at every start', async () => {
         expect((await reopen(() => 5_000_000_000_000)).incarnation).toBe(5_000_000_000_000);
         expect((await reopen(() => 4_000_000_000_000)).incarnation).toBe(5_000_000_000_001);
         expect((await reopen(() => 6_000_000_000_000)).incarnation).toBe(6_000_000_000_000);
       });
 
-      test('log, hard state and machine are found again', async () => {
+      test('restores the log, hard state and state machine', async () => {
         await write(store, { entries: entries(1, 4), hardState: hardState(1, 2, 3), applied: [onePut(1), onePut(2)] });
         const { chainHash } = store;
         expect(await reopen()).toMatchObject({
@@ -85,7 +85,7 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
         expect(store).toMatchObject({ chainIndex: 2, syncedApplied: 2, chainHash });
       });
 
-      test('the tail is bounded by its bytes', async () => {
+      test('limits the size of the log tail', async () => {
         const large = Buffer.alloc(limits.logTailBytes / 4, 1);
         const log = [1, 2, 3, 4, 5, 6].map((at) => entry(at, 1, large));
         for (const one of log) await write(store, { entries: [one], hardState: hardState(1, undefined, 6) });
@@ -94,7 +94,7 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
         expect(state.tail.map((one) => one.index)).toEqual([3, 4, 5, 6]);
       });
 
-      test('the tail has all that may not be committed, whatever its bytes', async () => {
+      test('includes all possibly uncommitted entries in the tail, regardless of size', async () => {
         const large = Buffer.alloc(limits.logTailBytes / 4, 1);
         const log = [1, 2, 3, 4, 5, 6].map((at) => entry(at, 1, large));
         for (const one of log) await write(store, { entries: [one], hardState: hardState(1, undefined, 1) });
@@ -104,8 +104,8 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
     });
 
     describe('the log', () => {
-      // Raft §5.3: a follower deletes what conflicts with the leader's log, and all that follows it.
-      test('entries that conflict are replaced together with all after them', async () => {
+      // Raft §5.3: a follower deletes a conflicting entry and all entries after it.
+      test('replaces conflicting entries and all entries after them', async () => {
         await write(store, { entries: entries(1, 9) });
         await write(store, { entries: entries(4, 5, 2) });
         const log = [...entries(1, 3), ...entries(4, 5, 2)];
@@ -125,7 +125,7 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
         expect(await read(2, 3, 1e6)).toEqual(log.slice(1, 3));
       });
 
-      test('every kind of entry comes back as it was', async () => {
+      test('round-trips every kind of entry', async () => {
         const datas = { noop: Buffer.alloc(0), level: Level.encode({ level: 1 }) };
         const kinds = entryKinds.map((kind, i) => ({
           ...entry(i + 1),
@@ -136,14 +136,14 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
         expect((await reopen()).tail).toEqual(kinds);
       });
 
-      test('an entry that leaves a gap is refused as a bug', async () => {
+      test('throws on an entry that would leave a gap', async () => {
         await write(store, { entries: entries(1, 2) });
         expect(() =>
           store.write({ entries: entries(4, 4), hardState: undefined, syncHardState: false, applied: [] }, () => {}),
         ).toThrow(/contiguous with the log/);
       });
 
-      test('trimming forgets entries up to the start and survives a restart', async () => {
+      test('trimming discards entries up to the new start and survives a restart', async () => {
         await write(store, { entries: entries(1, 9), applied: [onePut(1), onePut(7)] });
         await store.trimLog(start(6));
         expect(() => store.readEntries(index(6), index(7), 1e6)).toThrow(/after the log's start/);
@@ -157,7 +157,7 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
         expect(await reopen()).toMatchObject({ start: start(8, 2), lastIndex: 8, lastTerm: 2, tail: [] });
       });
 
-      test('trimming beyond what the synced machine stands for is refused as a bug', async () => {
+      test('throws on trimming beyond the synced applied index', async () => {
         await write(store, { entries: entries(1, 9) });
         await write(store, { applied: [onePut(5)] });
         await expect(store.trimLog(start(5))).rejects.toThrow(/synced/);
@@ -182,7 +182,7 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
         expect(store.syncedApplied).toBe(4);
       });
 
-      test('closing ends the write under way and drops what waits, without an alarm', async () => {
+      test('closing finishes the in-flight write and drops queued work without an error', async () => {
         await write(store, { entries: entries(1, 2000), applied: [onePut(2000)] });
         let ended = 0;
         void store.trimLog(start(1900)).finally(() => ended++);
@@ -196,7 +196,7 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
         expect(await store.readEntries(index(1901), index(1901), 1)).toEqual([entry(1901)]);
       });
 
-      test('whoever reads while the store closes hears of no damage, nor does the member', async () => {
+      test('closing during reads reports no corruption to the readers or the member', async () => {
         const value = Buffer.alloc(10_000, 1);
         for (let at = 1; at <= 20; at++) {
           const versions = Array.from({ length: 100 }, (_, sub) => put(at + 1, sub, { value }));
@@ -215,12 +215,12 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
         ];
         for (const reader of readers) reader.catch((error: unknown) => failed.push(error));
         await reopen();
-        // Whatever was still to fail has done so by now.
+        // Any pending read would have failed by now.
         await load();
         expect(failed).toEqual([]);
       });
 
-      test('a second write before the first is done is refused as a bug', async () => {
+      test('throws on a second write while the first is in flight', async () => {
         const first = write(store, { entries: entries(1, 1) });
         expect(() =>
           store.write({ entries: entries(2, 2), hardState: undefined, syncHardState: false, applied: [] }, () => {}),
@@ -230,7 +230,7 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
     });
 
     describe('versions', () => {
-      test('are read by name', async () => {
+      test('are read by revision and sub-revision', async () => {
         const fields = { lease: 'abc', version: 7, createRevision: revision(2) } as Partial<ReturnType<typeof version>>;
         await write(store, {
           entries: entries(1, 1),
@@ -251,7 +251,7 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
         expect(store.read({ revision: revision(2), sub: 0 })).toEqual(version(2, 0, odd));
       });
 
-      test('a scan ends at the end of a revision once it has enough bytes', async () => {
+      test('a scan stops at a revision boundary once it reaches its byte limit', async () => {
         const value = Buffer.alloc(100);
         const writes = [
           put(2, 0, { value }),
@@ -273,7 +273,7 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
         expect(await scan(4, 4, 1e6)).toEqual([]);
       });
 
-      test('dropped ones are gone', async () => {
+      test('cannot be read after they are dropped', async () => {
         await write(store, { entries: entries(1, 2), applied: [applied(1, [put(2), put(3)])] });
         await write(store, { applied: [applied(2, [drop(2)])] });
         expect(() => store.read({ revision: revision(2), sub: 0 })).toThrow(/must exist on disk/);

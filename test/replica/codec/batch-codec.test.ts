@@ -26,7 +26,7 @@ function randomPut(): PutCommand {
 const requestId = (): string => (below(3) ? '' : `é-${latin1(below(200))}`);
 const entryOf = (data: Uint8Array): Entry => ({ index: 5 as Index, term: 2 as Term, kind: 'commands', data });
 
-test('a put has the bytes that protobufjs would write', () => {
+test('encodes a put to the same bytes as protobufjs', () => {
   for (let n = 0; n < 500; n++) {
     const put = randomPut();
     const id = requestId();
@@ -59,7 +59,7 @@ function randomRuns(): { runs: EncodedRun[]; requests: { command: PutCommand; re
   return { runs, requests };
 }
 
-test('a batch has the bytes that protobufjs would write, and is read as it was', () => {
+test('encodes a batch to the same bytes as protobufjs, and decodes it again', () => {
   for (let n = 0; n < 100; n++) {
     const { runs, requests } = randomRuns();
     const clock = below(2 ** 31) * 1_000 + n;
@@ -80,20 +80,20 @@ test('a batch has the bytes that protobufjs would write, and is read as it was',
   }
 });
 
-/** Values compare by their bytes, whatever holds them. */
+/** Normalizes a request so that values compare by content, whether Buffer or Uint8Array. */
 function plain({ command, requestId: id }: { command: unknown; requestId: string }): unknown {
   const put = command as PutCommand;
   return { ...put, value: Buffer.from(put.value).toString('latin1'), id };
 }
 
-test('a batch that is cut off anywhere is none', () => {
+test('rejects a batch truncated at any position', () => {
   const run = { member: 3 as MemberId, incarnation: 9, firstSequence: 1 };
   const commands = [
     encodeCommand({ ...randomPut(), value: Buffer.from('value') }, 'id'),
     encodeCommand({ kind: 'leaseRevoke', id: 'a' as LeaseId }, ''),
   ];
   const data = encodeBatch(1 as ClusterTime, 2, [{ ...run, commands }]);
-  // The two numbers around the runs are whole fields.
+  // Skip cuts near the numeric fields before and after the runs, which can leave a valid message.
   for (let length = 10; length < data.length - 9; length++)
     expect(() => decodeBatch(entryOf(data.subarray(0, length))), `${length} bytes`).toThrow(DecodeError);
 });

@@ -23,21 +23,21 @@ const everything = bulk(
 );
 
 describe('a bulk command', () => {
-  test('comes back as it was', () => {
+  test('round-trips', () => {
     const bytes = encodeCommand(everything, '');
     const { command, requestId } = decodeCommand(bytes);
     expect(requestId).toBe('');
     expect(normal(command)).toEqual(normal(everything));
   });
 
-  test('is the message of the .proto file', () => {
+  test('matches the message in the .proto file', () => {
     const message = wire.Command.decode(encodeCommand(everything, ''));
     expect(message.bulk).toMatchObject({ count: 8, stream: 'ström', first: 2 ** 40, acknowledged: 2 ** 40 - 1 });
     expect(message.bulk?.operations.map(({ action }) => action)).toEqual([0, 0, 0, 1, 2, 2, 3, 0]);
     expect(message.bulk?.operations[7]?.refused).toMatchObject({ reason: 'INVALID_KEY', metadata: { field: 'key' } });
   });
 
-  test('tells how many writes it stands for, as any command does', () => {
+  test('reports its write count, like any other command', () => {
     expect(writesOf(encodeCommand(everything, ''))).toBe(8);
     const large = Array.from({ length: 512 }, () => put('k', 'x'.repeat(300)));
     expect(writesOf(encodeCommand(bulk('s', 1, large), ''))).toBe(512);
@@ -45,7 +45,7 @@ describe('a bulk command', () => {
     expect(writesOf(Buffer.alloc(0))).toBe(1);
   });
 
-  test('that is cut off, or no such thing, is not read', () => {
+  test('fails to decode when truncated', () => {
     const bytes = Buffer.from(encodeCommand(everything, ''));
     let refused = 0;
     for (let end = 3; end < bytes.length; end++) {
@@ -59,14 +59,14 @@ describe('a bulk command', () => {
     expect(refused).toBeGreaterThan(bytes.length * 0.8);
   });
 
-  test('skips fields that it does not know', () => {
+  test('skips unknown fields', () => {
     const head = { stream: 's', first: 1, acknowledged: 0, author: '', comment: '', publishedAtMs: 0 };
     // Field 7, an operation: key 'k', an unknown field 15, value 'v'.
     const operation = Buffer.from([0x3a, 9, 0x12, 1, 0x6b, 0x7a, 1, 0x21, 0x1a, 1, 0x76]);
     expect(decodeBulk(packBulk(head, 1, [operation])).command.operations).toMatchObject([{ kind: 'put', key: 'k' }]);
   });
 
-  test('of many operations is read alike by hand and by protobufjs', () => {
+  test('with many operations decodes the same with the handwritten codec and protobufjs', () => {
     const operations = Array.from({ length: 500 }, (_, i) => put(`key ${i}`, `value ${i}`.repeat(i % 7)));
     const command = bulk('s', 1, operations) as BulkCommand;
     const byHand = decodeBulk(encodeBulk(command)).command.operations;
@@ -77,10 +77,10 @@ describe('a bulk command', () => {
   });
 });
 
-/** Values may be buffers or arrays. */
+/** Normalizes a command so that Buffer and Uint8Array values compare equal. */
 function normal(command: object): unknown {
   const text = JSON.stringify(command, (_, value: unknown) => {
-    // A buffer was made an object before.
+    // Buffer.toJSON() has already turned a Buffer into an object.
     if (typeof value === 'object' && value !== null && 'data' in value && 'type' in value) return value.data;
     return value instanceof Uint8Array ? [...value] : value;
   });

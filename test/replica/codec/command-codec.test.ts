@@ -19,7 +19,7 @@ const chance = (): boolean => below(2) === 0;
 const pick = <T>(values: readonly T[]): T => values[below(values.length)] as T;
 const key = (): Key => String.fromCharCode(...Array.from({ length: 1 + below(12) }, () => below(256))) as Key;
 const end = (): Key | undefined => (chance() ? undefined : pick(['\0' as Key, key()]));
-/** Often what is left out. */
+/** Often returns 0, which protobuf omits. */
 const number = (): number => (chance() ? 0 : (below(2 ** 31) - 2 ** 29) * 1_000);
 const revision = (): Revision => number() as Revision;
 const bytes = (): Buffer => Buffer.alloc(pick([0, below(50), 100 + below(50)]), key(), 'latin1');
@@ -81,7 +81,7 @@ function txn(depth: number): TxnCommand {
   };
 }
 
-test('txns, and operations alone, are decoded as they were encoded', () => {
+test('txns and single operations round-trip', () => {
   for (let n = 0; n < 500; n++) {
     const command = txn(2);
     expect(decodeCommand(encodeCommand(command, 'id'))).toEqual({ command, requestId: 'id' });
@@ -97,7 +97,7 @@ function throughEntry(commands: Uint8Array[]) {
   return decodeBatch({ kind: 'commands', index: 1 as Index, term: 1 as Term, data }).runs[0]?.requests;
 }
 
-test('an entry gives the same txn, whether protobufjs has encoded it, as in older members, or not', () => {
+test('decodes a txn the same whether the handwritten codec or protobufjs (older members) encoded it', () => {
   for (let n = 0; n < 300; n++) {
     const command: TxnCommand = chance() ? txn(2) : { ...txn(1), ownsRecords: true, needs: [{ kind: 'session' }] };
     const caller = { requestId: 'größe', principal: 300 as Principal };
@@ -107,7 +107,7 @@ test('an entry gives the same txn, whether protobufjs has encoded it, as in olde
   }
 });
 
-test('a txn keeps its changes to instances and leases', () => {
+test('a txn round-trips its instance and lease changes', () => {
   const [key, id] = ['/quorate/registry/a/b/\xe4' as Key, 'a1' as LeaseId];
   const registry: RegistryChanges = {
     grants: [{ id, ttlMs: 3_000 }],
@@ -126,7 +126,7 @@ test('a txn keeps its changes to instances and leases', () => {
   expect(throughEntry(encodings)).toEqual(Array(2).fill({ command, requestId: '' }));
 });
 
-test('a large txn is not written over by the next', () => {
+test('encoding a txn does not overwrite the buffer of a previous large txn', () => {
   const commands = [20_000, 300_000, 10].map(
     (length): TxnCommand => ({
       ...txn(0),

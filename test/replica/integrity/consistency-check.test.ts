@@ -1,4 +1,4 @@
-/** Members that compare what they hold: each applies as the test says, over a network that carries everything at once. */
+/** Tests the consistency check with fake members, whose hashes the test controls, on a network without delay. */
 import { describe, expect, test } from 'vitest';
 import { assert, present } from '../../../src/base/assert.js';
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
@@ -16,12 +16,12 @@ const tickMs = 100;
 class Trier {
   contents: ConsistencyCheck;
   differences: readonly Difference[] = [];
-  /** Chain hashes by index; the last one is where it stands. */
+  /** Chain hashes by log index. The last one belongs to the applied index. */
   chain: (string | undefined)[] = ['0'];
   connected = true;
-  /** Of a version that knows nothing of this. */
+  /** Simulates an older version that ignores consistency checks. */
   silent = false;
-  /** Records on disk, by their keys. */
+  /** The records on disk, ordered by key. */
   disk: [string, string][] = ['a', 'b', 'c', 'd', 'e', 'f'].map((key) => [key, key]);
 
   constructor(
@@ -31,7 +31,7 @@ class Trier {
     this.contents = this.create();
   }
 
-  /** As after a start of its process. */
+  /** Simulates a process restart. */
   restart(): void {
     this.differences = [];
     this.contents = this.create();
@@ -45,7 +45,7 @@ class Trier {
       .join(' ');
   }
 
-  /** As many records as `maxBytes` says. */
+  /** Treats `maxBytes` as a number of records. */
   private readonly hashSlice = async (from: Uint8Array, to: Uint8Array, maxBytes: number) => {
     const after = this.disk.filter(([key]) => key >= text(from) && (to.length === 0 || key < text(to)));
     const next = after[maxBytes]?.[0];
@@ -100,12 +100,12 @@ class Crew {
   term = 1;
   readonly ids: readonly MemberId[];
   readonly members: Trier[];
-  /** Sees every message; says whether it arrives. */
+  /** Called for every message. Returns false to drop it. */
   passes: (message: ContentsMessage) => boolean = () => true;
 
   constructor(
     size: number,
-    /** Between two comparisons of the disks. */
+    /** The pause between two disk comparisons. */
     readonly pauseMs = Number.POSITIVE_INFINITY,
   ) {
     this.ids = Array.from({ length: size }, (_, i) => (i + 1) as MemberId);
@@ -135,7 +135,7 @@ class Crew {
       contents.onMessage(message);
   }
 
-  /** Everybody applies an entry; the members that are named do it in ways of their own. */
+  /** Applies an entry on all connected members. Each of the given members diverges in its own way. */
   apply(...odd: number[]): void {
     for (const { id, chain, connected } of this.members) {
       if (!connected) continue;
@@ -151,7 +151,7 @@ class Crew {
     }
   }
 
-  /** The same, and disks are read meanwhile. */
+  /** Like run(), but lets asynchronous disk reads complete between ticks. */
   async runWithDisks(ms: number): Promise<void> {
     for (const end = this.now + ms; this.now < end; ) {
       this.run(tickMs);
@@ -164,11 +164,11 @@ class Crew {
   }
 }
 
-/** Longer than a question takes whose answers all come, and than the news of what they say. */
+/** Long enough for one query round in which all members respond, and for the result to be broadcast. */
 const soon = 3 * limits.compareMs;
 
-describe('members that hold the same', () => {
-  test('say so once, and then nothing while nothing happens', () => {
+describe('members with identical data', () => {
+  test('compare hashes once and then send nothing while idle', () => {
     const crew = new Crew(3);
     crew.apply();
     crew.run(soon);
@@ -181,13 +181,13 @@ describe('members that hold the same', () => {
     expect(crew.named).toEqual(['', '', '']);
   });
 
-  test('raise no alarm while one is behind, started again, without its past, or away', () => {
+  test('raise no alarm while a member is lagging, restarted, missing old hashes or disconnected', () => {
     const crew = new Crew(3);
     for (let i = 0; i < 200; i++) {
       const third = crew.member(3);
       crew.apply();
       if (i % 10 === 0) third.connected = !third.connected;
-      // What it missed comes late.
+      // The member catches up late on the entries that it missed.
       if (third.connected && i % 10 === 5) third.chain = [...crew.member(1).chain];
       if (i % 37 === 0) third.restart();
       if (i % 41 === 0) third.chain = third.chain.map((hash, at, all) => (at === all.length - 1 ? hash : undefined));
@@ -199,7 +199,7 @@ describe('members that hold the same', () => {
     }
   });
 
-  test('raise none beside members that never answer', () => {
+  test('raise no alarm about members that never respond', () => {
     const crew = new Crew(3);
     crew.member(2).silent = true;
     crew.member(3).silent = true;
@@ -211,12 +211,12 @@ describe('members that hold the same', () => {
   });
 });
 
-describe('a member that applied something else', () => {
+describe('a diverged member', () => {
   test.each([
     [3, 3, '3:0'],
     [3, 1, '1:0'],
     [5, 4, '4:0'],
-  ])('of %i, number %i, is named by all', (size, odd, named) => {
+  ])('is reported by all %i members when it is member %i', (size, odd, named) => {
     const crew = new Crew(size);
     crew.apply();
     crew.run(soon);
@@ -228,7 +228,7 @@ describe('a member that applied something else', () => {
     expect(crew.member(2).differences).toMatchObject([{ agreedIndex: 1, index: 3 }]);
   });
 
-  test('stays named by the next leader and while it is away, and no longer when it holds the same', () => {
+  test('stays reported across a leader change and while disconnected, until its data matches again', () => {
     const crew = new Crew(3);
     crew.apply(3);
     crew.run(soon);
@@ -249,7 +249,7 @@ describe('a member that applied something else', () => {
     expect(crew.named).toEqual(['', '', '']);
   });
 
-  test('is found though another one is down, or does not compare', () => {
+  test('is detected even if other members are down or do not support the check', () => {
     const crew = new Crew(5);
     crew.member(4).connected = false;
     crew.member(5).silent = true;
@@ -262,7 +262,7 @@ describe('a member that applied something else', () => {
     expect(crew.named).toEqual(['2:0', '2:0', '2:0', '2:0', '']);
   });
 
-  test('is on a side where there is no majority, and all sides are named', () => {
+  test('is reported with all other groups if no group has a majority', () => {
     const crew = new Crew(3);
     crew.apply(2, 3);
     crew.run(soon);
@@ -274,10 +274,10 @@ describe('a member that applied something else', () => {
   });
 });
 
-describe('what is on disk', () => {
+describe('the disk comparison', () => {
   const pauseMs = 20_000;
 
-  test('is compared from the first record to the last, again and again, and quiet between', async () => {
+  test('periodically covers all records and is idle in between', async () => {
     const crew = new Crew(3, pauseMs);
     crew.apply();
     await crew.runWithDisks(pauseMs - 2 * limits.compareMs);
@@ -293,9 +293,9 @@ describe('what is on disk', () => {
   test.each([
     ['is changed', 3, (disk: [string, string][]) => disk.splice(3, 1, ['d', 'x'])],
     ['is missing', 2, (disk: [string, string][]) => disk.splice(3, 1)],
-    ['is too many', 1, (disk: [string, string][]) => disk.splice(3, 0, ['cc', 'x'])],
+    ['is extra', 1, (disk: [string, string][]) => disk.splice(3, 0, ['cc', 'x'])],
     ['is missing at the end', 1, (disk: [string, string][]) => disk.splice(5, 1)],
-  ])('names the member where a record %s, until it is right again', async (_what, odd, damage) => {
+  ])('reports a member on which a record %s, until it is repaired', async (_what, odd, damage) => {
     const crew = new Crew(3, pauseMs);
     crew.apply();
     const { disk } = crew.member(odd);
@@ -306,7 +306,7 @@ describe('what is on disk', () => {
     const [alarm, ...others] = corruptAlarms(crew.member(2).differences, (id) => `n${id}`);
     expect(alarm?.message).toMatch(/has data on disk that differs from the majority/);
     expect(others).toEqual([]);
-    // It stays so with the next leader, which looks at the same records.
+    // The alarm survives a leader change, because the new leader checks the same records.
     crew.leader = 1 + (odd % 3);
     crew.term++;
     await crew.runWithDisks(pauseMs);
@@ -317,7 +317,7 @@ describe('what is on disk', () => {
   });
 });
 
-test('messages that come late, again, or from a leader of before change nothing', () => {
+test('delayed and duplicate messages, and messages from an old leader, have no effect', () => {
   const crew = new Crew(3);
   const late: ContentsMessage[] = [];
   crew.passes = (message) => late.push(message) > 0;

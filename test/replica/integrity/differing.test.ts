@@ -1,4 +1,4 @@
-/** A member whose machine applies an entry in a way of its own, among members that are real but for time, disk and network. */
+/** Tests divergence detection with real replicas on simulated time, disks and network. */
 import { afterEach, describe, expect, test } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
 import type { DiskBatch } from '../../../src/storage/disk.js';
@@ -11,7 +11,7 @@ import { TestCluster, type TestMember, tickMs } from '../harness.js';
 let cluster: TestCluster;
 afterEach(() => cluster.stop());
 
-/** From now on versions are written with another value. */
+/** Makes the member write a wrong value for every key version from now on. */
 function misapply(member: TestMember, value = 'other'): void {
   const { machine } = member.running;
   const apply = machine.apply.bind(machine);
@@ -29,7 +29,7 @@ const alarms = (): string[] =>
 
 const soonTicks = (3 * limits.compareMs) / tickMs;
 
-test('a follower that applies something else is named by all, and by nobody once it has caught up anew', async () => {
+test('all members report a diverged follower until it is wiped and has caught up', async () => {
   cluster = await TestCluster.start({ keepLogBytes: 0 });
   const [odd] = cluster.followers;
   if (!odd) throw new Error('there are followers');
@@ -42,7 +42,7 @@ test('a follower that applies something else is named by all, and by nobody once
   expect(alarms()).toEqual(Array.from({ length: 3 }, () => `corrupt ${odd.id}`));
   expect(cluster.running.filter(({ running }) => running.differsFromMajority)).toEqual([odd]);
   expect(odd.running.alarms[0]?.message).toMatch(/has diverged from the majority .* move its data directory/);
-  // A restart alone cures nothing.
+  // A restart alone does not fix the divergence.
   await odd.stop();
   await odd.start();
   await cluster.tick(soonTicks);
@@ -54,7 +54,7 @@ test('a follower that applies something else is named by all, and by nobody once
   expect(odd.get('b')?.value).toEqual(new Uint8Array(Buffer.from('b')));
 });
 
-test('where no majority agrees a person says who is right, and the others follow one by one', async () => {
+test('without an agreeing majority, the operator picks a member and the others resync from it one by one', async () => {
   cluster = await TestCluster.start();
   const [right, ...wrong] = cluster.members;
   if (!right) throw new Error('there are members');
@@ -77,10 +77,10 @@ test('where no majority agrees a person says who is right, and the others follow
   expect(alarms()).toEqual(['', '', '']);
 });
 
-describe('what is on disk', () => {
+describe('the disk comparison', () => {
   const bounds = { comparePauseMs: 5_000, compareBytes: 500 };
 
-  /** Changes the disk of a member behind its back, with right checksums. */
+  /** Modifies a member's disk directly, with valid checksums. */
   function tamper(member: TestMember, change: (batch: DiskBatch, record: RecordBuffer) => void): void {
     const { disk } = member;
     const batch = disk.batch();
@@ -99,7 +99,7 @@ describe('what is on disk', () => {
       },
     ],
     ['removed', (batch: DiskBatch) => batch.del(versionKey(1, 5, 0))],
-  ])('is compared: a record that was %s is found, and healed by catching up anew', async (_what, change) => {
+  ])('detects a record that was %s, and clears the alarm after a resync', async (_what, change) => {
     cluster = await TestCluster.start({ keepLogBytes: 0, bounds });
     for (let i = 0; i < 30; i++) cluster.leader?.put(`key ${i}`);
     await cluster.even();
@@ -115,7 +115,7 @@ describe('what is on disk', () => {
     await cluster.until('alarm cleared', () => alarms().every((text) => text === ''), 1_000);
   });
 
-  test('is compared under load, each disk as it is after one and the same entry', async () => {
+  test('compares all disks at the same log index under load', async () => {
     cluster = await TestCluster.start({ bounds: { ...bounds, comparePauseMs: 0 } });
     for (let i = 0; i < 300; i++) {
       for (const member of cluster.members) member.put(`key ${i % 40}`, `${i}`);
@@ -127,7 +127,7 @@ describe('what is on disk', () => {
   });
 });
 
-test('a leader that applies something else hands over', async () => {
+test('a diverged leader transfers leadership', async () => {
   cluster = await TestCluster.start();
   const odd = await cluster.elected();
   misapply(odd);

@@ -1,9 +1,9 @@
 /**
- * Records a log and the state that this version makes of it. Run it once, at the commit of a release that has a new feature level; released.test.ts
- * replays the recordings with every later version.
+ * Records a log and the state that this version computes from it. Run it once, at the commit of each release that adds
+ * a feature level. released.test.ts replays the recordings with every later version.
  *
- *   npx tsx test/replica/levels/record.ts LEVEL                   a log of random commands
- *   npx tsx test/replica/levels/record.ts LEVEL DATA_DIRECTORY    the log of a stopped member that has run test/compat/scenario
+ *    npx tsx test/replica/levels/record.ts LEVEL                  a log of random commands
+ *    npx tsx test/replica/levels/record.ts LEVEL DATA_DIRECTORY   a stopped member's log after test/compat/scenario
  */
 import { writeFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
@@ -51,7 +51,7 @@ function* made(): Generator<Entry> {
   };
   let clock = 0;
   for (let at = 1; at <= entries; at++) {
-    // Requests and streams are forgotten after ten minutes.
+    // The occasional large jump exercises the ten-minute retention of request IDs and bulk streams.
     clock += commands.below(commands.chance(0.01) ? 400_000 : 1_500);
     const kind = at === 3 && level >= since.level ? 'level' : (first[at - 1] ?? 'commands');
     const entry: Entry = { index: index(at), term: term(1), kind, data: dataOf(kind, clock) };
@@ -63,7 +63,7 @@ function* made(): Generator<Entry> {
 async function* stored(directory: string): AsyncGenerator<Entry> {
   const store = new LevelStore(directory, { onFatal: fail });
   const { lastIndex } = await store.open(async (found) => present(found, 'a member has run in the directory'));
-  // Recordings keep no terms.
+  // Recordings do not store terms.
   for (const entry of await store.readEntries(index(1), lastIndex, Number.MAX_SAFE_INTEGER))
     log.push({ ...entry, term: term(1) });
   await store.close();
@@ -76,4 +76,4 @@ const replayed = await replay(directory === undefined ? made() : stored(director
 const recorded = { log: log.map(({ kind, data }) => [kind, Buffer.from(data).toString('base64')]), replayed };
 const file = new URL(`level-${level}${directory === undefined ? '' : '-scenario'}.json.gz`, import.meta.url);
 writeFileSync(file, gzipSync(JSON.stringify(recorded), { level: 9 }));
-process.stdout.write(`${file.pathname}: ${log.length} entries, image ${replayed.image}\n`);
+process.stdout.write(`${file.pathname}: ${log.length} entries, snapshot hash ${replayed.image}\n`);

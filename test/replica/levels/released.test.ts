@@ -1,4 +1,7 @@
-/** What was released never changes: a log of each released level comes to the state that it came to then, to the byte. */
+/**
+ * Released behavior must never change: the log of each released feature level must produce the same state, byte for
+ * byte.
+ */
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
@@ -10,7 +13,10 @@ import { releases } from '../../compat/releases.js';
 import { type Replayed, replay } from './replay.js';
 
 const levels = [...new Set(releases.map(({ level }) => level))];
-/** Each was recorded with the first release of its level (record.ts). The random commands are those of level 1; the scenario has the later ones. */
+/**
+ * Each recording was made by record.ts with the first release of its feature level. The random commands cover level 1,
+ * and the scenario covers later features.
+ */
 const recordings = levels.flatMap((level) =>
   level === 1 ? ['level-1'] : [`level-${level}`, `level-${level}-scenario`],
 );
@@ -20,7 +26,7 @@ interface Recorded {
   readonly replayed: Replayed;
 }
 
-test.each(recordings)('%s', async (recording) => {
+test.each(recordings)('replaying %s produces the recorded state', async (recording) => {
   const file = new URL(`${recording}.json.gz`, import.meta.url);
   const { log, replayed }: Recorded = JSON.parse(gunzipSync(readFileSync(file)).toString());
   const entries = log.map(([kind, data], at) => {
@@ -30,12 +36,12 @@ test.each(recordings)('%s', async (recording) => {
   const differs = replayed.hashes.find(([at, hash], i) => now.hashes[i]?.[0] !== at || now.hashes[i]?.[1] !== hash);
   expect(
     differs?.[0],
-    `this version makes something else of the log ${recording}: let the difference wait for a level that is not released (src/base/levels.ts)`,
+    `this version computes a different state from the log ${recording}: gate the change behind an unreleased feature level (src/base/levels.ts)`,
   ).toBeUndefined();
   expect(now).toEqual(replayed);
 });
 
-test.each(levels)('the bounds of level %i stay', (level) => {
+test.each(levels)('the limits of feature level %i are unchanged', (level) => {
   expect(boundsAt(level)).toEqual({
     expiriesPerEntry: 500,
     instancesPerRevision: 64,

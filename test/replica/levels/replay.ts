@@ -1,4 +1,4 @@
-/** Applies a log as a member does, and tells what came of it: bytes on disk and in images. */
+/** Applies a log as a member would and returns hashes of the resulting disk writes and Raft snapshot. */
 import type { ClusterId, MemberId } from '../../../src/base/ids.js';
 import { StateMachine } from '../../../src/core/machine/state-machine.js';
 import type { Entry } from '../../../src/core/raft/types.js';
@@ -7,9 +7,9 @@ import { membershipCodec, noMembers } from '../../../src/wire/proto/membership.j
 import { MemoryDisk, MemoryStore } from '../../support/memory-store.js';
 
 export interface Replayed {
-  /** After so many entries: the hash over all that was written. */
+  /** The chain hash of all writes, sampled at regular log indexes. */
   readonly hashes: readonly (readonly [index: number, hash: string])[];
-  /** SHA-256 of the image at the end. */
+  /** The SHA-256 of the final Raft snapshot. */
   readonly image: string;
 }
 

@@ -12,7 +12,7 @@ const membership = { voters: [id], outgoing: [], learners: [] };
 function waiting() {
   const changes = new Changes(patienceMs);
   const promoted = changes.add(promote, () => id, 60_000, 0);
-  /** Token of what is asked then. */
+  /** Returns the token of the only request that is due at `now`. */
   const ask = (now: number): number => {
     const [question, ...others] = changes.due(now);
     if (!question || others.length > 0) throw new Error(`one question is due at ${now}`);
@@ -21,7 +21,7 @@ function waiting() {
   return { changes, promoted, ask };
 }
 
-test('a refusal is final after an election timeout, and only if it answers the newest question', async () => {
+test('a rejection is final only after an election timeout and only for the latest attempt', async () => {
   const { changes, promoted, ask } = waiting();
   const first = ask(0);
   expect(changes.due(patienceMs - 1)).toEqual([]);
@@ -32,7 +32,7 @@ test('a refusal is final after an election timeout, and only if it answers the n
   expect(await promoted).toBe(id);
 });
 
-test('an acceptance counts whichever question it answers', async () => {
+test('an acceptance of any attempt counts', async () => {
   const { changes, promoted, ask } = waiting();
   const first = ask(0);
   const second = ask(patienceMs);
@@ -42,7 +42,7 @@ test('an acceptance counts whichever question it answers', async () => {
   expect(await promoted).toBe(id);
 });
 
-test('one that was refused for a moment is asked for again soon', async () => {
+test('retries a temporarily rejected change soon', async () => {
   const { changes, promoted, ask } = waiting();
   changes.onResponse(ask(0), notReady, 1);
   expect(changes.due(patienceMs / 4 - 1)).toEqual([]);

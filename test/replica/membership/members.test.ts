@@ -11,7 +11,7 @@ const membership = (...voters: MemberId[]) => ({
   records: voters.map((id) => ({ ...info(id), promote: false, replaces: undefined })),
 });
 
-it('a newcomer keeps whom it was told of until it comes to a membership that names it', () => {
+it('a joining member keeps its initial peers until a membership includes it', () => {
   const [one, two, three, four] = ids(1, 2, 3, 4) as [MemberId, MemberId, MemberId, MemberId];
   const members = new Members(four, undefined, [two, three, four].map(info), false);
   const peers = () => members.peers?.map(({ id }) => id).sort();
@@ -23,7 +23,7 @@ it('a newcomer keeps whom it was told of until it comes to a membership that nam
   expect(peers()).toEqual([two]);
 });
 
-it('the same members have the same hash, in any order; others another', () => {
+it('the members hash depends on the set of members but not on their order', () => {
   const [one, two, three] = ids(1, 2, 3) as [MemberId, MemberId, MemberId];
   const members = new Members(one, undefined, [one, two].map(info), true);
   const { hash } = members;
@@ -35,7 +35,7 @@ it('the same members have the same hash, in any order; others another', () => {
   expect(new Members(three, undefined, [one, three].map(info), true).hash).toBe(members.hash);
 });
 
-it('a member is where the log says, unless the settings say otherwise; what a newcomer was told counts until the log names it', () => {
+it('takes addresses from the settings first, then from the log, but uses join information until the log includes this member', () => {
   const [one, two, three] = ids(1, 2, 3) as [MemberId, MemberId, MemberId];
   const moved = (...voters: MemberId[]) => {
     const { records, ...rest } = membership(...voters);
@@ -52,7 +52,7 @@ it('a member is where the log says, unless the settings say otherwise; what a ne
   expect(newcomer.peers?.map(({ address }) => address)).toEqual(['n1:9', 'n2:9']);
 });
 
-it('a member that is started for the first time makes another hash, so that programs hear where it is; one that moves does not', () => {
+it('the members hash changes when a member first starts, so that clients discover it, but not when its peer address changes', () => {
   const [one, two] = ids(1, 2) as [MemberId, MemberId];
   const members = new Members(one, undefined, [], true);
   const { records, ...rest } = membership(one, two);

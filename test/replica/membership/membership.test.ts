@@ -22,7 +22,10 @@ function namesAt({ running }: TestMember): readonly string[] {
 
 const bare = { ...newcomer, name: '', clientAddress: '' };
 
-/** What the asked member, which passes it to the leader, answers. */
+/**
+ * Requests a membership change at any member, which forwards it to the leader. Returns the member ID or the error
+ * reason.
+ */
 async function changed(member: TestMember, change: MemberChange): Promise<MemberId | Reason> {
   let answer: MemberId | Reason | undefined;
   member.running.changeMembership(change, cluster.now + 60_000).then(
@@ -41,7 +44,7 @@ function infoAt({ running }: TestMember, member: MemberId | Reason): MemberInfo 
   return running.members.find(({ id }) => id === member);
 }
 
-it('A member that is added the moment there is a leader comes besides the first ones, which are not in the log yet', async () => {
+it('adding a member right after the first election keeps the initial members, which are not yet in the log', async () => {
   cluster = new TestCluster();
   for (const member of cluster.members) await member.start();
   const leader = await cluster.elected();
@@ -56,7 +59,7 @@ it('A member that is added the moment there is a leader comes besides the first 
   for (const member of cluster.members) expect(namesAt(member)).toEqual(['n1', 'n2', 'n3', 'n4']);
 });
 
-it('A member that was added by its peer address alone is who comes with that address: the same id, with its name from then on', async () => {
+it('a member added by peer address alone keeps its ID and gets its name when it joins', async () => {
   cluster = await TestCluster.start();
   const [asked] = cluster.followers as [TestMember];
   const id = await changed(asked, bare);
@@ -70,7 +73,7 @@ it('A member that was added by its peer address alone is who comes with that add
       learner: true,
     });
   const hash = asked.running.membersHash;
-  // It was to stay a learner, which the newcomer does not know.
+  // The member was added as a permanent learner, which the joining process does not know.
   expect(await changed(asked, { ...newcomer, promote: true })).toBe(id);
   await cluster.even();
   for (const member of cluster.members) {
@@ -79,12 +82,12 @@ it('A member that was added by its peer address alone is who comes with that add
   }
   expect(asked.running.membersHash).not.toBe(hash);
   expect(asked.running['peers'].applied).toMatchObject({ learners: [id], records: [{}, {}, {}, { promote: false }] });
-  // Asked again, as after a lost answer.
+  // A retry, as after a lost response.
   expect(await changed(asked, newcomer)).toBe(id);
   expect(await changed(asked, bare)).toBe('MEMBER_EXISTS');
 });
 
-it('Nobody takes over a member under a name or an address that another has, nor to replace a third', async () => {
+it("a joining member cannot claim an entry with another member's name or address, or to replace a third member", async () => {
   cluster = await TestCluster.start();
   const { leader = cluster.member(1) } = cluster;
   const id = await changed(leader, bare);
@@ -92,18 +95,18 @@ it('Nobody takes over a member under a name or an address that another has, nor 
   expect(await changed(leader, { ...newcomer, name: 'N1' })).toBe('MEMBER_EXISTS');
   expect(await changed(leader, { ...newcomer, clientAddress: first.clientAddress })).toBe('MEMBER_EXISTS');
   expect(await changed(leader, { ...newcomer, replaces: first.id })).toBe('MEMBER_EXISTS');
-  // A second one without a name is another one.
+  // A second unnamed member gets its own ID.
   const other = await changed(leader, { ...bare, peerAddress: '127.0.0.1:7205' });
   expect(infoAt(leader, other)).toMatchObject({ name: '', peerAddress: '127.0.0.1:7205' });
   expect(other).not.toBe(id);
-  // One that never said who it is cannot have caught up.
+  // A member that never started cannot have caught up.
   expect(await changed(leader, { kind: 'promote', id: id as MemberId })).toBe('MEMBER_NOT_READY');
   expect(await changed(leader, { kind: 'remove', id: id as MemberId })).toBe(id);
-  // Whoever comes now is somebody else.
+  // After the removal, a join creates a new member.
   expect(await changed(leader, newcomer)).not.toBe(id);
 });
 
-it('A member moves: its peer address is another one everywhere, and the rest of it stays', async () => {
+it('updating a peer address takes effect on all members and changes nothing else', async () => {
   cluster = await TestCluster.start();
   const [asked] = cluster.followers as [TestMember];
   const id = (await changed(asked, newcomer)) as MemberId;
@@ -119,7 +122,8 @@ it('A member moves: its peer address is another one everywhere, and the rest of 
   expect(await changed(asked, describe)).toBe(id);
   expect(await changed(asked, { ...describe, peerAddress: '127.0.0.1:7201' })).toBe('MEMBER_EXISTS');
   expect(await changed(asked, { ...describe, id: 4711 as MemberId })).toBe('MEMBER_NOT_FOUND');
-  // A founder is still where the settings of the others say; the log knows better for those without.
+  // For an initial member, the address in the settings still wins. Members without that setting use the address in the
+  // log.
   expect(await changed(asked, { ...describe, id: 1 as MemberId, peerAddress: '127.0.0.1:7998' })).toBe(1);
   expect(infoAt(asked, 1 as MemberId)?.peerAddress).toBe('127.0.0.1:7201');
   expect(asked.running['peers'].applied.records?.[0]?.peerAddress).toBe('127.0.0.1:7998');

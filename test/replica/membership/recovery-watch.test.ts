@@ -6,7 +6,7 @@ import { at, inTerm, Lone, voters } from '../../core/raft/harness.js';
 
 const patienceMs = 1_000;
 
-/** A member that has lost data; unless told it is the only voter that it knows. */
+/** Sets up a member that has lost data. By default, it is the only voter that it knows of. */
 function onlyVoter(membership = voters(1)) {
   const refusals: (readonly string[])[] = [];
   const watch = new RecoveryWatch({
@@ -21,7 +21,7 @@ function onlyVoter(membership = voters(1)) {
   return { watch, refusals, status };
 }
 
-it('an only voter refuses when it has listened for others in vain', () => {
+it('a sole voter gives up after hearing from no other member', () => {
   const { watch, refusals, status } = onlyVoter();
   watch.tick(0, status);
   watch.tick(patienceMs - 1, status);
@@ -33,13 +33,13 @@ it('an only voter refuses when it has listened for others in vain', () => {
 it.each([
   ['campaign', { hasUnknownVoters: true }],
   ['lead', { leader: 2 as MemberId, leaderSilenceTicks: 0 }],
-])('an only voter by its own log does not refuse while others %s', (_do, heard) => {
+])('a sole voter according to its own log does not give up while others %s', (_do, heard) => {
   const { watch, refusals, status } = onlyVoter();
   for (let now = 0; now < 100 * patienceMs; now += patienceMs / 2) watch.tick(now, { ...status, ...heard });
   expect(refusals).toEqual([]);
 });
 
-it('others that had lost data count again once they campaign', () => {
+it('peers that had lost data count as recovered once they campaign', () => {
   const { watch, refusals, status } = onlyVoter(voters(1, 2, 3));
   const standing = { bootstrapped: true, recovering: true, knows: 1, format: 1 };
   for (const peer of [2, 3]) watch.onConnected(peer as MemberId, standing);

@@ -1,4 +1,4 @@
-/** How the level of a cluster rises while its members are updated one by one. */
+/** Tests how the cluster's feature level increases during a rolling upgrade. */
 import { afterEach, expect, it } from 'vitest';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { electionMs, type Options, TestCluster, type TestMember } from '../harness.js';
@@ -13,7 +13,7 @@ afterEach(async () => {
 const levels = () => cluster.members.map(({ running }) => running.status().level);
 const formats = () => cluster.members.map(({ store }) => store?.format);
 
-/** A cluster of version 0.1.0. */
+/** Starts a cluster at feature level 1, like version 0.1.0. */
 async function startOld(options: Options = {}): Promise<void> {
   cluster = await TestCluster.start({ knownLevel: 1, ...options });
 }
@@ -36,7 +36,7 @@ async function raise(member: TestMember): Promise<number | string> {
       answer = String(error);
     },
   );
-  await cluster.until('the caller is answered', () => answer !== undefined);
+  await cluster.until('the request completes', () => answer !== undefined);
   return answer ?? '';
 }
 
@@ -45,7 +45,7 @@ async function write(): Promise<void> {
   await cluster.until('all have written', () => answers.every(({ said }) => said === 'OK'));
 }
 
-it('a new cluster begins at the highest level', async () => {
+it('a new cluster starts at the highest feature level', async () => {
   cluster = await TestCluster.start();
   await cluster.even();
   expect(levels()).toEqual([KNOWN_LEVEL, KNOWN_LEVEL, KNOWN_LEVEL]);
@@ -54,7 +54,7 @@ it('a new cluster begins at the highest level', async () => {
   expect(levels()[1]).toBe(KNOWN_LEVEL);
 });
 
-it('an updated cluster stays as it was, and can go back, until it is told', async () => {
+it('an upgraded cluster keeps its feature level and can be downgraded until the level is raised', async () => {
   await startOld();
   const [first, second, third] = cluster.members as [TestMember, TestMember, TestMember];
   await update(first);
@@ -81,7 +81,7 @@ it('an updated cluster stays as it was, and can go back, until it is told', asyn
   expect(await raise(first)).toBe(KNOWN_LEVEL);
 });
 
-it('the level does not rise while a member is away', async () => {
+it('the feature level cannot be raised while a member is unreachable', async () => {
   await startOld();
   for (const member of cluster.members) await update(member);
   const away = cluster.followers[0] as TestMember;
@@ -91,7 +91,7 @@ it('the level does not rise while a member is away', async () => {
   expect(await raise(away)).toBe(KNOWN_LEVEL);
 });
 
-it('it rises by itself when all have known it for long', async () => {
+it('the feature level is raised automatically once all members have supported it long enough', async () => {
   await startOld({ bounds: { levelWaitMs: 40 * electionMs } });
   for (const member of cluster.members) await update(member);
   expect(levels()).toEqual([1, 1, 1]);
@@ -100,7 +100,7 @@ it('it rises by itself when all have known it for long', async () => {
   expect(cluster.now - updatedAt).toBeGreaterThan(35 * electionMs);
 });
 
-it('an older version cannot come back: not with its directory, nor with a new one', async () => {
+it('an older version cannot rejoin, with its old data directory or an empty one', async () => {
   cluster = await TestCluster.start();
   await cluster.even();
   const [old] = cluster.followers as [TestMember];
@@ -118,7 +118,7 @@ it('an older version cannot come back: not with its directory, nor with a new on
   await cluster.until('it has caught up', () => levels().every((level) => level === KNOWN_LEVEL));
 });
 
-it('a leader that cannot raise it, because the others went back, does not hold them up', async () => {
+it('a leader with an uncommitted level increase does not block members that were downgraded', async () => {
   await startOld();
   for (const member of cluster.members) await update(member);
   const { leader, followers } = cluster as TestCluster & { leader: TestMember };

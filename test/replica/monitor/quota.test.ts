@@ -1,4 +1,7 @@
-/** Data that come to what a member can hold: growth is refused before it enters the log, whoever is asked, and room that is made counts at once. */
+/**
+ * At the memory quota, every member rejects growing writes before they enter the log, and freed space is usable
+ * immediately.
+ */
 import { afterEach, expect, test } from 'vitest';
 import { type MemberId, NO_LEASE } from '../../../src/base/ids.js';
 import { del, text } from '../../core/machine/words.js';
@@ -19,24 +22,24 @@ async function start(options: Options): Promise<readonly [TestMember, TestMember
 }
 
 async function said(answer: { readonly said: string | undefined }): Promise<string | undefined> {
-  await cluster.until('the caller is answered', () => answer.said !== undefined);
+  await cluster.until('the request completes', () => answer.said !== undefined);
   return answer.said;
 }
 
-/** Puts new keys until one is refused; says how many were taken. */
+/** Puts new keys until one is rejected, and returns the number accepted. */
 async function fill(member: TestMember, prefix = 'key'): Promise<number> {
   for (let i = 0; ; i++) {
     const answer = await said(member.put(`${prefix}${i}`));
     if (answer === 'NO_SPACE') return i;
     expect(answer).toBe('OK');
-    // The next one knows of this one, whichever member applied it.
+    // Wait for all members to apply this put, so that the next admission check includes it.
     await cluster.even();
   }
 }
 
 const alarms = (member: TestMember) => member.running.alarms.map((alarm) => `${alarm.kind} ${alarm.member}`);
 
-test('the smallest quota of all members counts, and nothing of what is refused enters the log', async () => {
+test('the smallest quota of all members applies, and rejected writes do not enter the log', async () => {
   const [first, second, third] = await start({ quotas: [10 * quota, undefined, quota] });
   const taken = await fill(first);
   expect(taken).toBeGreaterThan(40);
@@ -48,27 +51,27 @@ test('the smallest quota of all members counts, and nothing of what is refused e
     expect(member.running.space).toMatchObject({ quotaBytes: quota, member: 3 });
   }
   expect(first.running.status().lastIndex).toBe(lastIndex);
-  // What is there may still change, and be read.
+  // Existing keys can still be updated and read.
   expect(await said(second.put('key0', 'other'))).toBe('OK');
   expect(await said(third.read('key0'))).toBe('OK');
   expect(text(third.get('key0')?.value ?? Buffer.of())).toBe('other');
 });
 
-test('deletions are taken, and make room at once, again and again', async () => {
+test('accepts deletions and reuses the freed space immediately, repeatedly', async () => {
   const [first, second] = await start({ quotas: [quota, quota, quota] });
   const taken = await fill(first);
   for (const prefix of ['a', 'b', 'c', 'd']) {
     expect(await said(second.submit(del('\0', '\0')))).toBe('OK');
     await cluster.until('there is room again', () => cluster.members.every((member) => alarms(member).length === 0));
-    // Of the deleted keys some may be in memory still: the leader compacts them when their room is needed.
+    // Some deleted keys may still be in memory. The leader compacts them when it needs the space.
     for (let i = 0; i < taken; i++)
-      await cluster.until('it is taken', () => first.put(`${prefix}${i}`).said !== 'NO_SPACE');
+      await cluster.until('the put is accepted', () => first.put(`${prefix}${i}`).said !== 'NO_SPACE');
     await cluster.even();
   }
   expect(first.running.machine.compactedRevision).toBeGreaterThan(0);
 });
 
-test('without automatic compaction versions are taken up to a quarter more, and then a compaction is needed', async () => {
+test('without automatic compaction, old versions may exceed the quota by 25% before a compaction is required', async () => {
   const [first] = await start({ quotas: [quota, quota, quota], retentionMs: undefined });
   await fill(first);
   let answer: string | undefined;
@@ -84,7 +87,7 @@ test('without automatic compaction versions are taken up to a quarter more, and 
   expect(await said(first.submit(del('key0')))).toBe('OK');
 });
 
-test('a repeat of what was taken while there was room gets its first answer, also from another member', async () => {
+test('a retry of an accepted request returns its original result on any member of a full cluster', async () => {
   const [first, second] = await start({ quotas: [quota, quota, quota] });
   const grant = { kind: 'leaseGrant', id: NO_LEASE, ttlMs: 3_600_000 } as const;
   const before = first.submit(grant, 60_000, 'r1');
@@ -98,7 +101,7 @@ test('a repeat of what was taken while there was room gets its first answer, als
   }
 });
 
-test('a member that is away counts with what it has told, and not once it is removed', async () => {
+test('the quota of an unreachable member applies until the member is removed', async () => {
   const [first, second, third] = await start({ quotas: [undefined, undefined, quota] });
   await third.crash();
   await cluster.elected();
@@ -111,7 +114,7 @@ test('a member that is away counts with what it has told, and not once it is rem
   expect(await said(first.put('more'))).toBe('OK');
 });
 
-test('a member with a larger quota than before frees the others', async () => {
+test('raising the smallest quota unblocks the cluster', async () => {
   const [first, second, third] = await start({ quotas: [undefined, undefined, quota] });
   await fill(first);
   await third.stop();

@@ -1,4 +1,7 @@
-/** Disks on which a write takes longer than an election timeout: a leader is deposed for its own, if others have better ones, and not for everybody's. */
+/**
+ * Disk writes that take longer than an election timeout. A leader steps down if only its own disk is slow, but not if
+ * all disks are.
+ */
 import { afterEach, describe, expect, it } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import { electionTicks, TestCluster, type TestMember } from '../harness.js';
@@ -11,7 +14,10 @@ async function start(): Promise<TestMember> {
   return present(cluster.leader, 'a leader');
 }
 
-/** Every synced write takes three election timeouts from now on. Lets so many of them pass, or as many as it takes. */
+/**
+ * Makes every synced write take three election timeouts, and completes up to `maxWrites` of them or until the condition
+ * holds.
+ */
 async function slowWrites(most: number, until: () => boolean = () => false): Promise<void> {
   for (const member of cluster.running) member.stuckAt = (synced) => synced;
   for (let writes = 0; writes < most && !until(); writes++) {
@@ -24,23 +30,20 @@ describe('a leader', () => {
   it.each([
     ['entries', (synced: boolean) => synced],
     ['state', (synced: boolean) => !synced],
-  ])(
-    'whose disk alone does not finish a write of %s hands over as soon as an election timeout has passed',
-    async (_, stuckAt) => {
-      const leader = await start();
-      leader.stuckAt = stuckAt;
-      leader.put('a');
-      await cluster.until('the disk is stalled', () => leader.isStuck);
-      await cluster.until('another one leads', () => cluster.leader !== leader, electionTicks + 3);
-      const other = present(cluster.leader, 'a leader');
-      const answer = other.put('b');
-      await cluster.until('it answers', () => answer.said === 'OK', 3);
-      await leader.unstick();
-      await cluster.even();
-    },
-  );
+  ])('transfers leadership after an election timeout if only its disk stalls on writing %s', async (_, stuckAt) => {
+    const leader = await start();
+    leader.stuckAt = stuckAt;
+    leader.put('a');
+    await cluster.until('the disk is stalled', () => leader.isStuck);
+    await cluster.until('another one leads', () => cluster.leader !== leader, electionTicks + 3);
+    const other = present(cluster.leader, 'a leader');
+    const answer = other.put('b');
+    await cluster.until('it answers', () => answer.said === 'OK', 3);
+    await leader.unstick();
+    await cluster.even();
+  });
 
-  it('stays when all disks are slow, and answers everything', async () => {
+  it('keeps leadership and completes all writes when all disks are slow', async () => {
     const leader = await start();
     const { term } = leader.running.status();
     for (let round = 0; round < 4; round++) {
@@ -51,7 +54,7 @@ describe('a leader', () => {
     expect([cluster.leader, leader.running.status().term]).toEqual([leader, term]);
   });
 
-  it('is found by one election when all disks are slow', async () => {
+  it('is elected in a single term when all disks are slow', async () => {
     const leader = await start();
     const { term } = leader.running.status();
     for (const member of cluster.running) member.stuckAt = (synced) => synced;

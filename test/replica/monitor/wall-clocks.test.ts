@@ -7,7 +7,10 @@ import { WallClocks } from '../../../src/replica/monitor/wall-clocks.js';
 import type { PeerMessage } from '../../../src/replica/transport/transport.js';
 import { newcomer } from '../transport/fixture.js';
 
-/** Members whose clocks are so many minutes ahead. Returns a round of questions, which says whom each has an alarm about. */
+/**
+ * Creates members with the given clock offsets in minutes. The returned function runs one clock check and returns the
+ * members that each one has an alarm about.
+ */
 function cluster(minutes: number[], knows = 2) {
   let now = 0;
   const wire: PeerMessage[] = [];
@@ -32,7 +35,7 @@ function cluster(minutes: number[], knows = 2) {
   };
 }
 
-it('all members name the one whose clock is off, until it is set', () => {
+it('all members report the member with a skewed clock until it is corrected', () => {
   const minutes = [0, 0.5, -60];
   const round = cluster(minutes);
   expect(round()).toEqual(['2', '2', '2']);
@@ -40,14 +43,14 @@ it('all members name the one whose clock is off, until it is set', () => {
   expect(round()).toEqual(['', '', '']);
 });
 
-it('names all where no majority agrees', () => {
+it('reports all members if no majority agrees', () => {
   expect(cluster([0, 60])()).toEqual(['0,1', '0,1']);
 });
 
-it('does not take a late answer for a wrong clock', () => {
+it('does not mistake a slow response for clock skew', () => {
   expect(cluster([0, 0, 0])(600_000)).toEqual(['', '', '']);
 });
 
-it('does not ask version 0.1.0', () => {
+it('does not query members on version 0.1.0', () => {
   expect(cluster([0, 60], 1)()).toEqual(['', '']);
 });

@@ -7,7 +7,7 @@ import type { IncomingSnapshot } from '../../../src/replica/transport/transport.
 import { identity, member, start } from '../../storage/samples.js';
 import { MemoryDisk, MemoryStore } from '../../support/memory-store.js';
 
-it('an image of a later leader takes the place of one that does not go on', async () => {
+it('a snapshot from a later term replaces a stalled one', async () => {
   const store = new MemoryStore(new MemoryDisk(), { onFatal: (error) => expect.fail(String(error)) });
   await store.open(identity);
   const installer = new Installer(store, 0, silentLog);
@@ -34,7 +34,7 @@ it('an image of a later leader takes the place of one that does not go on', asyn
   await store.close();
 });
 
-it('data that there is no memory for are refused with the heap that they need, before they are all in memory', async () => {
+it('fails to load data larger than the heap, reporting the required size before running out of memory', async () => {
   const store = new MemoryStore(new MemoryDisk(), { onFatal: (error) => expect.fail(String(error)) });
   const stored = await store.open(identity);
   const version = { value: Buffer.of(), modRevision: revision(2), createRevision: revision(2), sub: 0, version: 1 };

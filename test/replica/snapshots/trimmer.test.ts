@@ -1,4 +1,4 @@
-/** How much of the log members keep. */
+/** Tests Raft log retention. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import { TestCluster, type TestMember } from '../harness.js';
@@ -28,7 +28,7 @@ const firstOf = (member: TestMember) => member.running.status().firstIndex;
 const lengthOf = (member: TestMember) => member.running.status().lastIndex - firstOf(member) + 1;
 
 describe('the log', () => {
-  it('keeps its first entry while it is small', async () => {
+  it('is not trimmed while it is small', async () => {
     const leader = await start();
     await write(leader, 15);
     expect(cluster.members.map(firstOf)).toEqual([1, 1, 1]);
@@ -36,13 +36,13 @@ describe('the log', () => {
     for (const member of cluster.members) expect(firstOf(member)).toBeGreaterThan(15);
   });
 
-  it('is short on every member from then on, while all of them keep up', async () => {
+  it('stays short after the first trim while all members keep up', async () => {
     const leader = await start();
     await write(leader, 2 * keptEntries);
     for (const member of cluster.members) expect(lengthOf(member)).toBeLessThan(10);
   });
 
-  it('holds what a member lacks, also on a follower that leads later', async () => {
+  it('retains the entries that a member is missing, even on a follower that later becomes leader', async () => {
     const leader = await start();
     await write(leader, 2 * keptEntries);
     const [away, other] = cluster.followers as [TestMember, TestMember];
@@ -56,7 +56,7 @@ describe('the log', () => {
     expect(staged).not.toHaveBeenCalled();
   });
 
-  it('holds no more than the retention for a member that stays away', async () => {
+  it('does not exceed the retention limit for a member that stays down', async () => {
     const leader = await start();
     await write(leader, 2 * keptEntries);
     const [away] = cluster.followers as [TestMember];

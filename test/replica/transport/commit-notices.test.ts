@@ -11,7 +11,7 @@ const heartbeat = message({ kind: 'heartbeat' });
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-/** After five writes, each so long after the commit of the one before. */
+/** Simulates five writes, each `pauseMs` after the previous commit. */
 function afterWrites(pauseMs: number) {
   const passed: PeerMessage[] = [];
   const notices = new CommitNotices((each) => passed.push(each));
@@ -24,21 +24,24 @@ function afterWrites(pauseMs: number) {
   return { notices, passed };
 }
 
-test('a notice goes at once when writes come with pauses', () => {
+test('sends a commit notice immediately when writes are spaced out', () => {
   const { notices, passed } = afterWrites(5);
   notices.send(notice);
   expect(passed).toEqual([notice]);
 });
 
-test.each([entries, heartbeat, probe, notice])('in a run of writes it goes before the next message: %o', (next) => {
-  const { notices, passed } = afterWrites(0);
-  notices.send(notice);
-  expect(passed).toEqual([]);
-  notices.send(next);
-  expect(passed).toEqual([notice, next]);
-});
+test.each([entries, heartbeat, probe, notice])(
+  'during a burst of writes, defers the notice until the next message: %o',
+  (next) => {
+    const { notices, passed } = afterWrites(0);
+    notices.send(notice);
+    expect(passed).toEqual([]);
+    notices.send(next);
+    expect(passed).toEqual([notice, next]);
+  },
+);
 
-test('the last of a run goes after 2 ms, and the next one at once', () => {
+test('sends the last notice of a burst after 2 ms, and the next one immediately', () => {
   const { notices, passed } = afterWrites(0);
   notices.send(notice);
   vi.advanceTimersByTime(2);
@@ -48,7 +51,7 @@ test('the last of a run goes after 2 ms, and the next one at once', () => {
   expect(passed).toEqual([notice, entries, notice]);
 });
 
-test('a follower whose callers write is told at once', () => {
+test('notifies a follower immediately if it forwards writes', () => {
   const { notices, passed } = afterWrites(0);
   notices.onForward();
   notices.send(notice);

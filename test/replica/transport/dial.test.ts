@@ -3,7 +3,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { dial } from '../../../src/replica/transport/dial.js';
 import { freePorts } from '../../support/ports.js';
 
-it('the time that a name server takes does not count as silence of the peer', async () => {
+it('DNS lookup time does not count toward the connect timeout', async () => {
   const [port = 0] = await freePorts(1);
   const { lookup } = dns;
   const held = vi.spyOn(dns, 'lookup').mockImplementation(() => {});

@@ -1,4 +1,4 @@
-/** What the transport tests share: small clusters of one transport each, and recorders that keep what arrives. */
+/** Shared fixtures for the transport tests: member IDs, sample messages and event recorders. */
 
 import { index, type MemberId, term } from '../../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
@@ -21,22 +21,22 @@ export const meta: SnapshotMeta = {
   membership: { voters: [A, B, C], outgoing: [], learners: [] },
 };
 
-/** A message that can be told from others by `readRound`. */
+/** Builds a heartbeat that tests identify by its `readRound`. */
 export function heartbeat(from: MemberId, to: MemberId, readRound: number): Heartbeat {
   return { kind: 'heartbeat', from, to, term: term(1), commit: index(1), readRound, replicated: index(1) };
 }
 
-/** Of a member that was never in a cluster. */
+/** The status of a member that has never been part of a cluster. */
 export const newcomer: PeerStatus = { bootstrapped: false, recovering: false, knows: KNOWN_LEVEL, format: 2 };
 
-/** Keeps everything that a transport reports, in order. */
+/** Records all transport events in order. */
 export class Recorder implements TransportHandlers {
   readonly messages: PeerMessage[] = [];
   readonly events: string[] = [];
-  /** Of whom a part of a message has come. */
+  /** The peers from which a partial message has arrived. */
   readonly sending = new Set<MemberId>();
   removals = 0;
-  /** What to do with an image; by default it is read and taken. */
+  /** The snapshot handler. By default, it reads and accepts the snapshot. */
   take: (snapshot: IncomingSnapshot) => Promise<boolean> = async ({ chunks }) => {
     for await (const _chunk of chunks);
     return true;
@@ -63,13 +63,13 @@ export class Recorder implements TransportHandlers {
     return this.take(snapshot);
   }
 
-  /** The numbers of the heartbeats that came. */
+  /** The `readRound` values of the received heartbeats. */
   get rounds(): number[] {
     return this.messages.flatMap((message) => (message.kind === 'heartbeat' ? [message.readRound] : []));
   }
 }
 
-/** Keeps lines of level warn and error. */
+/** Records warning and error log lines. */
 export class Warnings implements Log {
   readonly lines: string[] = [];
   debug(): void {}

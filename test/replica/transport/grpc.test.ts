@@ -22,7 +22,7 @@ const names = new Map<MemberId, string>([
   [C, 'c'],
 ]);
 
-/** Free addresses for A, B and C, and transports on them. */
+/** Allocates free addresses for A, B and C, and returns a factory for their transports. */
 async function cluster() {
   const addresses = new Map<MemberId, string>();
   for (const id of names.keys()) addresses.set(id, `127.0.0.1:${(await freePorts(1))[0]}`);
@@ -59,7 +59,7 @@ describe('GrpcTransport', () => {
     return recorder;
   }
 
-  /** B, or somebody like it, on a bare stream. */
+  /** Opens a raw stream with B's handshake, optionally with some fields overridden. */
   function caller(address: string, different: Partial<Handshake> = {}) {
     const handshake = {
       level: 1,
@@ -74,7 +74,7 @@ describe('GrpcTransport', () => {
     return rawStream(address, handshakeMetadata({ ...handshake, ...different }), cleanups);
   }
 
-  it('tells of a long message while it arrives, and of no short one', async () => {
+  it('reports progress while a large message arrives, but not for a small one', async () => {
     const { create } = await cluster();
     const sender = create(B);
     const [a] = await Promise.all([start(create(A)), start(sender)]);
@@ -94,12 +94,12 @@ describe('GrpcTransport', () => {
     expect([...a.sending]).toEqual([B]);
   });
 
-  it('lets the current directory back in after an old copy has told it the time, but not that copy', async () => {
+  it('readmits the current data directory after a stale copy answered a clock query, but rejects that copy', async () => {
     const { create } = await cluster();
     const a = await start(create(A));
     const peerStatus = () => ({ ...newcomer, founded: true });
 
-    /** Whether A lets B go on from the directory of run `from`. */
+    /** Returns true if A accepts B when B starts from the data directory of incarnation `from`. */
     async function accepts(incarnation: number, from: number): Promise<boolean> {
       let outdated = false;
       const lastRun = { incarnation: from, term: 1, index: 10 };
@@ -113,11 +113,11 @@ describe('GrpcTransport', () => {
       return !outdated;
     }
 
-    // A has missed run 6.
+    // A never saw incarnation 6.
     expect([await accepts(7, 5), await accepts(8, 5), await accepts(9, 6)]).toEqual([true, false, true]);
   });
 
-  describe('counts for each peer', () => {
+  describe('per-peer metrics', () => {
     async function pair() {
       const { create, addressOf } = await cluster();
       const [a, b] = [create(A), create(B)];
@@ -127,10 +127,10 @@ describe('GrpcTransport', () => {
       return { a, b, heard, sendImage, addressOf };
     }
 
-    it('the bytes of envelopes and images, alike at both ends', async () => {
+    it('count envelope and snapshot bytes equally at both ends', async () => {
       const { a, b, heard, sendImage } = await pair();
       a.send(heartbeat(A, B, 1));
-      await until('it has come', () => heard.messages.length === 1);
+      await until('it has arrived', () => heard.messages.length === 1);
       expect(await sendImage(B)).toBe(true);
       const bytes = encodeEnvelope([heartbeat(A, B, 1)]).length + 5_000;
       expect(a.traffic().get(B)).toMatchObject({ sentBytes: bytes, receivedBytes: 0, sendFailures: 0 });
@@ -138,7 +138,7 @@ describe('GrpcTransport', () => {
       expect(a.traffic().get(C)).toMatchObject({ sentBytes: 0, receivedBytes: 0 });
     });
 
-    it('what could not be sent or read', async () => {
+    it('count send and receive failures', async () => {
       const { a, sendImage, addressOf } = await pair();
       a.send(heartbeat(A, C, 1));
       expect(await sendImage(C)).toBe(false);
@@ -151,7 +151,7 @@ describe('GrpcTransport', () => {
       expect(a.traffic().get(C)).toMatchObject({ sendFailures: 2, receiveFailures: 1 });
     });
 
-    it('round trips, and forgets one that is removed', async () => {
+    it('count round trips and drop removed peers', async () => {
       const { a, addressOf } = await pair();
       await until('a ping is back', () => a.traffic().get(B)?.roundTrips.count === 1);
       expect(a.traffic().get(C)?.roundTrips.count).toBe(0);
@@ -161,12 +161,12 @@ describe('GrpcTransport', () => {
   });
 
   describe('at the handshake', () => {
-    it('refuses a member of another cluster; both sides say so once', async () => {
+    it('rejects a member of another cluster, and both sides log it once', async () => {
       const { create, addressOf } = await cluster();
       const [ours, theirs] = [new Warnings(), new Warnings()];
       const a = await start(create(A, { log: ours }));
       const b = await start(create(B, { log: theirs, clusterId: 78 as ClusterId }));
-      await until('both have complained', () => ours.lines.length >= 2 && theirs.lines.length >= 2);
+      await until('both have logged a warning', () => ours.lines.length >= 2 && theirs.lines.length >= 2);
       const advice =
         ': if one was restored from the other, stop the members of the old cluster; otherwise compare "cluster" and the peer addresses in their settings';
       const refusing = (own: string, other: string) =>
@@ -176,7 +176,7 @@ describe('GrpcTransport', () => {
       expect(
         ours.lines.some((line) => /^b at .* rejected the connection: this member belongs to cluster 4e/.test(line)),
       ).toBe(true);
-      // However often it is tried there is one line for refusing and one for being refused.
+      // Repeated attempts still log only one line for rejecting and one for being rejected.
       for (let round = 0; round < 3; round++) {
         const { ended } = caller(addressOf(A), { clusterId: 78 as ClusterId });
         expect((await ended)?.code).toBe(status.FAILED_PRECONDITION);
@@ -186,7 +186,7 @@ describe('GrpcTransport', () => {
     });
 
     it.each([
-      ['a wrong addressee', { to: C }, /the caller expects member c: the peer addresses in the settings disagree/],
+      ['a wrong recipient', { to: C }, /the caller expects member c: the peer addresses in the settings disagree/],
       [
         'a sender that is not in the settings',
         { from: 5 as MemberId, founded: false },
@@ -197,7 +197,7 @@ describe('GrpcTransport', () => {
         { level: 999 },
         /the cluster is at feature level 999, but a runs a version .* supports only feature level \d+: upgrade a/,
       ],
-    ])('refuses %s', async (_what, wrong, expected) => {
+    ])('rejects %s', async (_what, wrong, expected) => {
       const { create, addressOf } = await cluster();
       const log = new Warnings();
       const recorder = await start(create(A, { log }));
@@ -207,14 +207,14 @@ describe('GrpcTransport', () => {
       expect(recorder.messages).toEqual([]);
     });
 
-    it('refuses a caller that is no member', async () => {
+    it('rejects a caller that is not a member', async () => {
       const { create, addressOf } = await cluster();
       await start(create(A));
       const error = await rawStream(addressOf(A), {}, cleanups).ended;
       expect(error?.details).toBe('this is the peer port, which only members of a Quorate cluster can use');
     });
 
-    it('tells a program that was given the wrong port where to go', async () => {
+    it('points a client on the peer port to the client address', async () => {
       const { create, addressOf } = await cluster();
       const self = { id: A, name: 'a', peerAddress: addressOf(A), clientAddress: '127.0.0.1:7101' };
       await start(create(A, { self }));
@@ -226,7 +226,7 @@ describe('GrpcTransport', () => {
       });
     });
 
-    it('says so when the address of a peer is that of another port', async () => {
+    it('logs a warning if a peer address is not a peer port', async () => {
       const { create, addressOf } = await cluster();
       const server = new Server();
       cleanups.push(() => server.forceShutdown());
@@ -240,7 +240,7 @@ describe('GrpcTransport', () => {
       await until('A complains', () => log.lines.includes(sentence));
     });
 
-    it('lets a newer run of a member take the place of an older one, and not the other way round', async () => {
+    it('lets a newer incarnation replace an older one, but not vice versa', async () => {
       const { create, addressOf } = await cluster();
       const recorder = await start(create(A));
       const run = (incarnation: number) => caller(addressOf(A), { incarnation });
@@ -251,15 +251,15 @@ describe('GrpcTransport', () => {
       expect((await older.ended)?.details).toBe('replaced by a newer stream from the same member');
       expect((await run(5).ended)?.details).toBe('a newer incarnation of this member is already connected');
       newer.call.write(encodeEnvelope([heartbeat(B, A, 1)]));
-      await until('the message has come', () => recorder.rounds.length === 1);
+      await until('the message has arrived', () => recorder.rounds.length === 1);
     });
   });
 
   describe('when connections fail', () => {
-    it('tells at once that the process of a peer was killed', async () => {
+    it('reports immediately that a peer process was killed', async () => {
       const { create, addressOf } = await cluster();
       const recorder = await start(create(A));
-      // Other processes may hold this machine's cores for a while: once it must be quicker than the shortest pause.
+      // Other processes may hog the CPU, so retry until one measurement is below the minimum reconnect backoff.
       let fastest = Number.POSITIVE_INFINITY;
       for (let round = 0; fastest >= 30 && round < 20; round++) {
         const child = await spawnPeer(addressOf(B), cleanups);
@@ -277,11 +277,11 @@ describe('GrpcTransport', () => {
       expect(fastest).toBeLessThan(30);
     });
 
-    it('connects at once, not after its pause, when a peer that was away calls', async () => {
+    it('skips the backoff and reconnects when a returning peer connects', async () => {
       const { create, addressOf } = await cluster();
       const a = await start(create(A));
       const closing = await listener(addressOf(B), (socket) => socket.destroy(), cleanups);
-      // Then the pauses are near their longest.
+      // After six attempts, the backoff is near its maximum.
       await until('A has tried six times', () => closing.count >= 6);
       closing.close();
       const recorder = await start(create(B));
@@ -290,7 +290,7 @@ describe('GrpcTransport', () => {
       expect(performance.now() - began).toBeLessThan(400);
     });
 
-    it('finds a peer that has moved when only one side has heard of it, whichever that is', async () => {
+    it("reconnects to a moved peer if either side knows the other's address", async () => {
       for (const told of ['A', 'B']) {
         const { create, addressOf, move } = await cluster();
         const a = create(A);
@@ -310,7 +310,7 @@ describe('GrpcTransport', () => {
       }
     });
 
-    it('stays with the address that it was told when the one that the peer says is of no use', async () => {
+    it('keeps the configured address if the address that the peer advertises is unreachable', async () => {
       const { create, addressOf } = await cluster();
       const a = create(A);
       const recorder = await start(a);
@@ -325,7 +325,7 @@ describe('GrpcTransport', () => {
       await until('A is connected again', () => a.isConnected(B));
     });
 
-    it('gives up on a port that accepts and says nothing, and stops without waiting for it', async () => {
+    it('times out on a port that accepts but never responds, and stops without waiting for it', async () => {
       const { create, addressOf } = await cluster();
       const silent = await listener(addressOf(B), () => undefined, cleanups);
       const transport = create(A);
@@ -337,7 +337,7 @@ describe('GrpcTransport', () => {
       expect(recorder.events).toEqual([]);
     });
 
-    it('says in one sentence that its port is taken', async () => {
+    it('fails with a clear error if its port is in use', async () => {
       const { create, addressOf } = await cluster();
       await start(create(A));
       const second = create(A);
@@ -352,7 +352,7 @@ describe('GrpcTransport', () => {
   });
 
   describe('under bad input', () => {
-    it('is not harmed by bytes that are no HTTP/2', async () => {
+    it('survives bytes that are not HTTP/2', async () => {
       const { create, addressOf } = await cluster();
       const log = new Warnings();
       const a = create(A, { log });
@@ -370,11 +370,11 @@ describe('GrpcTransport', () => {
         await throwAt(addressOf(A), Buffer.from(bytes, 'latin1'));
       }
       b.send(heartbeat(B, A, 1));
-      await until('the message has come', () => recorder.rounds.length === 1);
+      await until('the message has arrived', () => recorder.rounds.length === 1);
       expect(log.lines).toEqual([]);
     });
 
-    it('closes a stream that carries something else than envelopes, and says so once', async () => {
+    it('closes a stream with a malformed envelope and logs it once', async () => {
       const { create, addressOf } = await cluster();
       const log = new Warnings();
       const recorder = await start(create(A, { log }));
@@ -388,7 +388,7 @@ describe('GrpcTransport', () => {
       expect(recorder.messages).toEqual([]);
     });
 
-    it('drops a message that is too large, says so, and goes on', async () => {
+    it('drops and logs an oversized message, and stays connected', async () => {
       const { create } = await cluster();
       const log = new Warnings();
       const a = create(A, { log });
@@ -397,14 +397,14 @@ describe('GrpcTransport', () => {
       await until('A is connected', () => a.isConnected(B));
       a.send(forward(limits.peerMessageBytes));
       a.send(forward(limits.peerMessageBytes - 200));
-      await until('the other message has come', () => recorder.messages.length === 1);
+      await until('the other message has arrived', () => recorder.messages.length === 1);
       expect(log.lines).toEqual([
         expect.stringMatching(/^dropped a message to b: it is \d+ bytes, over the peer message limit of 16777216/),
       ]);
       expect(a.isConnected(B)).toBe(true);
     });
 
-    it('refuses an envelope that is larger than a member would send', async () => {
+    it('rejects an oversized envelope', async () => {
       const { create, addressOf } = await cluster();
       const recorder = await start(create(A));
       const { call, ended } = caller(addressOf(A));
@@ -415,18 +415,18 @@ describe('GrpcTransport', () => {
   });
 
   describe('under load', () => {
-    it('sends what is queued in one turn as one envelope', async () => {
+    it('batches the messages of one event loop turn into one envelope', async () => {
       const { create, addressOf } = await cluster();
       const { envelopes } = await countingPeer(addressOf(B), cleanups);
       const a = create(A);
       await start(a);
       await until('A is connected', () => a.isConnected(B));
       for (let round = 1; round <= 100; round++) a.send(heartbeat(A, B, round));
-      await until('something has come', () => envelopes.length > 0);
+      await until('something has arrived', () => envelopes.length > 0);
       expect(envelopes).toEqual([100]);
     });
 
-    it('has sent what was flushed before anything else happens', async () => {
+    it('sends flushed messages without waiting for the event loop', async () => {
       const { create, addressOf } = await cluster();
       const heard = await threadedPeer(addressOf(B), cleanups);
       const a = create(A);
@@ -434,11 +434,11 @@ describe('GrpcTransport', () => {
       await until('A is connected', () => a.isConnected(B));
       a.send(heartbeat(A, B, 1));
       a.flush();
-      // This thread stands still meanwhile.
+      // Block this thread, so that only a synchronous flush can deliver the message.
       expect(Atomics.wait(heard, 0, 0, 10_000)).not.toBe('timed-out');
     });
 
-    it('keeps no more of what came than an entry needs', async () => {
+    it('does not pin the receive buffer for a small entry', async () => {
       const { create } = await cluster();
       const a = create(A);
       await start(a);
@@ -446,21 +446,21 @@ describe('GrpcTransport', () => {
       await until('A is connected', () => a.isConnected(B));
       const entry = { index: index(1), term: term(1), kind: 'commands', data: Buffer.from('small') } as const;
       const at = { term: term(1), prevIndex: index(0), prevTerm: term(0), commit: index(0), quiet: false };
-      // All of it is read at once.
+      // All three messages arrive in one read.
       a.send(forward(20_000));
       a.flush();
       a.send({ kind: 'appendRequest', from: A, to: B, ...at, entries: [entry] });
       a.flush();
       a.send(forward(20_000));
       a.flush();
-      await until('all has come', () => recorder.messages.length === 3);
+      await until('all has arrived', () => recorder.messages.length === 3);
       const [, append] = recorder.messages;
       expect(append).toMatchObject({ entries: [entry] });
       const kept = append?.kind === 'appendRequest' ? append.entries[0]?.data.buffer.byteLength : undefined;
       expect(kept).toBeLessThanOrEqual(Buffer.poolSize);
     });
 
-    it('drops messages beyond the queue limit instead of growing, in order', async () => {
+    it('drops messages over the queue limit and keeps the rest in order', async () => {
       const { create } = await cluster();
       const log = new Warnings();
       const a = create(A, { log });
@@ -482,7 +482,7 @@ describe('GrpcTransport', () => {
     });
   });
 
-  it('leaves nothing open when it is stopped', async () => {
+  it('leaks no handles when stopped', async () => {
     const { create } = await cluster();
     const before = handles();
     const [a, b] = [create(A), create(B)];
@@ -507,7 +507,7 @@ function sequences(recorder: Recorder): number[] {
   return recorder.messages.flatMap((message) => (message.kind === 'forward' ? [message.firstSequence] : []));
 }
 
-/** Sockets and timers of this process. */
+/** Counts the sockets and timers of this process. */
 function handles(): number {
   return process.getActiveResourcesInfo().filter((kind) => /TCP|Timeout/.test(kind)).length;
 }

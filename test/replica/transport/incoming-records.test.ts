@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { StreamCall } from '../../../src/net/grpc/call.js';
 import { IncomingRecords } from '../../../src/replica/transport/incoming-records.js';
 
-/** A stream with so many messages, of one byte each, that hands over one when it is resumed. */
+/** Creates a fake stream of `count` one-byte messages that are delivered while it is not paused. */
 function streamOf(count: number) {
   const state = { handed: 0, over: () => {} };
   let paused = false;
@@ -34,7 +34,7 @@ function streamOf(count: number) {
   return { records, state };
 }
 
-test('takes a message only when it is asked for one, and ends with the stream', async () => {
+test('reads a message only on demand, and ends with the stream', async () => {
   const { records, state } = streamOf(3);
   const seen: number[] = [];
   for await (const message of records) {
@@ -46,7 +46,7 @@ test('takes a message only when it is asked for one, and ends with the stream', 
   expect(await records.next()).toEqual({ done: true, value: undefined });
 });
 
-test('fails when the stream breaks, whether somebody waits or not', async () => {
+test('fails pending and later reads when the stream breaks', async () => {
   const { records, state } = streamOf(Number.POSITIVE_INFINITY);
   await records.next();
   state.handed = Number.POSITIVE_INFINITY;

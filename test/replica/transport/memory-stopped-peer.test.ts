@@ -11,7 +11,7 @@ const handlers: TransportHandlers = {
   onSnapshot: () => Promise.resolve(true),
 };
 
-test('an image to a peer that has stopped, but is not missed yet, ends', async () => {
+test('sending a snapshot fails promptly if the peer has stopped but the disconnect is not yet known', async () => {
   const network = new MemoryNetwork((delivery) => {
     if (delivery.what !== 'disconnected') delivery.run();
   });

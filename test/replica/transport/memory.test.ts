@@ -29,7 +29,7 @@ describe('the memory network under a scheduler', () => {
     return { network, pending, runAll, a, b, transportA, transportB };
   }
 
-  it('does nothing by itself', async () => {
+  it('delivers nothing until the scheduler runs it', async () => {
     const { pending, a, transportA, runAll } = await open();
     expect(pending.map(({ from, to, what }) => [from, to, what])).toEqual([
       [A, B, 'connected'],
@@ -40,7 +40,7 @@ describe('the memory network under a scheduler', () => {
     expect([transportA.isConnected(B), a.events]).toEqual([true, ['connected b']]);
   });
 
-  it('lets messages be lost and overtaken', async () => {
+  it('allows message loss and reordering', async () => {
     const { pending, runAll, b, transportA } = await open();
     runAll();
     for (const round of [1, 2, 3]) transportA.send(heartbeat(A, B, round));
@@ -51,7 +51,7 @@ describe('the memory network under a scheduler', () => {
     expect(b.rounds).toEqual([3, 1]);
   });
 
-  it('loses what is under way to a member that stops, also when it starts again', async () => {
+  it('drops in-flight messages to a member that stops, even if it restarts', async () => {
     const { network, pending, runAll, a, transportA, transportB } = await open();
     runAll();
     transportA.send(heartbeat(A, B, 1));
@@ -65,7 +65,7 @@ describe('the memory network under a scheduler', () => {
     expect(a.events).toEqual(['connected b', 'disconnected b refused', 'connected b founded']);
   });
 
-  it('tells the end of a stream before the next is open, also if that news is late', async () => {
+  it('reports a disconnect before the next connect, even if the notification is delayed', async () => {
     const { network, pending, runAll, a, transportB } = await open();
     runAll();
     await transportB.stop();
@@ -76,7 +76,7 @@ describe('the memory network under a scheduler', () => {
     expect(a.events).toEqual(['connected b', 'disconnected b', 'connected b']);
   });
 
-  it('loses what is under way on a stream that is reset, and connects again', async () => {
+  it('drops in-flight messages on a stream reset and reconnects', async () => {
     const { network, pending, runAll, a, b, transportA } = await open();
     runAll();
     transportA.send(heartbeat(A, B, 1));

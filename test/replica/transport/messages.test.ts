@@ -11,7 +11,7 @@ const to = 2 as MemberId;
 const addressed = { from, to };
 const big = Number.MAX_SAFE_INTEGER;
 
-/** Every kind of message, beside what the general coder calls it. */
+/** One message of each kind, paired with its protobufjs equivalent. */
 const samples: readonly [PeerMessage, PeerMessageIn][] = [
   [
     { kind: 'preVoteRequest', ...addressed, term: term(7), lastIndex: index(300), lastTerm: term(6) },
@@ -130,7 +130,7 @@ function decoded(bytes: Buffer): PeerMessage[] {
   return decodeEnvelope(bytes, from, to);
 }
 
-/** A decoded message with its defaults, which the coder keeps on the prototype. */
+/** Copies a decoded message including its defaults, which protobufjs keeps on the prototype. */
 function plain(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(plain);
   if (typeof value !== 'object' || value === null || Buffer.isBuffer(value)) return value;
@@ -143,19 +143,19 @@ function plain(value: unknown): unknown {
 }
 
 describe('peer messages', () => {
-  it.each(samples)('of kind $kind are read as they were written', (message) => {
+  it.each(samples)('of kind $kind round-trip', (message) => {
     expect(decoded(encodeEnvelope([message]))).toEqual([message]);
   });
 
-  it('are what the general coder reads', () => {
+  it('can be decoded by protobufjs', () => {
     expect(plain(Envelope.decode(encodeEnvelope(ours)))).toEqual(plain(Envelope.decode(Envelope.encode(envelope))));
   });
 
-  it('are read from what the general coder writes', () => {
+  it('can be decoded when protobufjs encoded them', () => {
     expect(decoded(Envelope.encode(envelope))).toEqual(ours);
   });
 
-  it('have the size that was computed', () => {
+  it('have the computed size', () => {
     for (const message of ours) expect(encodeEnvelope([message])).toHaveLength(encodedSize(message));
     const sum = ours.reduce((total, message) => total + encodedSize(message), 0);
     expect(encodeEnvelope(ours)).toHaveLength(sum);
@@ -167,28 +167,28 @@ describe('peer messages', () => {
     expect(append?.entries[2]?.data.buffer).toBe(bytes.buffer);
   });
 
-  it('of a kind that a newer member sends are passed over, and so are new fields', () => {
+  it('skip unknown kinds and fields from newer members', () => {
     const heartbeat = encodeEnvelope(ours.filter(({ kind }) => kind === 'heartbeat'));
-    // Field 1 (a message) with field 31 (a section of two bytes) in it; then field 9 of the envelope as fixed64.
+    // Field 1 (a message) containing the two-byte field 31, followed by envelope field 9 as fixed64.
     const newer = Buffer.from([0x0a, 5, 0xfa, 0x01, 2, 0xff, 0xff, 0x49, 1, 2, 3, 4, 5, 6, 7, 8]);
     expect(decoded(Buffer.concat([newer, heartbeat]))).toEqual(ours.filter(({ kind }) => kind === 'heartbeat'));
   });
 });
 
-describe('damaged envelopes', () => {
+describe('corrupt envelopes', () => {
   it.each([
-    ['a number that is cut off', [0x0a, 0x80]],
-    ['a section longer than the rest', [0x0a, 5, 0x3a]],
-    ['a section longer than the one around it', [0x0a, 2, 0x3a, 9, 0, 0, 0, 0, 0, 0, 0, 0]],
+    ['a truncated varint', [0x0a, 0x80]],
+    ['a field longer than the remaining bytes', [0x0a, 5, 0x3a]],
+    ['a field longer than its parent', [0x0a, 2, 0x3a, 9, 0, 0, 0, 0, 0, 0, 0, 0]],
     ['a number over 2^53', [0x0a, 13, 0x3a, 11, 0x08, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1]],
     ['a wire type that does not exist', [0x0f]],
     ['an entry of an unknown kind', [0x0a, 6, 0x2a, 4, 0x2a, 2, 0x18, 9]],
-    ['a fixed field that is cut off', [0x0d, 1]],
-  ])('are refused: %s', (_what, bytes) => {
+    ['a truncated fixed-size field', [0x0d, 1]],
+  ])('are rejected: %s', (_what, bytes) => {
     expect(() => decoded(Buffer.from(bytes))).toThrow(DecodeError);
   });
 
-  it('never do worse than a DecodeError, whichever bytes are changed', () => {
+  it('throw only DecodeError for random byte changes', () => {
     const random = seededRandom(42);
     const intact = encodeEnvelope(ours.filter(({ kind }) => kind !== 'appendRequest'));
     let refused = 0;

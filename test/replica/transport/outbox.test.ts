@@ -23,7 +23,7 @@ const heartbeat = (at: number): PeerMessage => ({
   replicated: index(0),
 });
 
-/** Which messages went, in their order. */
+/** Sends the messages through an outbox and returns their kinds in wire order. */
 async function sent(messages: readonly PeerMessage[]): Promise<string[]> {
   const kinds: string[] = [];
   const write = (envelope: Buffer): void => {
@@ -37,7 +37,7 @@ async function sent(messages: readonly PeerMessage[]): Promise<string[]> {
   return kinds;
 }
 
-test('commands of clients wait behind what keeps the cluster together, each in its order', async () => {
+test('sends Raft messages before forwarded commands and keeps each class in order', async () => {
   expect(await sent([forward(1), heartbeat(1), forward(2), heartbeat(2), heartbeat(3)])).toEqual([
     'heartbeat',
     'heartbeat',

@@ -1,4 +1,4 @@
-/** Peers that are no transports: bare streams, servers and sockets that misbehave on purpose. */
+/** Fake peers for transport tests: raw streams, servers and sockets that can misbehave on purpose. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
@@ -22,13 +22,13 @@ const same = (bytes: Buffer) => bytes;
 
 export interface RawStream {
   readonly call: ClientWritableStream<Buffer>;
-  /** The addressee has accepted the stream. */
+  /** Resolves when the recipient accepts the stream. */
   readonly accepted: Promise<void>;
-  /** The reason for which it ended. */
+  /** Resolves when the stream ends, with the error if there is one. */
   readonly ended: Promise<ServiceError | undefined>;
 }
 
-/** An Exchange stream with any metadata on which anything may be written. */
+/** Opens an Exchange stream with arbitrary metadata that accepts raw bytes. */
 export function rawStream(address: string, fields: SentMetadata, cleanups: Cleanups): RawStream {
   const metadata = new Metadata();
   for (const [name, value] of Object.entries(fields)) metadata.set(name, value);
@@ -78,7 +78,7 @@ export async function countingPeer(address: string, cleanups: Cleanups): Promise
   return { envelopes };
 }
 
-/** A port that does `serve` with each connection; `count` grows with each. */
+/** Starts a TCP server that calls `serve` for each connection and counts the connections. */
 export async function listener(address: string, serve: (socket: Socket) => void, cleanups: Cleanups) {
   const sockets = new Set<Socket>();
   const state = { count: 0, close: () => {} };
@@ -98,12 +98,12 @@ export async function listener(address: string, serve: (socket: Socket) => void,
   return state;
 }
 
-/** What a program of its own gives grpc-js to serve the streams of peers. */
+/** The source code of the peer service definition, for standalone grpc-js servers. */
 const definition = `{ exchange: { path: '${peerService.exchange.path}', requestStream: true, responseStream: false,
   ...Object.fromEntries(['requestSerialize', 'requestDeserialize', 'responseSerialize', 'responseDeserialize']
     .map((name) => [name, (bytes) => bytes])) } }`;
 
-/** Another process that accepts every stream, for killing. */
+/** Spawns a peer process that accepts every stream, so that a test can kill it. */
 export async function spawnPeer(address: string, cleanups: Cleanups): Promise<ChildProcess> {
   const program = `
     import grpc from '@grpc/grpc-js';
@@ -122,7 +122,7 @@ export async function spawnPeer(address: string, cleanups: Cleanups): Promise<Ch
   return child;
 }
 
-/** A peer in a thread of its own. @returns how many envelopes it has got, to wait for while this thread does nothing else */
+/** Starts a peer in a worker thread. Returns a shared counter of received envelopes, for use with Atomics.wait(). */
 export async function threadedPeer(address: string, cleanups: Cleanups): Promise<Int32Array> {
   const heard = new Int32Array(new SharedArrayBuffer(4));
   const program = `
@@ -145,7 +145,7 @@ export async function threadedPeer(address: string, cleanups: Cleanups): Promise
   return heard;
 }
 
-/** Sends bytes to a port and waits until the other side closes the connection or takes no notice of its end. */
+/** Sends bytes to a port, half-closes the connection and waits until it is closed. */
 export async function throwAt(address: string, bytes: Buffer): Promise<void> {
   const socket = connect(portOf(address), '127.0.0.1');
   socket.on('error', () => undefined);

@@ -12,11 +12,11 @@ it.each([
   ['as it was seen', { incarnation: 5, term: 3, index: 100 }, false],
   ['whose entries a later leader has replaced', { incarnation: 5, term: 4, index: 90 }, false],
   ['of a run that this peer has missed', { incarnation: 6, term: 3, index: 90 }, false],
-])('a directory %s', (_what, stored, outdated) => {
+])('isOutdated classifies a data directory %s', (_what, stored, outdated) => {
   expect(isOutdated(stored, { incarnation: 5, term: 3, index: 100 })).toBe(outdated);
 });
 
-it('a peer tells of the last run that took part, never of the one that asks', () => {
+it('reports the last incarnation that took part, never the one that is asking', () => {
   const runs = new PeerRuns();
   const hints = { hintIndex: index(0), hintTerm: term(0) };
   const reply: AppendReply = {
@@ -35,7 +35,7 @@ it('a peer tells of the last run that took part, never of the one that asks', ()
   expect(runs.before(B, 7)).toEqual({ incarnation: 5, term: 3, index: 9 });
 });
 
-it('a clock that was set back makes no old copy of a new directory, and hides none', () => {
+it('a clock that was set back neither marks a new data directory as stale nor hides a stale one', () => {
   const runs = new PeerRuns();
   runs.onMessage(heartbeat(B, A, 0), { incarnation: 9, bootstrapped: true, recovering: false });
   runs.onCall(B, { incarnation: 3, bootstrapped: true, recovering: false });
@@ -44,7 +44,7 @@ it('a clock that was set back makes no old copy of a new directory, and hides no
   expect(runs.before(B, 5)).toBeUndefined();
 });
 
-describe('a run from an old copy, at a peer that knows no better', () => {
+describe('an incarnation started from a stale copy, at a peer that cannot tell', () => {
   const copy = { incarnation: 5, term: 3, index: 100 };
   const current = [
     { ...copy, index: 200 },
@@ -64,7 +64,7 @@ describe('a run from an old copy, at a peer that knows no better', () => {
     { kind: 'clock', from: B, to: A, token: 1, answer: true, data: new Uint8Array() },
     { kind: 'preVoteRequest', ...addressed, ...log },
     { kind: 'voteReply', ...addressed, granted: false },
-  ])('does not keep the current directory out by a $kind that promises nothing', (message) => {
+  ])('does not lock out the current data directory with a $kind, which commits to nothing', (message) => {
     expect([copy, ...current].map(refusesAfter(message))).toEqual([true, false, false]);
   });
 
@@ -72,7 +72,7 @@ describe('a run from an old copy, at a peer that knows no better', () => {
     { kind: 'voteRequest', ...addressed, ...log, transfer: false },
     { kind: 'voteReply', ...addressed, granted: true },
     heartbeat(B, A, 0),
-  ])('outdates all directories but its own by a $kind', (message) => {
+  ])('makes all other data directories stale with a $kind', (message) => {
     const own = { incarnation: 7, term: 4, index: 100 };
     expect([copy, ...current, own].map(refusesAfter(message))).toEqual([true, true, true, false]);
   });

@@ -1,4 +1,7 @@
-/** Members that encrypt, and prove who they are: the whole contract over TLS, who is refused and in which words, and the way from plain text to TLS. */
+/**
+ * Tests mutual TLS between members: the transport contract, rejections and their messages, and migration from plain
+ * text.
+ */
 import { connect } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type ClusterId, type MemberId, term } from '../../../src/base/ids.js';
@@ -20,7 +23,7 @@ const names = new Map<MemberId, string>([
   [C, 'c'],
 ]);
 
-/** Making them takes longer than most tests. */
+/** Created once, because generating certificates takes longer than most tests. */
 const certificates = authority().then(async (ca) => {
   const texts = new Map<MemberId, CredentialTexts>();
   for (const [id, name] of names) texts.set(id, await memberTexts(ca, name));
@@ -77,7 +80,7 @@ describe('members with certificates', () => {
     return recorder;
   }
 
-  /** A as it should be, and B with something else. @returns what each of them complains of about the other */
+  /** Starts A with a valid certificate and B with the given TLS settings. Returns the warnings that each one logs. */
   async function complaints(
     tls: PeerTls | undefined,
   ): Promise<{ ours: Warnings; theirs: Warnings; recorder: Recorder }> {
@@ -95,7 +98,7 @@ describe('members with certificates', () => {
       /a at 127.0.0.1:\d+ rejected the connection: the caller claims to be b/,
     ],
     [
-      'of a program',
+      'of a client',
       (of) => clientTexts(of, 'b'),
       /rejected a connection to the peer port: 127.0.0.1:\d+ presented a certificate that is not a member certificate: expected URI spiffe:\/\/test\/member/,
       /a at .* rejected the connection: this connection presented a certificate that is not a member certificate/,
@@ -112,21 +115,24 @@ describe('members with certificates', () => {
       /presented a certificate \(CN=b\) that has expired \(on \d{4}-\d\d-\d\d\): renew it/,
       /a at .* rejected the connection: .* has expired/,
     ],
-  ])('refuse one with a certificate %s; both sides say why', async (_what, make, ourWords, theirWords) => {
-    const { ours, theirs, recorder } = await complaints(known.tlsOf(await make(ca)));
-    await until(
-      'both have complained',
-      () => ours.lines.some((line) => ourWords.test(line)) && theirs.lines.some((line) => theirWords.test(line)),
-      5_000,
-    ).catch(() => undefined);
-    expect(ours.lines).toContainEqual(expect.stringMatching(ourWords));
-    expect(theirs.lines).toContainEqual(expect.stringMatching(theirWords));
-    expect([recorder.events, recorder.messages]).toEqual([[], []]);
-  });
+  ])(
+    'reject a peer with a certificate %s, and both sides log the reason',
+    async (_what, make, ourWords, theirWords) => {
+      const { ours, theirs, recorder } = await complaints(known.tlsOf(await make(ca)));
+      await until(
+        'both have logged a warning',
+        () => ours.lines.some((line) => ourWords.test(line)) && theirs.lines.some((line) => theirWords.test(line)),
+        5_000,
+      ).catch(() => undefined);
+      expect(ours.lines).toContainEqual(expect.stringMatching(ourWords));
+      expect(theirs.lines).toContainEqual(expect.stringMatching(theirWords));
+      expect([recorder.events, recorder.messages]).toEqual([[], []]);
+    },
+  );
 
-  it('refuse one without TLS; both sides say what to do', async () => {
+  it('reject a peer without TLS, and both sides log the fix', async () => {
     const { ours, theirs, recorder } = await complaints(undefined);
-    await until('both have complained', () => ours.lines.length >= 2 && theirs.lines.length >= 2);
+    await until('both have logged a warning', () => ours.lines.length >= 2 && theirs.lines.length >= 2);
     expect(ours.lines.toSorted()).toEqual([
       expect.stringMatching(
         /^cannot connect to b at .*: it closed the connection during the TLS handshake: it is stopping, or has no/,
@@ -140,7 +146,7 @@ describe('members with certificates', () => {
     expect(recorder.messages).toEqual([]);
   });
 
-  it('let in one that they have not heard of, with all its streams, and take no commands from it', async () => {
+  it('accept all streams from an unknown member but ignore its forwarded commands', async () => {
     const b = known.create(B, { peers: [] });
     const [a, heard] = [known.create(A, { peerStatus: () => ({ ...newcomer, bootstrapped: true }) }), await start(b)];
     await start(a);
@@ -148,11 +154,11 @@ describe('members with certificates', () => {
     expect(await a.sendSnapshot(B, term(1), meta, chunksOf(3, 1), async () => 'hash')).toBe(true);
     a.send({ kind: 'forward', from: A, to: B, incarnation: 1, firstSequence: 1, commands: [Buffer.of(1)] });
     a.send(heartbeat(A, B, 1));
-    await until('the heartbeat has come', () => heard.rounds.length === 1);
+    await until('the heartbeat has arrived', () => heard.rounds.length === 1);
     expect(heard.messages.map(({ kind }) => kind)).toEqual(['heartbeat']);
   });
 
-  it('go from plain text to TLS one by one, and always hear each other', async () => {
+  it('migrate from plain text to TLS one at a time without losing connectivity', async () => {
     const stages = [undefined, 'accept', 'prefer', 'require'] as const;
     const created = (id: MemberId, stage: (typeof stages)[number], incarnation: number) =>
       known.create(id, { incarnation, tls: stage && known.tlsOf(known.textsOf(id), stage) });
@@ -180,7 +186,7 @@ describe('members with certificates', () => {
     }
   });
 
-  it('hear each other while a thousand handshakes are left open', async () => {
+  it('keep communicating while a thousand handshakes are stalled', async () => {
     const [a, b] = [known.create(A), known.create(B)];
     const heard = await start(b);
     await start(a);
@@ -194,7 +200,7 @@ describe('members with certificates', () => {
     });
     for (let round = 1; round <= 20; round++) {
       a.send(heartbeat(A, B, round));
-      await until('it has come', () => heard.rounds.includes(round));
+      await until('it has arrived', () => heard.rounds.includes(round));
     }
     await until('all are closed', () => open.every(({ destroyed }) => destroyed), 20_000);
     expect(a.isConnected(B) && b.isConnected(A)).toBe(true);

@@ -1,4 +1,4 @@
-/** The contract of src/replica/transport/transport.ts, for every implementation. */
+/** The contract tests for src/replica/transport/transport.ts, which every implementation must pass. */
 import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { index, type MemberId, term } from '../../../src/base/ids.js';
@@ -8,11 +8,11 @@ import { Level } from '../../../src/wire/proto/gen/internal.js';
 import { until } from '../../support/until.js';
 import { A, B, C, chunksOf, heartbeat, meta, newcomer, Recorder } from './fixture.js';
 
-/** Makes transports that know each other as A, B and C. */
+/** Creates transports for the peers A, B and C. */
 export interface TransportFactory {
   create(self: MemberId, standing: () => PeerStatus): Transport;
   addressOf(id: MemberId): string;
-  /** From now on a new address is the member's. */
+  /** Assigns the member a new address. */
   move(id: MemberId): Promise<void>;
 }
 
@@ -56,15 +56,15 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
       ]);
     });
 
-    it('tells whether the peer has taken part in a cluster, and whether it recovers', async () => {
+    it('reports whether a peer is bootstrapped and whether it is recovering', async () => {
       const a = await start(A, { recovering: true });
       const b = await start(B, { bootstrapped: true });
-      await until('both are told', () => a.recorder.events.length + b.recorder.events.length === 2);
+      await until('both are notified', () => a.recorder.events.length + b.recorder.events.length === 2);
       expect(a.recorder.events).toEqual(['connected b founded']);
       expect(b.recorder.events).toEqual(['connected a00000000001 recovering']);
     });
 
-    it('does not talk to a member that knows less than the level, nor listen to it', async () => {
+    it('disconnects from a member that does not support the feature level', async () => {
       const a = await start(A, { knows: 3, format: 1 });
       const b = await start(B, { knows: 2 });
       const connected = () => a.transport.isConnected(B) && b.transport.isConnected(A);
@@ -74,16 +74,16 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
       a.transport.setLevel(2);
       expect(connected()).toBe(true);
       a.transport.setLevel(3);
-      await until('they are parted', () => !a.transport.isConnected(B) && !b.transport.isConnected(A));
+      await until('A and B are disconnected', () => !a.transport.isConnected(B) && !b.transport.isConnected(A));
       const c = await start(C, { knows: 3 });
       await until('A and C are connected', () => a.transport.isConnected(C) && c.transport.isConnected(A));
       expect(a.transport.isConnected(B) || b.transport.isConnected(A)).toBe(false);
-      // The entry that had raised it was lost with its leader.
+      // The entry that raised the feature level was lost with its leader.
       a.transport.setLevel(2);
       await until('A and B are connected again', connected);
     });
 
-    it('ends a stream on which an entry of an unknown level comes', async () => {
+    it('closes a stream that carries an entry with an unsupported feature level', async () => {
       const { a, b } = await pair();
       const raise = (level: number): PeerMessage => {
         const entry = { index: index(9), term: term(4), kind: 'level' as const, data: Level.encode({ level }) };
@@ -91,7 +91,7 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
         return { kind: 'appendRequest', from: A, to: B, ...at, entries: [entry] };
       };
       a.transport.send(raise(KNOWN_LEVEL));
-      await until('the first has come', () => b.recorder.messages.length === 1);
+      await until('the first message has arrived', () => b.recorder.messages.length === 1);
       a.transport.send(raise(KNOWN_LEVEL + 1));
       await until('the stream has ended', () => a.recorder.events.includes('disconnected b'));
       expect(b.recorder.messages).toEqual([raise(KNOWN_LEVEL)]);
@@ -105,7 +105,10 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
         b.transport.send(heartbeat(B, A, round));
         if (round % 50 === 0) await new Promise(setImmediate);
       }
-      await until('the last has come', () => a.recorder.rounds.length >= 500 && b.recorder.rounds.length >= 500);
+      await until(
+        'the last message has arrived',
+        () => a.recorder.rounds.length >= 500 && b.recorder.rounds.length >= 500,
+      );
       expect(a.recorder.rounds).toEqual(rounds);
       expect(b.recorder.rounds).toEqual(rounds);
     });
@@ -118,7 +121,7 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
         if (round % 2 === 0) a.transport.flush();
       }
       a.transport.send(heartbeat(A, B, 7));
-      await until('the last has come', () => b.recorder.rounds.length >= 7);
+      await until('the last message has arrived', () => b.recorder.rounds.length >= 7);
       expect(b.recorder.rounds).toEqual([1, 2, 3, 4, 5, 6, 7]);
     });
 
@@ -143,30 +146,30 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
         { kind: 'forward', from: A, to: B, incarnation: 2, firstSequence: 5, commands: [data, Buffer.from('x')] },
       ];
       for (const message of sent) a.transport.send(message);
-      await until('both have come', () => b.recorder.messages.length === 2);
+      await until('both messages have arrived', () => b.recorder.messages.length === 2);
       expect(b.recorder.messages).toEqual(sent);
     });
 
-    it('drops messages to a peer that is away', async () => {
+    it('drops messages to a disconnected peer', async () => {
       const a = await start(A);
       a.transport.send(heartbeat(A, B, 1));
       const b = await start(B);
       await until('A is connected', () => a.transport.isConnected(B));
       a.transport.send(heartbeat(A, B, 2));
-      await until('a message has come', () => b.recorder.rounds.length > 0);
+      await until('a message has arrived', () => b.recorder.rounds.length > 0);
       expect(b.recorder.rounds).toEqual([2]);
     });
 
-    it('drops messages to a member that it does not know', async () => {
+    it('drops messages to an unknown member', async () => {
       const { a, b } = await pair();
       a.transport.send(heartbeat(A, 99 as MemberId, 1));
       a.transport.send(heartbeat(A, B, 2));
-      await until('a message has come', () => b.recorder.rounds.length > 0);
+      await until('a message has arrived', () => b.recorder.rounds.length > 0);
       expect(b.recorder.rounds).toEqual([2]);
       expect(a.transport.isConnected(99 as MemberId)).toBe(false);
     });
 
-    it('notices that a peer has gone, and that it is there again', async () => {
+    it('detects that a peer disconnects and reconnects', async () => {
       const { a, b } = await pair();
       await b.transport.stop();
       await until('A has noticed', () => a.recorder.events.at(-1) === 'disconnected b refused');
@@ -174,12 +177,12 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
       const again = await start(B, { bootstrapped: true });
       await until('A has noticed', () => a.recorder.events.at(-1) === 'connected b founded');
       a.transport.send(heartbeat(A, B, 3));
-      await until('a message has come', () => again.recorder.rounds.length > 0);
+      await until('a message has arrived', () => again.recorder.rounds.length > 0);
       expect(again.recorder.rounds).toEqual([3]);
       expect(b.recorder.rounds).toEqual([]);
     });
 
-    it('streams an image and brings back whether it was installed', async () => {
+    it('streams a snapshot and returns whether it was installed', async () => {
       const { a, b } = await pair();
       for (const wanted of [true, false]) {
         const got: Uint8Array[] = [];
@@ -197,7 +200,7 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
       }
     });
 
-    it('takes an image from its source only as fast as the receiver reads', async () => {
+    it('applies backpressure to the snapshot source', async () => {
       const { a, b } = await pair();
       let produced = 0;
       async function* source() {
@@ -221,9 +224,9 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
         return true;
       };
       const sent = a.transport.sendSnapshot(B, term(1), meta, source(), noHash);
-      await until('the first chunk has come', () => first);
+      await until('the first chunk has arrived', () => first);
       let before = -1;
-      await until('the source has come to rest', async () => {
+      await until('the source has stalled', async () => {
         const resting = produced === before;
         before = produced;
         for (let turn = 0; turn < 5; turn++) await new Promise((resolve) => setTimeout(resolve, 5));
@@ -235,7 +238,7 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
       expect(total).toBe(60_000_000);
     });
 
-    it('goes on with messages while an image is stuck', async () => {
+    it('keeps delivering messages while a snapshot is stalled', async () => {
       const { a, b } = await pair();
       let begun = false;
       let release = () => {};
@@ -250,14 +253,14 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
         return true;
       };
       const sent = a.transport.sendSnapshot(B, term(1), meta, chunksOf(40_000_000, 250_000), noHash);
-      await until('the image has begun', () => begun);
+      await until('the snapshot has started', () => begun);
       a.transport.send(heartbeat(A, B, 1));
-      await until('a message has come', () => b.recorder.rounds.length === 1);
+      await until('a message has arrived', () => b.recorder.rounds.length === 1);
       release();
       expect(await sent).toBe(true);
     });
 
-    it('answers false when the receiver does not want the image, and closes its source', async () => {
+    it('returns false and closes the source if the receiver declines a snapshot', async () => {
       const { a, b } = await pair();
       b.recorder.take = async ({ chunks }) => {
         for await (const _chunk of chunks) break;
@@ -279,13 +282,13 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
       expect(open).toBe(false);
     });
 
-    it('answers false when the receiver fails', async () => {
+    it('returns false if the snapshot receiver fails', async () => {
       const { a, b } = await pair();
       b.recorder.take = () => Promise.reject(new Error('no space'));
       expect(await a.transport.sendSnapshot(B, term(1), meta, chunksOf(1_000, 100), noHash)).toBe(false);
     });
 
-    it('tells an error of the source to the sender and breaks off at the receiver', async () => {
+    it('propagates a snapshot source error to the sender and aborts the receiver', async () => {
       const { a, b } = await pair();
       let broken: unknown;
       let begun = false;
@@ -299,7 +302,7 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
       };
       async function* failing() {
         yield Buffer.alloc(10);
-        await until('the image has begun', () => begun);
+        await until('the snapshot has started', () => begun);
         throw new Error('damaged record');
       }
       const sent = a.transport.sendSnapshot(B, term(1), meta, failing(), noHash);
@@ -307,7 +310,7 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
       await until('the receiver has noticed', () => broken !== undefined);
     });
 
-    it('answers false for a peer that is away, and when it stops meanwhile', async () => {
+    it('returns false for a snapshot if the peer is disconnected or stops during the transfer', async () => {
       const { a, b } = await pair();
       let begun = false;
       b.recorder.take = async ({ chunks }) => {
@@ -318,14 +321,14 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
         return true;
       };
       const sent = a.transport.sendSnapshot(B, term(1), meta, chunksOf(20_000_000, 250_000), noHash);
-      await until('the image has begun', () => begun);
+      await until('the snapshot has started', () => begun);
       await b.transport.stop();
       expect(await sent).toBe(false);
       await until('A has noticed', () => !a.transport.isConnected(B));
       expect(await a.transport.sendSnapshot(B, term(1), meta, chunksOf(10, 10), noHash)).toBe(false);
     });
 
-    it('takes in a peer that comes later, and drops one that is removed and tells it so whenever it calls', async () => {
+    it('connects an added peer, and tells a removed peer of its removal on every connection attempt', async () => {
       const peer = (id: MemberId) => ({ id, name: id.toString(16), address: factory.addressOf(id) });
       const a = await start(A);
       a.transport.setPeers([], []);
@@ -333,49 +336,49 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
       a.transport.setPeers([peer(B)], []);
       await until('A and B are connected', () => a.transport.isConnected(B) && b.transport.isConnected(A));
       a.transport.setPeers([], [B]);
-      await until('B is told', () => b.recorder.removals > 0);
-      await until('A knows that', () => a.recorder.events.at(-1) === 'disconnected b refused');
+      await until('B is notified', () => b.recorder.removals > 0);
+      await until('A has noticed', () => a.recorder.events.at(-1) === 'disconnected b refused');
       expect(a.transport.isConnected(B)).toBe(false);
       b.transport.send(heartbeat(B, A, 1));
       a.transport.send(heartbeat(A, B, 1));
       await b.transport.stop();
       const again = await start(B);
-      await until('B is told again', () => again.recorder.removals > 0);
+      await until('B is notified again', () => again.recorder.removals > 0);
       expect([...a.recorder.messages, ...b.recorder.messages]).toEqual([]);
     });
 
-    it('goes on with a peer that is about to move, and finds it where it has moved', async () => {
+    it('stays connected to a peer whose address changes, and reconnects at the new address', async () => {
       const { a, b } = await pair();
       await factory.move(B);
       a.transport.setPeers([{ id: B, name: 'b', address: factory.addressOf(B) }], []);
       a.transport.send(heartbeat(A, B, 1));
       b.transport.send(heartbeat(B, A, 1));
-      await until('both have heard', () => a.recorder.rounds.length + b.recorder.rounds.length === 2);
+      await until('both have received a message', () => a.recorder.rounds.length + b.recorder.rounds.length === 2);
       expect([...a.recorder.events, ...b.recorder.events]).toEqual(['connected b', 'connected a00000000001']);
       await b.transport.stop();
       const moved = await start(B);
       await until('both are connected', () => a.transport.isConnected(B) && moved.transport.isConnected(A));
       a.transport.send(heartbeat(A, B, 2));
-      await until('it has heard', () => moved.recorder.rounds.length === 1);
+      await until('the message has arrived', () => moved.recorder.rounds.length === 1);
     });
 
-    it('lets a member in that it has not heard of once that one has taken part in the cluster, until it is removed', async () => {
+    it('accepts an unknown but bootstrapped member until it is removed', async () => {
       const a = await start(A);
       a.transport.setPeers([], []);
       const b = await start(B);
       const c = await start(C, { bootstrapped: true });
       await until('A and C are connected', () => a.transport.isConnected(C) && c.transport.isConnected(A));
       expect([a.transport.isConnected(B), b.transport.isConnected(A)]).toEqual([false, false]);
-      // News of the members that are older than C change nothing.
+      // A member list that predates C does not disconnect it.
       a.transport.setPeers([], []);
       a.transport.send(heartbeat(A, C, 1));
-      await until('the message has come', () => c.recorder.rounds.length === 1);
+      await until('the message has arrived', () => c.recorder.rounds.length === 1);
       a.transport.setPeers([], [C]);
-      await until('C is told', () => c.recorder.removals > 0);
+      await until('C is notified', () => c.recorder.removals > 0);
       expect(a.transport.isConnected(C)).toBe(false);
     });
 
-    it('is silent once stopped, and may be stopped twice', async () => {
+    it('emits nothing after stop(), which is idempotent', async () => {
       const { a, b } = await pair();
       await a.transport.stop();
       await a.transport.stop();

@@ -1,4 +1,4 @@
-/** A hub over a history that the test holds, with a clock and turns of the event loop that the test moves. */
+/** A watch hub over a fake history. The test controls the clock and the event loop. */
 import { QuorateError } from '../../../src/base/errors.js';
 import { type Key, NO_LEASE, type Revision } from '../../../src/base/ids.js';
 import { type Log, silentLog } from '../../../src/base/log.js';
@@ -29,14 +29,14 @@ export function change(revision: number, ...keys: string[]): RevisionChanges {
   return { revision: at(revision), changes };
 }
 
-/** What is on disk. Reads end when the test says so. */
+/** The history on disk. Reads complete only when the test allows it. */
 export class FakeHistory implements HistoryReader {
   readonly all: RevisionChanges[] = [];
   compacted = at(0);
   persisted = at(1);
   reads = 0;
   failing: Error | undefined;
-  /** What reads answer instead of what is in `all`. */
+  /** If set, reads return this instead of the contents of `all`. */
   instead: readonly RevisionChanges[] | undefined;
   private waiting: (() => void)[] = [];
 
@@ -48,11 +48,11 @@ export class FakeHistory implements HistoryReader {
     if (this.failing) throw this.failing;
     if (this.instead) return this.instead;
     this.check(after);
-    // A few revisions stand for maxBytes, so that a catch-up takes several reads.
+    // Five revisions stand in for maxBytes, so that catching up takes several reads.
     return this.all.filter(({ revision }) => revision > after && revision <= upTo).slice(0, maxBytes > 0 ? 5 : 0);
   }
 
-  /** Lets the reads that are under way end. */
+  /** Completes the pending reads. */
   answer(): void {
     const { waiting } = this;
     this.waiting = [];
@@ -69,7 +69,7 @@ export class Harness {
   readonly hub: Hub;
   readonly errors: string[] = [];
   revision = 1;
-  /** Each look at the clock takes so long. */
+  /** The time that passes with each clock reading. */
   msPerLook = 0;
   private clock = 0;
   private turns: (() => void)[] = [];
@@ -100,7 +100,7 @@ export class Harness {
     });
   }
 
-  /** Lets all timers run out. */
+  /** Fires all timers. */
   runOut(): void {
     for (const timer of this.timers.splice(0)) timer();
   }
@@ -123,7 +123,7 @@ export class Harness {
     this.hub.compacted(at(revision));
   }
 
-  /** One turn of the event loop: what was deferred so far, then the promises. */
+  /** Runs one event loop turn: the deferred callbacks, then the microtasks. */
   async turn(): Promise<void> {
     const { turns } = this;
     this.turns = [];
@@ -131,11 +131,11 @@ export class Harness {
     for (let i = 0; i < 10; i++) await Promise.resolve();
   }
 
-  /** Turns, with reads of history answered, until nothing more happens. */
+  /** Runs turns and completes history reads until the hub is idle. */
   async settle(): Promise<void> {
     let idle = 0;
     for (let i = 0; idle < 3; i++) {
-      if (i > 100_000) throw new Error('the hub does not come to rest');
+      if (i > 100_000) throw new Error('the hub never becomes idle');
       const { reads } = this.history;
       const busy = this.turns.length > 0;
       await this.turn();
@@ -146,7 +146,7 @@ export class Harness {
   }
 }
 
-/** Notes what it is given. `room` false: says that its queue is full after each call. */
+/** Records the changes that it receives. If `room` is false, it signals backpressure after each call. */
 export class RecordingSink implements WatchSink {
   readonly got: string[] = [];
   readonly revisions: number[] = [];

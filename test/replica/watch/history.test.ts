@@ -23,7 +23,7 @@ function source(versions: readonly KeyVersion[]) {
 describe('stored history', () => {
   const versions = [version('a', 2), version('a', 3), version('b', 3, 1, true), version('c', 4)];
 
-  it('puts versions together to revisions with what they replaced', async () => {
+  it('groups versions into revisions with their previous versions', async () => {
     const [first, second, ...others] = await new StoredHistory(source(versions)).read(at(1), at(3), 1_000);
     expect(first).toEqual({ revision: 2, changes: [{ current: versions[0], previous: undefined }] });
     expect(second).toEqual({

@@ -1,4 +1,7 @@
-/** Random publishes, watchers that come, go, fill up and resume, compactions and images, against a list that is filtered. */
+/**
+ * Model-based test: random changes, watches, backpressure, compactions and Raft snapshots, compared with a filtered
+ * list.
+ */
 import { describe, expect, it } from 'vitest';
 import { type Random, seededRandom } from '../../../src/base/random.js';
 import { inRange, prefixEnd } from '../../../src/base/ranges.js';
@@ -12,7 +15,7 @@ interface Subject {
   readonly after: number;
   readonly sink: RecordingSink;
   readonly watcher: Watcher;
-  /** Compacted when it was made: it must hear so and get nothing. */
+  /** True if the start revision was already compacted. The watch must be told so and receive no changes. */
   readonly refused: boolean;
   cancelled: boolean;
 }
@@ -75,7 +78,7 @@ class Model {
     this.subjects.push({ ranges, after, sink, watcher, refused: after + 1 < this.compacted, cancelled: false });
   }
 
-  /** This member was behind and got an image: revisions that it never published. */
+  /** Simulates installing a Raft snapshot with revisions that this member never published. */
   private install(): void {
     const { harness } = this;
     for (const each of this.someRevisions()) harness.history.all.push(change(++harness.revision, ...each));

@@ -32,7 +32,7 @@ describe('matching', () => {
     expect(sinks.several.got).toEqual(['3:a/2,b', '4:b']);
   });
 
-  it('gives a change once to a watch whose ranges overlap, in operation order', () => {
+  it('delivers a change once to a watch with overlapping ranges, in operation order', () => {
     const { hub, put } = bound(new Harness());
     const sink = watch(hub, [...prefix('a'), ...range('a', 'c'), ...one('ab')]);
     put('ab', 'b', 'a');
@@ -47,7 +47,7 @@ describe('matching', () => {
     expect(a.arrays[0]).not.toBe(c.arrays[0]);
   });
 
-  it('forgets watchers that left', () => {
+  it('drops canceled watchers', () => {
     const { hub, put } = bound(new Harness());
     const sink = new RecordingSink();
     const watcher = hub.watch(one('a'), at(1), sink);
@@ -61,7 +61,7 @@ describe('matching', () => {
 });
 
 describe('catching up', () => {
-  it('delivers from memory what came after the revision asked for, then goes on live', async () => {
+  it('replays changes after the requested revision from memory, then goes live', async () => {
     const { hub, put, settle, history } = bound(new Harness());
     put('a');
     put('a');
@@ -76,7 +76,7 @@ describe('catching up', () => {
     expect(history.reads).toBe(0);
   });
 
-  it('reads history for what is no longer in memory, without gap or repeat at the seams', async () => {
+  it('reads older changes from disk without gaps or duplicates', async () => {
     const { hub, put, settle, history } = bound(new Harness({ recentBytes: 3_000 }));
     for (let i = 0; i < 40; i++) put('a');
     const sink = watch(hub, one('a'), 5);
@@ -87,7 +87,7 @@ describe('catching up', () => {
     expect(history.reads).toBeGreaterThan(1);
   });
 
-  it('keeps in memory what is not on disk yet, whatever the budget', async () => {
+  it('keeps unpersisted changes in memory regardless of the budget', async () => {
     const { hub, publish, settle, history } = bound(new Harness({ recentBytes: 1 }));
     publish([['a'], ['a'], ['a']], false);
     const sink = watch(hub, one('a'), 1);
@@ -104,7 +104,7 @@ describe('catching up', () => {
     expect(history.reads).toBeLessThanOrEqual(5);
   });
 
-  it('lets a watcher that is nearly there arrive while another reads a long history', async () => {
+  it('lets a nearly current watcher catch up while another reads a long history', async () => {
     const { hub, put, settle, turn, history } = bound(new Harness({ recentBytes: 4_000 }));
     for (let i = 0; i < 100; i++) put('a');
     const far = watch(hub, one('a'), 1);
@@ -117,7 +117,7 @@ describe('catching up', () => {
     expect(history.reads).toBeGreaterThan(5);
   });
 
-  it('is interrupted when the slice is over and goes on later', async () => {
+  it('yields when its time slice ends and continues later', async () => {
     const harness = new Harness({ sliceMs: 5 });
     const { hub, put, turn, settle } = bound(harness);
     for (let i = 0; i < 50; i++) put('a');
@@ -131,7 +131,7 @@ describe('catching up', () => {
     for (const sink of sinks) expect(sink.revisions).toEqual(Array.from({ length: 50 }, (_, i) => i + 2));
   });
 
-  it('tries again when history cannot be read, and says so', async () => {
+  it('logs and retries a failed history read', async () => {
     const { hub, put, turn, settle, runOut, history, errors } = bound(new Harness({ recentBytes: 1 }));
     put('a');
     put('a');
@@ -152,7 +152,7 @@ describe('catching up', () => {
 });
 
 describe('a hub under load', () => {
-  it('hands a change to so many watchers as fit into a slice and to the rest in later turns', async () => {
+  it('delivers a change to as many watchers as fit in a time slice, and to the rest in later turns', async () => {
     const harness = new Harness({ sliceMs: 5 });
     const { hub, put, settle } = bound(harness);
     const sinks = Array.from({ length: 100 }, () => watch(hub, one('a')));
@@ -186,7 +186,7 @@ describe('a full sink', () => {
     expect([sink.revisions, watcher.live]).toEqual([[2, 4, 5, 6], true]);
   });
 
-  it('stays current while nothing that concerns it happens', () => {
+  it('stays current while no matching change occurs', () => {
     const { hub, put } = bound(new Harness());
     const sink = new RecordingSink();
     const watcher = hub.watch(one('a'), at(1), sink);
@@ -230,9 +230,9 @@ describe('a full sink', () => {
   });
 });
 
-describe('a watch on a future revision', () => {
+describe('a watch from a future revision', () => {
   // etcd #20221: such a watch returned old events.
-  it('delivers nothing up to the revision named, and says nothing about the future', () => {
+  it('delivers nothing up to that revision and reports no future progress', () => {
     const { hub, put } = bound(new Harness());
     const sink = new RecordingSink();
     const watcher = hub.watch(one('a'), at(4), sink);
@@ -246,7 +246,7 @@ describe('a watch on a future revision', () => {
 });
 
 describe('compaction', () => {
-  it('is told to a new watch even if the changes are still in memory', async () => {
+  it('is reported to a new watch even if the changes are still in memory', async () => {
     const { hub, put, settle, compact } = bound(new Harness());
     for (let i = 0; i < 5; i++) put('a');
     compact(5);
@@ -259,7 +259,7 @@ describe('compaction', () => {
     expect(hub.size).toBe(1);
   });
 
-  it('is told to a new watch that was paused before it could hear of it', async () => {
+  it('is reported on resume to a new watch that was paused', async () => {
     const { hub, put, settle, compact } = bound(new Harness());
     for (let i = 0; i < 5; i++) put('a');
     compact(5);
@@ -273,7 +273,7 @@ describe('compaction', () => {
     expect([sink.got, sink.compactedAt]).toEqual([[], 5]);
   });
 
-  it('does not harm a watcher that can be served from memory', async () => {
+  it('does not affect an existing watcher that can be served from memory', async () => {
     const { hub, put, settle, compact } = bound(new Harness());
     const sink = new RecordingSink();
     const watcher = hub.watch(one('a'), at(1), sink);
@@ -286,7 +286,7 @@ describe('compaction', () => {
     expect([sink.revisions, sink.compactedAt]).toEqual([[2, 3, 4, 5, 6], undefined]);
   });
 
-  it('that passes while history is read ends the watcher instead of leaving a gap', async () => {
+  it('during a history read ends the watch instead of leaving a gap', async () => {
     const { hub, put, turn, settle, compact } = bound(new Harness({ recentBytes: 1 }));
     for (let i = 0; i < 20; i++) put('a');
     const sink = watch(hub, one('a'), 1);
@@ -298,7 +298,7 @@ describe('compaction', () => {
 });
 
 describe('reset', () => {
-  it('reads on from the new state, or tells that it is compacted', async () => {
+  it('continues watches from the new state or reports compaction', async () => {
     const harness = new Harness();
     const { hub, put, settle, history } = bound(harness);
     const live = watch(hub, one('a'));
@@ -322,7 +322,7 @@ describe('reset', () => {
 });
 
 describe('reset during a read of history', () => {
-  it('does not use what was read of the old state', async () => {
+  it('discards results from the old state', async () => {
     const harness = new Harness({ recentBytes: 1 });
     const { hub, put, turn, settle, history } = bound(harness);
     for (let i = 0; i < 3; i++) put('a');
@@ -337,7 +337,7 @@ describe('reset during a read of history', () => {
     expect(sink.revisions).toEqual([2, 3, 4]);
   });
 
-  it('does not read while the store is being replaced, nor use what was being read then', async () => {
+  it('starts no reads while the store is being replaced, and discards pending ones', async () => {
     const harness = new Harness({ recentBytes: 1 });
     const { hub, put, turn, settle, history } = bound(harness);
     for (let i = 0; i < 3; i++) put('a');
@@ -345,7 +345,7 @@ describe('reset during a read of history', () => {
     await turn();
     hub.replacing();
     const { reads } = history;
-    // The new state: what came before revision 4 is compacted there, and not known to be so here.
+    // In the new state, revisions before 4 are compacted, but the hub does not know that yet.
     history.instead = [];
     history.answer();
     const late = watch(hub, one('a'), 2);
@@ -374,7 +374,7 @@ describe('callbacks', () => {
     expect([first.got.length, second.got.length, hub.size]).toEqual([1, 0, 0]);
   });
 
-  it('may begin watches', async () => {
+  it('may start watches', async () => {
     const { hub, publish, settle } = bound(new Harness());
     const begun: RecordingSink[] = [];
     const sink = watch(hub, one('a'));
@@ -402,8 +402,8 @@ describe('callbacks', () => {
   });
 });
 
-describe('scale', () => {
-  it('keeps many recent changes only while somebody is behind, and a watch that has ended is nobody', () => {
+describe('a hub at scale', () => {
+  it('retains many recent changes only while an active watcher is behind', () => {
     const { hub, put } = bound(new Harness({ recentBytes: 10_000_000 }));
     const watcher = hub.watch(one('other'), at(1), new RecordingSink());
     const keptOf = (changes: number): number => {
@@ -420,12 +420,12 @@ describe('scale', () => {
     expect(keptOf(2_000)).toBe(few);
   });
 
-  it('costs a change only what it concerns: 10,000 watches on 10,000 keys', () => {
+  it('dispatches a change only to matching watches: 10,000 watches on 10,000 keys', () => {
     const { hub, put } = bound(new Harness());
     const sinks = Array.from({ length: 10_000 }, (_, i) => watch(hub, i % 2 ? one(`k${i}`) : prefix(`k${i}/`)));
     const started = performance.now();
     for (let i = 0; i < 10_000; i++) put(i % 2 ? `k${i}` : `k${i}/x`);
-    // About 30 ms; asking every watcher about every change would be 10^8 comparisons.
+    // This takes about 30 ms. Matching every watcher against every change would take 10^8 comparisons.
     expect(performance.now() - started).toBeLessThan(1_000);
     expect(sinks.every(({ got }) => got.length === 1)).toBe(true);
   });

@@ -12,7 +12,7 @@ interface Range {
 const key = (text: string) => text as Key;
 
 describe('interval tree', () => {
-  it('finds what a list finds, over random insertions and removals', () => {
+  it('matches a linear search after random insertions and removals', () => {
     for (let seed = 1; seed <= 20; seed++) {
       const random = seededRandom(seed);
       const tree = new IntervalTree<number>();
@@ -43,12 +43,12 @@ describe('interval tree', () => {
     }
   });
 
-  it('stays shallow when ranges come in order', () => {
+  it('stays balanced when ranges are inserted in order', () => {
     const tree = new IntervalTree<number>();
     const count = 20_000;
     const name = (i: number) => key(String(i).padStart(6, '0'));
     for (let i = 0; i < count; i++) tree.insert(name(i), name(i + 1), i);
-    // A list-shaped tree would overflow the stack or take minutes here.
+    // A degenerate tree would overflow the stack or take minutes here.
     for (let i = 0; i < count; i++) {
       const found: number[] = [];
       tree.collect(name(i), found);
@@ -56,7 +56,7 @@ describe('interval tree', () => {
     }
   });
 
-  it('keeps the other items of a range when one leaves', () => {
+  it('keeps the other items of a range when one is removed', () => {
     const tree = new IntervalTree<string>();
     tree.insert(key('a'), key('c'), 'x');
     tree.insert(key('a'), key('c'), 'y');

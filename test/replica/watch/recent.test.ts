@@ -9,7 +9,7 @@ function small(revision: number, entry: Uint8Array): RevisionChanges {
   return { revision: at(revision), changes: [{ current, previous: undefined }] };
 }
 
-it('a change counts the large entry that it keeps in memory, once', () => {
+it('counts a large log entry pinned by several changes only once', () => {
   const recent = new RecentChanges(at(1));
   const entry = new Uint8Array(1_000_000);
   for (let revision = 2; revision <= 11; revision++) recent.push(small(revision, entry));

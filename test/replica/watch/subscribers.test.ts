@@ -14,7 +14,7 @@ beforeEach(() => {
 
 const web: Followed = { namespace: 'ns', services: ['web'] };
 
-/** A watch that was told everything up to `told`, the last of it with `lastChange`. */
+/** Adds a watch that is current up to revision `told` and last delivered a change at `lastChange`. */
 function watch(name: string, told: number, lastChange: number, followed = web) {
   const position = { told, lastChange };
   return { position, end: subscribers.add(name, followed, position) };
@@ -26,7 +26,7 @@ function at(wanted: number, service = 'web', sought: readonly string[] = []) {
 
 const nobody = { subscribers: 0, acknowledged: 0, missing: [], vanished: [], unnamed: 0, found: [] };
 
-test('a subscriber has acknowledged when it says so for the revision or a later one', () => {
+test('acknowledging a revision also acknowledges earlier ones', () => {
   watch('a', 9, 7);
   expect(at(7)).toEqual({ ...nobody, subscribers: 1, missing: ['a'] });
   expect(subscribers.acknowledge('a', 6)).toBe(true);
@@ -37,7 +37,7 @@ test('a subscriber has acknowledged when it says so for the revision or a later 
   expect(at(7), 'it never goes back').toMatchObject({ acknowledged: 1 });
 });
 
-test('who was told that nothing changed for it need not say anything', () => {
+test('a subscriber need not acknowledge revisions without changes for it', () => {
   const { position } = watch('a', 5, 3);
   subscribers.acknowledge('a', 3);
   expect(at(7), 'not told yet').toMatchObject({ acknowledged: 0 });
@@ -47,7 +47,7 @@ test('who was told that nothing changed for it need not say anything', () => {
   expect(at(7)).toMatchObject({ acknowledged: 0, missing: ['a'] });
 });
 
-test('nobody acknowledges what was not sent to it yet, such as a revision of the future or of another watch', () => {
+test('an acknowledgment does not cover revisions that have not been sent yet', () => {
   const { position } = watch('a', 5, 5);
   subscribers.acknowledge('a', 100);
   expect(at(7)).toMatchObject({ acknowledged: 0, missing: ['a'] });
@@ -55,7 +55,7 @@ test('nobody acknowledges what was not sent to it yet, such as a revision of the
   expect(at(7)).toMatchObject({ acknowledged: 1 });
 });
 
-test('only those count whose selection covers the service', () => {
+test('counts only subscribers whose selection includes the service', () => {
   watch('a', 9, 9);
   watch('b', 9, 9, { namespace: 'ns', services: ['db', 'web'] });
   watch('all', 9, 9, { namespace: 'ns', services: [] });
@@ -64,7 +64,7 @@ test('only those count whose selection covers the service', () => {
   expect(at(9, 'db').missing).toEqual(['b', 'all']);
 });
 
-test('a subscriber with two watches of the service has acknowledged when it has with both', () => {
+test('a subscriber with two watches of a service must be current on both', () => {
   watch('a', 9, 9);
   const second = watch('a', 4, 4, { namespace: 'ns', services: [] });
   subscribers.acknowledge('a', 4);
@@ -74,7 +74,7 @@ test('a subscriber with two watches of the service has acknowledged when it has 
   expect(at(5)).toEqual({ ...nobody, subscribers: 1, acknowledged: 1 });
 });
 
-test('one whose watch ended before it acknowledged is named for a while, as it may come back', () => {
+test('lists a subscriber that disconnected before acknowledging, for a grace period', () => {
   const first = watch('a', 9, 9);
   watch('b', 9, 9).end();
   subscribers.acknowledge('a', 9);
@@ -88,7 +88,7 @@ test('one whose watch ended before it acknowledged is named for a while, as it m
   expect(at(10)).toEqual({ ...nobody, subscribers: 1, missing: ['a'] });
 });
 
-test('what happens to a watch after its end does not count', () => {
+test('ignores progress after a watch has ended', () => {
   const { position, end } = watch('a', 5, 5);
   subscribers.acknowledge('a', 5);
   end();
@@ -96,7 +96,7 @@ test('what happens to a watch after its end does not count', () => {
   expect(at(9).vanished).toEqual(['a']);
 });
 
-test('one that leaves is not waited for, also when its watch ends later', () => {
+test('does not wait for a subscriber that left, even if its watch ends later', () => {
   const { end } = watch('a', 9, 9);
   expect(subscribers.leave('a')).toBe(true);
   expect(at(9)).toEqual(nobody);
@@ -105,13 +105,13 @@ test('one that leaves is not waited for, also when its watch ends later', () => 
   expect(subscribers.leave('a')).toBe(false);
 });
 
-test('those sought are found only when they are live here', () => {
+test('finds requested subscribers only if they are connected to this member', () => {
   watch('a', 9, 9);
   watch('b', 9, 9).end();
   expect(at(9, 'web', ['a', 'b', 'c']).found).toEqual(['a']);
 });
 
-test('names are bounded, numbers are not', () => {
+test('limits the listed names but not the counts', () => {
   const count = limits.drainSubscribersListed + 50;
   const ends = Array.from({ length: count }, (_, i) => watch(`s${i}`, 9, 9).end);
   expect(at(9)).toMatchObject({ subscribers: count, acknowledged: 0 });

@@ -3,7 +3,7 @@ import { clusterTime } from '../../../src/base/ids.js';
 import { ClusterClock } from '../../../src/replica/writes/cluster-clock.js';
 
 describe('ClusterClock', () => {
-  it('moves with real time from the newest stamp in the log', () => {
+  it('advances with real time from the latest timestamp in the log', () => {
     const clock = new ClusterClock(1_000);
     clock.begin(clusterTime(5_000), 100);
     expect(clock.stamp(350, clusterTime(5_000))).toBe(5_250);
@@ -18,7 +18,7 @@ describe('ClusterClock', () => {
     expect(applied).toBe(1_900);
   });
 
-  it('moves by at most one step beyond what is applied, and the time above is lost', () => {
+  it('advances at most one step beyond the applied time and discards the excess', () => {
     const clock = new ClusterClock(1_000);
     clock.begin(clusterTime(0), 0);
     expect(clock.stamp(60_000, clusterTime(0))).toBe(1_000);
@@ -26,7 +26,7 @@ describe('ClusterClock', () => {
     expect(clock.stamp(61_500, clusterTime(1_000))).toBe(1_500);
   });
 
-  it('never goes back, whatever the real clock does', () => {
+  it('never goes backward, even if the real clock does', () => {
     const clock = new ClusterClock(1_000);
     clock.begin(clusterTime(7_000), 1_000);
     expect(clock.stamp(900, clusterTime(6_000))).toBe(7_000);

@@ -12,7 +12,7 @@ const bounds: QueueBounds = {
   slowGraceMs: 50,
 };
 
-/** A queue whose commands are named by their bytes: queue and number. */
+/** A FairQueue wrapper whose commands contain their queue name and number. */
 class Queue {
   readonly queue: FairQueue;
   readonly errors: QuorateError[] = [];
@@ -63,7 +63,7 @@ describe('FairQueue', () => {
     expect([queue.queue.size, queue.queue.bytes]).toEqual([0, 0]);
   });
 
-  it('lets connections take turns by what their commands cost (RFC 8290, deficit round robin)', () => {
+  it('schedules connections by command cost (RFC 8290, deficit round robin)', () => {
     const queue = new Queue();
     queue.add(new CommandQueue(), { name: 'a', count: 9 });
     queue.add(new CommandQueue(), { name: 'b', count: 3, size: 4_000 });
@@ -71,7 +71,7 @@ describe('FairQueue', () => {
     expect(queue.take(99)).toBe('a1 a2 a3 a4 b1 c1 c2 c3 c4 a5 a6 a7 a8 b2 c5 c6 c7 c8 a9 b3 c9');
   });
 
-  it('lets one that was idle go before those with a backlog, but not each time', () => {
+  it('prioritizes a previously idle connection over backlogged ones, but not repeatedly', () => {
     const queue = new Queue();
     const quiet = new CommandQueue();
     queue.add(new CommandQueue(), { name: 'greedy', count: 20 });
@@ -82,7 +82,7 @@ describe('FairQueue', () => {
     expect(queue.take(4)).toBe('greedy8 quiet2 greedy9 greedy10');
   });
 
-  it('lets urgent commands go before all others and never refuses them', () => {
+  it('serves urgent commands first and never rejects them', () => {
     const queue = new Queue({ pendingCommands: 3 });
     const urgent = new CommandQueue(true);
     queue.add(new CommandQueue(), { name: 'a', count: 5 });
@@ -91,19 +91,19 @@ describe('FairQueue', () => {
     expect(queue.take(3)).toBe('urgent1 urgent2 a1');
   });
 
-  it('refuses what is over the bound of a connection, in commands and in bytes', () => {
+  it('enforces the per-connection limits on commands and bytes', () => {
     const queue = new Queue({ queueCommands: 3, queueBytes: 10_000 });
     const [few, large] = [new CommandQueue(), new CommandQueue()];
     queue.add(few, { count: 4 });
     queue.add(large, { count: 3, size: 4_500 });
     expect(queue.errors).toMatchObject([{ reason: 'OVERLOADED' }, { reason: 'OVERLOADED' }, { reason: 'OVERLOADED' }]);
     expect(queue.queue.shedCalls).toMatchObject({ connection: 3, member: 0 });
-    // One command of any size is taken, or it could never be written.
+    // An empty queue accepts one command of any size, which could otherwise never be written.
     queue.add(new CommandQueue(), { size: 20_000 });
     expect(queue.errors).toHaveLength(3);
   });
 
-  it('makes room for others where most waits when all is full: the oldest of the greediest', () => {
+  it('when full, evicts the oldest command of the largest queue to admit other connections', () => {
     const queue = new Queue({ pendingCommands: 10 });
     const [greedy, quiet] = [new CommandQueue(), new CommandQueue()];
     queue.add(greedy, { name: 'g', count: 12 });
@@ -114,7 +114,7 @@ describe('FairQueue', () => {
     expect(queue.take(99)).toBe('g3 g4 g5 g6 q1 q2 g7 g8 g9 g10');
   });
 
-  it('does not refuse however many wait while they wait a short time', () => {
+  it('sheds no load while queueing delay is short', () => {
     const queue = new Queue();
     const mine = new CommandQueue();
     for (let now = 0; now < 1_000; now += 10) {
@@ -124,7 +124,7 @@ describe('FairQueue', () => {
     expect(queue.errors).toEqual([]);
   });
 
-  it('refuses the commands of a connection once they wait too long for too long, until they no longer do (RFC 8289)', () => {
+  it('sheds the commands of a connection while its queueing delay stays too high (RFC 8289)', () => {
     const queue = new Queue();
     const [slow, other] = [new CommandQueue(), new CommandQueue()];
     queue.add(slow, { count: 20, at: 0 });
@@ -140,13 +140,13 @@ describe('FairQueue', () => {
     ]);
     queue.add(other, { at: 150 });
     expect(queue.queue.shedCalls).toMatchObject({ wait: 2 });
-    // All from time 0 are gone; the one of 149 has waited for 50 ms.
+    // All commands from time 0 are gone, and the command from time 149 has waited 50 ms.
     queue.take(19, 199);
     queue.add(slow, { count: 1, at: 200 });
     expect(queue.errors).toHaveLength(2);
   });
 
-  it('does not refuse those of a stream for waiting: it sends no more than a little before it is answered', () => {
+  it('does not shed for delay on a stream, which has its own flow control', () => {
     const queue = new Queue();
     const stream = new CommandQueue(false, true);
     queue.add(stream, { count: 20 });
@@ -155,7 +155,7 @@ describe('FairQueue', () => {
     expect(queue.errors).toEqual([]);
   });
 
-  it('takes commands again when nothing of a connection waits, whatever was before', () => {
+  it("stops shedding as soon as the connection's queue is empty", () => {
     const queue = new Queue();
     const mine = new CommandQueue();
     const added = queue.add(mine, { count: 5 });
@@ -167,7 +167,7 @@ describe('FairQueue', () => {
     expect(queue.errors).toHaveLength(1);
   });
 
-  it('keeps a queue short at twice its capacity, works all the time, and leaves a quiet connection alone', () => {
+  it('keeps delay low and throughput full at twice its capacity, without affecting a quiet connection', () => {
     const queue = new Queue({ slowWaitMs: 200, slowGraceMs: 100, queueCommands: 900 });
     const [greedy, quiet] = [new CommandQueue(), new CommandQueue()];
     let done = 0;
@@ -191,7 +191,7 @@ describe('FairQueue', () => {
     expect(queue.queue.shedCalls.wait).toBe(queue.errors.length);
   });
 
-  it('forgets whose caller is gone, at once', () => {
+  it('removes canceled commands immediately', () => {
     const queue = new Queue();
     const [a, b] = [new CommandQueue(), new CommandQueue()];
     const [, second, third] = queue.add(a, { name: 'a', count: 3 });

@@ -16,7 +16,7 @@ const texts = (intake: Intake) =>
   intake.take().flatMap((group) => group.flatMap(({ commands }) => commands.map((command) => command.toString())));
 
 describe('Intake', () => {
-  it('lets each sequence pass once', () => {
+  it('admits each sequence number once', () => {
     const intake = new Intake();
     intake.add(run(1, 1, 'a', 'b'));
     intake.add(run(1, 1, 'a', 'b', 'c'));
@@ -25,7 +25,7 @@ describe('Intake', () => {
     expect(intake.isEmpty).toBe(true);
   });
 
-  it('drops a run with a gap before it, so that the machine never sees one', () => {
+  it('drops a run after a sequence gap, so that the state machine never sees a gap', () => {
     const intake = new Intake();
     intake.add(run(1, 2, 'b'));
     expect(intake.isEmpty).toBe(true);
@@ -34,7 +34,7 @@ describe('Intake', () => {
     expect(texts(intake)).toEqual(['b']);
   });
 
-  it('drops an older incarnation and begins anew with a newer one', () => {
+  it('drops an older incarnation and restarts the sequence for a newer one', () => {
     const intake = new Intake();
     intake.note(member, 5, 100);
     intake.add(run(4, 101, 'old'));
@@ -43,7 +43,7 @@ describe('Intake', () => {
     expect(texts(intake)).toEqual(['new']);
   });
 
-  it('knows after an election what log and machine hold', () => {
+  it('deduplicates against the log and state machine after an election', () => {
     const intake = new Intake();
     intake.add(run(1, 1, 'a'));
     intake.reset();
@@ -53,7 +53,7 @@ describe('Intake', () => {
     expect(texts(intake)).toEqual(['h']);
   });
 
-  it('cuts what waits into entries of bounded size with the right sequences', () => {
+  it('splits pending commands into size-limited entries with correct sequence numbers', () => {
     const intake = new Intake();
     const big = Buffer.alloc(limits.entryBytes / 2);
     intake.add({ member, incarnation: 1, firstSequence: 1, commands: [big, big, big, big, big] });
@@ -65,7 +65,7 @@ describe('Intake', () => {
     ]);
   });
 
-  it('closes an entry when it has enough writes, however short they are', () => {
+  it('closes an entry at the write limit, however small the writes are', () => {
     const intake = new Intake();
     const packet = encodeCommand(
       bulk(

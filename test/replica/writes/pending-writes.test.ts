@@ -9,7 +9,7 @@ const bytes = (text: string) => Buffer.from(text);
 const newOutbox = (bounds: Partial<PendingWriteBounds> = {}, now = () => 0) =>
   new PendingWrites({ ...limits, ...bounds }, now);
 
-describe('Proposals', () => {
+describe('PendingWrites', () => {
   it('hands out each command once, numbered from 1', () => {
     const proposals = newOutbox();
     for (const text of ['a', 'b']) proposals.add(bytes(text), 100, () => {});
@@ -19,7 +19,7 @@ describe('Proposals', () => {
     expect(proposals.take(0)).toEqual({ firstSequence: 3, commands: [bytes('c')] });
   });
 
-  it('sends all that is not applied again, in order, after a change of leader', () => {
+  it('resends all unapplied commands in order after a leader change', () => {
     const proposals = newOutbox();
     for (const text of ['a', 'b', 'c']) proposals.add(bytes(text), 100, () => {});
     proposals.take(0);
@@ -28,7 +28,7 @@ describe('Proposals', () => {
     expect(proposals.take(0)).toEqual({ firstSequence: 2, commands: [bytes('b'), bytes('c')] });
   });
 
-  it('has only so many bytes on their way at once, or they would crowd out the messages of Raft', () => {
+  it('limits the bytes in flight, so that they do not crowd out Raft messages', () => {
     const proposals = newOutbox();
     const half = Buffer.alloc(limits.forwardBytes / 2);
     for (let i = 0; i < 4; i++) proposals.add(half, 100, () => {});
@@ -45,7 +45,7 @@ describe('Proposals', () => {
     expect(taken()).toEqual([3, 4]);
   });
 
-  it('is overdue when nothing is applied for a while, however much is sent meanwhile', () => {
+  it('is overdue when nothing is applied for a while, even if more is sent', () => {
     const proposals = newOutbox();
     const send = (now: number) => {
       proposals.add(bytes('x'), 1_000, () => {});
@@ -67,14 +67,14 @@ describe('Proposals', () => {
   it.each([
     [64 * 1024, 2_100],
     [2 * 1024 * 1024, 30_100],
-  ])('gives %i bytes %i ms to cross a slow line', (length, ms) => {
+  ])('gives %i bytes %i ms to cross a slow link', (length, ms) => {
     const proposals = newOutbox();
     proposals.add(new Uint8Array(length), 60_000, () => {});
     proposals.take(0);
     expect([proposals.isOverdue(ms, 100), proposals.isOverdue(ms + 1, 100)]).toEqual([false, true]);
   });
 
-  it('answers a caller once and forgets one that cancelled', () => {
+  it('calls back once, and not after cancellation', () => {
     const proposals = newOutbox();
     const answers: string[] = [];
     proposals.add(bytes('a'), 100, () => answers.push('a'));
@@ -87,7 +87,7 @@ describe('Proposals', () => {
     expect(proposals.size).toBe(0);
   });
 
-  it('makes a command void once its caller was told NO_QUORUM, and keeps its place in the sequence', () => {
+  it('turns a command that failed with NO_QUORUM into a no-op that keeps its sequence number', () => {
     const proposals = newOutbox();
     let reason: string | undefined;
     proposals.add(bytes('late'), 100, (error) => {
@@ -101,7 +101,7 @@ describe('Proposals', () => {
     expect(proposals.take(0)).toEqual({ firstSequence: 1, commands: [bytes(''), bytes('b')] });
   });
 
-  it('forgets commands that no leader was ever given once their callers are gone, so that a long time without one does not fill it', () => {
+  it('drops expired unsent commands, so that a long leaderless period does not fill the queue', () => {
     const proposals = newOutbox();
     const errors: (string | undefined)[] = [];
     proposals.add(bytes('sent'), 100, () => {});
@@ -120,7 +120,7 @@ describe('Proposals', () => {
     expect(answers).toEqual([0, 1]);
   });
 
-  it('tells each caller at its own deadline, whatever order they came in and whether the leader has its command', () => {
+  it('fails each sent or unsent command at its own deadline, regardless of arrival order', () => {
     const proposals = newOutbox();
     const told: string[] = [];
     const add = (name: string, deadline: number) => proposals.add(bytes(name), deadline, () => told.push(name));
@@ -140,7 +140,7 @@ describe('Proposals', () => {
     expect(told).toEqual(['sent, early', 'waits, early', 'sent, late', 'later, but due first', 'waits, late']);
   });
 
-  it('makes a command void when its caller cancels, or drops it if it has no sequence yet', () => {
+  it('turns a canceled command into a no-op, or drops it if it has no sequence number yet', () => {
     const proposals = newOutbox();
     const waiting = proposals.add(bytes('unwanted'), 100, () => {});
     proposals.take(0);
@@ -151,7 +151,7 @@ describe('Proposals', () => {
     expect(proposals.take(0)).toEqual({ firstSequence: 1, commands: [bytes(''), bytes('b')] });
   });
 
-  it('refuses with OVERLOADED beyond its limit and goes on when there is room', () => {
+  it('rejects with OVERLOADED at its limit and accepts again when there is room', () => {
     const proposals = newOutbox({ queueCommands: 2 });
     const reasons: (string | undefined)[] = [];
     for (let i = 0; i < 3; i++) proposals.add(bytes('x'), 100, (error) => reasons.push(error?.reason));
@@ -162,7 +162,7 @@ describe('Proposals', () => {
     expect(reasons).toEqual(['OVERLOADED']);
   });
 
-  it('hands out no more than its window before something is applied, and more when much is applied', () => {
+  it('limits in-flight commands to a window that grows with throughput', () => {
     const proposals = newOutbox({ forwardCommands: 2 });
     for (let i = 0; i < 2_000; i++) proposals.add(bytes('x'), 1e6, () => {});
     const taken = (now: number) => {
@@ -178,12 +178,12 @@ describe('Proposals', () => {
     }
     proposals.expire(50);
     expect(taken(50)).toBe(0);
-    // A hundred were applied within the 200 ms that a window spans; two are under way.
+    // 100 commands were applied in the 200 ms measurement interval, and two are still in flight.
     proposals.expire(200);
     expect(taken(200)).toBe(98);
   });
 
-  it('tells how long the first command of a run has waited', () => {
+  it('reports the queueing delay of the first command in each run', () => {
     let now = 10;
     const waits: number[] = [];
     const proposals = new PendingWrites(
@@ -197,14 +197,14 @@ describe('Proposals', () => {
     proposals.take(14);
     proposals.settle(1, outcome);
     proposals.take(20);
-    // The clock of what gathers stands still until somebody takes it.
+    // The time is not reread while commands accumulate, so both count as queued at 10.
     expect(waits).toEqual([4, 10]);
     proposals.resendAll();
     proposals.take(30);
     expect(waits).toEqual([4, 10]);
   });
 
-  it('does not take a time without a leader for its own slowness', () => {
+  it('does not count time without a leader as queueing delay', () => {
     let now = 0;
     const proposals = newOutbox({ forwardCommands: 1, slowWaitMs: 100, slowGraceMs: 0 }, () => now);
     const reasons: (string | undefined)[] = [];
@@ -221,7 +221,7 @@ describe('Proposals', () => {
     expect(reasons).toEqual([undefined, 'OVERLOADED']);
   });
 
-  it('tells callers whose commands an installed image contains that their outcome is unknown', () => {
+  it('fails commands included in an installed Raft snapshot with OUTCOME_UNKNOWN', () => {
     const proposals = newOutbox();
     const reasons: (string | undefined)[] = [];
     const add = () => proposals.add(bytes('x'), 100, (error) => reasons.push(error?.reason));

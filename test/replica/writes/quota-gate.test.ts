@@ -1,4 +1,4 @@
-/** Commands in flight, large commands and large records, against the quota. */
+/** Tests quota admission with in-flight commands, large commands and large records. */
 import { afterEach, describe, expect, test } from 'vitest';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import { bulk, del, deregister, document, keepAlive, publish, put, register, txn } from '../../core/machine/words.js';
@@ -85,7 +85,7 @@ test('pipelined writes that fit are all accepted, in order', async () => {
   expect(share(member)).toBeGreaterThan(0.9);
 });
 
-test('a command that would exceed the quota by itself is rejected, and others go on', async () => {
+test('rejects a command that alone would exceed the quota, and accepts the others', async () => {
   const member = await start();
   const long = 'k'.repeat(quota);
   const commands = [put('a', ''), put(long, ''), txn([], [del('a'), put(long, '')]), put('b', '')];
@@ -132,7 +132,7 @@ test('large records cannot be smuggled into a full cluster by overwriting small 
   expect(share(member)).toBeLessThan(1.3);
 });
 
-test('large records that fill the quota keep out only more of them, also after a restart', async () => {
+test('large records that fill the quota block only other large records, even after a restart', async () => {
   const member = await start();
   expect(await pipeline(member, ...times(20, (i) => instance(`i${i}`, 30_000)))).toContain('NO_SPACE');
   await member.stop();
@@ -147,8 +147,8 @@ test('large records that fill the quota keep out only more of them, also after a
   expect(await pipeline(member, instance('more', 30_000))).toEqual(['OK']);
 });
 
-test('data that an earlier version admitted beyond the quota stops no writes, and may grow by a quarter of it', async () => {
-  // Without a quota these members admit large records as version 0.2.0 did.
+test('data over the quota from an earlier version blocks no writes and may grow by 25% of the quota', async () => {
+  // Without a quota, the members admit large records as version 0.2.0 did.
   const member = await start([]);
   await pipeline(member, ...times(50, (i) => instance(`i${i}`, 16_000)));
   for (const each of cluster.members) {

@@ -1,4 +1,4 @@
-/** Two routes to the records of a database: through it, and from its files. */
+/** Compares the records read through LevelDB with those read directly from its files. */
 import { mkdir } from 'node:fs/promises';
 import { Level } from 'level';
 import { afterEach, expect, test } from 'vitest';
@@ -16,7 +16,7 @@ const everything = [Buffer.of(), Buffer.of(0xff)] as const;
 
 async function database(directory: string, compression = false): Promise<Database> {
   await mkdir(directory, { recursive: true });
-  // Small enough that there are tables on several levels, with old versions of records below newer ones.
+  // A small write buffer produces tables on several levels, with old record versions below newer ones.
   const db = new Level<Buffer, Buffer>(directory, { ...options, compression, writeBufferSize: 64 * 1024 });
   await db.open();
   return db;
@@ -39,7 +39,7 @@ async function fromDatabase(directory: string, from: Buffer, to: Buffer): Promis
   return records.map(([key, value]) => [key.toString('hex'), value.toString('hex')]);
 }
 
-test('the files hold what the database finds when it opens them', async () => {
+test('reads the same records from the files as LevelDB does', async () => {
   const random = seededRandom(7);
   const below = (bound: number): number => Math.floor(random() * bound);
   const key = (): Buffer => {
@@ -58,7 +58,7 @@ test('the files hold what the database finds when it opens them', async () => {
       );
       await db.batch(operations);
     }
-    // Nothing is written at the end: that is left to the next start, as after a crash.
+    // Closing does not flush the write-ahead log to a table. The next open does, as after a crash.
     await db.close();
     for (const [from, to] of [everything, [Buffer.of(3, 7), Buffer.of(8)]] as const) {
       const found = await fromFiles(directory, from, to);
@@ -68,7 +68,7 @@ test('the files hold what the database finds when it opens them', async () => {
   }
 });
 
-test('files that the database deletes meanwhile are read to their end', async () => {
+test('finishes reading files that LevelDB deletes concurrently', async () => {
   const directory = await directories.make();
   const filled = await database(directory);
   for (let n = 0; n < 3000; n++) await filled.put(Buffer.from(`${10_000 + n}`), Buffer.alloc(100, `${n}.`));
@@ -76,7 +76,7 @@ test('files that the database deletes meanwhile are read to their end', async ()
   const files = await DirectFiles.open(await verifyFiles(directory), ...everything);
   const db = await database(directory);
   await db.clear();
-  // It writes what is in memory, and then has no use for any older file.
+  // Compaction flushes the memtable and makes all older files obsolete.
   if ('compactRange' in db && typeof db.compactRange === 'function') await db.compactRange(...everything);
   expect((await fromDatabase(await directories.copy(directory), ...everything)).length).toBe(0);
   const records = files?.scan(...everything);
@@ -86,7 +86,7 @@ test('files that the database deletes meanwhile are read to their end', async ()
   await db.close();
 });
 
-test('compressed tables are left to the database', async () => {
+test('falls back to LevelDB for compressed tables', async () => {
   const directory = await directories.make();
   const db = await database(directory, true);
   await db.put(Buffer.from('key'), Buffer.alloc(1000, 'a'));
@@ -95,7 +95,7 @@ test('compressed tables are left to the database', async () => {
   expect(await fromFiles(directory, ...everything)).toBeUndefined();
 });
 
-test('a page of large records ends early, and a batch of many blocks is read', async () => {
+test('limits the page size for large records, and reads a batch that spans many blocks', async () => {
   const directory = await directories.make();
   const db = await database(directory);
   const large = Array.from({ length: 30 }, (_, n) => [Buffer.from(`k${10 + n}`), Buffer.alloc(100_000, n)] as const);

@@ -1,4 +1,4 @@
-/** A member that is started while its old process still writes reads the files too early. */
+/** A member that starts while its old process is still writing reads outdated files. */
 import { afterEach, describe, expect, test } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import { forEachPage } from '../../../src/storage/disk.js';
@@ -26,7 +26,7 @@ async function countRecords(files: Files | undefined): Promise<number> {
   return count;
 }
 
-test('files that were written to since they were verified are opened again', async () => {
+test('reopens files that changed after they were verified', async () => {
   const directory = await directories.make();
   await fill(directory);
   const before = await countRecords(await (await VerifiedFiles.open(directory)).take());
@@ -35,7 +35,7 @@ test('files that were written to since they were verified are opened again', asy
   expect(await countRecords(await early.take())).toBeGreaterThan(before);
 });
 
-test('they are handed over once: they hold much', async () => {
+test('hands over the files only once, because they hold a lot of memory', async () => {
   const directory = await directories.make();
   await fill(directory);
   const files = await VerifiedFiles.open(directory);
@@ -43,7 +43,7 @@ test('they are handed over once: they hold much', async () => {
   expect(await files.take()).toBeUndefined();
 });
 
-test('what was read too early all the same is read again through the database', async () => {
+test('rereads outdated files through LevelDB', async () => {
   const [directory, empty] = [await directories.make(), await directories.make()];
   const nothing = await (await VerifiedFiles.open(empty)).take();
   await fill(directory);
@@ -54,7 +54,7 @@ test('what was read too early all the same is read again through the database', 
     expect(await contents(await directories.copy(directory), verified(files))).toEqual(expected);
 });
 
-describe('a read that fails', () => {
+describe('a failed read', () => {
   const failure = new Error('no such file');
   const readWhile = (states: string[], failures: number) =>
     readUnchanged(
@@ -65,15 +65,15 @@ describe('a read that fails', () => {
       },
     );
 
-  test('while somebody writes is tried again', async () => {
+  test('is retried if the files changed meanwhile', async () => {
     expect(await readWhile(['a', 'b', 'c', 'd', 'e'], 2)).toEqual({ state: 'e', found: 'read' });
   });
 
-  test('though nobody writes has found damage', async () => {
+  test('is reported as corruption if the files did not change', async () => {
     await expect(readWhile(['a', 'a'], 1)).rejects.toBe(failure);
   });
 
-  test('again and again is given up', async () => {
+  test('is reported after too many retries', async () => {
     const states = Array.from({ length: 100 }, (_, i) => String(i));
     await expect(readWhile(states, 100)).rejects.toBe(failure);
   });

@@ -1,4 +1,7 @@
-/** The note never tells more than was synced, whenever its timer fires: a start would take the difference for a loss. */
+/**
+ * The sync marker must never record more than was synced, whenever its timer fires. The next start would report the
+ * difference as data loss.
+ */
 import { appendFile, mkdir, open } from 'node:fs/promises';
 import path from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -32,7 +35,7 @@ afterEach(async () => {
   await directories.remove();
 });
 
-test.each([true, false])('a new log never has the length of the old one (synced: %s)', async (synced) => {
+test.each([true, false])('never records the length of the old log for a new log (synced: %s)', async (synced) => {
   await write(7, 100);
   const following = note.follow(synced);
   while (note.current.number !== 7) await turn();
@@ -45,7 +48,7 @@ test.each([true, false])('a new log never has the length of the old one (synced:
   expect(noted?.get(7) ?? 0).toBeLessThanOrEqual(synced ? 100 : 0);
 });
 
-test('a log that was put aside before it was seen is synced before it is noted', async () => {
+test('syncs a log that was rotated unnoticed before recording it', async () => {
   await write(7, 100);
   await write(9, 0);
   const handle = await open(fileOf(7));

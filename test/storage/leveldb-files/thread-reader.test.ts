@@ -1,4 +1,7 @@
-/** A member whose files are read by threads finds the same in them. Threads run the built program: sources have none. */
+/**
+ * Reading files in worker threads must return the same data. These tests use the built program, because threads are not
+ * used when running from source.
+ */
 import { mkdir, rm } from 'node:fs/promises';
 import { afterEach, expect, test } from 'vitest';
 import { keyOfText, revision } from '../../../src/base/ids.js';
@@ -14,7 +17,10 @@ const byThreads = async (directory: string) => {
   const files = await ThreadReader.open(directory, machineRange);
   return contents(directory, verified(files));
 };
-/** Comparing thousands of buffers one by one takes too long. Threads leave out values that the machine does not look into. */
+/**
+ * Serializes the result, because comparing thousands of buffers is slow. Omits values that the state machine does not
+ * parse, as the threads do.
+ */
 const asText = async (found: Promise<unknown>): Promise<string> =>
   JSON.stringify(await found, (name, part) =>
     name === 'version' && part.key && !part.key.startsWith('/quorate/') ? { ...part, value: undefined } : part,
@@ -23,7 +29,7 @@ const asText = async (found: Promise<unknown>): Promise<string> =>
 const directories = new Directories();
 afterEach(() => directories.remove());
 
-/** Records of all kinds, and several pages of versions. */
+/** Creates a directory with records of all kinds and several pages of versions. */
 async function filled(): Promise<string> {
   const directory = await directories.make();
   await fill(directory);
@@ -43,12 +49,12 @@ async function filled(): Promise<string> {
     await write(store, { entries: [entry(at)], applied: [applied(at, versions)] });
   }
   await store.close();
-  // What is in the log goes into a table.
+  // Reopening flushes the write-ahead log to a table.
   await contents(directory);
   return directory;
 }
 
-test('everything is found', async () => {
+test('reads all records', async () => {
   const directory = await filled();
   const found = await asText(byThreads(await directories.copy(directory)));
   expect(found.match(/"kind":"version"/g)?.length).toBeGreaterThan(3000);
@@ -56,7 +62,7 @@ test('everything is found', async () => {
   expect(found === (await asText(contents(directory)))).toBe(true);
 });
 
-test('what a crash left of an older generation is passed over', async () => {
+test('skips an older generation left by a crash', async () => {
   const directory = await filled();
   const clean = await asText(contents(await directories.copy(directory)));
   await withRaw(directory, async (db) => {
@@ -68,7 +74,7 @@ test('what a crash left of an older generation is passed over', async () => {
   expect((await asText(byThreads(directory))) === clean).toBe(true);
 });
 
-test('damage is told in the same words', async () => {
+test('reports corruption with the same message as the main thread', async () => {
   const directory = await filled();
   const damaged = await directories.copy(directory);
   const { file, size } = await largestFile(damaged, '.ldb');
@@ -83,7 +89,7 @@ test('damage is told in the same words', async () => {
   expect(told).toBeDefined();
   expect(await sentence(contents(damaged))).toContain(told);
 
-  // A record that was wrong before the database got it.
+  // A record that was already corrupt when LevelDB stored it.
   await withRaw(directory, async (db) => {
     const key = versionKey(1, 30, 7);
     const value = Buffer.from((await db.get(key)) ?? Buffer.of());
@@ -95,7 +101,7 @@ test('damage is told in the same words', async () => {
   expect(await sentence(contents(copy))).toMatch(/the version of revision 30 \(change 7\) is corrupt/);
 });
 
-test('a file that cannot be read is told with the reason', async () => {
+test('reports the error code of an unreadable file', async () => {
   const directory = await filled();
   const { file } = await largestFile(directory, '.ldb');
   await rm(file);
@@ -103,7 +109,7 @@ test('a file that cannot be read is told with the reason', async () => {
   await expect(ThreadReader.open(directory, machineRange)).rejects.toMatchObject({ code: 'EISDIR' });
 });
 
-test('without a database there is nothing to verify', async () => {
+test('accepts a directory without a database', async () => {
   const directory = await directories.make();
   const files = await ThreadReader.open(directory, machineRange);
   const store = levelStore(directory, verified(files));
