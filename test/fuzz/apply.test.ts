@@ -1,4 +1,4 @@
-/** The fuzzer's requests against one member in this process. It runs no health checks, so nothing is probed. */
+/** Runs the fuzzer's requests against one in-process member. It runs no health checks, so nothing is probed. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -25,7 +25,7 @@ async function startMember() {
     await api.stop();
     await rm(directory, { recursive: true });
   });
-  // Its other members never answer, and a master key can only be used once all have it.
+  // Drop the other members: they never respond, and a master key is usable only once all members have it.
   Object.assign(api.replica, { members: api.replica.members.slice(0, 1) });
   api.replica.level = KNOWN_LEVEL;
   api.replica.advance(1);
@@ -35,7 +35,7 @@ async function startMember() {
   return { replica: api.replica, scene, errors };
 }
 
-it('starts from requests that are valid', async () => {
+it('every unmutated sample request is accepted', async () => {
   const { scene, errors } = await startMember();
   const rejected: string[] = [];
   for (const [n, operation] of operations.entries()) {
@@ -45,12 +45,12 @@ it('starts from requests that are valid', async () => {
   expect({ rejected, errors }).toEqual({ rejected: [], errors: [] });
 });
 
-it('applies every command that an entrance accepts without throwing', async () => {
+it('applying an accepted command never throws', async () => {
   const { replica, scene, errors } = await startMember();
   const apply = vi.spyOn(replica.machine, 'apply');
   const writes = operations.filter(({ name }) => !/^dns | GET |Watch|watch|bserve/.test(name));
   const seed = Number(process.env.FUZZ_SEED ?? 1);
-  // The cases build on each other's records, so a failing one is reported as it is and not shrunk.
+  // Cases build on each other's records, so a failing case is reported without shrinking.
   const steps = fc.sample(fc.tuple(randomCaseOf(writes), fc.nat(500)), { seed, numRuns: 1_500, unbiased: true });
   let commands = 0;
   for (const [at, [sent, elapsedMs]] of steps.entries()) {

@@ -25,14 +25,14 @@ export const operations: readonly Operation[] = [
 
 const grantLease = grpcOperation('etcd', 'etcdserverpb.Lease/LeaseGrant', { ID: lease, TTL: 3_600 });
 
-/** Who sends a request while authentication is enabled. */
+/** The sender of a request while authentication is enabled. */
 export type Caller = 'root' | 'limited' | 'anonymous' | 'forged';
 
 export interface Case {
   readonly operation: Operation;
   readonly mutations: readonly Mutation[];
   readonly corruption?: Corruption | undefined;
-  /** By default root. */
+  /** Defaults to root. */
   readonly caller?: Caller;
   /** Cases with the same number work on the same records. By default each has its own. */
   readonly n?: number | undefined;
@@ -80,11 +80,11 @@ export interface Scene extends Pick<Delivery, 'link' | 'guard'> {
   readonly tokens: Readonly<Partial<Record<Caller, string>>>;
   /** Values of the placeholders for the mocks. */
   readonly mocks: Fields;
-  /** Hears of the mutated request before it is sent. */
+  /** Called with a description of the mutated request before it is sent. */
   readonly onSend?: (request: string) => void;
 }
 
-/** Sends what the operation needs, then its mutation. @throws Failure */
+/** Sends the operation's prerequisites, then the mutated request. @throws Failure */
 export async function runCase(sent: Case, number: number, scene: Scene): Promise<Outcome> {
   const { operation, mutations, corruption, caller = 'root', n = number } = sent;
   const { link, guard, tokens } = scene;

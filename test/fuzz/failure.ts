@@ -1,7 +1,7 @@
 /** The product misbehaved, as opposed to a mistake in the fuzzer. */
 export class Failure extends Error {}
 
-/** Shortens the long runs that mutated text is full of. */
+/** Shortens text, collapsing the long repeats that mutations produce. */
 export function abridged(text: string, most = 1_500): string {
   const short = text.replace(/(.{1,2}?)\1{40,}/gs, (run, unit: string) => `${unit}…(${run.length} characters)`);
   return short.length > most ? `${short.slice(0, most)}…` : short;

@@ -1,6 +1,6 @@
 /**
- * Loaded into a member before everything else (node --import fence.mjs?PORT,PORT,…). Blocks every host name lookup, and every connection or datagram
- * that is not for one of these ports of 127.0.0.1. Each blocked attempt is printed, which fails the run.
+ * Preloaded into a member (node --import fence.mjs?PORT,PORT,…). Blocks every host name lookup, and every connection or
+ * datagram except to these ports on 127.0.0.1. Each blocked attempt is printed, which fails the run.
  */
 import dgram from 'node:dgram';
 import dns from 'node:dns';
@@ -26,7 +26,7 @@ Socket.prototype.connect = function fenced(...args) {
   const { host, port, path } = typeof first === 'object' ? first : { port: first, host: second };
   if (!path && isAllowed(host, port)) return connect.apply(this, args);
   const error = block(`a connection to ${path || `${host}:${port}`}`);
-  // Holds back writes, as a real attempt does.
+  // Makes the socket buffer writes, as during a real connection attempt.
   this.connecting = true;
   process.nextTick(() => this.destroy(error));
   return this;
@@ -36,7 +36,7 @@ for (const method of ['send', 'connect']) {
   const original = dgram.Socket.prototype[method];
   dgram.Socket.prototype[method] = function fenced(...args) {
     const at = args.findLastIndex((arg) => typeof arg === 'number');
-    // Without a port, send() uses the address that connect() was allowed.
+    // Without a port, send() uses the address that connect() has already checked.
     if (at < 0 || isAllowed(args[at + 1], args[at])) return original.apply(this, args);
     block(`a datagram to ${args[at + 1]}:${args[at]}`);
   };

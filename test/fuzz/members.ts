@@ -1,4 +1,4 @@
-/** The real members of a round, fenced in and watched. */
+/** The real members of a round: sandboxed by fence.mjs, and monitored for crashes and errors. */
 import { TestCluster } from '../support/cluster.js';
 import { until } from '../support/until.js';
 import { abridged, Failure } from './failure.js';
@@ -7,7 +7,7 @@ import { Link } from './link.js';
 import type { DnsClient } from './wire/dns.js';
 import { hangMs } from './wire/http.js';
 
-/** The one error that is no bug: a later request has edited the document of a temporary change before its end. */
+/** The only expected error: a temporary change cannot be undone because a later request edited its document. */
 const notUndone = /"msg":"proposal \d+ is due, but /;
 
 export class Members {
@@ -49,7 +49,7 @@ export class Members {
       await until(`${link.address} is ready`, () => !this.shouldRun || isReady(link), 60_000, 100);
   }
 
-  /** Ends one member gracefully and kills the others, so that both ways to start again are tried. */
+  /** Stops one member gracefully and kills the others, to cover both a clean restart and crash recovery. */
   async restart(): Promise<void> {
     const { cluster } = this;
     this.shouldRun = false;
@@ -58,7 +58,7 @@ export class Members {
     const timer = setTimeout(() => void cluster.kill(first), hangMs);
     const code = await cluster.signal(first, 'SIGTERM');
     clearTimeout(timer);
-    if (code !== 0) throw new Failure(`${first} did not exit with code 0 after SIGTERM, but with ${code}`);
+    if (code !== 0) throw new Failure(`${first} exited with code ${code} after SIGTERM, expected 0`);
     await Promise.all(others.map((name) => cluster.kill(name)));
     await this.start();
   }

@@ -48,7 +48,7 @@ export function fieldMutations(sample: Value): FieldMutation[] {
   });
 }
 
-/** Up to `most` mutations of any kind, missing fields among them. */
+/** Generates up to `max` mutations of any kind, including missing fields. */
 export function mutationsOf(sample: Value, most: number): fc.Arbitrary<Mutation[]> {
   const nodes = nodesOf(sample);
   if (nodes.length === 0) return fc.constant([]);

@@ -80,7 +80,7 @@ export function wrongTypeFor(valid: Value): fc.Arbitrary<Value> {
   };
   const own = Array.isArray(valid) ? 'list' : typeof valid;
   const others = Object.entries(byType).filter(([type]) => type !== own);
-  // Most code treats null and false as absent, so they find the least.
+  // Most code treats null and false as absent, so these values find the fewest bugs.
   return fc.oneof(
     ...others.map(([type, arbitrary]) => ({ arbitrary, weight: /^(?:null|boolean)$/.test(type) ? 1 : 3 })),
   );

@@ -1,4 +1,4 @@
-/** One round on a new cluster: send mutated requests and replies, read everything, restart, and read everything again. */
+/** One round on a new cluster: send mutated requests and replies, read everything, restart, and read again. */
 import { setTimeout as delay } from 'node:timers/promises';
 import fc from 'fast-check';
 import { present } from '../../src/base/assert.js';
@@ -32,7 +32,7 @@ export function usesAuthentication(seed: number): boolean {
   return seed % 2 === 1;
 }
 
-/** The sweep over all fields, with one random case for every three of it, in random order. */
+/** Returns the cases that sweep all fields, plus one random case for every three of them, shuffled. */
 function casesOf(seed: number, operations: readonly Operation[]): Case[] {
   const random = randomCaseOf(operations);
   const all = sweepOf(operations).chain((sweep) => {
@@ -143,7 +143,7 @@ export async function playRound({ seed, operations, signal, onPhase }: RoundOpti
   );
   isOver = true;
   const sent = [...journal];
-  // A member's own account of a failure may arrive just after its symptom.
+  // A member may log the cause of a failure just after the symptom appears.
   if (thrown || problem()) await delay(300);
   const message = [problem(), thrown].filter((part) => part !== undefined).join('\n');
   for (const feed of feeds) feed.close();

@@ -49,11 +49,11 @@ describe('TargetGuard', () => {
     ['/\\other.invalid', false],
     ['http://127.0.0.1/', false],
     ['/next\r\nlocation: //other.invalid', false],
-  ])('judges the redirect to %j', (location, isAllowed) => {
+  ])('checks a redirect to %j', (location, isAllowed) => {
     expect(guard.allowsReply(Buffer.from(`HTTP/1.1 302 Found\r\nLocation: ${location}\r\n\r\n`))).toBe(isAllowed);
   });
 
-  it('is asked before a request is sent', async () => {
+  it('is consulted before a request is sent', async () => {
     const link = new Link('');
     const sends = [vi.spyOn(link, 'http'), vi.spyOn(link, 'grpc')].map((spy) =>
       spy.mockRejectedValue(new Error('sent')),
@@ -67,8 +67,8 @@ describe('TargetGuard', () => {
   });
 });
 
-it('fences a process in to the allowed ports', async () => {
-  // Both ports are this test's, and so is the name server that the process would ask.
+it('restricts a process to the allowed ports', async () => {
+  // This test owns both ports, including the one used as the name server.
   const [allowed = 0, forbidden = 0] = await freePorts(2);
   const reached: number[] = [];
   for (const port of [allowed, forbidden]) {

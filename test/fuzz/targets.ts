@@ -1,15 +1,15 @@
 /**
- * Keeps health checks on the fuzzer's own mocks. Targets are drawn from a safe set, and TargetGuard checks every request and redirect once more
- * as it goes on the wire. fence.mjs is the last line of defence, inside the members.
+ * Restricts health checks to the fuzzer's own mocks. Targets are drawn from a safe set, and TargetGuard checks every
+ * request and redirect again before it is sent. fence.mjs, inside the members, is the last line of defense.
  */
 import fc from 'fast-check';
 import { oddText } from './odd-values.js';
 
-/** The only namespace whose services may have checks in their settings, since those probe every instance of the service. */
+/** The only namespace that may have service-level checks, because those probe every instance of the service. */
 export const probedNamespace = 'probed';
 
 const loopback = '127.0.0.1';
-/** No parser finds a host in these. */
+/** Strings that no parser reads as a host. */
 const invalidTargets = ['', ' ', ':', '[', '[::', 'a b:1', 'http://', 'http://[', 'http://a b/', `${loopback}:99999`];
 
 /** Fields of a Consul check that name what to connect to. Consul ignores case and underscores. */
@@ -34,10 +34,10 @@ export const safeTarget: fc.Arbitrary<string> = fc.oneof(
 );
 
 export class TargetGuard {
-  /** @param ports of the mocks, on 127.0.0.1 */
+  /** @param ports the ports of the mocks on 127.0.0.1 */
   constructor(private readonly ports: readonly number[]) {}
 
-  /** @param request as the member will decode it */
+  /** @param request the request as the member will decode it */
   allowsRequest(request: unknown): boolean {
     const leaves = leavesOf(request);
     const valuesOf = (name: RegExp) => leaves.filter(({ keys }) => keys.some((key) => name.test(key)));

@@ -1,4 +1,4 @@
-/** The input of a request as a tree, which is what the fuzzer mutates. A bigint is a number that JavaScript cannot hold. */
+/** A request's input as a tree, which the fuzzer mutates. Integers too large for a number are bigints. */
 export type Value = null | boolean | number | bigint | string | readonly Value[] | Fields;
 export interface Fields {
   readonly [name: string]: Value;
@@ -29,7 +29,9 @@ export function nodesOf(value: Value, path: Path = []): { path: Path; value: Val
   });
 }
 
-/** A copy in which the node at `path` is replaced, or removed if `replacement` is undefined. A path that does not exist changes nothing. */
+/**
+ * Returns a copy with the node at `path` replaced, or removed if `replacement` is undefined. A missing path is ignored.
+ */
 export function replaceAt(value: Value, [first, ...rest]: Path, replacement: Value | undefined): Value {
   if (typeof value !== 'object' || value === null) return value;
   const entries = Object.entries(value).flatMap(([key, inner]): [string, Value][] => {
@@ -62,18 +64,18 @@ export function toJson(value: Value): string {
   return value === Number.POSITIVE_INFINITY ? '1e999' : JSON.stringify(value);
 }
 
-/** A value in a place that holds only text, such as a URL or a header. */
+/** Converts a value for a text-only position, such as a URL or a header. */
 export function toText(value: Value | undefined): string {
   return typeof value === 'string' ? value : value === undefined ? '' : toJson(value);
 }
 
-/** Text of Latin-1 characters becomes one byte each, which is how binary protocols get invalid UTF-8. */
+/** Encodes Latin-1 text as one byte per character, which lets binary protocols receive invalid UTF-8. */
 export function toBytes(value: Value | undefined): Buffer {
   const text = toText(value);
   return Buffer.from(text, /[\u0100-\uffff]/.test(text) ? 'utf8' : 'latin1');
 }
 
-/** A value in a place that holds only an integer. */
+/** Converts a value for an integer-only field. */
 export function toInteger(value: Value | undefined): bigint {
   if (typeof value === 'bigint') return value;
   return typeof value === 'number' && Number.isFinite(value) ? BigInt(Math.trunc(value)) : BigInt(value ? 1 : 0);

@@ -39,7 +39,7 @@ const http2Frames = fc
 const noise = fc.tuple(fc.oneof(http2Frames, oddText.map(toBytes)), fc.constantFrom<Ending>('close', 'reset', 'stall'));
 
 export interface CheckTargets {
-  /** The scripted replies that no check has asked for yet. */
+  /** The scripted replies that no health check has requested yet. */
   readonly unasked: ReadonlySet<number>;
   close(): void;
 }
@@ -81,7 +81,7 @@ export async function startCheckTargets(options: CheckTargetOptions): Promise<Ch
   const server = createServer((socket) => socket.once('data', (chunk) => answer(socket, chunk.toString('latin1'))));
   const grpcServer = createHttp2Server().on('stream', (stream) => answerGrpc(stream, anyGrpcReply.next().value));
   const closers = [await listen(server, port), await listen(grpcServer, grpcPort)];
-  // UDP checks must find the fuzzer on these ports, too.
+  // Bind the same ports for UDP, so that UDP checks reach only the fuzzer.
   for (const udpPort of [port, grpcPort]) {
     const sink = createSocket('udp4');
     await once(sink.bind(udpPort, '127.0.0.1'), 'listening');

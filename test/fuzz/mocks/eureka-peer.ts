@@ -10,7 +10,7 @@ import { fill, toJson, type Value } from '../value.js';
 import { encodeReply, finish, mostly, peerReply } from './http-replies.js';
 import { cycle, listen } from './mock-server.js';
 
-/** A member pauses after a bad reply, so several peers get more replies tried. */
+/** A member backs off from a peer after a bad reply. Using several peers exercises more replies. */
 export function peerUrls(port: number): string[] {
   return [1, 2, 3].map((peer) => `http://127.0.0.1:${port}/peer${peer}/eureka/`);
 }
@@ -27,7 +27,7 @@ export interface EurekaPeerOptions {
   readonly onReply: (reply: string) => void;
 }
 
-/** Returns the function that stops them. */
+/** Starts the mock peers. Returns a function that stops them. */
 export function startEurekaPeers({ seed, port, guard, onReply }: EurekaPeerOptions): Promise<() => void> {
   const draw = <T>(source: fc.Arbitrary<T>) => cycle(fc.sample(source, { seed, numRuns: 200, unbiased: true }));
   const instances = draw(mutated(eurekaInstance, 2));

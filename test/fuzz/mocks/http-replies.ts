@@ -10,9 +10,9 @@ export interface HttpReply {
   readonly headers: readonly string[];
   readonly location: string | undefined;
   readonly gzip: 'no' | 'yes' | 'claimed';
-  /** Otherwise the text of a wrong Content-Length. */
+  /** How the body is delimited. The object form gives a wrong Content-Length. */
   readonly framing: 'length' | 'chunked' | 'close' | { readonly length: string };
-  /** The part of the reply that is sent. */
+  /** The fraction of the reply that is sent, from 0 to 1. */
   readonly share: number;
   readonly ending: Ending;
 }
@@ -77,7 +77,7 @@ export const checkReply = fc.oneof(
   replyWith(redirectStatus, fc.option(location, { freq: 20, nil: undefined }), 10),
 );
 
-/** Mostly intact, since a peer's link pauses after each failure and the bodies should be read too. */
+/** Mostly valid HTTP, because a member backs off after each failure and should also get to parse the bodies. */
 export const peerReply = replyWith(
   mostly('200', fc.oneof(oddStatus, redirectStatus), 20),
   fc.option(location, { freq: 2, nil: undefined }),

@@ -6,7 +6,7 @@ export async function listen(server: Server, port: number): Promise<() => void> 
   const sockets = new Set<Socket>();
   server.on('connection', (socket: Socket) => {
     sockets.add(socket);
-    // Members drop connections whenever they have seen enough.
+    // Members may close a connection at any time.
     socket.on('error', () => {}).on('close', () => sockets.delete(socket));
   });
   await once(server.listen(port, '127.0.0.1'), 'listening');
@@ -16,7 +16,7 @@ export async function listen(server: Server, port: number): Promise<() => void> 
   };
 }
 
-/** The items of a list, over and over. */
+/** Repeats the items of a list forever. */
 export function* cycle<T>(items: readonly T[]): Generator<T, never> {
   for (;;) yield* items;
 }

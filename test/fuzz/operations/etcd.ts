@@ -1,4 +1,7 @@
-/** etcd's API over gRPC and over the JSON gateway. Changes of members, of the leader and of whether authentication is enabled are left out. */
+/**
+ * Operations of etcd's API, over gRPC and the JSON gateway. Excludes membership changes, leader transfers and toggling
+ * authentication.
+ */
 import { gatewayPaths } from '../../../src/protocols/etcd/json/gateway-paths.js';
 import { type Fields, toJson, type Value } from '../value.js';
 import { rpcNamed, withBase64 } from '../wire/protobuf.js';

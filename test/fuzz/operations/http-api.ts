@@ -1,4 +1,4 @@
-/** `/api/v1`, and the other HTTP endpoints of Quorate's own. */
+/** Operations of `/api/v1` and Quorate's other native HTTP endpoints. */
 import { probedNamespace } from '../targets.js';
 import type { Fields } from '../value.js';
 import * as native from './native.js';

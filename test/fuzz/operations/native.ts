@@ -1,4 +1,4 @@
-/** The native gRPC API. Changes of members, of the leader and of whether authentication is enabled are left out. */
+/** Operations of the native gRPC API. Excludes membership changes, leader transfers and toggling authentication. */
 import { probedNamespace } from '../targets.js';
 import type { Fields } from '../value.js';
 import { grpcOperation, lease, type Operation, type Traits } from './operation.js';

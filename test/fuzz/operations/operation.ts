@@ -36,7 +36,7 @@ export interface Operation extends Traits {
 
 const withheld: Outcome = { kind: 'withheld', text: '' };
 
-/** The lease that every round grants first. The native API writes it in hex. */
+/** The ID of the lease that every round creates first. The native API uses its hex form. */
 export const lease = 0x7000_0001;
 
 export interface BodyFormat {

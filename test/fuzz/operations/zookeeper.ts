@@ -20,7 +20,7 @@ const handshake = {
   readOnly: false,
 };
 
-/** Jute has no tags: fields follow each other, a number as an int and a bigint as a long. */
+/** Jute has no field tags: fields are written in order, a number as an int and a bigint as a long. */
 function write(out: JuteWriter, value: Value, valid: Value | undefined): void {
   if (isList(value)) out.list(value, (item) => write(out, item, isList(valid) ? valid[0] : undefined));
   else if (isFields(value))

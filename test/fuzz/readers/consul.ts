@@ -42,7 +42,7 @@ export async function readConsul(reader: Reader): Promise<void> {
   await inParallel(services.filter(isAddressable), async (name) => {
     await get(`health/service/${encodeURIComponent(name)}`, Health);
     await resolve(`${name}.service.consul`, 'SRV');
-    // The node and address of a Consul registration are what mutations reach.
+    // Mutations affect the node and address only of Consul registrations, so skip other services.
     if (/^(?:native|app)-/i.test(name)) return;
     await get(`catalog/service/${encodeURIComponent(name)}`, z.array(z.object({ ServiceID: text, Address: text })));
     await resolve(`${name}.service.consul`, 'A');

@@ -45,7 +45,7 @@ async function checkAlarms(reader: Reader): Promise<void> {
   if (alarm) throw new Failure(`${reader.link.address} has an alarm: ${abridged(alarm[0])}`);
 }
 
-/** Each protocol is read at one member; `turn` says at which. */
+/** Reads each protocol from one member. `turn` rotates the assignment. */
 export async function readEverything(readers: readonly Reader[], turn: number): Promise<void> {
   const protocols = [readQuorate, readConsul, readZooKeeper, readEureka, readEtcd, readPrometheus];
   await Promise.all(

@@ -1,4 +1,4 @@
-/** An ordinary client of one member, for which everything but success is a failure. */
+/** An ordinary client of one member. Any unsuccessful response fails the round. */
 import type { ZodType } from 'zod';
 import { abridged, Failure } from '../failure.js';
 import type { Link } from '../link.js';
@@ -47,7 +47,7 @@ export async function inParallel<T>(items: readonly T[], work: (item: T, at: num
   await Promise.all(Array.from({ length: 32 }, worker));
 }
 
-/** Whether a client can put the name into a path. Longer ones exceed the limit on request heads. */
+/** Whether the name can be used in a URL path. Very long names exceed the header size limit. */
 export function isAddressable(name: string): boolean {
   return name.length <= 1_000 && /^[^\p{Surrogate}]+$/u.test(name) && !/(?:^|\/)\.{0,2}(?:\/|$)/.test(name);
 }

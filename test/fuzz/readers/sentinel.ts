@@ -32,7 +32,7 @@ export async function awaitSentinel(name: string, readers: readonly Reader[], fe
 function viewsOf(reader: Reader, name: string): Record<string, () => Promise<boolean>> {
   const { address, client } = present(reader.link.dns, 'members answer DNS');
   const holds = (read: () => Promise<string | undefined>) => async () => (await read())?.includes(name) ?? false;
-  // A member that is still catching up may answer with an error; one that goes on doing so never shows the sentinel.
+  // A member that is catching up may return an error. Persistent errors end in the sentinel timeout.
   const page = (path: string, accept = '*/*') =>
     holds(async () => {
       const { status, text } = await reader.send({ method: 'GET', path, headers: { accept } });

@@ -1,4 +1,4 @@
-/** A DNS client that sends any bytes and has dns-packet check every reply. */
+/** A DNS client that sends arbitrary bytes and validates every reply with dns-packet. */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -39,7 +39,7 @@ export class DnsClient {
     return this.socket.address().port;
   }
 
-  /** Sends bytes that may get no reply. @throws Failure if one over TCP is malformed */
+  /** Sends a query that may get no reply. @throws Failure if a reply over TCP is malformed */
   async send(server: string, transport: Transport, query: Buffer): Promise<void> {
     if (transport === 'udp') this.socket.send(query.subarray(0, 60_000), portOf(server), '127.0.0.1');
     else {
@@ -63,7 +63,7 @@ export class DnsClient {
     this.socket.close();
   }
 
-  /** Asks again now and then: a busy host drops datagrams. */
+  /** Retries periodically, because a busy host drops datagrams. */
   private overUdp(server: string, id: number, query: Buffer): Promise<Buffer> {
     const attempt = () =>
       new Promise<Buffer | undefined>((resolve) => {

@@ -9,12 +9,12 @@ export interface GrpcRequest {
   readonly rpc: Rpc;
   readonly message: Buffer;
   readonly headers: Readonly<Record<string, string>>;
-  /** A stream or a call that waits: it is cancelled after a moment. */
+  /** Marks a streaming or blocking call, which is canceled after `lingerMs`. */
   readonly blocks?: boolean;
 }
 
 export interface GrpcReply {
-  /** 0 also if the call was cancelled before it failed. */
+  /** The gRPC status code. Also 0 if the call was canceled before it could fail. */
   readonly code: number;
   readonly details: string;
   readonly messages: readonly object[];

@@ -4,9 +4,9 @@ import { parseXml } from '@rgrove/parse-xml';
 import { limits } from '../../../src/base/limits.js';
 import { abridged, Failure } from '../failure.js';
 
-/** A member answers by its own deadline however busy the host is, so a longer silence is a hang. */
+/** A member responds by its default deadline however busy the host is, so a longer wait is a hang. */
 export const hangMs = limits.defaultDeadlineMs + 10_000;
-/** How long the fuzzer stays with a request that may block. */
+/** How long the fuzzer waits on a request that may block. */
 export const lingerMs = 100;
 
 export interface HttpRequest {
@@ -14,7 +14,7 @@ export interface HttpRequest {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Buffer;
-  /** A stream or a long poll: it is abandoned after a moment. */
+  /** Marks a stream or long poll, which is aborted after `lingerMs`. */
   readonly blocks?: boolean;
 }
 
@@ -24,7 +24,7 @@ export interface HttpReply {
   readonly text: string;
 }
 
-/** @throws Failure if the reply does not come, or is not of its content type */
+/** @throws Failure if there is no reply, or its body is invalid for its content type */
 export function sendHttp(address: string, agent: Agent, sent: HttpRequest): Promise<HttpReply> {
   const { method, path, body, blocks } = sent;
   const [host, port] = address.split(':');
@@ -40,7 +40,7 @@ export function sendHttp(address: string, agent: Agent, sent: HttpRequest): Prom
       response.on('error', (error) => fail(error.message));
       response.on('end', () => {
         const done = reply();
-        // A stream is several JSON texts, and a stored document is whatever its author said.
+        // A stream contains several JSON texts, and a stored document has whatever content type its author declared.
         const isOneText = !blocks && !path.startsWith('/api/v1/config/');
         const problem = isOneText ? syntaxError(response.headers['content-type'], done.text) : undefined;
         if (problem) fail(`${problem} in ${abridged(done.text)}`);

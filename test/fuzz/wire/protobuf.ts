@@ -47,7 +47,7 @@ export function withDefaults(type: protobuf.Type, sample: Fields): Fields {
   return Object.fromEntries(entries);
 }
 
-/** The wire type follows the value, not the schema, so a value of the wrong type arrives with the wrong wire type. */
+/** The wire type follows the value rather than the schema, so a mistyped value gets the wrong wire type. */
 export function encode(type: protobuf.Type | undefined, message: Fields): Buffer {
   const parts = Object.entries(message).flatMap(([name, value]) => {
     const field = type?.fieldsArray.find((each) => each.name === name);
