@@ -1,4 +1,4 @@
-/** Faults that wait for their moment: they look at what a member is doing, where those of faults.ts look at the clock alone. */
+/** Targeted faults, triggered by what a member is doing. The faults in faults.ts are triggered by time alone. */
 import type { Revision } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
 import type { Calls } from './calls.js';
@@ -9,10 +9,10 @@ import { tickMs } from './members.js';
 import type { Swarm } from './swarm.js';
 import type { World } from './world.js';
 
-/** What a member may be seen doing. */
+/** A member event that can trigger a fault. */
 type Moment = 'image under way' | 'image installed' | 'term changed' | 'compacted' | 'deletion newest' | 'writing';
 
-/** What was last seen of a member. */
+/** A member's state at its previous step. */
 interface Seen {
   runs: number;
   installing: boolean;
@@ -49,7 +49,7 @@ export class Aimed {
     next();
   }
 
-  /** After every event of a member. */
+  /** Called after every event on a member. */
   onStep(member: SimMember): void {
     const { replica, runs } = member;
     if (this.swarm.focus.on === 'nothing' || this.faults.over || !replica) return;
@@ -73,10 +73,10 @@ export class Aimed {
     const what = this.armed.get(moment);
     if (!what) return;
     this.armed.delete(moment);
-    // Not from within what it looks at.
+    // Defer the fault, so that it does not run inside the step being observed.
     this.soon(0, () => {
       if (!member.up) return;
-      this.world.trace.note('is struck', member.id, moment);
+      this.world.trace.note('gets a targeted fault', member.id, moment);
       what(member);
     });
   }
@@ -94,7 +94,7 @@ export class Aimed {
     else if (dice < 0.4) this.armed.set('image installed', crash);
     else if (dice < 0.5) this.armed.set('writing', (member) => member.crash(true));
     else if (dice < 0.65)
-      // The leader changes while its image is under way.
+      // Change the leader while its snapshot is in flight.
       this.armed.set('image under way', (member) => {
         const status = member.replica?.status();
         const leader = this.members.find(({ id }) => id === status?.leader);
@@ -102,13 +102,13 @@ export class Aimed {
         else leader?.replica?.transferLeadership(undefined).catch(() => {});
       });
     else if (dice < 0.75) this.leaveBehind();
-    // The disk is slow at the moment at which a new leader is heard of: an image may overtake what waits for it.
+    // Hang the disk just as the member learns of a new leader, so that a snapshot may overtake pending writes.
     else if (dice < 0.9)
       this.armed.set('term changed', (member) => this.stick(member, latencyMs * 10 + this.random() * 300));
     else this.stick(this.pick(), latencyMs * 10 + this.random() * 500);
   }
 
-  /** One is down while the term goes on without it: the first that it hears of the new leader may be its image. */
+  /** Crashes a follower and changes the leader, so that the new leader's first message to it may be a snapshot. */
   private leaveBehind(): void {
     const leader = this.leader();
     const member = this.pick();
@@ -136,7 +136,7 @@ export class Aimed {
     else this.compact(this.pick(), this.recentDeletion());
   }
 
-  /** The leader sees nothing for about as long as it takes to lose its place, or its disk does. */
+  /** Pauses the leader, or hangs its disk, for about an election timeout. */
   private stall(): void {
     const leader = this.leader();
     const forMs = this.swarm.electionTicks * tickMs * (0.3 + 1.5 * this.random());
@@ -148,7 +148,7 @@ export class Aimed {
       this.world.trace.note('pauses', leader.id);
       this.world.pause(scope);
       this.soon(forMs, () => {
-        this.world.trace.note('goes on', leader.id);
+        this.world.trace.note('resumes', leader.id);
         if (scope.paused) this.world.resume(scope);
       });
     }
@@ -156,7 +156,7 @@ export class Aimed {
 
   private stick(member: SimMember, forMs: number): void {
     if (!member.up || member.platter.stuck) return;
-    this.world.trace.note('disk is stuck', member.id);
+    this.world.trace.note('disk hangs', member.id);
     member.platter.stuck = true;
     this.soon(forMs, () => member.platter.unstick());
   }
@@ -167,7 +167,7 @@ export class Aimed {
     this.calls.write(member, { tag: `aimed${revision}`, command, requestId: '' }, 2_000, () => {});
   }
 
-  /** Something that was deleted a moment ago may be back by now. */
+  /** Returns the revision of a recent deletion. The deleted key may have been recreated since. */
   private recentDeletion(): Revision {
     const { changes, revision } = this.history;
     let skipped = Math.floor(this.random() * 3);

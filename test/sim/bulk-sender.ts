@@ -1,4 +1,7 @@
-/** Clients that stream writes in packets, as client.bulk() does: what has no answer is sent again elsewhere, while the earlier sending may still be under way. */
+/**
+ * Clients that stream writes in packets, like client.bulk(). An unacknowledged packet is resent to another member while
+ * the first copy may still be in flight.
+ */
 import { createHash } from 'node:crypto';
 import { type Key, NO_LEASE } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
@@ -16,7 +19,7 @@ interface Packet {
 
 const mostUnheard = 6;
 
-/** How many of them a seed has: most have none, so that they do not crowd out the other traffic. */
+/** Picks the number of bulk senders. Most seeds get none, so that bulk writes do not crowd out other traffic. */
 export function drawSenders(random: Random): number {
   return random() < 0.6 ? 0 : 1 + Math.floor(random() * 2);
 }
@@ -25,18 +28,18 @@ export class BulkSender {
   private readonly random: Random;
   private readonly stream: string;
   private readonly unheard: Packet[] = [];
-  /** How many of them were sent to the member that is asked now. */
+  /** How many of the unacknowledged packets have been sent to the current member. */
   private sent = 0;
   private last = 0;
   private heard = 0;
   private member: SimMember | undefined;
-  /** That run of it: when it dies, the call does. */
+  /** The member's current process. The call ends when that process dies. */
   private run: SimMember['replica'];
-  /** Calls so far: answers to earlier ones are for nobody. */
+  /** Numbers the calls, so that responses to earlier calls can be ignored. */
   private call = 0;
   private cancels: (() => void)[] = [];
   active = true;
-  /** Pauses are so many times as long. */
+  /** Multiplier for the pause between packets. */
   patience = 1;
 
   constructor(
@@ -48,7 +51,7 @@ export class BulkSender {
     this.later();
   }
 
-  /** Nothing waits for an answer. */
+  /** Whether all packets have been acknowledged. */
   get isDone(): boolean {
     return this.unheard.length === 0;
   }
@@ -106,7 +109,7 @@ export class BulkSender {
     };
   }
 
-  /** Begins anew at some member; the one before may hear that the call has ended, or not. */
+  /** Starts a new call on a random member. The previous member may or may not see the cancellation. */
   private reconnect(): void {
     const { members } = this.around;
     const cancels = this.cancels;
@@ -118,7 +121,7 @@ export class BulkSender {
     if (this.random() < 0.5) for (const cancel of cancels) cancel();
   }
 
-  /** What has no answer is sent again soon, however long the pauses between new packets are. */
+  /** Resends unacknowledged packets soon, regardless of the pause between new packets. */
   private retry(): void {
     const { world } = this.around;
     this.reconnect();
@@ -138,7 +141,7 @@ export class BulkSender {
         if (this.call === call) this.onAnswer(packet, answer);
       };
       this.cancels.push(calls.packet(member, command, deadlineMs, onAnswer, this));
-      // The member may die, and says nothing then.
+      // A member that dies sends no response, so time out on the client side.
       world.after(deadlineMs + 500, world.always, () => {
         if (this.call === call && this.unheard.includes(packet)) this.retry();
       });
@@ -154,14 +157,17 @@ export class BulkSender {
       return;
     }
     if (packet !== this.unheard[0])
-      world.violated('exactly once', `the answer to ${packet.first} overtook that to ${this.unheard[0]?.first}`);
+      world.violated(
+        'exactly once',
+        `the response to packet ${packet.first} arrived before the response to packet ${this.unheard[0]?.first}`,
+      );
     this.unheard.shift();
     this.sent--;
     this.heard = packet.first + packet.tags.length - 1;
     this.check(packet, answer.outcome.result);
   }
 
-  /** Each operation is where it should be: in the order of its packet, or refused and nowhere. */
+  /** Checks that each operation was either applied in packet order, or rejected and not applied. */
   private check({ tags, operations }: Packet, { refusals, revision }: BulkResult): void {
     const { exactlyOnce, world, calls } = this.around;
     const refused = new Set(refusals.map(({ position }) => position));
@@ -171,7 +177,10 @@ export class BulkSender {
       else if (operations[i]?.kind !== 'deleteRange') {
         const at = exactlyOnce.revisionOf(tag) ?? 0;
         if (at <= before || at > revision)
-          world.violated('exactly once', `${tag} is at ${at}, after ${before} and told at ${revision}`);
+          world.violated(
+            'exactly once',
+            `${tag} was applied at revision ${at}, expected after ${before} and no later than ${revision}`,
+          );
         before = at;
       }
       calls.acknowledged++;

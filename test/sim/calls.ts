@@ -1,4 +1,4 @@
-/** Calls to members, each answered once and in time, and what is known of them: what was called, when, and what came of it. */
+/** Sends requests to members, checks that each gets exactly one timely response, and reports them to the checkers. */
 import { FatalError, type QuorateError } from '../../src/base/errors.js';
 import type { Principal, Revision } from '../../src/base/ids.js';
 import type { Command } from '../../src/core/machine/commands/all.js';
@@ -13,22 +13,25 @@ import type { Linearizable } from './checkers/linearizable.js';
 import type { SimMember } from './members.js';
 import type { World } from './world.js';
 
-/** `unknown`: it may or may not have been applied. */
+/** The result of a write. `unknown` means that it may or may not have been applied. */
 export type Answer =
   | { readonly kind: 'done'; readonly outcome: Outcome }
   | { readonly kind: 'refused'; readonly reason: string }
   | { readonly kind: 'unknown'; readonly reason: string };
 
-/** A change that a client wants; its tag is in everything that it writes. */
+/** A client's write. Its tag appears in every value that it writes. */
 export interface Operation {
   readonly tag: string;
   readonly command: Command;
   readonly requestId: string;
 }
 
-/** Answers may be so late: ticks and turns of the member. */
+/** Slack after the deadline, to allow for the member's ticks and event loop turns. */
 const lateMs = 400;
-/** What a member says when the command may have been applied all the same; LOGIN_REQUIRED by another try, as a member that lags behind the level sends no name. */
+/**
+ * Errors after which the command may still have been applied. With LOGIN_REQUIRED, another attempt may have been
+ * applied, because a member that lags behind the feature level sends no principal.
+ */
 const unknownReasons = new Set(['NO_QUORUM', 'OUTCOME_UNKNOWN', 'MEMBER_STOPPING', 'LOGIN_REQUIRED']);
 
 export class Calls {
@@ -40,14 +43,14 @@ export class Calls {
     private readonly world: World,
     private readonly linearizable: Linearizable,
     private readonly exactlyOnce: ExactlyOnce,
-    /** In whose name write() writes. */
+    /** The principal that write() acts as. */
     private readonly principal: Principal,
   ) {}
 
   /**
-   * @param done not called when the member dies first
-   * @param caller who has a connection of its own
-   * @returns forgets the caller: done is not called any more
+   * @param done not called if the member dies first
+   * @param caller identifies the client connection
+   * @returns a function that cancels the request, after which `done` is not called
    */
   write(
     member: SimMember,
@@ -66,7 +69,7 @@ export class Calls {
     const floor = this.linearizable.floor;
     const answered = this.expectAnswer(member, deadlineMs, `${command.kind} ${tag}`);
     this.exactlyOnce.onCalled(tag);
-    world.trace.note('is asked to', member.id, `${command.kind} ${tag}`);
+    world.trace.note('receives', member.id, `${command.kind} ${tag}`);
     const queue = this.queues.of(replica, command.kind === 'leaseKeepAlive' ? 'urgent' : caller);
     const onOutcome: OutcomeCallback = (error, outcome) => {
       if (!answered.once()) return;
@@ -79,7 +82,7 @@ export class Calls {
       if (answer.kind === 'unknown') {
         if (answer.reason === 'OVERLOADED') {
           this.exactlyOnce.onShed(tag);
-          if (queue.urgent) world.violated('answers', `${tag} had to wait for nobody and was refused`);
+          if (queue.urgent) world.violated('answers', `${tag} is urgent but was shed`);
         } else if (!unknownReasons.has(answer.reason)) world.violated('answers', `${tag} failed with ${answer.reason}`);
       } else if (answer.kind === 'refused') this.exactlyOnce.onRefused(tag);
       else {
@@ -108,7 +111,7 @@ export class Calls {
     };
   }
 
-  /** A packet of a stream of bulk writes. @param done and what is returned as of write() */
+  /** Sends one packet of a bulk stream. `done` and the return value are as for write(). */
   packet(
     member: SimMember,
     command: BulkCommand,
@@ -125,7 +128,7 @@ export class Calls {
     const what = `${command.stream} ${command.first}`;
     const floor = this.linearizable.floor;
     const answered = this.expectAnswer(member, deadlineMs, what);
-    world.trace.note('is asked to', member.id, `bulk ${what}`);
+    world.trace.note('receives', member.id, `bulk ${what}`);
     const onOutcome: OutcomeCallback = (error, outcome) => {
       if (!answered.once()) return;
       const answer = answerOf(error, outcome);
@@ -147,7 +150,7 @@ export class Calls {
     };
   }
 
-  /** A linearizable read: `look` sees the machine when it may. */
+  /** Performs a linearizable read. `look` is called with the state machine once the read barrier has passed. */
   read(member: SimMember, deadlineMs: number, look: (machine: StateMachine) => void, failed: () => void): void {
     const { replica } = member;
     if (!replica) {
@@ -158,7 +161,7 @@ export class Calls {
     const answered = this.expectAnswer(member, deadlineMs, 'read');
     replica.readBarrier(member.clock.now() + deadlineMs, (error) => {
       if (!answered.once()) return;
-      this.world.trace.note('lets read', member.id, error ? error.reason : replica.machine.revision);
+      this.world.trace.note('completes a read', member.id, error ? error.reason : replica.machine.revision);
       if (error) {
         failed();
         return;
@@ -168,7 +171,7 @@ export class Calls {
     });
   }
 
-  /** A read of this member's own state, that must have reached a revision. */
+  /** Reads a member's local state once it has reached the given revision. */
   readAt(member: SimMember, revision: Revision, deadlineMs: number, look: (machine: StateMachine) => void): void {
     const { replica } = member;
     if (!replica) return;
@@ -178,13 +181,13 @@ export class Calls {
       if (replica.machine.revision < revision)
         this.world.violated(
           'linearizable',
-          `member ${member.id} answers at ${replica.machine.revision}, asked for ${revision}`,
+          `member ${member.id} served a read at revision ${replica.machine.revision}, but ${revision} was requested`,
         );
       this.looking(member, () => look(replica.machine));
     });
   }
 
-  /** As a protocol does: damage found by a read ends the member. */
+  /** Runs a read. As in the protocol handlers, corruption found by the read stops the member. */
   looking(member: SimMember, look: () => void): void {
     try {
       look();
@@ -194,7 +197,7 @@ export class Calls {
     }
   }
 
-  /** The caller is to be answered by this time, unless the member dies. */
+  /** Expects a response by the deadline, unless the member dies. */
   expectAnswer(member: SimMember, deadlineMs: number, what: string): Expected {
     this.made++;
     const { world } = this;
@@ -204,7 +207,7 @@ export class Calls {
   }
 }
 
-/** The connections of callers to the members of the moment. */
+/** The command queue of each client connection, per running member. */
 class CommandQueues {
   private readonly byReplica = new WeakMap<MemberReplica, Map<object | 'urgent', CommandQueue>>();
 
@@ -217,7 +220,7 @@ class CommandQueues {
   }
 }
 
-/** One caller at one member: it is answered once and in time, unless it is forgotten before. */
+/** A pending request. It must get exactly one timely response unless it is canceled. */
 export class Expected {
   private answers = 0;
   private forgotten = false;
@@ -228,11 +231,11 @@ export class Expected {
     private readonly what: string,
   ) {}
 
-  /** An answer has come. @returns it is the only one */
+  /** Records a response. Returns true if it is the first one and the request was not canceled. */
   once(): boolean {
     this.answers++;
-    if (this.forgotten) this.wrong('answered a caller that was gone');
-    if (this.answers > 1) this.wrong(`answered a caller ${this.answers} times`);
+    if (this.forgotten) this.wrong('responded to a canceled request');
+    if (this.answers > 1) this.wrong(`responded ${this.answers} times to one request`);
     return this.answers === 1 && !this.forgotten;
   }
 
@@ -243,7 +246,7 @@ export class Expected {
   }
 
   due(): void {
-    if (this.answers === 0 && !this.forgotten) this.wrong('left a caller without an answer');
+    if (this.answers === 0 && !this.forgotten) this.wrong('did not respond by the deadline');
   }
 
   private wrong(sentence: string): void {

@@ -1,10 +1,10 @@
 /**
- * The clock of one member: runs faster or slower than the world's, jumps forward, and moves while code runs. It never
- * goes back, as the one that the product measures time with never does; the clock on the wall does (members.ts).
+ * A member's monotonic clock. It drifts from simulated time, jumps forward, and advances while code runs, but never
+ * goes backward. The wall clock, which can, is in members.ts.
  */
 import type { World } from './world.js';
 
-/** An event takes no more time than that of so many looks at the clock. */
+/** Only this many clock reads per event advance the clock. */
 const mostReads = 25;
 
 export class Clock {
@@ -15,8 +15,8 @@ export class Clock {
   private last = 0;
 
   /**
-   * @param rate of this clock to the world's
-   * @param cost milliseconds that pass between two looks at the clock within one event: how slow the processor is
+   * @param rate the speed of this clock relative to simulated time
+   * @param cost milliseconds between two reads within one event, which models CPU speed
    */
   constructor(
     private readonly world: World,
@@ -41,7 +41,7 @@ export class Clock {
     this.base += milliseconds;
   }
 
-  /** World milliseconds that so many of this clock take. */
+  /** Converts a duration on this clock to simulated milliseconds. */
   worldTime(own: number): number {
     return own / this.rate;
   }

@@ -12,7 +12,7 @@ import type { SimMember } from './members.js';
 import { RecordTxns } from './record-txns.js';
 import type { Surroundings } from './traffic.js';
 
-/** None in most seeds. */
+/** Picks the number of Consul hosts. Most seeds get none. */
 export function drawConsulHosts(random: Random): number {
   return random() < 0.3 ? 2 + Math.floor(random() * 2) : 0;
 }
@@ -57,7 +57,7 @@ export class ConsulHost {
     if (dice < 0.05) this.mark(member, node);
     else if (dice < 0.25) this.txns.transactTagged(member, this.createSession(node));
     else {
-      // Several steps in one txn, as /v1/txn has them.
+      // Several steps in one txn, as with /v1/txn.
       const steps = Array.from({ length: dice < 0.8 ? 1 : 3 }, () => this.step(node));
       this.txns.transactTagged(member, (txn) => {
         for (const step of steps) step(txn);
@@ -119,7 +119,7 @@ export class ConsulHost {
     };
   }
 
-  /** Maintenance mode. */
+  /** Enables or disables maintenance mode. */
   private mark(member: SimMember, node: string): void {
     const { calls, nextTag, world } = this.around;
     const command = {

@@ -1,6 +1,7 @@
 /**
- * Consumers of a service: each follows what it selects at one member, takes it in sooner or later, acknowledges what it acts by, and moves to another member
- * when its own dies or on a whim. Now and then one sleeps for seconds, or leaves and another one comes.
+ * Simulated consumers of a service. Each watches its selection on one member, applies updates after a delay, and
+ * acknowledges them. It switches members when its member dies, or at random. Occasionally one stalls for seconds or is
+ * replaced by a new one.
  */
 
 import { FatalError, type QuorateError } from '../../src/base/errors.js';
@@ -22,21 +23,21 @@ const selections: readonly Selected[] = [
   { statuses: ['UP'], healths: ['PASSING', 'SUSPECT'] },
   { statuses: [], healths: ['PASSING', 'FAILING', 'UNCHECKED'] },
 ];
-/** What the member may say when it cannot serve the watch. */
+/** The errors with which a member may legitimately end a watch. */
 export const mayFail = new Set(['NO_QUORUM', 'MEMBER_STOPPING', 'MEMBER_STARTING']);
 
-/** A time in which no member served a consumer. */
+/** A period during which the consumer was not connected to any member. */
 export interface Absence {
   readonly from: number;
-  /** Infinity: it lasts. */
+  /** Infinity while the absence continues. */
   until: number;
 }
 
 export class Consumer {
   calm = false;
-  /** What it acts by: it would call these. */
+  /** The instances that the consumer has applied and would send requests to. */
   acts: Holding = new Map();
-  /** The newest last. */
+  /** In chronological order. */
   readonly absences: Absence[] = [];
   member: SimMember | undefined;
   private readonly random: Random;
@@ -72,10 +73,10 @@ export class Consumer {
     return this.checker.isUpToDate(this.history.revision);
   }
   get words(): string {
-    return `${this.name} is at ${this.checker.revision}, acts by ${this.actedUpTo}, on member ${this.member?.id}`;
+    return `${this.name} received ${this.checker.revision}, applied ${this.actedUpTo}, on member ${this.member?.id}`;
   }
 
-  /** Ends its watch for good. */
+  /** Cancels the watch permanently. */
   close(): void {
     this.running?.cancel();
   }
@@ -97,7 +98,7 @@ export class Consumer {
     this.lastServed = world.now;
     if (this.calm) return;
     const dice = this.random();
-    // A client that hears nothing from its member tries another one.
+    // A client is more likely to switch when its member is unresponsive.
     if (dice < (member.scope.paused ? 0.1 : 0.03)) {
       this.hangUp(member);
       if (this.random() < 0.5) this.move();
@@ -122,14 +123,14 @@ export class Consumer {
     this.absences.length = 0;
   }
 
-  /** The stream breaks: its member notices when it runs. */
+  /** Breaks the stream. The member notices when it next runs. */
   private hangUp(member: SimMember): void {
     const { running } = this;
     this.around.world.after(0, member.scope, () => running?.cancel());
     this.lose(this.around.world.now);
   }
 
-  /** Mostly it finds another one at once; else its member may be back before it is. */
+  /** Usually reconnects at once. Sometimes waits, so that the member may restart first. */
   private loseMember(): void {
     this.lose(this.lastServed);
     if (this.random() < 0.3) this.looksAgainAt = this.around.world.now + this.random() * 1_500;
@@ -152,7 +153,7 @@ export class Consumer {
     const resumes = this.checker.revision !== undefined && this.random() < 0.8;
     const afterRevision = resumes ? this.checker.revision : undefined;
     const { name, selected } = this;
-    world.trace.note('is watched', member.id, `${name} after ${afterRevision}`);
+    world.trace.note('opens a watch', member.id, `${name} after ${afterRevision}`);
     const stream = new ConsumerStream(
       (message) => {
         if (this.stream === stream) this.onMessage(member, message);
@@ -177,7 +178,7 @@ export class Consumer {
     this.running = running;
     const absence = this.absences.at(-1);
     if (absence) absence.until = Math.min(absence.until, world.now);
-    // The new member knows nothing of it yet.
+    // The new member has not seen this consumer's acknowledgment yet.
     if (this.actedUpTo !== undefined) this.acknowledge(member, this.actedUpTo);
   }
 
@@ -186,7 +187,7 @@ export class Consumer {
     this.takeIn();
   }
 
-  /** It acts by all that has come when it gets round to it. */
+  /** Applies all received updates after a delay, then acknowledges them. */
   private takeIn(): void {
     if (this.takingIn) return;
     this.takingIn = true;
@@ -211,7 +212,7 @@ export class Consumer {
   }
 }
 
-/** A consumer reads at once whatever its member sends. */
+/** A stream without backpressure: every message is delivered immediately. */
 export class ConsumerStream implements MessageStream {
   private ended = false;
 

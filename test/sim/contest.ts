@@ -1,7 +1,8 @@
 /**
- * Contested leadership, in a share of the seeds: leaders are cut off with the callers that go on writing to them, are deposed, and come back with a tail of
- * entries that nobody else has, at the moments that matter to Raft (§5.3, §5.4): just after an election, before the first entry of a term is on its way, while
- * a write of replaced entries is under way. Often the next leader is cut off at the moment in which the last one returns (Raft figure 8).
+ * Contested leadership, in some seeds. A leader is partitioned with clients that keep writing to it, is deposed, and
+ * returns with uncommitted entries at the moments critical to Raft (§5.3, §5.4): just after an election, before a
+ * term's first entry is sent, or while replacement entries are being written. Often the next leader is partitioned just
+ * as the previous one returns (Raft figure 8).
  */
 import { type Key, NO_LEASE } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
@@ -12,18 +13,18 @@ import type { SimNetwork } from './network.js';
 import type { Swarm } from './swarm.js';
 import type { World } from './world.js';
 
-/** Of the seeds that turn to nothing else. */
+/** The fraction of seeds without another focus that get contests. */
 const share = 0.45;
-/** Longest that a round waits for the next leader. */
+/** How long a round waits for the next leader. */
 const patienceMs = 3_000;
 
-/** The seed's mixture, made fit for contests in the share of seeds that has them: elections are short, appends small, and other faults rarer. */
+/** Adjusts some seeds' parameters for contests: short elections, small appends, and fewer other faults. */
 export function contested(swarm: Swarm, random: Random): Swarm {
   if (swarm.focus.on !== 'nothing' || random() >= share) return swarm;
   const log = (low: number, high: number): number => low * (high / low) ** random();
   const every = { ...swarm.every };
   for (const name of Object.keys(every) as (keyof typeof every)[]) every[name] *= 2;
-  // A member may vouch no more for what it had; what it said before must not come late then.
+  // No wipes: a delayed message must not acknowledge data that its sender has since lost.
   every.wipe = Number.POSITIVE_INFINITY;
   return {
     ...swarm,
@@ -65,7 +66,7 @@ export class Contest {
     }
   }
 
-  /** @returns the next leader, which has been cut off already */
+  /** Returns the next leader if this round has already partitioned it. */
   private async round(leader: SimMember, isStruck: boolean): Promise<SimMember | undefined> {
     const { random } = this;
     const term = termLed(leader.replica);
@@ -75,7 +76,7 @@ export class Contest {
       this.strike(leader);
     }
     const next = await this.leaderAfter(term, leader);
-    // It may have told nobody of its term, some, or have committed entries in it.
+    // By then the new leader may have reached no peers, some peers, or have committed entries.
     await this.sleep(random() < 0.5 ? this.moment(4) : random() * 500);
     if (this.faults.over) return undefined;
     const rotates = next?.up === true && random() < 0.6;
@@ -84,14 +85,14 @@ export class Contest {
     return rotates ? next : undefined;
   }
 
-  /** Cuts a leader off, in one direction or both, while its callers write on. */
+  /** Partitions a leader, in one or both directions, while its clients keep writing. */
   private strike(leader: SimMember): void {
     const { random, world } = this;
     const dice = random();
-    world.trace.note('is struck as leader', leader.id);
-    // What was not written yet is replaced then, too.
+    world.trace.note('is partitioned as leader', leader.id);
+    // With a hung disk, entries that are not yet persisted get replaced too.
     if (random() < 0.5) leader.platter.stuck = true;
-    // Deaf: its entries still go out, and it does not hear that they have arrived.
+    // In the second case only inbound traffic is cut, so entries go out but no acknowledgments return.
     if (dice < 0.65) this.cut(leader, true, true);
     else if (dice < 0.85) {
       this.cut(leader, false, true);
@@ -107,10 +108,10 @@ export class Contest {
 
   private bringBack(leader: SimMember, next: SimMember | undefined): void {
     const { random, world, network } = this;
-    world.trace.note('is let back', leader.id);
+    world.trace.note('rejoins', leader.id);
     for (const other of this.members) {
       if (other === leader) continue;
-      // Broken connections hold nothing, and the new ones begin with a heartbeat.
+      // A reset discards buffered messages, and the new connection starts with a heartbeat.
       if (random() < 0.6) network.reset(leader.id, other.id);
       network.heal(leader.id, other.id);
       network.heal(other.id, leader.id);
@@ -167,7 +168,7 @@ export class Contest {
     }
   }
 
-  /** A leader of a later term; undefined when it takes too long. */
+  /** Waits for a leader of a later term. Returns undefined on timeout. */
   private async leaderAfter(term: number, not?: SimMember): Promise<SimMember | undefined> {
     const until = this.world.now + patienceMs;
     while (!this.faults.over && this.world.now < until) {
@@ -178,7 +179,7 @@ export class Contest {
     return undefined;
   }
 
-  /** Some messages and writes long. */
+  /** Returns a random delay of up to `scale` message latencies and disk syncs. */
   private moment(scale: number): number {
     return this.random() * scale * (this.swarm.latencyMs + this.swarm.syncMs);
   }

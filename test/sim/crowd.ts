@@ -1,4 +1,7 @@
-/** Some seeds are overloaded: queues are short, little is on its way to the leader at once, and greedy clients want far more than fits. */
+/**
+ * Overload, in some seeds: queues are short, few commands may be in flight to the leader, and greedy clients send far
+ * too many writes.
+ */
 import { type Key, NO_LEASE } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
 import type { SimMember } from './members.js';
@@ -7,11 +10,11 @@ import type { Surroundings } from './traffic.js';
 
 const share = 0.25;
 
-/** Draws whether a seed is crowded, and how. */
+/** Decides whether a seed is overloaded, and picks its limits. */
 export function crowded(swarm: Swarm, random: Random): Swarm {
   if (random() >= share) return swarm;
   const log = (low: number, high: number): number => low * (high / low) ** random();
-  // A stream of bulk writes has some packets under way; if they never had room it would begin anew for ever.
+  // Leave room for a bulk stream's in-flight packets, or it would retry forever.
   const pendingCommands = Math.floor(log(24, 300));
   return {
     ...swarm,

@@ -1,21 +1,24 @@
-/** A share of the seeds is about services: more instances, cut off together now and then, consumers that follow them, and deployments that drain them. */
+/**
+ * Service discovery workload, in some seeds: more instances, occasional mass failures, consumers that watch them, and
+ * deployments that drain them.
+ */
 import type { Random } from '../../src/base/random.js';
 import type { Drains } from './checkers/drains.js';
 import type { SimMember } from './members.js';
 import type { Session } from './sessions.js';
 import type { Surroundings } from './traffic.js';
 
-/** What such a seed is like. */
+/** The parameters of a service discovery seed. */
 export interface Discovery {
   readonly sessions: number;
   readonly consumers: number;
   /** Mean milliseconds between two drains. */
   readonly drainMs: number;
-  /** Mean milliseconds between two times at which many instances are cut off together. */
+  /** Mean milliseconds between two mass failures. */
   readonly cutMs: number;
 }
 
-/** Undefined in most seeds. */
+/** Returns undefined for most seeds. */
 export function drawDiscovery(random: Random): Discovery | undefined {
   if (random() >= 0.35) return undefined;
   return {
@@ -28,7 +31,7 @@ export function drawDiscovery(random: Random): Discovery | undefined {
 
 const service = { namespace: 'app', service: 's' };
 
-/** Cuts instances off, most of them at once. */
+/** Periodically stops the heartbeats of many instances at once. */
 export class Cuts {
   private readonly random: Random;
 
@@ -86,7 +89,7 @@ export class Deployments {
   constructor(
     private readonly around: Surroundings,
     private readonly everyMs: number,
-    /** i0, i1 and so on. */
+    /** The number of instances, which are named i0, i1 and so on. */
     private readonly instances: number,
     private readonly drains: Drains,
   ) {
@@ -102,7 +105,7 @@ export class Deployments {
     });
   }
 
-  /** As the protocol does: it marks the instance, then waits for the subscribers. */
+  /** Like the Drain RPC: sets the instance's status, then waits for the subscribers. */
   private drain(): void {
     const { members, calls, world } = this.around;
     const member = members[Math.floor(this.random() * members.length)] as SimMember;

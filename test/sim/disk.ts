@@ -1,27 +1,27 @@
-/** The disk of one member: takes time, loses what was not synced, fails, fills up, and flips bits. */
+/** A member's simulated disk. It has latency, loses unsynced writes, fails, fills up and flips bits. */
 import type { Random } from '../../src/base/random.js';
 import type { Disk, DiskBatch, DiskRecord, DiskSnapshot, Scan } from '../../src/storage/disk.js';
 import { MemoryDisk } from '../support/memory-store.js';
 import type { Swarm } from './swarm.js';
 import type { Scope, World } from './world.js';
 
-/** Survives the runs of its member; each run opens it through a SimDisk. */
+/** The storage medium, which survives restarts. Each process opens it through a SimDisk. */
 export class Platter {
   inner: MemoryDisk;
   scope: Scope;
-  /** No sync takes much longer than others. */
+  /** Disables the occasional very slow sync. */
   calm = false;
   /** Scans take no time. */
   readsAtOnce = false;
-  /** Writes end no more until unstuck. */
+  /** Writes do not complete until unstick() is called. */
   stuck = false;
-  /** Every sync takes about so long; 0: as the swarm has it. */
+  /** If not 0, the approximate duration of every sync, overriding the seed's value. */
   slowSyncMs = 0;
-  /** The next reads give this many values with a flipped bit. */
+  /** How many of the next values read will have a flipped bit. */
   flips = 0;
-  /** Something was done to this disk that a member may give up for. */
+  /** Whether an injected fault entitles the member to stop with a fatal error. */
   faulted = false;
-  /** After every write. */
+  /** Called after every write. */
   onWritten: () => void = () => {};
   private held: (() => void)[] = [];
 
@@ -35,20 +35,20 @@ export class Platter {
     this.inner = this.empty();
   }
 
-  /** The newest synced writes are gone, and the next start is told. */
+  /** Discards the newest synced writes. The loss is reported at the next start. */
   lose(writes: number): void {
     this.inner = this.inner.lose(writes);
   }
 
-  /** The member's data directory is gone. */
+  /** Deletes the member's data directory. */
   wipe(): void {
     this.inner = this.empty();
   }
 
   /**
-   * LevelDB's log holds whole batches, each with a checksum. So a tear takes the end of what was not synced, from some batch on: none is lost between
-   * two that are kept, and none in part.
-   * @param power the machine lost power; else the process died, and what it had handed to the system stays
+   * LevelDB's log consists of checksummed batches, so a crash drops a suffix of the unsynced batches. It never leaves a
+   * gap or a partial batch.
+   * @param power whether the host lost power. Otherwise only the process died, and writes handed to the OS survive.
    */
   crash(power: boolean): void {
     const written = this.inner.unsyncedBatches;
@@ -72,7 +72,7 @@ export class Platter {
     for (const ends of this.held.splice(0)) this.world.after(0, this.scope, ends);
   }
 
-  /** The value as read: now and then not as written. */
+  /** Returns the value as read from disk, possibly with a flipped bit. */
   read(value: Buffer): Buffer {
     if (this.flips === 0 || value.length === 0) return value;
     this.flips--;
@@ -84,7 +84,7 @@ export class Platter {
     return copy;
   }
 
-  /** Time for one page of a scan. */
+  /** Waits for the time it takes to read one page of a scan. */
   pageRead(): Promise<void> {
     return this.world.sleep(this.readsAtOnce ? 0 : this.random() * this.swarm.syncMs, this.scope);
   }
@@ -110,7 +110,7 @@ export class Platter {
   }
 }
 
-/** One run's view of the platter. */
+/** One process's view of the storage medium. */
 export class SimDisk implements Disk {
   readonly directory: string;
   private readonly inner: MemoryDisk;

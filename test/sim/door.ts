@@ -1,4 +1,4 @@
-/** The product's own watches of instances and documents, on a member whose time is simulated. */
+/** Runs the production instance and document watches on a simulated member. */
 
 import { limits } from '../../src/base/limits.js';
 import { watchConfig } from '../../src/protocols/quorate/config/watch.js';
@@ -17,12 +17,12 @@ import { streamingCall } from '../support/streaming-call.js';
 import type { SimMember } from './members.js';
 import type { World } from './world.js';
 
-// It looks at real time.
+// Disabled because it reads real time.
 progressClock.touch = () => {};
 
 /**
- * Opens a watch at a member that runs.
- * @param fail gets what the watch throws
+ * Opens an instance watch on a running member.
+ * @param fail receives any exception that the watch throws
  */
 export function openWatch(
   world: World,
@@ -37,7 +37,7 @@ export function openWatch(
   return watchRegistry(decoded, streamingCall(inVirtualTime(world, member, replica), stream, fail));
 }
 
-/** The same for documents. */
+/** Like openWatch, for documents. */
 export function openConfigWatch(
   world: World,
   member: SimMember,
@@ -50,7 +50,7 @@ export function openConfigWatch(
   return watchConfig(decoded, streamingCall(inVirtualTime(world, member, replica), stream, fail));
 }
 
-/** The replica as a watch reads it; deadlines are by the member's own clock, and not by that of this process. */
+/** Wraps the replica so that a watch's deadlines use the member's simulated clock instead of real time. */
 function inVirtualTime(world: World, member: SimMember, replica: MemberReplica): Replica {
   const readBarrier: Replica['readBarrier'] = (_deadline, done) =>
     replica.readBarrier(member.clock.now() + limits.watchBarrierMs, (error) => {

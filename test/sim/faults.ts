@@ -1,4 +1,4 @@
-/** Breaks things while the safety phase lasts, as often as the seed's mixture says, and repairs most of them after a while. */
+/** Injects faults during the safety phase, at the seed's rates, and repairs most of them after a while. */
 import type { Revision } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
 import type { Calls } from './calls.js';
@@ -21,7 +21,7 @@ export class Faults {
     private readonly network: SimNetwork,
     private readonly fleet: Fleet,
     private readonly calls: Calls,
-    /** Members come and go. */
+    /** Whether this seed has membership changes. */
     private readonly reshaping: boolean,
   ) {
     this.random = world.random('faults');
@@ -62,10 +62,10 @@ export class Faults {
     this.restarts();
   }
 
-  /** Everything is repaired; members that are down start, but for a minority that is left out. */
+  /** Repairs all faults and restarts stopped members, except for the minority in `leftOut`. */
   heal(leftOut: ReadonlySet<SimMember>): void {
     this.over = true;
-    this.world.trace.note('all is repaired', '', leftOut.size);
+    this.world.trace.note('all faults are healed', '', leftOut.size);
     this.network.healAll();
     for (const member of this.fleet.all) {
       member.platter.flips = 0;
@@ -80,7 +80,7 @@ export class Faults {
       this.world.after(200, this.world.always, start);
     };
     start();
-    // Those that were removed and do not know it, or do, must stop again.
+    // Also start some removed members. They must stop again, whether or not they already know of their removal.
     for (const member of this.fleet.all)
       if (member.isDown && !leftOut.has(member) && this.random() < 0.5) member.start();
   }
@@ -97,7 +97,7 @@ export class Faults {
     next();
   }
 
-  /** What is down comes back sooner or later. */
+  /** Restarts stopped members after a random delay. */
   private restarts(): void {
     const look = (): void => {
       if (this.over) return;
@@ -128,7 +128,7 @@ export class Faults {
     if (a !== b) what(a, b);
   }
 
-  /** One member at a time may lose its data, and only while all others live, have taken part, and have got over theirs. */
+  /** Only one member may lose its data at a time, and only while all others are running, initialized and recovered. */
   private wipe(): void {
     const member = this.pick();
     if (this.reshaping) {
@@ -141,7 +141,9 @@ export class Faults {
     member.wipe();
   }
 
-  /** A new leader falls in the first moments of its reign, with entries on few disks (Raft figure 8). */
+  /**
+   * Crashes or partitions the next leader just after its election, while its entries are on few disks (Raft figure 8).
+   */
   private fellNextLeader(): void {
     const newest = (): number => Math.max(0, ...this.members.map(({ replica }) => termLed(replica)));
     const before = newest();
@@ -174,7 +176,7 @@ export class Faults {
     this.world.trace.note('pauses', member.id);
     this.world.pause(scope);
     this.world.after(this.duration(), this.world.always, () => {
-      this.world.trace.note('goes on', member.id);
+      this.world.trace.note('resumes', member.id);
       if (scope.paused) this.world.resume(scope);
     });
   }
@@ -204,14 +206,14 @@ export class Faults {
   }
 
   private stick(member: SimMember): void {
-    this.world.trace.note('disk is stuck', member.id);
+    this.world.trace.note('disk hangs', member.id);
     member.platter.stuck = true;
     this.world.after(this.duration(), this.world.always, () => member.platter.unstick());
   }
 
   private transfer(): void {
     const [member, to] = [this.pick(), this.pick()];
-    this.world.trace.note('is asked to hand over', member.id, to.id);
+    this.world.trace.note('is asked to transfer leadership', member.id, to.id);
     member.replica?.transferLeadership(this.random() < 0.5 ? undefined : to.id).catch(() => {});
   }
 
@@ -231,7 +233,7 @@ export class Faults {
   }
 }
 
-/** 0: does not lead. */
+/** Returns the term in which the replica is leader, or 0 if it is not leader. */
 export function termLed(replica: SimMember['replica']): number {
   const status = replica?.status();
   return status?.role === 'leader' ? status.term : 0;

@@ -1,13 +1,13 @@
-/** All members that there ever were, and those of them that are in service: clients ask these, and faults strike them. */
+/** Every member that ever existed, and the subset in service, which gets client requests and faults. */
 import type { MemberId } from '../../src/base/ids.js';
 import type { SimMember } from './members.js';
 
 export class Fleet {
-  /** In service. */
+  /** The members in service. */
   readonly members: SimMember[] = [];
-  /** Changes of the membership that operators wait for. */
+  /** The number of membership changes that operators are waiting for. */
   changes = 0;
-  /** Simulated milliseconds; before it the leader may take a machine that is gone for one that answers. */
+  /** Until this simulated time, the leader may still believe that a lost host is reachable. */
   lossNoticedAt = 0;
   private readonly byId = new Map<MemberId, SimMember>();
 
@@ -16,7 +16,7 @@ export class Fleet {
     this.members.push(member);
   }
 
-  /** It was removed from the cluster: nobody counts on it any more, though it may still run. */
+  /** Takes a removed member out of service. Its process may still be running. */
   retire(member: SimMember): void {
     const at = this.members.indexOf(member);
     if (at >= 0) this.members.splice(at, 1);
@@ -26,7 +26,7 @@ export class Fleet {
     return this.byId.get(id);
   }
 
-  /** Those in service and those that were. */
+  /** Current and former members. */
   get all(): Iterable<SimMember> {
     return this.byId.values();
   }

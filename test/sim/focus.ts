@@ -1,11 +1,11 @@
-/** A share of the seeds turns to one kind of history that the mixture alone seldom makes. */
+/** Some seeds focus on one kind of scenario that random faults rarely produce. */
 import type { Random } from '../../src/base/random.js';
 import type { Swarm } from './swarm.js';
 
-/** What a seed turns to, and how often it strikes at its moments; see aimed.ts. */
+/** A seed's focus and the rate of its targeted faults; see targeted-faults.ts. */
 export interface Focus {
   readonly on: 'images' | 'compactions' | 'stalls' | 'nothing';
-  /** Mean milliseconds between two aimed faults. */
+  /** Mean milliseconds between two targeted faults. */
   readonly everyMs: number;
 }
 
@@ -31,7 +31,7 @@ export function withFocus(swarm: Swarm, random: Random): Swarm {
         trimPoints: 0,
       },
       watches: Math.max(2, swarm.watches),
-      // An image has a stream of its own: it comes through where messages are lost.
+      // A snapshot has its own stream, so it gets through even when messages are lost.
       loss: random() < 0.5 ? 0.1 + 0.2 * random() : swarm.loss,
       every: { ...every, reset: log(60, 1_000), partition: log(600, 4_000) },
     };

@@ -1,6 +1,6 @@
 /**
- * Messages that come once more, long after, in a share of the seeds: from buffers of connections that are no more, and of runs of their senders that have
- * ended. Those that open a run's sequence of commands do it often, and their senders begin anew.
+ * In some seeds, replays messages long after they were sent, as if from the buffers of closed connections or dead
+ * processes. A process's first forwarded command is replayed most often, and its sender is often restarted.
  */
 import type { Random } from '../../src/base/random.js';
 import type { Delivery } from '../support/memory-transport.js';
@@ -26,12 +26,12 @@ export class Ghosts {
     losses: boolean,
   ) {
     this.random = world.random('ghosts');
-    // A member that has lost its data vouches no more for what it said before: that must not come again.
+    // No replays in seeds with data loss: a replayed message could acknowledge data that its sender no longer has.
     this.haunted = this.random() < share && swarm.every.wipe === Number.POSITIVE_INFINITY && !losses;
     this.often = this.random() * 0.02;
   }
 
-  /** A message is on its way. @returns after how many milliseconds it comes again; undefined: it does not */
+  /** Called for each message sent. Returns the delay in milliseconds before its replay, or undefined for no replay. */
   onCarried({ message }: Delivery): number | undefined {
     if (!this.haunted || !message || this.faults.over) return undefined;
     const { random } = this;

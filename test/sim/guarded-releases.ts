@@ -1,4 +1,7 @@
-/** One guarded release after the other, under the product's own guard. Its consumers are made up, and leaders die between two bad judgements. */
+/**
+ * Runs one canary release after another under the production analyzer, with fake consumers. Leaders crash between two
+ * bad analysis results.
+ */
 import { since } from '../../src/base/levels.js';
 import type { Random } from '../../src/base/random.js';
 import type { MemberReplica } from '../../src/replica/replica.js';
@@ -14,7 +17,7 @@ export function drawGuardedReleases(random: Random): boolean {
 }
 
 const times = { analysisIntervalMs: 150, leaderWarmupMs: 300 };
-/** How likely the one who has a release fails, by the release's id. */
+/** The probability that the canary consumer fails, indexed by release ID modulo the length. */
 const failureRates = [0, 0.4, 1];
 
 export class GuardedReleases {
@@ -92,7 +95,7 @@ export class GuardedReleases {
         samples: [],
       }),
       followers: async (asked, id) => {
-        // Releases of others in this world are left as they are.
+        // Do not interfere with releases from other workloads.
         if (asked !== namespace) return { ...whole, followers: [consumer(true, false)] };
         await this.around.world.sleep(this.random() * 50, scope);
         const isOutage = this.random() < 0.15;

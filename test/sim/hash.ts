@@ -1,4 +1,4 @@
-/** A number for any data of commands, writes and results: equal data, equal number. */
+/** Hashes commands, writes and results. Equal data gives equal hashes. */
 import { crc32 } from 'node:zlib';
 
 export function hashOf(value: unknown, seed = 17): number {

@@ -1,4 +1,4 @@
-/** What was applied, as the first member to apply it did: the one history that everything else is compared with. */
+/** The reference history that all checkers compare against: each entry as it was first applied by any member. */
 import type { Index, Key, MemberId, Revision, Term } from '../../src/base/ids.js';
 import type { Batch } from '../../src/core/machine/batch.js';
 import type { Applied, Change } from '../../src/core/machine/types.js';
@@ -10,7 +10,7 @@ import { hashOf } from './hash.js';
 export interface AppliedEntry {
   readonly index: Index;
   readonly term: Term;
-  /** Raft term of the member that applied it first: it was committed in this term or before. */
+  /** The Raft term of the member that first applied the entry. The entry was committed in this term or earlier. */
   readonly by: Term;
   readonly member: MemberId;
   readonly batchHash: number;
@@ -25,7 +25,7 @@ export interface DocumentVersion {
   readonly version: number;
   readonly revision: Revision;
   readonly deleted: boolean;
-  /** Of the operation that published it. */
+  /** The tag of the operation that published this version. */
   readonly tag: string;
 }
 

@@ -1,6 +1,7 @@
 /**
- * Links that lose some kinds of messages and carry the others, in a share of the seeds: a follower that hears heartbeats and gets no entries, a leader whose
- * entries arrive and whose rounds are not answered. Raft relies on no message because another has come.
+ * In some seeds, links drop only certain message types. For example, a follower gets heartbeats but no entries, or a
+ * leader's entries arrive but its heartbeats get no replies. Raft must not infer one message from the arrival of
+ * another.
  */
 import type { Random } from '../../src/base/random.js';
 import type { PeerMessage } from '../../src/replica/transport/transport.js';
@@ -23,7 +24,7 @@ const kinds: readonly MessageKind[] = [
   'forward',
 ];
 
-/** Every so often a pair of members loses kinds of messages for a while. */
+/** Periodically drops some message types between a pair of members. */
 export class LossyLinks {
   private readonly random: Random;
 
@@ -54,7 +55,7 @@ export class LossyLinks {
     const leader = this.members.find(({ replica }) => termLed(replica) > 0);
     const follower = this.pick();
     if (leader && follower !== leader && dice < 0.7) {
-      // It is told of no commit; and while that lasts the leader's rounds take long.
+      // The follower gets no new entries, and may also have to wait for the leader's stalled read index rounds.
       const milliseconds = 50 + random() * 400;
       this.lose(leader, follower, ['appendRequest'], milliseconds + random() * 300);
       if (dice < 0.5)
@@ -77,7 +78,7 @@ export class LossyLinks {
   }
 
   private lose(from: SimMember, to: SimMember, lost: readonly MessageKind[], milliseconds: number): void {
-    this.world.trace.note('hears nothing of', to.id, `${lost.join(', ')} from ${from.id}`);
+    this.world.trace.note('stops receiving', to.id, `${lost.join(', ')} from ${from.id}`);
     this.network.lose(from.id, to.id, lost);
     this.world.after(milliseconds, this.world.always, () => this.network.lose(from.id, to.id, []));
   }

@@ -1,4 +1,4 @@
-/** After the faults: with a quorum healed, everything must make progress within a bound of virtual time. */
+/** The liveness phase: once a quorum has healed, everything must make progress within a bound of virtual time. */
 import { type Key, NO_LEASE } from '../../src/base/ids.js';
 import { limits } from '../../src/base/limits.js';
 import type { Random } from '../../src/base/random.js';
@@ -12,17 +12,17 @@ import type { Simulation } from './simulation.js';
 import { places } from './users/dice.js';
 import type { Versions } from './versions.js';
 
-/** Elections, images, retries and slow disks all take part of it. */
+/** Allows for elections, snapshots, retries and slow disks. */
 const boundMs = 30_000;
-/** Longer than any message lives, and longer than operators wait. */
+/** Longer than any message delay and any operator timeout. */
 const lateChangeMs = 6_000;
 /** Longer than the longest TTL by the slowest clock. */
 const restMs = 4_000;
-/** A lease that nobody renews may live so much longer: the cluster clock moves with commits only. */
+/** Extra time for an unrenewed lease to expire, because the cluster clock advances only with commits. */
 const leaseSlackMs = 4_000;
 /** The scheduler of proposals notices a change of the clocks within this time. */
 const clockReadingMs = 10_000;
-/** Users have so long once the level is there. */
+/** How long simulated users run after the feature level has been raised. */
 const upgradedMs = 3_000;
 const guardOff = { kind: 'putService', json: Buffer.from('{"guard":{"off":true}}'), ifVersion: undefined } as const;
 const probe = {
@@ -48,15 +48,15 @@ export class Liveness {
       this.simulation;
     for (const client of greedy) client.active = false;
     const { consumers, readers, deployments, population } = this.simulation;
-    // A member without its data cannot be missed: it is not electable, and the others' quorum was counted with it.
+    // Keep all members if one has lost its data: it cannot be elected, and its recovery needs the others.
     const missed = members.some(({ isWhole }) => !isWhole) ? members.length : 0;
     versions?.finish();
-    // The level rises only when all are there.
+    // The feature level can be raised only when all members are running.
     if (!operators && !versions) this.leaveOut(members, missed);
     faults.heal(this.leftOut);
     for (const session of [...sessions, ...this.simulation.lockers, ...this.simulation.consulHosts])
       session.active = false;
-    // A few small appends a round trip carry less than the clients may want; then nothing is ever in time.
+    // With few small appends per round trip, clients could exceed the throughput and every request would time out.
     const { bounds, latencyMs, syncMs } = swarm;
     if ((bounds.inflightAppends < 3 || bounds.inflightBytes < 5_000) && 2 * latencyMs + syncMs > 10)
       for (const client of [...clients, ...senders]) client.patience = bounds.appendBytes < 1_000 ? 100 : 10;
@@ -73,7 +73,7 @@ export class Liveness {
       this.tryRead(member, read);
     }
     await this.within('a write through every member is acknowledged', () => written.size === this.alive.length);
-    await this.within('a read through every member is answered', () => read.size === this.alive.length);
+    await this.within('a read through every member succeeds', () => read.size === this.alive.length);
     if (versions) await this.raiseLevel(versions);
     if (versions && population) {
       population.active = true;
@@ -81,18 +81,18 @@ export class Liveness {
       population.active = false;
     }
     for (const client of [...clients, ...senders]) client.active = false;
-    await this.within('bulk writes are answered', () => senders.every(({ isDone }) => isDone));
+    await this.within('all bulk writes are acknowledged', () => senders.every(({ isDone }) => isDone));
     await this.withSlowDisks();
     await world.advance(world.now + restMs);
-    // Guards would hold what ends now for minutes.
+    // Self-preservation would hold the expiring instances for minutes.
     const ofSessions = sessions.length > 0 ? [{ namespace: 'app', name: 's' }] : [];
     for (const { namespace, name: service } of population ? places : ofSessions) {
       const off = new Set<SimMember>();
       for (const member of this.alive) this.tryWrite(member, off, { ...guardOff, namespace, service });
-      await this.within('guards can be switched off', () => off.size === this.alive.length);
+      await this.within('self-preservation is disabled', () => off.size === this.alive.length);
     }
     await this.within(
-      'silent leases end',
+      'unrenewed leases expire',
       () =>
         this.alive.every(({ replica }) =>
           replica?.machine.leaseIds().every((id) => this.simulation.marks.leases.has(id)),
@@ -107,10 +107,10 @@ export class Liveness {
       () => `${proposals.pending.join(', ')} are pending`,
       clockReadingMs,
     );
-    await this.within('all members are even', () => this.areEven());
-    // While there are leases, entries go on coming, and one may follow each comparison at once.
+    await this.within('all members have caught up', () => this.areEven());
+    // Leases keep generating entries, so fix the target index now.
     const { lastIndex } = this.simulation.history;
-    await this.within('all members have compared what they hold', () =>
+    await this.within('the consistency check has verified all members', () =>
       this.simulation.alarms.haveCompared(this.alive, lastIndex),
     );
     await this.within(
@@ -119,11 +119,11 @@ export class Liveness {
       () => followers.map(({ words }) => words).join('; '),
     );
     await this.within(
-      'all consumers hold what is there',
+      'all consumers are up to date',
       () => consumers.every(({ isUpToDate }) => isUpToDate),
       () => consumers.map(({ words }) => words).join('; '),
     );
-    await this.within('all readers hold what is meant for them', () => readers.every(({ isUpToDate }) => isUpToDate));
+    await this.within('all document readers are up to date', () => readers.every(({ isUpToDate }) => isUpToDate));
     await world.advance(world.now + limits.keepAliveDeadlineMs);
     await this.within('all members have written what they applied', () => {
       for (const { replica } of this.alive) replica?.tick();
@@ -134,7 +134,10 @@ export class Liveness {
     });
   }
 
-  /** Disks that are slower than election timeouts cost one election at most: then somebody leads, goes on leading, and answers everything. */
+  /**
+   * Disks slower than the election timeout may cost at most one election. After that the leader must be stable and
+   * serve all writes.
+   */
   private async withSlowDisks(): Promise<void> {
     const { slowDisks, world, members } = this.simulation;
     if (!slowDisks.drawn || world.violation) return;
@@ -156,13 +159,16 @@ export class Liveness {
       );
       const term = termLed(leader()?.replica);
       if (led > 0 && term !== led && !world.violation)
-        world.violated('liveness', `the leader of term ${led} did not stay, as disks are slow: now it is term ${term}`);
+        world.violated('liveness', `with slow disks, the leader of term ${led} was replaced; the term is now ${term}`);
       led = term;
     }
     slowDisks.end();
   }
 
-  /** Everybody runs the last version; unless a machine is gone for ever and still a member, the level gets there. */
+  /**
+   * All members run the newest version, so the feature level must rise, unless a permanently lost host is still a
+   * member.
+   */
   private async raiseLevel(versions: Versions): Promise<void> {
     const { fleet, world } = this.simulation;
     const [some] = this.alive;
@@ -175,13 +181,13 @@ export class Liveness {
     };
     ask();
     await this.within(
-      'the level rises',
+      'the feature level is raised',
       () => this.alive.every(({ replica }) => replica?.machine.level === versions.newest),
       () => this.alive.map(({ id, replica }) => `${id} has ${replica?.machine.level}`).join('; '),
     );
   }
 
-  /** A minority stays away. @param missed voters that are away already */
+  /** Keeps a minority down in some seeds. @param missed the number of voters that are already unavailable */
   private leaveOut(voters: readonly SimMember[], missed: number): void {
     const { random } = this;
     const minority = Math.max(0, Math.floor((voters.length - 1) / 2) - missed);
@@ -191,16 +197,16 @@ export class Liveness {
       if ((i + voters.length - first) % voters.length < count) this.leftOut.add(voter);
   }
 
-  /** The changes of the membership end, and everybody is what the last one says. */
+  /** Waits until membership changes have finished and every member has its final role. */
   private async settle(operators: Operators): Promise<void> {
     const { fleet, members, world } = this.simulation;
     operators.over = true;
-    await this.within('operators are answered', () => operators.idle);
-    // What they asked for and gave up may still be under way, also in a message that comes late.
+    await this.within('all operator requests finish', () => operators.idle);
+    // A change that timed out may still be in flight, possibly in a delayed message.
     if (!world.violation) await world.advance(world.now + lateChangeMs);
     let settled: Membership | undefined;
     await this.within(
-      'the membership comes to rest',
+      'the membership settles',
       () => {
         settled = this.settledMembership(operators);
         return settled !== undefined;
@@ -210,12 +216,12 @@ export class Liveness {
     if (!settled) return;
     const ids = new Set(allMembers(settled));
     for (const member of [...members]) if (!ids.has(member.id) || member.lost) fleet.retire(member);
-    // A member whose addition was lost with its leader was never one, and waits to be added again.
+    // A member whose addition was lost in a leader change never joined, and keeps waiting to be added.
     const removed = new Set(settled.removed);
     await this.within('removed members stop', () =>
       [...fleet.all].every(({ id, replica }) => {
         if (!replica || !removed.has(id)) return true;
-        // Unless there is nobody left whom it knows.
+        // A removed member cannot find out if none of the members it knows is running.
         return !replica.members.some((other) => members.some((member) => member.id === other.id && member.up));
       }),
     );
@@ -226,7 +232,7 @@ export class Liveness {
     for (const member of this.leftOut) member.crash(true);
   }
 
-  /** What counts, once it is not joint, everybody goes by it, and all who are to become voters are. */
+  /** Returns the membership once it is not joint, all members use it, and all pending promotions are done. */
   private settledMembership(operators: Operators): Membership | undefined {
     const { fleet, members } = this.simulation;
     const leader = members.find(({ replica }) => replica?.status().role === 'leader')?.replica?.['raft'].state;
@@ -234,12 +240,12 @@ export class Liveness {
     const { voters, learners, records = [] } = leader.membership;
     for (const { id, name } of records) operators.start(id, name);
     const due = ({ id, promote }: MemberRecord) => promote && learners.includes(id) && fleet.get(id)?.lost === false;
-    // One that takes the place of a voter needs none that is free.
+    // A replacement for a voter does not need a free voter slot.
     const hasPlace = ({ replaces }: MemberRecord) => replaces !== undefined && voters.includes(replaces);
     if (records.some((record) => due(record) && (voters.length < limits.voters || hasPlace(record)))) return undefined;
     for (const member of members) {
       if (!voters.includes(member.id) && !learners.includes(member.id)) continue;
-      // It was wiped, and everybody in its settings has left since.
+      // The member was wiped, and all peers in its settings have since left.
       if (member.lacksData && !member.isKnownTo(members.filter(({ id }) => voters.includes(id)))) member.destroy();
       if (member.lost) continue;
       if (member.replica?.['raft'].state.membership.voters.join() !== voters.join()) return undefined;
@@ -296,7 +302,7 @@ export class Liveness {
     calls.read(member, 5_000, () => done.add(member), again);
   }
 
-  /** Nobody answers for a member that fell meanwhile, over damage that came to light only now. */
+  /** Retries if the member restarted without responding, which happens when it discovers earlier corruption. */
   private ifCrashed(member: SimMember, again: () => void): void {
     const { world } = this.simulation;
     const { runs } = member;
@@ -320,6 +326,6 @@ export class Liveness {
       return fulfilled;
     });
     if (!world.violation && !fulfilled && !condition())
-      world.violated('liveness', `in vain for ${bound / 1_000} s: ${what} ${words()}`);
+      world.violated('liveness', `timed out after ${bound / 1_000} s waiting until ${what} ${words()}`);
   }
 }

@@ -1,4 +1,7 @@
-/** Clients that hold keys by sessions, as those of Consul do: each believes that it holds a key for one TTL after it has renewed its session. */
+/**
+ * Clients that lock keys with Consul sessions. Each assumes that it holds its lock for one TTL after renewing its
+ * session.
+ */
 import { type Key, NO_LEASE } from '../../src/base/ids.js';
 import { since } from '../../src/base/levels.js';
 import type { Random } from '../../src/base/random.js';
@@ -9,7 +12,7 @@ import type { SimMember } from './members.js';
 import { RecordTxns } from './record-txns.js';
 import type { Surroundings } from './traffic.js';
 
-/** None in most seeds. */
+/** Picks the number of lock clients. Most seeds get none. */
 export function drawLockers(random: Random): number {
   return random() < 0.35 ? 2 + Math.floor(random() * 3) : 0;
 }
@@ -53,7 +56,7 @@ export class Locker {
     else if (dice < 0.75) this.lock(member, session);
     else if (dice < 0.88) this.release(member, session);
     else if (dice < 0.94) this.destroy(member, session);
-    // It falls silent, and its session ends by itself.
+    // Abandon the session and let it expire.
     else this.session = undefined;
   }
 

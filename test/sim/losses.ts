@@ -1,4 +1,7 @@
-/** Files that are lost: the newest synced writes of a member are gone when it starts again, or all of them, and its disk tells so. */
+/**
+ * Simulates lost files: a member restarts without some or all of its newest synced writes, and its disk reports the
+ * loss.
+ */
 import type { Random } from '../../src/base/random.js';
 import { majority } from '../../src/core/raft/quorum.js';
 import type { Faults } from './faults.js';
@@ -7,27 +10,27 @@ import type { SimMember } from './members.js';
 import { mayLoseData } from './operators.js';
 import type { World } from './world.js';
 
-/** What a seed is like whose members lose files. */
+/** The parameters of a seed with data loss. */
 export interface Losing {
   readonly everyMs: number;
-  /** At the end so many lose data that no majority has everything. */
+  /** Whether a majority loses data at the end of the run. */
   readonly most: boolean;
 }
 
-/** Undefined in most seeds. */
+/** Returns undefined for most seeds. */
 export function drawLosing(random: Random): Losing | undefined {
   if (random() >= 0.3) return undefined;
   return { everyMs: 300 * 20 ** random(), most: random() < 0.15 };
 }
 
-/** As far back as a disk remembers. */
+/** More writes than a simulated disk can undo, so all are lost. */
 const allWrites = 1_000;
-/** Elections that a member waits for others who have lost nothing, on the slowest clocks. */
+/** Covers the elections for which a member waits for intact peers, on the slowest clock. */
 const refusalMs = 20_000;
 
 export class Losses {
   private readonly random: Random;
-  /** Of those that have lost data at the end. */
+  /** The members that have stopped as unrecoverable. */
   private readonly refused = new Set<SimMember>();
   private most = false;
 
@@ -49,13 +52,14 @@ export class Losses {
     next();
   }
 
-  /** It refuses to go on: right only when no majority has everything. */
+  /** A member may stop as unrecoverable only if no majority is intact. */
   onUnrecoverable(member: SimMember): void {
     this.refused.add(member);
-    if (!this.most) this.world.violated('losses', `member ${member.id} gives up, and a majority has lost nothing`);
+    if (!this.most)
+      this.world.violated('losses', `member ${member.id} stopped as unrecoverable although a majority is intact`);
   }
 
-  /** A majority loses data at once: whoever did must refuse, and nobody may serve as if nothing had happened. */
+  /** Makes a majority lose data at once. Every affected member must stop instead of serving. */
   async ofMost(): Promise<void> {
     const { world, fleet, faults } = this;
     const { members } = fleet;
@@ -69,14 +73,14 @@ export class Losses {
     await world.advance(world.now + refusalMs, () => struck.every((member) => this.refused.has(member)));
     const missing = struck.filter((member) => !this.refused.has(member)).map(({ id }) => id);
     if (missing.length > 0)
-      world.violated('losses', `members ${missing.join()} have lost data like most others, and do not say so`);
+      world.violated('losses', `a majority lost data, but members ${missing.join()} did not report it`);
   }
 
   private strike(): void {
     const { members } = this.fleet;
     const member = members[Math.floor(this.random() * members.length)];
     if (!member || member.lost) return;
-    // One that has not taken part yet cannot tell that from having forgotten it, so it is not one of those who can make others whole.
+    // A member that has never participated cannot tell that from data loss, so it cannot help others recover.
     const lacking = members.filter((other) => other === member || !other.isWhole || other.lacksData).length;
     const allowed = this.reshaping
       ? mayLoseData(member, this.fleet)

@@ -1,4 +1,8 @@
-/** npm run sim -- [--seed N] [--seeds N] [--from N] [--users | --no-users] [--keep-going] [--verbose], or --mutants [--only name,…] (see mutants/main.ts) */
+/**
+ * Usage:
+ *    npm run sim -- [--seed N] [--seeds N] [--from N] [--users | --no-users] [--keep-going] [--verbose]
+ *    npm run sim -- --mutants [--only name,…]   (see mutants/main.ts)
+ */
 import { parseArgs } from 'node:util';
 import { Simulation } from './simulation.js';
 
@@ -41,7 +45,7 @@ let told = 0;
 let withUsers = 0;
 const judged = { allowed: 0, refused: 0, repeats: 0, shown: 0, turnedAway: 0, endedStreams: 0 };
 
-/** Whether the next world has users. Unless told otherwise, every fourth seed is played once more with them. */
+/** Yields, for each run, whether it uses authentication. By default every fourth seed runs a second time with it. */
 function* worlds(): Generator<boolean> {
   for (; running < from + count; running++) {
     if (running > from && (running - from) % 500 === 0) process.stdout.write(`… seed ${running}\n`);
@@ -77,15 +81,15 @@ for (const users of worlds()) {
 const seconds = (performance.now() - started) / 1_000;
 const { user, system } = process.cpuUsage();
 process.stdout.write(
-  `${count} seeds in ${seconds.toFixed(1)} s (${((user + system) / 1e6).toFixed(1)} s of processor): ${((count / seconds) * 60).toFixed(0)} seeds a minute, ` +
-    `${(simulatedMs / 3_600_000 / (seconds / 3_600)).toFixed(0)} simulated hours an hour, ` +
-    `${(events / count).toFixed(0)} events, ${(calls / count).toFixed(0)} calls and ${(acknowledged / count).toFixed(0)} acknowledged writes a seed; ` +
-    `guards stepped in ${trips} times, ${drains} drains were answered, ${completeDrains} of them with nobody missing, ${told} messages to consumers\n`,
+  `${count} seeds in ${seconds.toFixed(1)} s (${((user + system) / 1e6).toFixed(1)} s of CPU time): ${((count / seconds) * 60).toFixed(0)} seeds per minute, ` +
+    `${(simulatedMs / 3_600_000 / (seconds / 3_600)).toFixed(0)} times real time, ` +
+    `${(events / count).toFixed(0)} events, ${(calls / count).toFixed(0)} requests and ${(acknowledged / count).toFixed(0)} acknowledged writes per seed; ` +
+    `self-preservation started ${trips} times, ${drains} drains finished (${completeDrains} fully acknowledged), ${told} messages to consumers\n`,
 );
 if (withUsers > 0)
   process.stdout.write(
-    `${withUsers} worlds with users: ${judged.allowed} writes allowed and ${judged.refused} refused when applied, ${judged.repeats} repeats, ` +
-      `${judged.shown} answers and events shown, ${judged.turnedAway} calls refused, ${judged.endedStreams} streams ended as their rights went\n`,
+    `${withUsers} runs with authentication: ${judged.allowed} writes allowed and ${judged.refused} denied when applied, ${judged.repeats} deduplicated, ` +
+      `${judged.shown} responses and events checked, ${judged.turnedAway} requests denied, ${judged.endedStreams} streams ended by lost permissions\n`,
   );
 if (violations > 0) {
   process.stdout.write(`${violations} seeds with a violation\n`);

@@ -1,4 +1,4 @@
-/** The members: real replicas on simulated disks, network and clocks, that crash between any two events. */
+/** Simulated members: real replicas on simulated disks, network and clocks. They can crash between any two events. */
 import { assert } from '../../src/base/assert.js';
 import { FatalError } from '../../src/base/errors.js';
 import type { ClusterId, MemberId } from '../../src/base/ids.js';
@@ -22,25 +22,25 @@ const heartbeatTicks = 2;
 export const clusterId = 77 as ClusterId;
 export const wallClockBase = 1_700_000_000_000;
 
-/** Who wants to know what becomes of members. */
+/** Callbacks for member lifecycle events. */
 export interface MemberEvents {
   onUp(member: SimMember): void;
   onDown(member: SimMember): void;
-  /** Its machine or its data are lost. `told`: its disk will say so. */
+  /** The member's host or data was lost. `told` is true if its disk will report the loss. */
   onLoss(member: SimMember, told: boolean): void;
-  /** It refuses to go on, as too many have lost data. */
+  /** The member stopped because too many members have lost data. */
   onUnrecoverable(member: SimMember): void;
-  /** A write to its disk has ended. */
+  /** A write to the member's disk has completed. */
   onWritten(member: SimMember): void;
 }
 
-/** How a member comes into the cluster. */
+/** How a member enters the cluster. */
 export interface Origin {
-  /** One of the settings, or one that joined. */
+  /** True for an initial member listed in the settings, false for one that joins later. */
   readonly bootstraps: boolean;
   /**
-   * Who the members are, as a member is told of that knows nobody: those of the settings, or what the cluster answers. A joining member names the
-   * id in its data directory, if there is one.
+   * Returns the member list for a member that has none stored: from its settings, or from the cluster's join response.
+   * A joining member passes the ID in its data directory, if any.
    */
   members(known: MemberId | undefined): readonly MemberInfo[] | 'nobody answers' | 'removed' | 'votes';
 }
@@ -52,16 +52,16 @@ export class SimMember {
   scope: Scope;
   readonly platter: Platter;
   runs = 0;
-  /** The cluster told it that it was removed. */
+  /** Whether the member has learned of its removal. */
   removed = false;
-  /** The version that is started next; undefined: this one. */
+  /** The version to run at the next start. Undefined means the current version. */
   build: Build | undefined;
-  /** What the version that runs knows. */
+  /** The highest feature level that the running version supports. */
   knownLevel = KNOWN_LEVEL;
-  /** It will never start again: its machine is gone, or it would be a voter without its data. */
+  /** Whether the member can never start again: its host is gone, or it would be a voter without its data. */
   lost = false;
   private wiped = false;
-  /** One more after each loss of data. */
+  /** Incremented after each data loss. */
   private lives = 0;
   private wallOffset = 0;
   private newestWallTime = 0;
@@ -104,43 +104,46 @@ export class SimMember {
   get isStopping(): boolean {
     return this.stopping === this.scope;
   }
-  /** The clock on its wall, and the latest time that this has shown. */
+  /** The member's wall clock. `latestWallMs` is the highest value it has ever had. */
   get wallMs(): number {
     return wallClockBase + Math.floor(this.world.now + this.wallOffset);
   }
   get latestWallMs(): number {
     return Math.max(this.wallBeforeSet, this.wallMs);
   }
-  /** Whether there is anything to start. */
+  /** Whether the member is stopped and can be started. */
   get isDown(): boolean {
     return !this.scope.alive && !this.lost;
   }
-  /** Runs, has taken part in the cluster and does not have to get over the loss of its data. */
+  /** Whether the member is running, has participated in the cluster, and is not recovering from data loss. */
   get isWhole(): boolean {
     if (!this.replica?.bootstrapped) return false;
-    // A crash before its disk says so takes it back.
+    // Use the persisted state, because a crash would undo anything newer.
     const { term, recovering } = this.replica['raft'].state.persistence;
     return term > 0 && !recovering;
   }
-  /** It has lost its data and is not whole again. */
+  /** Whether the member has lost data and has not finished recovering. */
   get lacksData(): boolean {
     if (this.isWhole) this.wiped = false;
     return this.wiped;
   }
 
-  /** The same, but over as soon as it knows that it is whole, which its disk says a little later. */
+  /** Like `lacksData`, but false as soon as recovery has finished in memory, slightly before that is persisted. */
   get recovers(): boolean {
     return this.lacksData && !(this.replica?.bootstrapped === true && !this.replica.status().recovering);
   }
 
-  /** Whether one of these can tell it, when it comes without its data, that the cluster has lived; else it would found one anew. */
+  /**
+   * Whether any of `others` could tell this member, after a wipe, that the cluster already exists. Otherwise it would
+   * bootstrap a new cluster.
+   */
   isKnownTo(others: readonly SimMember[]): boolean {
     if (!this.origin.bootstraps) return true;
     const settings = this.origin.members(undefined);
     return others.some((other) => other !== this && !other.removed && has(settings, other.id));
   }
 
-  /** The highest level of which another one has told this one that it knows it; 0: they are not connected. */
+  /** The highest feature level that a peer has reported supporting, or 0 if the peer is not connected. */
   toldLevel(by: MemberId): number {
     return this.transport?.statusOf(by)?.knows ?? 0;
   }
@@ -228,14 +231,14 @@ export class SimMember {
     world.after(clock.worldTime(tickMs) * this.random(), scope, tick);
   }
 
-  /** The process ends without a word, and with `power` all that its disk had not synced. */
+  /** Kills the process. With `power`, unsynced writes may be lost too. */
   crash(power: boolean): void {
     if (!this.scope.alive) return;
     this.world.trace.note('crashes', this.id, power ? 'power lost' : 'process killed');
     this.end(power);
   }
 
-  /** As a signal does. */
+  /** Shuts down gracefully, as on SIGTERM. */
   async stop(): Promise<void> {
     const { replica, store, transport, scope } = this;
     if (!replica || !store || !transport || this.isStopping) return;
@@ -247,21 +250,21 @@ export class SimMember {
     if (scope.alive && this.scope === scope) this.end(false);
   }
 
-  /** As a member does that hears that it was removed. */
+  /** Stops the member, as in production when it learns of its removal. */
   private onRemoved(): void {
     if (!this.removed) this.world.trace.note('was removed', this.id);
     this.removed = true;
     void this.stop();
   }
 
-  /** It has lost data, and finds no majority that has not. */
+  /** The member has lost data and found no intact majority. */
   private onUnrecoverable(): void {
-    this.world.trace.note('gives up', this.id);
+    this.world.trace.note('stops as unrecoverable', this.id);
     this.events.onUnrecoverable(this);
     this.end(false);
   }
 
-  /** Its machine is gone, for good. */
+  /** Permanently destroys the member's host. */
   destroy(): void {
     this.world.trace.note('is lost', this.id);
     this.events.onLoss(this, false);
@@ -278,7 +281,7 @@ export class SimMember {
     this.wiped = true;
   }
 
-  /** Files of its data directory are gone, and with them what was written last. */
+  /** Simulates lost data files by discarding the newest writes. */
   loseEnd(writes: number): void {
     this.world.trace.note('loses its newest writes', this.id, writes);
     this.events.onLoss(this, true);
@@ -288,7 +291,7 @@ export class SimMember {
     this.wiped = true;
   }
 
-  /** Something outside the loop found out that the member cannot go on. */
+  /** Reports a fatal error that was detected outside the replica's loop. */
   fail(error: unknown): void {
     this.onFatal(error, this.scope);
   }
@@ -304,18 +307,18 @@ export class SimMember {
     this.transport = undefined;
   }
 
-  /** The member cannot go on: right if its disk failed, else a bug. */
+  /** Handles a fatal error, which is a violation unless an injected fault explains it. */
   private onFatal(error: unknown, scope: Scope): void {
     if (!scope.alive) return;
-    this.world.trace.note('cannot go on', this.id, String(error));
+    this.world.trace.note('has a fatal error', this.id, String(error));
     if (error instanceof NoPlace) {
-      // Who is told that it was removed may have asked somebody who has not heard of it yet.
+      // A "removed" response is not final, because the responding peer may be out of date.
       this.lost ||= error.answer === 'votes';
       this.end(false);
       return;
     }
     if (this.build && error instanceof FatalError && /written by a newer version/.test(error.message)) {
-      // Its operator does what the sentence says.
+      // Upgrade the member, as the error message tells the operator to.
       this.build = this.build.later();
       this.end(false);
       return;
@@ -326,11 +329,12 @@ export class SimMember {
       this.world.violated('assertion', `member ${this.id}: ${String(error)}`);
       return;
     }
-    if (!this.platter.faulted) this.world.violated('disk', `member ${this.id} gave up a sound disk: ${error.message}`);
+    if (!this.platter.faulted)
+      this.world.violated('disk', `member ${this.id} reported a failure of a healthy disk: ${error.message}`);
     this.end(false);
   }
 
-  /** The clock on the wall is set now and then, and goes back when it is. */
+  /** Steps the wall clock forward or backward. */
   setWallClock(milliseconds: number): void {
     this.world.trace.note('wall clock is set', this.id, Math.round(milliseconds));
     this.wallBeforeSet = this.latestWallMs;
@@ -339,7 +343,7 @@ export class SimMember {
 
   private wallTime(): number {
     const time = this.wallMs;
-    // Who loses the data and the time at once is beyond what incarnations promise.
+    // Incarnations do not cover losing the data while the clock also goes back, so keep time increasing after a wipe.
     this.newestWallTime = this.wiped ? Math.max(time, this.newestWallTime + 1) : Math.max(time, this.newestWallTime);
     return this.wiped ? this.newestWallTime : time;
   }
@@ -370,7 +374,7 @@ export class SimMember {
   }
 }
 
-/** The cluster has no place for it now. */
+/** The member cannot join the cluster right now. */
 class NoPlace extends Error {
   override readonly name = 'NoPlace';
 

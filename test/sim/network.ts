@@ -1,4 +1,7 @@
-/** The network between the members: delays, loses, reorders and repeats messages, is cut in one or both directions, breaks connections. */
+/**
+ * The simulated peer network. It delays, drops, reorders and duplicates messages, partitions in one or both directions,
+ * and resets connections.
+ */
 import type { MemberId } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
 import type { PeerMessage, Transport } from '../../src/replica/transport/transport.js';
@@ -6,24 +9,27 @@ import { type Delivery, MemoryNetwork, type MemoryTransport } from '../support/m
 import type { Swarm } from './swarm.js';
 import type { Scope, World } from './world.js';
 
-/** A connection over which nothing has come for so long is broken, as keep-alives do it. */
+/** A connection that is silent for this long is reset, as by a keep-alive timeout. */
 const breaksAfterMs = 3_000;
-/** Probability that a stream of an image breaks at a chunk, while there are faults. */
+/** The probability, per chunk, that a snapshot stream breaks while faults are active. */
 const imageBreaks = 0.1;
 
 /** One direction between two members. */
 class Link {
   cut = false;
   cutAt = 0;
-  /** Cut: what is sent waits and comes late, as in the buffers of a connection; otherwise it is lost. */
+  /** Whether messages sent during a partition are buffered and delivered late, instead of dropped. */
   holds = false;
   slowMs = 0;
-  /** Kinds of messages that never arrive. */
+  /** Message types that are dropped. */
   lost: readonly PeerMessage['kind'][] = [];
-  /** When the newest delivery that keeps its place arrives. */
+  /** The arrival time of the latest in-order delivery. */
   lastArrival = 0;
   held: Held[] = [];
-  /** The run of the sender whose connection it is; what an earlier one sent may come after what a later one sends. */
+  /**
+   * The sender process that owns the connection. Messages from an earlier process may arrive after those from a later
+   * one.
+   */
   run: Scope | undefined;
 
   constructor(
@@ -39,13 +45,13 @@ interface Held {
 
 export class SimNetwork {
   readonly memory = new MemoryNetwork((delivery) => this.carry(delivery));
-  /** Messages are lost, repeated and overtaken. */
+  /** Whether messages are dropped, duplicated and reordered. */
   faulty = true;
-  /** Sees every message at the time at which it is sent. */
+  /** Called for every message when it is sent. */
   onSent: (message: PeerMessage) => void = () => {};
-  /** Sees every message that is about to be handed over. */
+  /** Called for every message just before it is delivered. */
   onArrives: (message: PeerMessage) => void = () => {};
-  /** After how many milliseconds a message comes once more; undefined: it does not. */
+  /** Returns the delay in milliseconds before a message is replayed, or undefined for no replay. */
   comesAgain: (delivery: Delivery) => number | undefined = () => undefined;
   private readonly links = new Map<number, Link>();
   private readonly numbers = new Map<MemberId, number>();
@@ -59,7 +65,7 @@ export class SimNetwork {
     this.random = world.random('network');
   }
 
-  /** Cuts the way from one member to another. */
+  /** Partitions one direction of a link. */
   cut(from: MemberId, to: MemberId): void {
     const link = this.link(from, to);
     if (link.cut) return;
@@ -83,12 +89,12 @@ export class SimNetwork {
     this.link(from, to).slowMs = milliseconds;
   }
 
-  /** Only messages of other kinds arrive from now on. */
+  /** Drops messages of the given types from now on. */
   lose(from: MemberId, to: MemberId, kinds: readonly PeerMessage['kind'][]): void {
     this.link(from, to).lost = kinds;
   }
 
-  /** Breaks the connections between two members; what is under way is lost. */
+  /** Resets the connections between two members. Messages in flight are lost. */
   reset(a: MemberId, b: MemberId): void {
     this.world.trace.note('connections break', a, b);
     this.memory.reset(a, b);
@@ -107,7 +113,7 @@ export class SimNetwork {
     return this.link(from, to).cut;
   }
 
-  /** A transport whose images come over the same network as all else. */
+  /** Wraps a transport so that its snapshots also travel over the simulated network. */
   over(transport: MemoryTransport): Transport {
     return {
       start: (handlers) => transport.start(handlers),
@@ -157,7 +163,8 @@ export class SimNetwork {
     const link = this.link(from, to);
     const { life } = this.scopeOf(from);
     const arrive = (): void => {
-      // The connection of a new run ends that of an earlier one. Otherwise what comes late does no harm; but who has lost data does not stand by what it said before.
+      // Drop messages sent before their sender lost data, because they may no longer be true. In production, the new
+      // process's connection closes the old one. Other late messages are harmless.
       if (this.scopeOf(from).life > life) return;
       world.trace.note(delivery.message?.kind ?? what, to, from);
       if (delivery.message) this.onArrives(delivery.message);
@@ -170,7 +177,7 @@ export class SimNetwork {
     if (delivery.message && link.lost.includes(delivery.message.kind)) return;
     const again = this.comesAgain(delivery);
     if (again !== undefined) world.after(again, this.scopeOf(to), arrive);
-    // A member learns of a broken connection from itself.
+    // A disconnect event is local, so it is delivered despite a partition.
     if (link.cut && what !== 'disconnected') {
       if (what !== 'message' || link.holds) link.held.push({ run: this.scopeOf(from), arrive });
       return;
@@ -197,7 +204,7 @@ export class SimNetwork {
     this.world.after(arrival - this.world.now, this.scopeOf(to), arrive);
   }
 
-  /** For what hangs about in buffers of connections that are no more. */
+  /** Returns a delay for a message stuck in the buffers of a closed connection. */
   private late(): number {
     return this.random() * 2_000;
   }
@@ -216,7 +223,7 @@ export class SimNetwork {
     return link;
   }
 
-  /** Ids are of 48 bits. */
+  /** Maps 48-bit member IDs to small numbers for link keys. */
   private number(member: MemberId): number {
     let number = this.numbers.get(member);
     if (number === undefined) {

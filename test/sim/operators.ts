@@ -1,4 +1,4 @@
-/** Those who run the cluster: they add, promote, replace, move and remove members while everything goes on, and clear away what is dead. */
+/** Simulated operators. They add, promote, replace, move and remove members under load, and clean up dead ones. */
 import { QuorateError } from '../../src/base/errors.js';
 import type { MemberId } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
@@ -8,20 +8,20 @@ import type { Fleet } from './fleet.js';
 import type { SimMember } from './members.js';
 import type { World } from './world.js';
 
-/** What a seed is like whose members change. */
+/** The parameters of a seed with membership changes. */
 export interface Reshaping {
-  /** Members of the settings, 1 to 5. */
+  /** The number of initial members, 1 to 5. */
   readonly founders: number;
   readonly operators: number;
   /** Mean milliseconds between two changes by one operator. */
   readonly everyMs: number;
-  /** Mean milliseconds between two machines that are lost for ever; Infinity: none is. */
+  /** Mean milliseconds between two permanent host losses, or Infinity for none. */
   readonly lossMs: number;
   /** A member is added while the cluster is starting. */
   readonly early: boolean;
 }
 
-/** Undefined in most seeds: the members stay those of the settings. */
+/** Returns undefined for most seeds, which keep their initial members. */
 export function drawReshaping(random: Random): Reshaping | undefined {
   if (random() >= 0.3) return undefined;
   return {
@@ -35,24 +35,24 @@ export function drawReshaping(random: Random): Reshaping | undefined {
 
 const maxMembers = 6;
 const maxTries = 5;
-/** How often it is looked for the first leader, how often that is asked for a member, and within what time; milliseconds. */
+/** For addEarly: the interval for polling for the first leader, and how many add requests are sent within `earlyMs`. */
 const lookMs = 5;
 const earlyAsks = 8;
 const earlyMs = 100;
-/** What a member may say to an operator; all but the first four depend on what the cluster is like. */
+/** The errors that an operator may get: transient ones are retried, and final ones depend on the membership. */
 const mayPass = new Set(['NO_QUORUM', 'CHANGE_IN_PROGRESS', 'MEMBER_STOPPING', 'MEMBER_NOT_READY']);
 const final = new Set(['MEMBER_NOT_FOUND', 'MEMBER_EXISTS', 'QUORUM_AT_RISK', 'TOO_MANY_MEMBERS']);
 
 export class Operators {
-  /** Changes that came to be as they were asked for. */
+  /** The number of successful changes. */
   made = 0;
   over = false;
   private newest = 0;
   private readonly random: Random;
   private readonly names: Random;
-  /** For members that are added by their peer address alone, and for those that move. */
+  /** Randomness for members that are added by peer address alone, and for moves. */
   private readonly places: Random;
-  /** Peer addresses of those that were added by these alone, until somebody moves them. */
+  /** Members that were added by peer address alone and have not moved since, by address. */
   private readonly bare = new Map<string, MemberId>();
   /** Names of members that were removed, newest first. */
   private readonly gone: string[] = [];
@@ -62,7 +62,7 @@ export class Operators {
     reshaping: Reshaping,
     private readonly fleet: Fleet,
     private readonly calls: Calls,
-    /** Makes the member that an id stands for. */
+    /** Creates the simulated member for an ID. */
     private readonly install: (id: MemberId, name: string) => SimMember,
   ) {
     this.random = world.random('operators');
@@ -74,18 +74,18 @@ export class Operators {
     if (reshaping.early) this.addEarly();
   }
 
-  /** Nobody waits for a change. */
+  /** Whether no change is pending. */
   get idle(): boolean {
     return this.fleet.changes === 0;
   }
 
-  /** Who the members are as somebody in the cluster sees it, which may be old news. */
+  /** Returns the member list of a random running member, which may be stale. */
   look(): readonly MemberInfo[] | undefined {
     const up = this.fleet.members.filter((member) => member.up && !member.scope.paused);
     return up[Math.floor(this.random() * up.length)]?.replica?.members;
   }
 
-  /** What a joining member is told that knows nobody. `known`: the id in its data directory. */
+  /** Returns the cluster's response to a join. `known` is the ID in the joining member's data directory. */
   tell(id: MemberId, name: string, known: MemberId | undefined): readonly MemberInfo[] | NotLetIn {
     const members = this.look();
     if (!members) return 'nobody answers';
@@ -116,7 +116,7 @@ export class Operators {
     const voters = members.filter((member) => !member.learner);
     const wanted = 1 + Math.floor(this.random() * 5);
     const dice = this.random();
-    // Somebody asked for it, was told nothing, and gave up. It is asked for again: the list may show what is not committed.
+    // An earlier add timed out. Repeat it, because the list may show an uncommitted member.
     if (unknown && dice < 0.5) {
       if (unknown.name === '') this.takeOver(unknown.peerAddress);
       else this.addAgain(unknown);
@@ -128,24 +128,24 @@ export class Operators {
     else this.remove(this.pick(members));
   }
 
-  /** A dead one goes, or another takes its place, under the same name or not. */
+  /** Removes a dead member, or replaces it under the same or a new name. */
   private clear(dead: MemberInfo): void {
     if (dead.learner || this.random() < 0.4) this.remove(dead);
     else this.add(dead, this.random() < 0.5 ? dead.name : undefined);
   }
 
   private add(replaced: MemberInfo | undefined, name = this.name()): void {
-    // An address is used again as little as an id.
+    // Like IDs, addresses are never reused.
     const place = `${name}.${Math.floor(this.random() * 1e9)}`;
     const promote = replaced !== undefined || this.random() < 0.75;
     const peerAddress = `${place}:2`;
-    // As etcd's clients do, who leave the rest to the member when it starts.
+    // Like etcd clients, give only the peer address. The member supplies the rest when it starts.
     if (replaced === undefined && this.places() < 0.25)
       this.change({ kind: 'add', name: '', clientAddress: '', peerAddress, promote, replaces: undefined });
     else this.change({ kind: 'add', name, clientAddress: `${place}:1`, peerAddress, promote, replaces: replaced?.id });
   }
 
-  /** A member starts that was added by its peer address alone: it is asked for as any other. */
+  /** Starts a member that was added by peer address alone, by sending the usual add request for it. */
   private takeOver(peerAddress: string): void {
     const clientAddress = peerAddress.replace(/2$/, '1');
     const member = { name: `n${++this.newest}`, clientAddress, peerAddress };
@@ -158,7 +158,7 @@ export class Operators {
     this.change({ kind: 'describe', id, peerAddress: `${id}.${Math.floor(this.places() * 1e9)}:2` });
   }
 
-  /** Somebody waits for the first leader and adds a member in its first moments. */
+  /** Waits for the first leader and adds a member immediately after its election. */
   private addEarly(): void {
     const name = this.name();
     const member = { name, clientAddress: `${name}.early:1`, peerAddress: `${name}.early:2` };
@@ -176,7 +176,7 @@ export class Operators {
     this.change({ kind: 'add', name, clientAddress, peerAddress, promote: true, replaces: undefined });
   }
 
-  /** A new one, or one that somebody had who is gone. */
+  /** Returns a new name, or that of a removed member. */
   private name(): string {
     return this.gone.length > 0 && this.names() < 0.3 ? (this.gone[0] as string) : `n${++this.newest}`;
   }
@@ -185,11 +185,11 @@ export class Operators {
     this.change({ kind: 'remove', id });
   }
 
-  /** Asks any member, and another one when it does not know. */
+  /** Sends the change to a random member, and retries on another after a transient error. */
   private change(change: MemberChange, tries = 1): void {
     const { world } = this;
     const up = this.fleet.members.filter((member) => member.up);
-    // Moves leave all other decisions of a seed as they would be without them.
+    // Moves use a separate random stream, so that they do not affect a seed's other decisions.
     const random = change.kind === 'describe' ? this.places : this.random;
     const member = up[Math.floor(random() * up.length)];
     const { replica } = member ?? {};
@@ -240,14 +240,17 @@ export class Operators {
       const isMember = records.some((record) => record.id === id && (name === '' || record.name === name));
       // Another operator may have removed it since.
       if (!isMember && !removed.includes(id))
-        this.world.violated('operators', `member ${member.id} says ${name || peerAddress} is added, and it is not`);
+        this.world.violated(
+          'operators',
+          `member ${member.id} reported ${name || peerAddress} as added, but it is not a member`,
+        );
       const bare = this.bare.get(peerAddress);
       // It may have moved on since.
       const isThere = records.some((record) => record.id === bare && record.peerAddress === peerAddress);
       if (bare !== undefined && bare !== id && isThere && !removed.includes(bare))
         this.world.violated(
           'operators',
-          `${name} at ${peerAddress} is ${id}, and not ${bare}, which was added with that`,
+          `${name} at ${peerAddress} got the ID ${id} instead of ${bare}, which was added with that address`,
         );
       if (name === '') this.bare.set(peerAddress, id);
       this.world.after(this.random() * 1_000, this.world.always, () => {
@@ -256,24 +259,24 @@ export class Operators {
       });
     } else if (change.kind === 'describe') {
       if (!removed.includes(id) && !records.some((record) => record.id === id))
-        this.world.violated('operators', `member ${member.id} says ${id} has moved, and there is no such member`);
+        this.world.violated('operators', `member ${member.id} reported ${id} as moved, but there is no such member`);
     } else if (change.kind === 'remove') {
       if (!removed.includes(change.id))
-        this.world.violated('operators', `member ${member.id} says ${change.id} is removed, and it is not`);
+        this.world.violated('operators', `member ${member.id} reported ${change.id} as removed, but it is not`);
       this.onRemoved(change.id);
     } else if (
       !removed.includes(change.id) &&
       !(voters.includes(change.id) && records.some((record) => record.id === change.id))
     )
-      this.world.violated('operators', `member ${member.id} says ${change.id} is a voter, and it is not`);
+      this.world.violated('operators', `member ${member.id} reported ${change.id} as promoted, but it is not a voter`);
   }
 
-  /** Starts a member that was added, unless somebody has, or nobody has said what it is called. */
+  /** Starts an added member, unless it is already started or has no name yet. */
   start(id: MemberId, name: string): void {
     if (name !== '' && !this.fleet.get(id)) this.install(id, name).start();
   }
 
-  /** Sooner or later nobody counts on it any more; until then it may be started again. */
+  /** Retires a removed member after a delay. Until then it may still be restarted. */
   private onRemoved(id: MemberId): void {
     const member = this.fleet.get(id);
     if (!member) return;
@@ -281,7 +284,7 @@ export class Operators {
     this.world.after(this.random() * 3_000, this.world.always, () => this.fleet.retire(member));
   }
 
-  /** A machine is lost for ever: only when all others are whole, so that a majority has everything. */
+  /** Permanently destroys a host, but only if the remaining members are an intact majority. */
   private lose(): void {
     const member = this.pick(this.fleet.members);
     if (mayLoseData(member, this.fleet)) member.destroy();
@@ -295,11 +298,12 @@ export class Operators {
 export type NotLetIn = 'nobody answers' | 'removed' | 'votes';
 
 /**
- * Whether a member may lose its data: all live, have taken part and have got over such losses; they agree on the voters, without a change under way;
- * and the rest is a majority, also when a learner has become a voter at that very moment.
+ * Whether a member may lose its data. All members must be running and intact and agree on the voters, with no change in
+ * progress. The rest must be a majority, even if a learner is promoted at that moment.
  */
 export function mayLoseData(member: SimMember, { members, changes }: Fleet): boolean {
-  // For an election timeout a leader counts on who is gone: if it removed another one now, too few would be left for ever.
+  // A leader counts a lost member as alive for an election timeout. Removing another one meanwhile would lose the
+  // quorum permanently.
   if (changes > 0) return false;
   const states = members.map(({ replica }) => replica?.['raft'].state);
   const voters = states[0]?.membership.voters ?? [];

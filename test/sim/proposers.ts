@@ -1,6 +1,7 @@
 /**
- * Scheduled and temporary changes of a layer and its dependents, under the product's own scheduler, while others edit, delete and release those documents.
- * One clock is often far ahead. The real merge runs in a thread, so a concatenation takes its place.
+ * Proposes scheduled and temporary changes to a layer and its dependents under the production scheduler, while other
+ * clients edit, delete and release those documents. One clock is often far ahead. The real merge runs in a worker
+ * thread, so concatenation stands in for it.
  */
 import { since } from '../../src/base/levels.js';
 import { silentLog } from '../../src/base/log.js';
@@ -63,7 +64,7 @@ export class Proposers {
     );
   }
 
-  /** Made from the member's own state, which may be old. */
+  /** Builds a command from the member's local state, which may be stale. */
   private async commandFor(member: SimMember, machine: StateMachine): Promise<Command | undefined> {
     const { random } = this;
     const [release] = machine.releases.open(namespace);
@@ -122,7 +123,7 @@ export class Proposers {
     return clocks;
   }
 
-  /** It takes time, in which other commands overtake it. */
+  /** Returns a slow merge function, so that other commands can overtake the merge. */
   private mergeAt({ scope }: SimMember): typeof mergeAndCheck {
     return async ({ machine }, requested) => {
       const changes = concatenate(machine, requested);

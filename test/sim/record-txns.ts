@@ -1,4 +1,4 @@
-/** Sends a client's txns over a protocol's records, as `transact` does in a member. */
+/** Sends a client's record txns, like `transact` in a member. */
 import type { Key, LeaseId } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
 import { type RecordTxn, type Send, transactBy } from '../../src/server/call/record-txn.js';
@@ -14,7 +14,7 @@ export class RecordTxns {
     private readonly random: Random,
   ) {}
 
-  /** @param plan writes something that begins with its tag, or nothing */
+  /** @param plan must write a value that starts with its tag, or nothing at all */
   transact<T>(member: SimMember, plan: (txn: RecordTxn, tag: string) => T, done: (result: T) => void = () => {}): void {
     const { replica, runs } = member;
     if (!replica) return;
@@ -53,7 +53,7 @@ export class RecordTxns {
     );
   }
 
-  /** The same for a plan that writes no tag itself. */
+  /** Like transact, for a plan that does not write its own tag. */
   transactTagged<T>(member: SimMember, plan: (txn: RecordTxn) => T, done?: (result: T) => void): void {
     const tagged = (txn: RecordTxn, tag: string): T => {
       txn.put('records' as Key, `${tag} `);

@@ -1,4 +1,4 @@
-/** Service instances: register, keep alive through any member, deregister or fall silent. */
+/** Simulated service instances. They register, renew through any member, and deregister or stop renewing. */
 import { type Key, type LeaseId, NO_LEASE, type Revision } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
 import { instanceKey } from '../../src/core/model/registry-keys.js';
@@ -16,7 +16,7 @@ export class Session {
   private formerLease: LeaseId = NO_LEASE;
   private ttlMs = 0;
   private silentUntil = 0;
-  /** It comes back, and its instance may be listed as suspect, or remembered. */
+  /** Set after an outage, when the instance may be listed as suspect or remembered by self-preservation. */
   private returns = false;
   private readonly looks: Random;
 
@@ -62,7 +62,7 @@ export class Session {
     else this.keepAlive();
   }
 
-  /** It is cut off: its lease ends, and it says nothing before the time is up. */
+  /** Simulates an outage: abandons the lease and sends nothing for `forMs`. */
   silence(forMs: number): void {
     if (this.lease !== NO_LEASE) this.formerLease = this.lease;
     this.lease = NO_LEASE;
@@ -74,7 +74,7 @@ export class Session {
     const tag = this.around.nextTag();
     this.ttlMs = 1_000 + Math.floor(this.random() * 2_000);
     const checks = this.random() < 0.5 ? [{ tcp: {} }] : undefined;
-    // Never the endpoint of an earlier one, so that no health is kept: then it would look like a change of health.
+    // Use a new address each time, so that no health carries over and looks like a health change.
     const json = Buffer.from(JSON.stringify({ id: `i${this.number}`, address: tag, zone: tag, checks }));
     const command = { kind: 'register' as const, ...this.name(), json, lease: NO_LEASE, ttlMs: this.ttlMs };
     this.call({ tag, command, requestId: this.random() < 0.5 ? tag : '' }, (result) => {
@@ -114,7 +114,7 @@ export class Session {
     this.call({ tag: this.around.nextTag(), command, requestId: '' }, () => {});
   }
 
-  /** What a check found: of this registration, or one that came to nothing long ago. */
+  /** Reports a check result for the current registration, or for an earlier one. */
   private setHealth(): void {
     const { lease, formerLease } = this;
     const health = this.random() < 0.5 ? ('PASSING' as const) : ('FAILING' as const);
@@ -123,7 +123,7 @@ export class Session {
     if (this.looks() < 0.5) this.tellListedHealth();
   }
 
-  /** The lease that a member knows of may be one of the guard's. */
+  /** Reports a check result for the lease that a member lists, which may be a self-preservation lease. */
   private tellListedHealth(): boolean {
     const lease = this.listedLease();
     if (lease !== undefined) this.tellHealth(this.looks() < 0.5 ? 'PASSING' : 'FAILING', lease);
@@ -148,7 +148,7 @@ export class Session {
     return lease;
   }
 
-  /** Short windows and holds, so that guards step in and let go within a run. */
+  /** Uses short windows and holds, so that self-preservation starts and ends within a run. */
   private putService(): void {
     const { random } = this;
     const guard = {
@@ -165,7 +165,7 @@ export class Session {
     this.call({ tag: this.around.nextTag(), command, requestId: '' }, () => {});
   }
 
-  /** Puts a key on the lease, or takes it off. */
+  /** Attaches a key to the lease, or detaches it. */
   private hang(): void {
     const tag = this.around.nextTag();
     const key = `l${this.number}-${Math.floor(this.random() * 4)}` as Key;

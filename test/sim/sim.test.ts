@@ -5,15 +5,15 @@ import { drawProposers } from './proposers.js';
 import { Simulation } from './simulation.js';
 import { World } from './world.js';
 
-/** `npm run sim` plays as many as you like. */
-test.each([5, 7])('seed %i', async (seed) => {
+/** Use `npm run sim` to run more seeds. */
+test.each([5, 7])('seed %i has no violation', async (seed) => {
   const { violation } = await new Simulation(seed).run();
   expect(violation).toBeUndefined();
 });
 
-test('a release is taken back once when the leader dies between its two bad judgements', async () => {
+test('a release is rolled back once when the leader dies between its two bad analysis results', async () => {
   let acrossElections = 0;
-  // Any change of the product may change which seed has such a history.
+  // Search for a seed, because any product change may alter which one produces this scenario.
   for (let seed = 25; seed < 500 && acrossElections === 0; seed++) {
     if (!drawGuardedReleases(new World(seed).random('guarded'))) continue;
     const simulation = new Simulation(seed);
@@ -34,7 +34,7 @@ test('a temporary change of a layer is undone after a dependent was edited', asy
   expect(undoneAfterEdits).toBeGreaterThan(0);
 });
 
-test("Consul's instances keep the registry's invariants, and a seed decides them too", async () => {
+test("Consul instances keep the registry's invariants, deterministically", async () => {
   let seed = 1;
   const hasHosts = () => drawConsulHosts(new World(seed).random('consul hosts')) > 0;
   while (!hasHosts()) seed++;
@@ -45,7 +45,7 @@ test("Consul's instances keep the registry's invariants, and a seed decides them
   expect((await new Simulation(seed, { users: false }).run()).stateHash).toBe(report.stateHash);
 });
 
-test('a seed decides everything', async () => {
+test('the same seed gives the same run', async () => {
   const [first, second, other] = [new Simulation(6), new Simulation(6), new Simulation(11)];
   const report = await first.run();
   const again = await second.run();
@@ -56,7 +56,7 @@ test('a seed decides everything', async () => {
   expect((await other.run()).traceHash).not.toBe(report.traceHash);
 });
 
-test('with users, writes are refused and streams end, and a seed decides that, too', async () => {
+test('a run with authentication denies writes and ends streams, deterministically', async () => {
   const report = await new Simulation(9, { users: true }).run();
   expect(report.violation).toBeUndefined();
   for (const what of ['allowed', 'refused', 'repeats', 'shown', 'turnedAway', 'endedStreams'] as const)

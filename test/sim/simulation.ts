@@ -1,4 +1,4 @@
-/** One seed: builds the world, lets it live through faults, heals it, and sees that everything goes on and all is right. */
+/** Runs one seed: builds the cluster, injects faults, heals them, and checks safety and liveness. */
 
 import { present } from '../../src/base/assert.js';
 import { ANONYMOUS, MEMBER, type MemberId } from '../../src/base/ids.js';
@@ -73,21 +73,27 @@ export interface Report {
   readonly calls: number;
   readonly acknowledged: number;
   readonly terms: number;
-  /** Changes of the membership that were made. */
+  /** The number of membership changes. */
   readonly changes: number;
-  /** Times that a guard stepped in, drains that were answered, those of them of which nobody was missing, and messages to consumers. */
+  /**
+   * The next four fields count self-preservation activations, finished drains, fully acknowledged drains, and messages
+   * to consumers.
+   */
   readonly trips: number;
   readonly drains: number;
   readonly completeDrains: number;
   readonly told: number;
-  /** Undefined: the world has no users. */
+  /** Undefined in a run without authentication. */
   readonly judged: Judged | undefined;
   readonly lastLines: readonly string[];
 }
 
 export interface SimulationOptions {
   readonly verbose?: boolean;
-  /** The seed's other world: the same kind of cluster and faults, with users in the place of most clients. */
+  /**
+   * Runs the seed with authentication: the same kind of cluster and faults, with simulated users replacing most
+   * clients.
+   */
   readonly users?: boolean;
 }
 
@@ -115,17 +121,17 @@ export class Simulation {
   readonly consumers: readonly Consumer[];
   readonly readers: readonly Reader[];
   readonly drains: Drains;
-  /** Undefined: the seed is not about services. */
+  /** Undefined unless the seed has the service discovery workload. */
   readonly deployments: Deployments | undefined;
-  /** Undefined: the world has no users. */
+  /** Undefined in a run without authentication. */
   readonly population: Population | undefined;
   readonly faults: Faults;
   readonly slowDisks: SlowDisks;
-  /** Undefined: the members stay those of the settings. */
+  /** Undefined if the seed has no membership changes. */
   readonly operators: Operators | undefined;
   private readonly losses: Losses | undefined;
   private readonly lostData: LostData;
-  /** Undefined: all members run this version. */
+  /** Undefined if all members run the current version. */
   readonly versions: Versions | undefined;
   private readonly aimed: Aimed;
   private readonly leaders: Leaders;
@@ -155,7 +161,7 @@ export class Simulation {
     const drawn = contested(drawSwarm(world.random('swarm')), world.random('contest'));
     const swarm = users ? { ...drawn, clients: 1, sessions: 0, watches: 1 } : crowded(drawn, world.random('crowd'));
     this.swarm = swarm;
-    world.trace.note('is of', 'seed', JSON.stringify(swarm));
+    world.trace.note('has parameters', 'seed', JSON.stringify(swarm));
     this.leaders = new Leaders(world, this.history);
     const { fleet } = this;
     const raftOf = (id: MemberId): Raft | undefined => {
@@ -213,7 +219,7 @@ export class Simulation {
       onDown: (member: SimMember) => this.states.onDown(member),
       onUnrecoverable: (member: SimMember) => {
         if (this.losses) this.losses.onUnrecoverable(member);
-        else world.violated('losses', `member ${member.id} gives up, and nobody loses files`);
+        else world.violated('losses', `member ${member.id} stopped as unrecoverable in a seed without data loss`);
       },
       onLoss: (member: SimMember, told: boolean) => {
         this.lostData.onLoss(member.id, told);
@@ -260,13 +266,13 @@ export class Simulation {
     network.comesAgain = (delivery) => ghosts.onCarried(delivery);
     const mixture = drawMixture(world.random('mixture'));
     this.versions = mixture && new Versions(world, mixture, fleet);
-    if (mixture) world.trace.note('is mixed', 'seed', JSON.stringify(mixture));
+    if (mixture) world.trace.note('has mixed versions', 'seed', JSON.stringify(mixture));
     for (const member of members) {
       this.versions?.install(member);
       member.start();
     }
     if (!reshaping) return;
-    world.trace.note('is reshaped', 'seed', JSON.stringify(reshaping));
+    world.trace.note('has membership changes', 'seed', JSON.stringify(reshaping));
     const operators = new Operators(world, reshaping, fleet, calls, (id, name) => {
       const newcomer: Origin = { bootstraps: false, members: (known) => operators.tell(id, name, known) };
       const member = new SimMember(world, swarm, network, newcomer, id, name, events);
@@ -289,10 +295,10 @@ export class Simulation {
     const { world } = this;
     await world.advance(this.swarm.faultyMs);
     if (this.population) this.population.active = false;
-    // Who loses files while the members change is rarely one of a majority that can be told.
+    // Skip the majority loss in seeds with membership changes, where the majority is rarely well defined.
     const most = this.losses?.losing.most === true && !this.operators;
     if (most && !world.violation) {
-      // Who is started again every second never finds out that nobody can help.
+      // Stop the upgrades, because a member that restarts every second never concludes that it is unrecoverable.
       this.versions?.finish();
       await this.losses?.ofMost();
     } else if (!world.violation) await new Liveness(this).run();
@@ -317,7 +323,7 @@ export class Simulation {
     };
   }
 
-  /** After every event: what changed of the members is compared with what must be. */
+  /** Runs the checkers after every event. */
   private look(scope: Scope): void {
     for (const member of this.fleet.all) {
       const { replica } = member;
@@ -344,7 +350,7 @@ export class Simulation {
     this.stickiness.onEventOver();
   }
 
-  /** Hears of everything that a machine applies; a new one is compared with the history first. */
+  /** Hooks into a new state machine's apply, after comparing its loaded state with the history. */
   private observe(member: SimMember): void {
     const { replica } = member;
     if (!replica) return;

@@ -1,6 +1,6 @@
 /**
- * All disks become slow together, in a share of the seeds: a sync takes longer than an election timeout. It happens for a while amid the faults, and once more
- * when all else is repaired: then nobody may lose its office for it, and everything is answered (liveness.ts).
+ * In some seeds, all disks become so slow that a sync exceeds the election timeout. This happens once during the
+ * faults, and again after healing, when the leader must stay in place and serve every request (liveness.ts).
  */
 import type { Random } from '../../src/base/random.js';
 import type { Faults } from './faults.js';
@@ -12,7 +12,7 @@ import type { World } from './world.js';
 const share = 0.25;
 
 export class SlowDisks {
-  /** Whether the seed is about them. */
+  /** Whether this seed has slow disks. */
   readonly drawn: boolean;
   readonly electionMs: number;
   private readonly random: Random;
@@ -33,7 +33,7 @@ export class SlowDisks {
       if (faults.over) return;
       this.begin();
       world.after(lasts, world.always, () => {
-        // The second time may have begun, and is not this one's to end.
+        // Do not end the second slow period if it has already started.
         if (this.times === 1) this.end();
       });
     });
@@ -47,7 +47,7 @@ export class SlowDisks {
   }
 
   end(): void {
-    this.world.trace.note('the disks are well again', '', 0);
+    this.world.trace.note('all disks are fast again', '', 0);
     for (const { platter } of this.fleet.all) platter.slowSyncMs = 0;
   }
 }

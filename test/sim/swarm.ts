@@ -1,4 +1,4 @@
-/** What a seed is like: which faults happen how often, how slow things are, how small the bounds. Each seed draws its own mixture. */
+/** A seed's parameters: fault rates, latencies and limits. Each seed draws its own mix (swarm testing). */
 import type { Random } from '../../src/base/random.js';
 import type { ReplicaBounds } from '../../src/replica/bounds.js';
 import { replicaBounds } from '../../src/replica/bounds.js';
@@ -10,9 +10,9 @@ export interface Swarm {
   readonly faultyMs: number;
   readonly electionTicks: number;
   readonly clients: number;
-  /** Clients that have many writes under way at once; see crowd.ts. */
+  /** The number of clients with many writes in flight; see overload.ts. */
   readonly greedy: number;
-  /** Mean pause between two calls of a client, ms. */
+  /** Mean pause between two requests of a client, in milliseconds. */
   readonly thinkMs: number;
   readonly sessions: number;
   readonly watches: number;
@@ -20,20 +20,20 @@ export interface Swarm {
   readonly bounds: ReplicaBounds;
   readonly keepLogBytes: number;
   readonly retentionMs: number | undefined;
-  /** Share of messages lost, overtaken and repeated. */
+  /** The fractions of messages that are dropped, reordered and duplicated. */
   readonly loss: number;
   readonly overtaking: number;
   readonly repeats: number;
   readonly latencyMs: number;
-  /** Milliseconds of a synced write, and now and then of a much slower one. */
+  /** Milliseconds per synced write. `slowSyncs` is the fraction that takes much longer. */
   readonly syncMs: number;
   readonly slowSyncs: number;
   readonly clockSpread: number;
   readonly cpuCostMs: number;
-  /** Mean milliseconds between two faults; Infinity: never. */
+  /** Mean milliseconds between two faults of each kind, or Infinity for never. */
   readonly every: {
     readonly crash: number;
-    /** The next leader falls soon after its election. */
+    /** Crashes or partitions the next leader soon after its election. */
     readonly fell: number;
     readonly crashAll: number;
     readonly stop: number;
@@ -50,10 +50,10 @@ export interface Swarm {
     readonly transfer: number;
     readonly compact: number;
   };
-  /** A crash of the process alone keeps what was written and not synced; one of the machine does not. */
+  /** The probability that a crash is a power loss, which unlike a process crash loses unsynced writes. */
   readonly powerLoss: number;
   readonly focus: Focus;
-  /** Leaders are cut off again and again; see contest.ts. */
+  /** Whether leaders are partitioned repeatedly; see contest.ts. */
   readonly contested: boolean;
 }
 
@@ -68,7 +68,7 @@ export function drawSwarm(random: Random): Swarm {
   const calm = chance(0.08);
   const f = calm ? () => Number.POSITIVE_INFINITY : faults;
   const small = chance(0.7);
-  // Disks are compared again and again, a few records at a time.
+  // Run the disk consistency check often, a few records at a time.
   const bounds: ReplicaBounds = { ...replicaBounds, compareBytes: 2_000, comparePauseMs: 1_000 };
   const swarm: Swarm = {
     members,

@@ -1,4 +1,6 @@
-/** What happened, in words: the newest events for people, and a hash of all of them that two runs of a seed must share. */
+/**
+ * The event trace: the newest events for debugging, and a hash of all events that must match between runs of a seed.
+ */
 
 const kept = 400;
 

@@ -1,4 +1,7 @@
-/** Clients that read and write: documents with and without request ids and preconditions, raw keys, transactions, reads of all kinds. */
+/**
+ * Clients that read and write documents and raw keys, with transactions, request IDs, preconditions and all kinds of
+ * reads.
+ */
 import { createHash } from 'node:crypto';
 import { type Key, NO_LEASE, type Revision } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
@@ -30,7 +33,7 @@ export class Client {
   private readonly versions = new Map<string, number>();
   private readonly seen = new Map<Key, Revision>();
   active = true;
-  /** Pauses are so many times as long. */
+  /** Multiplier for the pause between requests. */
   patience = 1;
 
   constructor(
@@ -142,7 +145,7 @@ export class Client {
       },
     ];
     const success: TxnOperation[] = key === other ? [this.put(tag, key)] : [this.put(tag, key), this.put(tag, other)];
-    // It may be compacted: then all members must refuse the whole.
+    // This revision may be compacted, in which case every member must reject the whole txn.
     const past = Math.max(1, this.around.linearizable.floor - Math.floor(this.random() * 60)) as Revision;
     if (this.random() < 0.2) success.push({ ...everything, key, revision: past });
     const command: Command = { kind: 'txn', compares, success, failure: [{ ...everything, key }] };
@@ -160,7 +163,7 @@ export class Client {
     this.attempt(member, { tag, command, requestId: this.random() < 0.5 ? tag : '' });
   }
 
-  /** Tries again elsewhere with the same request id while the outcome is unknown. */
+  /** While the outcome is unknown, retries on another member with the same request ID. */
   private attempt(member: SimMember, operation: Operation, done: (answer: Answer) => void = () => {}, tries = 1): void {
     const { calls, world } = this.around;
     let settled = false;
@@ -171,7 +174,7 @@ export class Client {
       this.attempt(this.pick(), operation, done, tries + 1);
     };
     const deadlineMs = 100 + this.random() * 3_000;
-    // Clients lose patience before the deadline, too: then two tries are under way.
+    // Sometimes retry before the deadline, so that two attempts are in flight.
     world.after(this.random() < 0.2 ? deadlineMs * this.random() : deadlineMs + 500, world.always, again);
     const onAnswer = (answer: Answer): void => {
       if (answer.kind === 'unknown') again();

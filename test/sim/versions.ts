@@ -1,6 +1,6 @@
 /**
- * A share of the seeds has members of several versions of the product: they are updated one by one while everything goes on, and some go back. What the versions make of
- * the log differs from level to level, so whoever goes by a wrong one shows it.
+ * In some seeds, members run different versions and are upgraded or downgraded one by one under load. Each feature
+ * level applies the log differently, so a member at the wrong level diverges.
  */
 import { limits } from '../../src/base/limits.js';
 import type { Random } from '../../src/base/random.js';
@@ -10,26 +10,26 @@ import type { SimMember } from './members.js';
 import type { World } from './world.js';
 
 export interface Mixture {
-  /** The level that the first version knows, and the one that the last knows. */
+  /** The highest feature levels that the oldest and the newest version support. */
   readonly oldest: number;
   readonly newest: number;
-  /** Mean milliseconds between two members that get another version, and between two operators that want the level raised. */
+  /** Mean milliseconds between two version changes, and between two requests to raise the feature level. */
   readonly changeMs: number;
   readonly askMs: number;
-  /** The leader raises it by itself when all have known it for so long. */
+  /** The leader raises the level automatically once all members have supported it for this long. */
   readonly waitMs: number;
 }
 
-/** A version as a member runs it. */
+/** A simulated product version. */
 export interface Build {
   readonly knownLevel: number;
   readonly boundsAt: BoundsAt;
   readonly levelWaitMs: number;
-  /** What its operator starts when the data directory asks for a later version. */
+  /** Returns the version to start if the data directory requires a newer one. */
   later(): Build;
 }
 
-/** Undefined in most seeds: all members run this version. */
+/** Returns undefined for most seeds, in which all members run the current version. */
 export function drawMixture(random: Random): Mixture | undefined {
   if (random() >= 0.3) return undefined;
   const oldest = random() < 0.7 ? 1 : 2;
@@ -67,18 +67,18 @@ export class Versions {
     return this.mixture.newest;
   }
 
-  /** A new machine gets what its operator has at hand. */
+  /** Gives a new host the oldest or the newest version. */
   install(member: SimMember): void {
     member.build = this.build(this.over || this.random() < 0.3 ? this.newest : this.mixture.oldest);
   }
 
-  /** The faults are over: everybody gets the last version. */
+  /** Ends the version changes and upgrades every member. */
   finish(): void {
     this.over = true;
     for (const member of this.fleet.all) this.give(member, this.newest);
   }
 
-  /** Somebody asks until the level is raised. */
+  /** Asks a random member to raise the feature level. */
   ask(): void {
     const up = this.fleet.members.filter((member) => member.up);
     const asked = up[Math.floor(this.random() * up.length)];
@@ -87,7 +87,7 @@ export class Versions {
       .catch((error: unknown) => this.world.trace.note('does not raise the level', asked.id, String(error)));
   }
 
-  /** Forward more often than back. One whose directory needs a later version gets that when it refuses (SimMember). */
+  /** Upgrades a member, or less often downgrades it. SimMember upgrades it again if its data directory is too new. */
   private change(): void {
     const { members } = this.fleet;
     const member = members[Math.floor(this.random() * members.length)];
@@ -98,15 +98,15 @@ export class Versions {
 
   private give(member: SimMember, level: number): void {
     if (member.build?.knownLevel === level) return;
-    this.world.trace.note('gets a version that knows level', member.id, level);
+    this.world.trace.note('gets a version that supports level', member.id, level);
     member.build = this.build(level);
-    // As processes are replaced: most are asked to stop.
+    // Most restarts are graceful.
     if (member.up && this.random() < 0.7) void member.stop();
     else member.crash(false);
   }
 
   private build(knownLevel: number): Build {
-    // Who does not know a level does what it does know.
+    // For a level that it does not support, a version uses its own highest level.
     const boundsAt: BoundsAt = (level) => bounds[Math.min(level, knownLevel) - 1] ?? limits;
     return { knownLevel, boundsAt, levelWaitMs: this.mixture.waitMs, later: () => this.build(this.newest) };
   }

@@ -1,6 +1,6 @@
 /**
- * Watchers: follow a range at one member, move to another when it dies or on a whim, are slow now and then, and go on where they were. Some begin anew in the
- * future, or in the past where compactions just leave history.
+ * Watch clients. Each watches a range on one member, switches members on failure or at random, stalls occasionally, and
+ * resumes where it left off. Some restart at a future revision, or near the compacted revision.
  */
 import type { Key, Revision } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
@@ -46,7 +46,7 @@ export class Follower {
     return this.checker.delivered;
   }
 
-  /** Everything up to this revision has come. */
+  /** Whether all changes up to the revision have been delivered. */
   hasReached(revision: Revision): boolean {
     return this.checker.position >= revision;
   }
@@ -66,7 +66,7 @@ export class Follower {
   private act(): void {
     this.later();
     const { member, watcher } = this;
-    // One that is in service no more may run on without ever hearing of the cluster again.
+    // A retired member may keep running without ever hearing from the cluster again.
     const serves = member?.up && this.around.members.includes(member);
     if (!member || !watcher || !serves || member.runs !== this.run) {
       this.move();
@@ -111,14 +111,14 @@ export class Follower {
     const watcher = replica.hub.watch(this.checker.ranges, after, {
       onChanges: (revision, changes) => {
         if (this.watcher !== watcher)
-          this.around.world.violated('watches', `${this.checker.name} gets changes after it was cancelled`);
+          this.around.world.violated('watches', `${this.checker.name} received changes after it was canceled`);
         this.checker.onChanges(member.id, revision, changes);
-        // A stream may tell its progress at any time, also between two revisions of one batch.
+        // A stream may report progress at any time, even between two revisions of one batch.
         this.checker.onProgress(member.id, watcher.deliveredRevision, replica.machine.revision);
         return this.calm || this.random() > 0.05;
       },
       onCompacted: (compacted) => {
-        if (!current) this.around.world.violated('watches', `${this.checker.name} was told twice of a compaction`);
+        if (!current) this.around.world.violated('watches', `${this.checker.name} was notified of a compaction twice`);
         current = false;
         this.watcher = undefined;
         this.checker.onCompacted(member.id, compacted, replica.machine.revision);

@@ -1,8 +1,13 @@
-/** Virtual time: one queue of events, drained of promises after each, and one seed behind every random number. */
+/**
+ * Virtual time: a single event queue, with pending promises drained after each event, and one seed for all randomness.
+ */
 import { type Random, seededRandom } from '../../src/base/random.js';
 import { Trace } from './trace.js';
 
-/** What events belong to: a run of a member, or the world itself. Events of one that is dead never happen, those of a paused one wait. */
+/**
+ * The owner of events: a member process, or the simulation itself. A dead scope's events are dropped; a paused scope's
+ * events wait.
+ */
 export class Scope {
   alive = true;
   paused = false;
@@ -10,7 +15,7 @@ export class Scope {
 
   constructor(
     readonly name: string,
-    /** Grows when the member has lost data between two runs. */
+    /** Incremented when the member loses data between two processes. */
     readonly life = 0,
   ) {}
 }
@@ -22,19 +27,19 @@ interface Event {
   readonly run: () => void;
 }
 
-/** Something that must not be. */
+/** A failed check. */
 export interface Violation {
   readonly checker: string;
   readonly sentence: string;
 }
 
 export class World {
-  /** Virtual milliseconds since the world began. */
+  /** Virtual milliseconds since the start of the run. */
   now = 0;
   events = 0;
   readonly trace = new Trace(() => this.now);
   readonly always = new Scope('world');
-  /** Looks at the world after every event, and what it settled, of this scope. */
+  /** Called after each event, once its promises have settled. */
   afterEvent: (scope: Scope) => void = () => {};
   private happened: Scope | undefined;
   private first: Violation | undefined;
@@ -48,36 +53,36 @@ export class World {
     return this.first;
   }
 
-  /** Whose event it is. */
+  /** The scope of the current event. */
   get scope(): Scope {
     return this.happened ?? this.always;
   }
 
-  /** The first one counts: what follows may come of it. */
+  /** Records a violation. Only the first is kept, because later ones may be its consequences. */
   violated(checker: string, sentence: string): void {
     if (this.first) return;
     this.first = { checker, sentence };
     this.trace.note('VIOLATION', '', `${checker}: ${sentence}`);
   }
 
-  /** A stream of random numbers of its own for each name, so that one part's draws do not move another's. */
+  /** Returns an independent random stream for each name, so that one component's draws do not affect another's. */
   random(name: string): Random {
     let hash = this.seed >>> 0;
     for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x01000193) >>> 0;
     return seededRandom(Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d) ^ this.seed);
   }
 
-  /** Does something after so many milliseconds. */
+  /** Schedules an event after `delay` milliseconds. */
   after(delay: number, scope: Scope, run: () => void): void {
     this.push({ at: this.now + delay, order: this.order++, scope, run });
   }
 
-  /** Something waits for a turn of the event loop, of which there are none otherwise: it belongs to this event. */
+  /** Lets the real event loop turn within the current event, for code that waits for it. Normally it never turns. */
   awaitTurns(): void {
     this.turns = 2;
   }
 
-  /** Resolves after so many milliseconds; never when the scope dies meanwhile. */
+  /** Resolves after `delay` milliseconds, or never if the scope dies first. */
   sleep(delay: number, scope: Scope): Promise<void> {
     return new Promise((resolve) => this.after(delay, scope, resolve));
   }
@@ -91,7 +96,7 @@ export class World {
     for (const { scope: owner, run } of scope.held.splice(0)) this.after(0, owner, run);
   }
 
-  /** Lets events happen, each with all promises that it settles, until the condition holds, a violation is found or the time has come. */
+  /** Runs events and their promises until the condition holds, a violation is found or the time is reached. */
   advance(until: number, condition: () => boolean = () => false): Promise<void> {
     return new Promise((resolve, reject) => {
       const step = (): void => {
@@ -109,7 +114,7 @@ export class World {
         }
         queueMicrotask(drained);
       };
-      // A tick asked for by a microtask comes after all microtasks.
+      // A nextTick callback queued from a microtask runs after all microtasks.
       const drained = (): void => process.nextTick(seen);
       const seen = (): void => {
         try {
@@ -129,7 +134,7 @@ export class World {
     });
   }
 
-  /** Lets events happen until the promise settles. */
+  /** Runs events until the promise settles. */
   async during(promise: Promise<void>): Promise<void> {
     let settled = false;
     const ends = (): void => {

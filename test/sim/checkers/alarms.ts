@@ -1,4 +1,4 @@
-/** Members that hold the same raise no alarm, whatever happens to them; and they do compare. */
+/** Checks that members with identical data never raise an alarm, and that the consistency check does run. */
 import type { Index } from '../../../src/base/ids.js';
 import type { SimMember } from '../members.js';
 import type { World } from '../world.js';
@@ -6,13 +6,13 @@ import type { World } from '../world.js';
 export class Alarms {
   constructor(private readonly world: World) {}
 
-  /** Who really differs was found by its chain hash before: see states.ts. */
+  /** Real divergence is caught earlier by the chain hash (see states.ts), so any alarm is false. */
   onStep({ id, replica }: SimMember): void {
     const [alarm] = replica?.alarms ?? [];
-    if (alarm) this.world.violated('alarms', `member ${id} raises an alarm without a cause: ${alarm.message}`);
+    if (alarm) this.world.violated('alarms', `member ${id} raised a false alarm: ${alarm.message}`);
   }
 
-  /** Whether the leader has compared all of them after this entry, or a later one. */
+  /** Whether the leader's consistency check has verified every member at this index or later. */
   haveCompared(members: readonly SimMember[], index: Index): boolean {
     const leader = members.find(({ replica }) => replica?.status().role === 'leader')?.replica;
     return (

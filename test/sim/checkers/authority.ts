@@ -1,6 +1,6 @@
 /**
- * Where authority comes from: a term is opened by a candidate and by nobody else (Raft §5.2, dissertation §9.6), who leads hears a quorum (dissertation
- * §6.2), and who is told to take over holds the whole log (dissertation §3.10).
+ * Checks that only a candidate starts a new term (Raft §5.2, dissertation §9.6), that a leader stays in contact with a
+ * quorum (dissertation §6.2), and that a leadership transfer target has the complete log (dissertation §3.10).
  */
 import type { MemberId } from '../../../src/base/ids.js';
 import type { Raft } from '../../../src/core/raft/raft.js';
@@ -13,7 +13,7 @@ export class Authority {
 
   constructor(
     private readonly world: World,
-    /** Undefined: it is down, or has lost its data. */
+    /** Returns undefined if the member is down or has lost its data. */
     private readonly raftOf: (member: MemberId) => Raft | undefined,
   ) {}
 
@@ -24,14 +24,17 @@ export class Authority {
       if (role !== 'candidate' && role !== 'leader')
         this.world.violated(
           'authority',
-          `member ${id} enters term ${term} as ${role}, and nobody has campaigned in it`,
+          `member ${id} entered term ${term} as ${role}, but no member has campaigned in that term`,
         );
     }
     if (role !== 'leader') return;
     const heard = new Set([id]);
     for (const [member, { heardAt }] of progress) if (now - heardAt <= options.electionTicks) heard.add(member);
     if (!decides(membership, heard))
-      this.world.violated('authority', `member ${id} leads in term ${term} and has not heard a quorum for long`);
+      this.world.violated(
+        'authority',
+        `member ${id} is still leader of term ${term} after an election timeout without contact with a quorum`,
+      );
   }
 
   onSent(message: PeerMessage): void {
@@ -40,13 +43,17 @@ export class Authority {
     const target = this.raftOf(message.to);
     if (!leader || !target || leader.state.log.last <= target.state.log.persisted) return;
     const { from, to, term } = message;
-    // It was deposed and does not know yet; nobody heeds it.
+    // The sender is a stale leader, so the target will ignore the message.
     if (target.state.term > term) return;
-    // The last answer of the same turn may have committed a joint membership: the entry that ends it comes after what the target was found to hold.
+    // The last response in this turn may have committed a joint configuration. The entry that leaves it is then
+    // appended after the target was found to be up to date.
     const { memberships, log } = leader.state;
     if (memberships.index === log.last && log.last - 1 === target.state.log.persisted) return;
-    // One that its own removal deposes asks the best of those who stay, whatever that one has.
+    // A leader that has removed itself picks the most up-to-date remaining voter, even if that voter lags.
     if (!leader.state.membership.voters.includes(from)) return;
-    this.world.violated('authority', `member ${from} hands term ${term} over to ${to}, which lacks entries of its log`);
+    this.world.violated(
+      'authority',
+      `member ${from} transferred leadership in term ${term} to member ${to}, which is missing log entries`,
+    );
   }
 }

@@ -1,4 +1,6 @@
-/** State machine safety: committed entries never change, and every member that applies one comes to the same writes, revision and clock. */
+/**
+ * State machine safety: committed entries never change, and yield the same writes, revision and clock on every member.
+ */
 import type { AppliedEntry } from '../history.js';
 import type { World } from '../world.js';
 
@@ -8,7 +10,7 @@ export class Committed {
   onApplied(known: AppliedEntry, now: AppliedEntry): void {
     const { index, member } = now;
     if (known.term !== now.term || known.batchHash !== now.batchHash) {
-      const sentence = `entry ${index} is of term ${now.term} on member ${member} and was of term ${known.term} on member ${known.member}`;
+      const sentence = `entry ${index} has term ${now.term} on member ${member}, but had term ${known.term} on member ${known.member}`;
       this.world.violated('committed entries', sentence);
     } else if (known.writesHash !== now.writesHash)
       this.world.violated('state hash', `members ${member} and ${known.member} applied entry ${index} differently`);

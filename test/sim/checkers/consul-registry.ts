@@ -1,6 +1,6 @@
 /**
- * Consul's instances after each entry: the index matches the records, a check ID has one owner, health follows from the
- * checks of the service and its node, no session outlives a check that it depends on, and a txn leaks no lease.
+ * Checks Consul's instances after each entry: the index matches the records, a check ID has one owner, health follows
+ * from the service and node checks, no session outlives a check that it depends on, and no txn leaks a lease.
  */
 import type { Key, LeaseId } from '../../../src/base/ids.js';
 import type { Batch } from '../../../src/core/machine/batch.js';
@@ -24,14 +24,14 @@ import type { World } from '../world.js';
 const isCritical = ({ status }: CheckRecord) => status === 'critical';
 
 export class ConsulRegistry {
-  /** Versions of Consul's instances that were written. */
+  /** The number of writes to Consul instance records. */
   instanceWrites = 0;
   private readonly records = new Map<Key, KeyVersion>();
   private readonly ttls = new Map<LeaseId, number>();
 
   constructor(private readonly world: World) {}
 
-  /** An entry was applied for the first time. */
+  /** Called the first time any member applies an entry. */
   onApplied(batch: Batch, { changes, writes }: Applied): void {
     for (const write of writes) {
       if (write.kind !== 'lease') continue;

@@ -1,6 +1,7 @@
 /**
- * By the rights that a member has applied: it answers no read and sends no event to who may not read it, keeps no stream whose rights are gone, and turns away nobody
- * who may. Before it turns a call away it tries to catch up.
+ * Checks reads against the permissions that the member has applied. It must not return data or events to a caller
+ * without read permission, keep a stream open after its permission is revoked, or deny a permitted request. Before
+ * denying a request, it must try to catch up.
  */
 import { limits } from '../../../src/base/limits.js';
 import { nobody, stranger } from '../users/policy.js';
@@ -8,21 +9,21 @@ import type { Port } from '../users/port.js';
 import { needsOf, type Visit } from '../users/visit.js';
 import type { World } from '../world.js';
 
-/** A stream may outlive its token by a second: so many looks. */
+/** A stream may outlive its token by one second: `polls` intervals of `pollMs`. */
 const lookMs = 250;
 const looks = 4;
-/** No leader's wall clock is so far ahead. */
+/** An upper bound on how far any leader's wall clock runs ahead. */
 const skewMs = 3_600_000;
 
 interface Streams {
-  /** Those that were sent something. */
+  /** Streams that have received at least one message. */
   readonly open: Set<Visit>;
-  /** The member's wall clock at the last looks. */
+  /** The member's wall clock at the most recent polls. */
   walls: number[];
 }
 
 export class Disclosures {
-  /** Answers and messages while users were on. */
+  /** Responses and stream messages sent while authentication was enabled. */
   shown = 0;
   turnedAway = 0;
   endedStreams = 0;
@@ -33,7 +34,7 @@ export class Disclosures {
     private readonly electionMs: number,
   ) {}
 
-  /** @param contents what it takes to read all that is in the answer */
+  /** @param contents the permissions required to read everything in the response */
   onRead(visit: Visit, contents: readonly string[]): void {
     this.onShown(visit, contents, visit.port.member.wallMs);
   }
@@ -48,27 +49,35 @@ export class Disclosures {
     const { port, policy } = visit;
     if (this.streamsOf(port).open.has(visit)) this.endedStreams++;
     else this.turnedAway++;
-    // A stream that was let in ends as its member passes through the rights of the past.
+    // An accepted stream may end while its member replays older permissions, so only unary calls are checked.
     if (!isStream) this.checkCaughtUp(visit);
     if (visit.refusedInLog) return;
     const needs = needsOf(visit.demand, port.replica.machine);
     if (visit.identities.every((who) => policy.allows(who, needs, port.member.wallMs)))
-      this.world.violated('refusals', `${visit.words} is refused at entry ${visit.index} and has ${needs.join(', ')}`);
+      this.world.violated(
+        'refusals',
+        `${visit.words} was denied at entry ${visit.index} although it has ${needs.join(', ')}`,
+      );
   }
 
-  /** What was acknowledged before the call counts, also at a member that had not applied it. */
+  /**
+   * Permission changes acknowledged before the request must take effect, even on a member that had not applied them.
+   */
   private checkCaughtUp(visit: Visit): void {
     const { port, credential, demand, floor, index, words } = visit;
-    // A member that recovers from a loss waits for an election timeout at most.
+    // A member that is recovering from data loss waits for at most an election timeout.
     if (port.member.clock.now() - visit.begunAt >= Math.min(limits.permissionsCatchUpMs, this.electionMs)) return;
-    if (index < floor) this.world.violated('refusals', `${words} is refused without waiting for entry ${floor}`);
+    if (index < floor) this.world.violated('refusals', `${words} was denied without waiting for entry ${floor}`);
     const { policy } = visit;
     const who = policy.identify(credential);
-    // These may be refused for what was there a moment ago, or for what they ask.
+    // These requests may rightly be denied because of recent state, or because of the resource that they name.
     if (visit.sawChange || demand.lease || demand.needs.some((need) => need.startsWith('own '))) return;
     const wasUnknown = visit.identities.every((each) => [who, nobody, stranger].includes(each));
     if (wasUnknown && policy.allows(who, demand.needs, port.member.wallMs + skewMs))
-      this.world.violated('refusals', `${words} is not known, and has been since entry ${floor} at least`);
+      this.world.violated(
+        'refusals',
+        `${words} was treated as unknown, but its credential has been valid since entry ${floor} or earlier`,
+      );
   }
 
   onOver(visit: Visit): void {
@@ -79,7 +88,10 @@ export class Disclosures {
     if (visit.policy.enabled) this.shown++;
     const lacking = lacks(visit, [...visit.demand.needs, ...new Set(contents)], wallMs);
     if (lacking)
-      this.world.violated('disclosures', `${visit.words} is answered at entry ${visit.index} without ${lacking}`);
+      this.world.violated(
+        'disclosures',
+        `${visit.words} got a response at entry ${visit.index} without the permission ${lacking}`,
+      );
   }
 
   private streamsOf(port: Port): Streams {
@@ -97,7 +109,11 @@ export class Disclosures {
     streams.walls = [member.wallMs, ...streams.walls].slice(0, looks);
     for (const visit of streams.open) {
       const lacking = lacks(visit, visit.demand.needs, Math.min(...streams.walls));
-      if (lacking) this.world.violated('streams', `${visit.words} goes on at entry ${visit.index} without ${lacking}`);
+      if (lacking)
+        this.world.violated(
+          'streams',
+          `${visit.words} is still open at entry ${visit.index} without the permission ${lacking}`,
+        );
     }
     this.world.after(member.clock.worldTime(lookMs), scope, () => this.look(port, streams));
   }

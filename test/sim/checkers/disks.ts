@@ -1,6 +1,7 @@
 /**
- * What is on a disk, at whatever moment the power goes: hard state, log and state fit together after every write (data-layout.md), and what a member has
- * said of itself survives (Raft figure 2). Looked up there, not believed: so it shows without the crash that would make it felt.
+ * Checks what a power loss at any moment would leave on disk. The hard state, log and state machine must be consistent
+ * after every write (docs/internals/storage.md), and votes and acknowledgments must be durable (Raft figure 2). The
+ * checker inspects the disk directly, so it finds these bugs without a crash.
  */
 import { type Index, index, type MemberId, type Term, term } from '../../../src/base/ids.js';
 import type { Raft } from '../../../src/core/raft/raft.js';
@@ -20,7 +21,7 @@ import type { World } from '../world.js';
 
 type Get = (key: Buffer) => Buffer | undefined;
 
-/** What a start would find. */
+/** The state that a restart would load. */
 class Cut {
   readonly hardState: HardState | undefined;
   readonly start: SnapshotMeta | undefined;
@@ -39,7 +40,7 @@ class Cut {
     return this.read(stateKey(this.generation), decodeStoredMeta)?.appliedIndex ?? index(0);
   }
 
-  /** Undefined: not in the log. */
+  /** Returns undefined if the index is not in the log. */
   termAt(at: Index): Term | undefined {
     if (at === this.start?.index) return this.start.term;
     const key = logKey(this.generation, at);
@@ -55,20 +56,20 @@ class Cut {
 export class Disks {
   constructor(
     private readonly world: World,
-    /** The disk of a member, and its core; undefined for one that has lost its data. */
+    /** Returns a member's disk and Raft core, or undefined if the member has lost its data. */
     private readonly find: (member: MemberId) => { readonly platter: Platter; readonly raft: Raft } | undefined,
   ) {}
 
-  /** A write has ended: a crash may leave exactly what is there now. */
+  /** Called after each write, because a crash may leave exactly the current contents. */
   onWritten({ name, inner }: Platter): void {
     const cut = new Cut((key) => inner.get(key));
     const { start, applied } = cut;
     if (!start) return;
-    const wrong = (sentence: string): void => this.world.violated('disks', `on the disk of ${name} ${sentence}`);
-    if (applied < start.index) wrong(`the state stands at ${applied}, the log begins after ${start.index}`);
+    const wrong = (sentence: string): void => this.world.violated('disks', `on the disk of ${name}, ${sentence}`);
+    if (applied < start.index) wrong(`the applied index is ${applied}, but the log starts after ${start.index}`);
     if (applied > start.index && cut.termAt(applied) === undefined)
-      wrong(`the state stands at ${applied}, which is not in the log`);
-    if (start.term > cut.term) wrong(`the log begins with term ${start.term}, the hard state is of ${cut.term}`);
+      wrong(`the applied index ${applied} is not in the log`);
+    if (start.term > cut.term) wrong(`the log starts in term ${start.term}, but the hard state has term ${cut.term}`);
   }
 
   onSent(message: PeerMessage): void {
@@ -81,7 +82,7 @@ export class Disks {
   private onVote(from: MemberId, ofTerm: Term, votedFor: MemberId): void {
     const cut = this.synced(from)?.cut;
     if (!cut || cut.term > ofTerm || (cut.term === ofTerm && cut.hardState?.votedFor === votedFor)) return;
-    this.world.violated('disks', `member ${from} votes in term ${ofTerm}, and power loss would make it forget that`);
+    this.world.violated('disks', `member ${from} voted in term ${ofTerm}, but the vote would not survive a power loss`);
   }
 
   private onAcknowledged(from: MemberId, ofTerm: Term, at: Index): void {
@@ -90,17 +91,17 @@ export class Disks {
     if (cut.term < ofTerm)
       this.world.violated(
         'disks',
-        `member ${from} answers in term ${ofTerm}, and power loss would take it back to ${cut.term}`,
+        `member ${from} responded in term ${ofTerm}, but a power loss would revert it to term ${cut.term}`,
       );
-    // One that waited for the disk while the term changed speaks of the entries before that.
+    // If the term changed while the reply waited for the disk, the reply refers to the earlier entries.
     if (at <= (cut.start?.index ?? 0) || raft.state.term !== ofTerm) return;
     const found = cut.termAt(at);
     const own = raft.state.log.termAt(at);
     if (found === undefined || (own !== undefined && own !== found))
-      this.world.violated('disks', `member ${from} acknowledges entry ${at}, and power loss would take it away`);
+      this.world.violated('disks', `member ${from} acknowledged entry ${at}, which would not survive a power loss`);
   }
 
-  /** What a loss of power would leave for sure. */
+  /** The state that is certain to survive a power loss. */
   private synced(member: MemberId): { readonly cut: Cut; readonly raft: Raft } | undefined {
     const found = this.find(member);
     if (!found) return undefined;

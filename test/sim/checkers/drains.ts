@@ -1,28 +1,29 @@
-/** A drain that says that nobody is missing is over only when all who follow the service act by it. */
+/** Checks that a drain is reported complete only after every consumer of the service has acted on it. */
 import type { MemberId, Revision } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
 import type { SubscriberProgress } from '../../../src/replica/types.js';
 import type { Consumer } from '../consumers.js';
 import type { World } from '../world.js';
 
-/** A drain that was answered. */
+/** A drain request that got a response. */
 export interface Answered {
   readonly instance: string;
   readonly revision: Revision;
-  /** Virtual time at which it began to wait. */
+  /** Virtual time at which the drain began to wait. */
   readonly askedAt: number;
   readonly member: MemberId;
-  /** Its time was up. */
+  /** Whether its deadline had passed. */
   readonly late: boolean;
 }
 
 export class Drains {
-  /** Answered drains, and those of them of which nobody was missing. */
+  /** Counts of finished drains, and of those that every subscriber acknowledged. */
   answered = 0;
   complete = 0;
 
   /**
-   * @param fastest a clock runs at most so much faster than time; undefined: clocks jump, and whoever is away for a moment may be given up
+   * @param fastest the maximum clock rate relative to real time. Undefined if clocks jump, in which case a consumer may
+   * be dropped after any absence.
    */
   constructor(
     private readonly world: World,
@@ -35,7 +36,10 @@ export class Drains {
     const { instance, revision, member, late } = drain;
     if (acknowledged !== subscribers || missing.length > 0) {
       if (!late)
-        this.wrong(member, `gives up early on ${missing.join()}: ${acknowledged} of ${subscribers} have acknowledged`);
+        this.wrong(
+          member,
+          `stopped waiting for ${missing.join()} before its deadline: ${acknowledged} of ${subscribers} acknowledged`,
+        );
       return;
     }
     this.complete++;
@@ -44,12 +48,15 @@ export class Drains {
       if (known === undefined || known >= revision || this.isExcused(consumer, drain, silent)) continue;
       this.wrong(
         member,
-        `says that nobody is missing of ${subscribers}, and ${consumer.words} calls ${instance} as of ${known}, drained at ${revision}`,
+        `reports that all ${subscribers} subscribers acknowledged, but a consumer (${consumer.words}) still uses ${instance} as of revision ${known}; it was drained at ${revision}`,
       );
     }
   }
 
-  /** It was out of everybody's sight for so long that it counts as gone, or the answer names the member that may know of it. */
+  /**
+   * Whether the drain may ignore this consumer: it was disconnected long enough to count as gone, or the response lists
+   * its member as unreachable.
+   */
   private isExcused(
     { absences, member }: Consumer,
     { askedAt, member: asked }: Answered,
@@ -58,7 +65,8 @@ export class Drains {
     const { now } = this.world;
     const during = absences.filter(({ until }) => until >= askedAt);
     if (silent.length > 0 && (during.length > 0 || !member || silent.includes(member.id))) return true;
-    // A member that has just started says so of itself: who was removed before that, and may serve on where nobody can tell it, it does not know.
+    // A member that has just started lists itself, because it cannot know about members that were removed earlier and
+    // may still be serving.
     if (silent.includes(asked)) return true;
     const promisedMs = limits.subscriberReturnMs - limits.drainResponseMs;
     const longEnough = this.fastest === undefined ? 0 : promisedMs / this.fastest - 1;

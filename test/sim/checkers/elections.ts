@@ -1,4 +1,7 @@
-/** The two rules on which leader completeness rests (Raft §5.4), looked at themselves and not by what comes of them, which is rare. */
+/**
+ * Checks the two rules behind leader completeness (Raft §5.4) directly, because breaking them rarely has a visible
+ * effect.
+ */
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
 import type { Raft } from '../../../src/core/raft/raft.js';
 import type { PeerMessage } from '../../../src/replica/transport/transport.js';
@@ -15,11 +18,14 @@ export class Elections {
 
   constructor(
     private readonly world: World,
-    /** Undefined: it is down, or has lost its data. */
+    /** Returns undefined if the member is down or has lost its data. */
     private readonly raftOf: (member: MemberId) => Raft | undefined,
   ) {}
 
-  /** §5.4.1: nobody votes for a log that is less up to date than its own. Neither changes while both wait for a leader of the term. */
+  /**
+   * §5.4.1: no member votes for a log that is less up to date than its own. Neither log changes while the term has no
+   * leader.
+   */
   onSent(message: PeerMessage): void {
     if (message.kind !== 'voteReply' || !message.granted) return;
     const { from, to, term } = message;
@@ -28,16 +34,16 @@ export class Elections {
     if (!voter || candidate?.role !== 'candidate' || candidate.term !== term) return;
     if (voter.term !== term || voter.leader !== undefined) return;
     const [own, wanted] = [voter.log, candidate.log];
-    // It has voted, and heard a leader of this term since, who is gone again: its vote was only slow to get to the disk.
+    // The vote was slow to reach the disk, and the voter has since received entries from a leader of this term.
     if (own.lastTerm === term) return;
     if (wanted.lastTerm > own.lastTerm || (wanted.lastTerm === own.lastTerm && wanted.last >= own.last)) return;
     this.world.violated(
       'elections',
-      `member ${from}, whose log ends at ${own.last} in term ${own.lastTerm}, votes for ${to}, whose log ends at ${wanted.last} in term ${wanted.lastTerm}`,
+      `member ${from}, whose log ends at ${own.last} in term ${own.lastTerm}, voted for ${to}, whose log ends at ${wanted.last} in term ${wanted.lastTerm}`,
     );
   }
 
-  /** §5.4.2: a leader counts only entries of its own term; earlier ones are committed with them. */
+  /** §5.4.2: a leader counts replicas only for entries of its own term. Earlier entries are committed indirectly. */
   onStep(raft: Raft): void {
     const { id, role, term, commit, log } = raft.state;
     const known = this.reigns.get(id);
@@ -50,7 +56,7 @@ export class Elections {
     if (known?.raft !== raft || known.term !== term || log.termAt(commit) === term) return;
     this.world.violated(
       'elections',
-      `the leader of term ${term}, member ${id}, commits entry ${commit} of term ${log.termAt(commit)} by counting`,
+      `the leader of term ${term}, member ${id}, committed entry ${commit} of term ${log.termAt(commit)} by counting replicas`,
     );
   }
 }

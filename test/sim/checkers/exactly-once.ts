@@ -1,4 +1,7 @@
-/** Exactly once: what was acknowledged is in the history at the revision that was told, nothing is there twice, nothing that nobody asked for, nothing that was refused. */
+/**
+ * Checks exactly-once writes: an acknowledged write is in the history at its reported revision, and the history has no
+ * duplicate, unrequested or rejected write.
+ */
 import type { Key, Revision } from '../../../src/base/ids.js';
 import type { Applied, Outcome } from '../../../src/core/machine/types.js';
 import { parseConfigKey, parseHistoryKey } from '../../../src/core/model/config-keys.js';
@@ -9,7 +12,7 @@ import type { History } from '../history.js';
 import type { World } from '../world.js';
 
 export class ExactlyOnce {
-  /** How often something was asked for, and was refused because too much waited. */
+  /** By tag: how often a write was sent, and how often it was shed. */
   private readonly called = new Map<string, number>();
   private readonly shed = new Map<string, number>();
   private readonly refused = new Set<string>();
@@ -27,20 +30,20 @@ export class ExactlyOnce {
     this.called.set(tag, (this.called.get(tag) ?? 0) + 1);
   }
 
-  /** A member does not do what it has no room for. */
+  /** A write must not be applied if every attempt was shed. */
   onShed(tag: string): void {
     const shedCalls = (this.shed.get(tag) ?? 0) + 1;
     this.shed.set(tag, shedCalls);
     const at = this.applied.get(tag);
     if (at !== undefined && shedCalls === this.called.get(tag))
-      this.world.violated('exactly once', `${tag} was refused for want of room and is in revision ${at}`);
+      this.world.violated('exactly once', `${tag} was shed, but was applied at revision ${at}`);
   }
 
   changed(tag: string): boolean {
     return this.applied.has(tag);
   }
 
-  /** Where it was applied. */
+  /** The revision at which the write was applied. */
   revisionOf(tag: string): Revision | undefined {
     return this.applied.get(tag);
   }
@@ -48,7 +51,7 @@ export class ExactlyOnce {
   onRefused(tag: string): void {
     this.refused.add(tag);
     const at = this.applied.get(tag);
-    if (at !== undefined) this.world.violated('exactly once', `${tag} was refused and is in revision ${at}`);
+    if (at !== undefined) this.world.violated('exactly once', `${tag} was rejected, but was applied at revision ${at}`);
   }
 
   onAcknowledged(tag: string, { command }: Operation, { result, revision }: Outcome): void {
@@ -60,28 +63,37 @@ export class ExactlyOnce {
       command.kind === 'register' ||
       (result.kind === 'txn' && result.succeeded && command.kind === 'txn' && command.success.length > 0);
     if (writes && at !== revision)
-      this.world.violated('exactly once', `${tag} was acknowledged at revision ${revision}, it is at ${at ?? 'none'}`);
+      this.world.violated(
+        'exactly once',
+        `${tag} was acknowledged at revision ${revision}, but its revision in the history is ${at ?? 'none'}`,
+      );
     if (result.kind === 'deleteRange' && result.deleted > 0) {
       const deletions = this.history.changes[revision]?.filter(({ current }) => current.deleted).length ?? 0;
       if (deletions !== result.deleted)
-        this.world.violated('exactly once', `${tag} deleted ${result.deleted} keys, revision ${revision} ${deletions}`);
+        this.world.violated(
+          'exactly once',
+          `${tag} reported ${result.deleted} deleted keys, but revision ${revision} deleted ${deletions}`,
+        );
     }
     if (result.kind !== 'configPublish' || command.kind !== 'configPublish') return;
     for (const [i, { namespace, key }] of command.changes.entries()) {
       const made = this.history.documents.get(`${namespace}/${key}`)?.find((version) => version.tag === tag);
       if (made?.version !== result.versions[i])
-        this.world.violated('exactly once', `${tag} was told version ${result.versions[i]}, it made ${made?.version}`);
+        this.world.violated(
+          'exactly once',
+          `${tag} reported version ${result.versions[i]}, but created version ${made?.version}`,
+        );
     }
   }
 
-  /** An entry was applied for the first time. */
+  /** Called the first time any member applies an entry. */
   onApplied({ changes }: Applied): void {
     for (const { revision, changes: ofRevision } of changes) {
       for (const { current } of ofRevision) {
-        // A document may hold the bytes of an older version; its history says whose it is.
+        // A document may have the content of an older version, so its tag is taken from its history record.
         if (current.deleted || parseConfigKey(current.key)) continue;
         const parsed = parseHistoryKey(current.key);
-        // A release that is for all writes its records a second time.
+        // Promoting a release rewrites its history records.
         if (parsed && current.version === 1) this.onVersion(`${parsed.namespace}/${parsed.key}`, parsed.version);
         const tag = tagOf(Buffer.from(current.value).toString('latin1'));
         if (tag !== undefined && !this.isRepeated(tag, current)) this.onTag(tag, revision);
@@ -89,7 +101,7 @@ export class ExactlyOnce {
     }
   }
 
-  /** A change of status or health has the zone of the registration, and its lease. */
+  /** A status or health change rewrites the instance with the same tag (its zone) and lease. */
   private isRepeated(tag: string, { key, lease }: KeyVersion): boolean {
     if (!key.startsWith(REGISTRY_ROOT)) return false;
     const registration = `${tag} ${lease}`;
@@ -111,14 +123,19 @@ export class ExactlyOnce {
     if (before !== undefined)
       this.world.violated('exactly once', `${tag} was applied twice, at ${before} and at ${revision}`);
     this.applied.set(tag, revision);
-    if (!this.called.has(tag)) this.world.violated('exactly once', `nobody asked for ${tag}, it is at ${revision}`);
-    if (this.refused.has(tag)) this.world.violated('exactly once', `${tag} was refused and is in revision ${revision}`);
+    if (!this.called.has(tag))
+      this.world.violated('exactly once', `${tag} was never requested, but was applied at revision ${revision}`);
+    if (this.refused.has(tag))
+      this.world.violated('exactly once', `${tag} was rejected, but was applied at revision ${revision}`);
     if (this.shed.get(tag) === this.called.get(tag))
-      this.world.violated('exactly once', `${tag} was refused for want of room and is in revision ${revision}`);
+      this.world.violated('exactly once', `${tag} was shed, but was applied at revision ${revision}`);
   }
 }
 
-/** Every value begins with its operation's tag, or has it as an author or an instance's zone. What the guard holds or remembers, which names the lease that has ended, is the work of no operation. */
+/**
+ * Extracts the operation's tag from the start of a value, its author or its zone. Records written by self-preservation,
+ * which name the expired lease, belong to no operation.
+ */
 function tagOf(value: string): string | undefined {
   if (value.startsWith('{') && value.includes('"lease":')) return undefined;
   return /^(op\d+)|"author":"(op\d+)"|"zone":"(op\d+)"/

@@ -1,6 +1,7 @@
 /**
- * The guard of services, seen from the changes alone: no service is emptied by leases that end together, nothing is held that was not cut off with most of the
- * others, nobody is held for longer than the hold, and nothing is lost between the list and the guard's memory.
+ * Checks self-preservation using only the applied changes. Leases that expire together must not empty a service,
+ * instances are held only after a mass expiry and no longer than the hold time, and every expired instance is either
+ * listed or remembered.
  */
 import type { Key, LeaseId, Revision } from '../../../src/base/ids.js';
 import type { Batch } from '../../../src/core/machine/batch.js';
@@ -16,10 +17,10 @@ import type { World } from '../world.js';
 
 class Service {
   guard: SelfPreservationSettings = NO_SETTINGS.guard;
-  /** Instances; those that the guard lists, with the clock by which it must have let go. */
+  /** The listed instances. For a held instance, the value is the cluster time by which it must be released. */
   readonly listed = new Map<string, number | undefined>();
   readonly ended = new Set<string>();
-  /** Since it began to hold some, enough were alive again, or it was switched off. */
+  /** Whether enough instances recovered, or self-preservation was disabled, since the hold began. */
   mayLetGo = false;
 
   get suspects(): number {
@@ -27,7 +28,7 @@ class Service {
   }
 }
 
-/** A service as it was before a revision. */
+/** A service's state before a revision. */
 class Before {
   readonly listed: ReadonlyMap<string, number | undefined>;
   readonly ended: ReadonlySet<string>;
@@ -40,18 +41,18 @@ class Before {
   }
 }
 
-/** Whether so many of all are too many to have gone by themselves. */
+/** Whether this many expired instances exceed the self-preservation threshold. */
 function isEmptied({ off, percent, atLeast }: SelfPreservationSettings, ended: number, all: number): boolean {
   return !off && ended >= atLeast && ended * 100 > percent * all;
 }
 
-/** Whether the guard need not hold anybody to the end. */
+/** Whether self-preservation may release its instances early. */
 function isOver({ guard, listed, ended, suspects }: Service): boolean {
   return guard.off || (listed.size - suspects) * 100 >= (100 - guard.percent) * (listed.size + ended.size);
 }
 
 export class Guards {
-  /** Times that the guard stepped in. */
+  /** How many times self-preservation was triggered. */
   trips = 0;
   private readonly services = new Map<string, Service>();
   private readonly ofMachine = new Set<LeaseId>();
@@ -61,21 +62,24 @@ export class Guards {
     private readonly history: History,
   ) {}
 
-  /** An owner was told that its instance is deregistered: nothing holds that back. */
+  /** An acknowledged deregistration must remove the instance, regardless of self-preservation. */
   onDeregistered(instance: Key, revision: Revision): void {
     for (const key of [instance, selfPreservationKey(instance)])
       if (this.history.at(key, revision))
-        this.world.violated('guards', `${key} was deregistered and is there at ${revision}`);
+        this.world.violated('guards', `${key} was deregistered, but still exists at revision ${revision}`);
   }
 
-  /** An entry was applied for the first time. */
+  /** Called the first time any member applies an entry. */
   onApplied(batch: Batch, { meta, writes, changes }: Applied): void {
     for (const write of writes) if (write.kind === 'lease' && write.lease?.ofMachine) this.ofMachine.add(write.id);
     for (const { changes: ofRevision } of changes) this.onRevision(ofRevision, meta.clock, batch.runs.length === 0);
     for (const [name, service] of this.services) {
       for (const [id, until] of service.listed)
         if (until !== undefined && until <= meta.clock)
-          this.world.violated('guards', `${name}/${id} is suspect at ${meta.clock}, it should have gone by ${until}`);
+          this.world.violated(
+            'guards',
+            `${name}/${id} is still suspect at ${meta.clock}, but should have been removed by ${until}`,
+          );
       service.mayLetGo = service.suspects > 0 && (service.mayLetGo || isOver(service));
     }
   }
@@ -93,28 +97,31 @@ export class Guards {
         else service.ended.add(place.id);
       } else if (current.deleted) service.listed.delete(place.id);
       else if (!this.ofMachine.has(current.lease)) service.listed.set(place.id, undefined);
-      // One that changes while it is held is held no longer for it.
+      // Updating a held instance does not extend its hold.
       else service.listed.set(place.id, service.listed.get(place.id) ?? clock + service.guard.holdMs);
     }
     for (const [name, was] of before) this.compare(name, was, this.of(name), clock, alone);
   }
 
-  /** @param alone nobody asked for what happened */
+  /** @param alone the entry had no commands, so every change was caused by an expiry */
   private compare(name: string, was: Before, service: Service, clock: number, alone: boolean): void {
     const { listed, ended, guard } = service;
     for (const id of ended)
-      if (listed.has(id)) this.world.violated('guards', `${name}/${id} is listed and remembered as ended`);
+      if (listed.has(id)) this.world.violated('guards', `${name}/${id} is both listed and remembered as expired`);
     if (alone && !guard.off)
       for (const [id, until] of was.listed)
         if (until === undefined && !listed.has(id) && !ended.has(id))
-          this.world.violated('guards', `${name}/${id} ended and is not remembered`);
+          this.world.violated('guards', `${name}/${id} expired but was not remembered`);
     if (alone && !service.mayLetGo)
       for (const [id, until] of was.listed)
         if (until !== undefined && clock < until && !listed.has(id))
-          this.world.violated('guards', `${name}/${id} is let go at ${clock}, it is to be held until ${until}`);
+          this.world.violated('guards', `${name}/${id} was released at ${clock}, but should be held until ${until}`);
     if (was.suspects > 0) return;
     if (ended.size > was.ended.size && isEmptied(guard, ended.size, ended.size + listed.size))
-      this.world.violated('guards', `${ended.size} of ${name} have ended, ${listed.size} are left`);
+      this.world.violated(
+        'guards',
+        `self-preservation did not start although ${ended.size} instances of ${name} expired and ${listed.size} are left`,
+      );
     if (service.suspects === 0) return;
     this.trips++;
     const cut = [...listed].filter(([id, until]) => until !== undefined && was.listed.has(id)).length;
@@ -122,7 +129,7 @@ export class Guards {
     if (!isEmptied(guard, was.ended.size + cut, all))
       this.world.violated(
         'guards',
-        `${was.ended.size + cut} of ${all} of ${name} have ended, and the guard holds some`,
+        `self-preservation started although only ${was.ended.size + cut} of ${all} instances of ${name} expired`,
       );
   }
 

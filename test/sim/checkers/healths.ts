@@ -1,18 +1,19 @@
 /**
- * Health: what a check found changes only the registration that was checked; who hangs on a lease of the machine is suspect, or failing if it was that when
- * its own lease ended, and stays so; nobody else is suspect.
+ * Checks instance health. A check result applies only to the registration that was checked. An instance held by
+ * self-preservation is suspect, or stays failing if it was failing when its lease expired. No other instance is
+ * suspect.
  */
 import type { LeaseId } from '../../../src/base/ids.js';
 import type { Applied } from '../../../src/core/machine/types.js';
 import type { KeyVersion } from '../../../src/core/model/key-version.js';
 import type { World } from '../world.js';
 
-/** What sessions say about the registration that they checked. */
+/** The health reason that simulated clients use to identify the registration that they checked. */
 export function checkedReason(lease: LeaseId): string {
   return `checked ${lease}`;
 }
 
-/** What is known of an instance, listed or remembered. */
+/** The last known state of a listed or remembered instance. */
 interface Known {
   readonly health: string;
   readonly held: boolean;
@@ -24,7 +25,7 @@ export class Healths {
 
   constructor(private readonly world: World) {}
 
-  /** An entry was applied for the first time. */
+  /** Called the first time any member applies an entry. */
   onApplied({ writes, changes }: Applied): void {
     for (const write of writes) if (write.kind === 'lease' && write.lease?.ofMachine) this.ofMachine.add(write.id);
     for (const { changes: ofRevision } of changes)
@@ -41,14 +42,16 @@ export class Healths {
     const held = this.ofMachine.has(lease);
     const before = this.known.get(name);
     this.known.set(name, { health, held });
-    if (held !== (ended !== undefined)) this.wrong(`${name} on lease ${lease} names lease ${ended} at ${modRevision}`);
+    if (held !== (ended !== undefined))
+      this.wrong(`${name} is on lease ${lease} and records the expired lease ${ended} at revision ${modRevision}`);
     const checked = /"healthReason":"checked ([^"]*)"/.exec(text)?.[1];
     if (checked !== undefined && checked !== (ended ?? lease))
       this.wrong(`${name} on lease ${ended ?? lease} has the health of lease ${checked} at ${modRevision}`);
     if (!held && health === 'SUSPECT') this.wrong(`${name} is suspect on lease ${lease} at ${modRevision}`);
     if (!held || !before) return;
     const right = before.held || before.health === 'FAILING' ? before.health : 'SUSPECT';
-    if (health !== right) this.wrong(`${name} is held as ${health} at ${modRevision}, it was ${before.health}`);
+    if (health !== right)
+      this.wrong(`${name} is held as ${health} at revision ${modRevision}, but was ${before.health}`);
   }
 
   private wrong(sentence: string): void {

@@ -1,4 +1,7 @@
-/** At the end all members hold the same: their images are equal byte for byte, and what a machine has in memory is what its disk gives back. */
+/**
+ * Checks at the end that all members have byte-identical Raft snapshots, and that each state machine in memory matches
+ * its disk.
+ */
 import type { Key, Revision } from '../../../src/base/ids.js';
 import { StateMachine } from '../../../src/core/machine/state-machine.js';
 import { hashOf } from '../hash.js';
@@ -12,20 +15,20 @@ const betweenMs = 5;
 export class Images {
   constructor(private readonly world: World) {}
 
-  /** @param members have applied the same and written it */
+  /** @param members must have applied and persisted the same entries */
   async check(members: readonly SimMember[]): Promise<void> {
-    // To read slow disks can take longer than any pause between two entries.
+    // Reading a slow disk could take longer than any gap between two entries.
     for (const { platter } of members) platter.readsAtOnce = true;
-    // While there are leases, entries come by themselves, and what changed meanwhile is compared again.
+    // Leases keep generating entries, so retry if anything was applied during the comparison.
     for (let tries = 0; tries < mostTries; tries++) {
       const stand = standOf(members);
       if (stand !== undefined && (await this.compare(members, () => standOf(members) === stand))) return;
       await new Promise<void>((resolve) => this.world.after(betweenMs, this.world.always, resolve));
     }
-    this.world.violated('images', 'the members did not stand still for a comparison');
+    this.world.violated('images', 'the members never stayed idle long enough for a comparison');
   }
 
-  /** @returns whether it counts, since nothing was applied meanwhile */
+  /** Returns false if an entry was applied meanwhile, which invalidates the comparison. */
   private async compare(members: readonly SimMember[], still: () => boolean): Promise<boolean> {
     let first: { readonly member: SimMember; readonly hash: string } | undefined;
     for (const member of members) {
@@ -38,14 +41,14 @@ export class Images {
       if (!still()) return false;
       if (!first) first = { member, hash };
       else if (first.hash !== hash)
-        this.world.violated('images', `the images of members ${first.member.id} and ${member.id} differ`);
-      if (!asOnDisk) this.world.violated('images', `what member ${member.id} has in memory is not what is on its disk`);
+        this.world.violated('images', `the snapshots of members ${first.member.id} and ${member.id} differ`);
+      if (!asOnDisk) this.world.violated('images', `the in-memory state of member ${member.id} differs from its disk`);
     }
     return true;
   }
 }
 
-/** The index that all have applied and written; undefined when they differ. */
+/** Returns the index that all members have applied and persisted, or undefined if they differ. */
 function standOf(members: readonly SimMember[]): number | undefined {
   const indexes = new Set<number>();
   for (const { store, replica } of members)
@@ -71,7 +74,7 @@ async function isAsOnDisk(member: SimMember): Promise<boolean> {
   return hashOf(contents(machine, member)) === hashOf(contents(loaded, member));
 }
 
-/** What a machine shows of itself. */
+/** The observable state of a state machine. */
 function contents(machine: StateMachine, member: SimMember): unknown {
   return [
     machine.range({ ...everything, key: '' as Key, end: '\0' as Key, revision: 0 as Revision }).items,

@@ -1,10 +1,13 @@
-/** What must be true of one member's Raft core at any time, and from one event to the next (test/support/raft-invariants.ts). */
+/**
+ * Checks the invariants of each member's Raft core, in every state and across every step
+ * (test/support/raft-invariants.ts).
+ */
 import type { MemberId } from '../../../src/base/ids.js';
 import type { Raft } from '../../../src/core/raft/raft.js';
 import { checkState, checkStep, type Observation, observe } from '../../support/raft-invariants.js';
 import type { World } from '../world.js';
 
-/** Every so many steps the whole log in memory is walked over. */
+/** The interval, in steps, between checks of the entire in-memory log. */
 const deepEvery = 500;
 
 export class Invariants {

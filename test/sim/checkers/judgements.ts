@@ -1,6 +1,7 @@
 /**
- * The guard of releases, whoever leads: a release is taken back with its second bad judgement and at no other time, once, and says those numbers. An outage is
- * no bad judgement. A step lasts its good time, and the document changes only when the release is for all.
+ * Checks canary analysis across leader changes. A release is rolled back exactly once, on its second bad result, and
+ * reports that result's numbers. An outage is not a bad result. A step lasts its full healthy time, and the document
+ * changes only on promotion.
  */
 import type { Applied } from '../../../src/core/machine/types.js';
 import type { AnalysisResult } from '../../../src/core/model/canary-analysis.js';
@@ -11,7 +12,7 @@ export const guardedNamespace = 'guarded';
 export const stepMs = 400;
 
 export class Judgements {
-  /** Releases whose two bad judgements were of different terms. */
+  /** Releases whose two bad results came from different terms. */
   acrossElections = 0;
   private isRunning = false;
   private badTerms: number[] = [];
@@ -20,7 +21,7 @@ export class Judgements {
 
   constructor(private readonly world: World) {}
 
-  /** An entry was applied for the first time. */
+  /** Called the first time any member applies an entry. */
   onApplied({ changes, meta }: Applied): void {
     for (const { changes: ofRevision } of changes) {
       const written = (root: string) =>
@@ -33,18 +34,18 @@ export class Judgements {
       };
       const [judgement, release] = [record<AnalysisResult>('judgement'), record<Release>('release')];
       if (Boolean(written('config')) !== (release?.state === 'FOR_ALL'))
-        this.wrong('the document changes at another time than that for all');
+        this.wrong('the document change and the promotion are not in the same revision');
       if (judgement) this.onJudgement(judgement, meta);
       if (judgement && this.badTerms.length >= 2 !== (release?.state === 'TAKEN_BACK'))
-        this.wrong(`a release is ${release?.state ?? 'RUNNING'} after ${this.badTerms.length} bad judgements`);
+        this.wrong(`a release is ${release?.state ?? 'RUNNING'} after ${this.badTerms.length} bad analysis results`);
       if (release) this.onRelease(release);
     }
   }
 
   private onJudgement({ verdict, chosen, rest }: AnalysisResult, { clock, appliedTerm }: Applied['meta']): void {
-    if (!this.isRunning) this.wrong('a release is judged that has ended');
+    if (!this.isRunning) this.wrong('a release was analyzed after it ended');
     const right = rest.failing > 0 ? 'UNSURE' : chosen.failing > 0 ? 'BAD' : 'GOOD';
-    if (verdict !== 'UNSURE' && verdict !== right) this.wrong(`a judgement is ${verdict} instead of ${right}`);
+    if (verdict !== 'UNSURE' && verdict !== right) this.wrong(`an analysis result is ${verdict}, expected ${right}`);
     if (verdict === 'BAD') this.badTerms.push(appliedTerm);
     if (verdict === 'GOOD') {
       this.badTerms = [];
@@ -56,12 +57,13 @@ export class Judgements {
   private onRelease({ id, state, movedAt, why }: Release): void {
     const begins = movedAt === id;
     if (begins === this.isRunning)
-      this.wrong(`release ${id} ${begins ? 'begins beside another' : 'moves after its end'}`);
+      this.wrong(`release ${id} ${begins ? 'started while another was running' : 'changed after it ended'}`);
     if (state === 'TAKEN_BACK') {
-      if (!why.startsWith('1 of 1 that had it FAILING, 0 of 3 others')) this.wrong(`release ${id} says: ${why}`);
+      if (!why.startsWith('1 of 1 that had it FAILING, 0 of 3 others'))
+        this.wrong(`release ${id} has the wrong rollback reason: ${why}`);
       if (new Set(this.badTerms).size > 1) this.acrossElections++;
     } else if (!begins && this.goodMs < stepMs)
-      this.wrong(`release ${id} goes on after ${this.goodMs} ms of good time`);
+      this.wrong(`release ${id} advanced after only ${this.goodMs} ms of healthy time`);
     this.isRunning = state === 'RUNNING';
     this.badTerms = [];
     this.goodMs = 0;

@@ -1,4 +1,7 @@
-/** One leader a term (Raft §5.2), and leader completeness (§5.4): what was committed before its term is in the log of every leader. */
+/**
+ * Checks election safety (Raft §5.2: one leader per term) and leader completeness (§5.4: a leader has every entry
+ * committed in earlier terms).
+ */
 import type { MemberId, Term } from '../../../src/base/ids.js';
 import type { Raft } from '../../../src/core/raft/raft.js';
 import type { History } from '../history.js';
@@ -23,14 +26,14 @@ export class Leaders {
     const known = this.leaders.get(term);
     if (known === id) return;
     if (known !== undefined) {
-      this.world.violated('one leader', `members ${known} and ${id} both lead in term ${term}`);
+      this.world.violated('one leader', `members ${known} and ${id} are both leader in term ${term}`);
       return;
     }
     this.leaders.set(term, id);
     this.world.trace.note('leads', id, `term ${term}`);
     for (const entry of this.history.entries) {
       if (!entry || entry.index <= log.startIndex) continue;
-      // A leader of this or a later term may have committed it, if the last vote for this one was long under way.
+      // If this leader's last vote was delayed, the entry may have been committed in this term or a later one.
       if (entry.by >= term) break;
       const own = log.termAt(entry.index);
       if (entry.index <= log.last && (own === undefined || own === entry.term)) continue;

@@ -1,4 +1,7 @@
-/** Leases end when the cluster clock says so: not before, and with the first entry that is stamped later. The clock itself does not run ahead of time. */
+/**
+ * Checks that a lease expires with the first entry stamped at or after its deadline and never earlier, and that the
+ * cluster clock does not outrun real time.
+ */
 
 import { type Key, type LeaseId, NO_LEASE } from '../../../src/base/ids.js';
 import type { Batch } from '../../../src/core/machine/batch.js';
@@ -22,12 +25,13 @@ export class Leases {
   private readonly known = new Map<LeaseId, Known>();
   private readonly hanging = new Map<Key, LeaseId>();
   private clock = 0;
-  /** Virtual time of the call by which a lease was last renewed for sure. */
+  /** By lease: the virtual time at which its last acknowledged renewal was sent. */
   private readonly promised = new Map<LeaseId, number>();
 
   /**
-   * @param fastest a clock runs at most so much faster than time; undefined: clocks jump, nothing can be said
-   * @param stepMs the most that the cluster clock moves from one commit to the next, whatever the leader's clock does
+   * @param fastest the maximum clock rate relative to real time. Undefined if clocks jump, which disables the real-time
+   * check.
+   * @param stepMs the maximum advance of the cluster clock between two commits, regardless of the leader's clock
    */
   constructor(
     private readonly world: World,
@@ -39,12 +43,12 @@ export class Leases {
     return this.known.size;
   }
 
-  /** A client was told at this time that its lease was renewed. */
+  /** Records an acknowledged renewal that was sent at `calledAt`. */
   onRenewed(id: LeaseId, calledAt: number): void {
     this.promised.set(id, Math.max(calledAt, this.promised.get(id) ?? 0));
   }
 
-  /** An entry was applied for the first time. */
+  /** Called the first time any member applies an entry. */
   onApplied(batch: Batch, { meta, writes, changes }: Applied): void {
     const { clock } = meta;
     if (batch.runs.length === 0) this.onExpiries(writes, changes, clock);
@@ -62,18 +66,21 @@ export class Leases {
       if (!this.known.has(lease)) this.world.violated('leases', `key ${key} outlives its lease ${lease}`);
     for (const [id, { deadline }] of this.known)
       if (deadline <= clock)
-        this.world.violated('leases', `lease ${id} lives at ${clock}, its deadline was ${deadline}`);
+        this.world.violated('leases', `lease ${id} still exists at ${clock}, after its deadline ${deadline}`);
   }
 
   private hang(version: KeyVersion): void {
     const { key, lease, deleted } = version;
     if (key.startsWith('/quorate/registry/') && lease === NO_LEASE && !deleted && !mayHaveAgent(version))
-      this.world.violated('leases', `instance ${key} hangs on no lease`);
+      this.world.violated('leases', `instance ${key} is not attached to a lease`);
     if (lease === NO_LEASE) this.hanging.delete(key);
     else this.hanging.set(key, lease);
   }
 
-  /** Nobody asked for anything: only keys of leases that end may go, and what the guard does with instances is on leases of the machine. */
+  /**
+   * In an entry without commands, only keys of expiring leases may be deleted, and self-preservation may write only on
+   * internal leases.
+   */
   private onExpiries(writes: readonly Write[], changes: readonly RevisionChanges[], clock: number): void {
     const ended = new Set<LeaseId>();
     const ofMachine = new Set<LeaseId>();
@@ -91,11 +98,12 @@ export class Leases {
         const right = current.deleted
           ? lease !== undefined && (ended.has(lease) || this.mayLetGo(current.key, lease, ofMachine, clock))
           : ofMachine.has(current.lease) && isGuarded(current.key);
-        if (!right) this.world.violated('leases', `key ${current.key} of lease ${lease ?? 'none'} changed by itself`);
+        if (!right)
+          this.world.violated('leases', `key ${current.key} (lease ${lease ?? 'none'}) changed without a command`);
       }
   }
 
-  /** A lease of the machine lets go of what the guard remembers at any time, and of what it holds when the time has come. */
+  /** An internal lease may drop a remembered instance at any time, and a held instance once its deadline has passed. */
   private mayLetGo(key: Key, lease: LeaseId, ofMachine: ReadonlySet<LeaseId>, clock: number): boolean {
     if (!ofMachine.has(lease)) return false;
     return key.startsWith('/quorate/guard/') || (this.known.get(lease)?.deadline ?? 0) <= clock;
@@ -107,7 +115,7 @@ export class Leases {
     if (deadline !== clock + ttlMs && !shortened)
       this.world.violated('leases', `lease ${id} of ${ttlMs} ms was renewed at ${clock} until ${deadline}`);
     if (ofMachine && before !== undefined && !shortened && ttlMs !== OVERRIDE_RETENTION_MS)
-      this.world.violated('leases', `lease ${id} is the machine's own and was renewed`);
+      this.world.violated('leases', `lease ${id} is internal to the state machine, but was renewed`);
     this.known.set(id, { ttlMs, deadline, renewedAt: clock, ofMachine });
   }
 
@@ -115,10 +123,10 @@ export class Leases {
     const known = this.known.get(id);
     this.known.delete(id);
     if (!known) {
-      this.world.violated('leases', `lease ${id} ended and was not there`);
+      this.world.violated('leases', `lease ${id} ended but did not exist`);
       return;
     }
-    // One of the machine goes with its last key; what hangs on none that lives is checked for all.
+    // An internal lease ends with its last key. onApplied checks that no key outlives its lease.
     if (known.ofMachine) return;
     if (batch.runs.some(({ requests }) => requests.some(({ command }) => mayEnd(command, id)))) return;
     if (known.deadline > clock)
@@ -137,7 +145,7 @@ function mayEnd(command: Command, lease: LeaseId): boolean {
   return releases.includes(lease) || grants.some(({ id }) => id === lease);
 }
 
-/** Where the guard writes: what it remembers, and what it lists again. */
+/** Whether self-preservation writes to this key, to remember or relist an instance. */
 function isGuarded(key: Key): boolean {
   return key.startsWith('/quorate/guard/') || key.startsWith('/quorate/registry/');
 }

@@ -1,4 +1,7 @@
-/** The level of the cluster: raised only when all members are there and know it, never lowered, and gone by only by those who know it. */
+/**
+ * Checks the feature level: it is raised only when all members are connected and support it, is never lowered, and is
+ * applied only by members that support it.
+ */
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
 import { allMembers } from '../../../src/core/raft/membership.js';
 import { Level } from '../../../src/wire/proto/gen/internal.js';
@@ -7,7 +10,7 @@ import type { World } from '../world.js';
 
 export class Levels {
   private readonly reached = new Map<MemberId, { readonly run: number; readonly level: number }>();
-  /** Last entry of a leader's log that was looked at, and its term. */
+  /** By leader: its term and the last log entry checked. */
   private readonly looked = new Map<MemberId, { readonly term: Term; readonly last: Index }>();
 
   constructor(private readonly world: World) {}
@@ -17,7 +20,7 @@ export class Levels {
     if (!replica) return;
     const { level } = replica.machine;
     if (level > knownLevel)
-      this.world.violated('levels', `member ${id} goes by level ${level} and knows ${knownLevel}`);
+      this.world.violated('levels', `member ${id} runs at feature level ${level}, but supports only ${knownLevel}`);
     const before = this.reached.get(id);
     if (before?.run === runs && before.level > level)
       this.world.violated('levels', `member ${id} went back from level ${before.level} to ${level}`);
@@ -25,7 +28,7 @@ export class Levels {
     this.onLeading(member);
   }
 
-  /** Entries of a leader's own term are its own. */
+  /** Checks the level entries that the leader appended in its own term. */
   private onLeading(member: SimMember): void {
     const raft = member.replica?.['raft'].state;
     if (raft?.role !== 'leader') return;
@@ -40,7 +43,7 @@ export class Levels {
       if (unaware !== undefined)
         this.world.violated(
           'levels',
-          `member ${id} raised the level to ${level} without the word of member ${unaware}`,
+          `member ${id} raised the feature level to ${level} before member ${unaware} reported support for it`,
         );
     }
   }

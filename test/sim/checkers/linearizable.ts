@@ -1,6 +1,6 @@
 /**
- * Reads and writes are linearizable. Revisions order everything, so the check is direct and exact: what a call sees or makes lies after all that was
- * answered before it was called, every answer fits the one history at its revision, and no two writes share a place.
+ * Checks linearizability. Revisions give a total order, so no search is needed: a request is ordered after every
+ * response that preceded it, each response matches the history at its revision, and no two writes share a revision.
  */
 import { QuorateError } from '../../../src/base/errors.js';
 import type { MemberId, Revision } from '../../../src/base/ids.js';
@@ -11,7 +11,7 @@ import { type History, sameVersion } from '../history.js';
 import type { World } from '../world.js';
 
 export class Linearizable {
-  /** The newest revision that anybody was told of. */
+  /** The highest revision returned to any client. */
   floor = 1 as Revision;
   reads = 0;
 
@@ -21,24 +21,31 @@ export class Linearizable {
   ) {}
 
   /**
-   * @param floor when it was called
-   * @param changed it made a revision of its own
-   * @param repeatable its answer may be that of an earlier try
+   * @param floor the value of `floor` when the request was sent
+   * @param changed whether the write created a revision
+   * @param repeatable whether the response may be that of an earlier attempt
    */
   onWritten(tag: string, floor: Revision, revision: Revision, changed: boolean, repeatable: boolean): void {
     const before = repeatable ? false : changed ? revision <= floor : revision < floor;
-    if (before) this.world.violated('linearizable', `${tag} has revision ${revision}, ${floor} was known before it`);
+    if (before)
+      this.world.violated(
+        'linearizable',
+        `${tag} got revision ${revision}, but ${floor} was returned before it was sent`,
+      );
     this.saw(revision);
   }
 
   onRead(member: MemberId, floor: Revision, revision: Revision): void {
     this.reads++;
     if (revision < floor)
-      this.world.violated('linearizable', `member ${member} reads at revision ${revision}, ${floor} was known before`);
+      this.world.violated(
+        'linearizable',
+        `member ${member} served a read at revision ${revision}, but ${floor} was returned earlier`,
+      );
     this.saw(revision);
   }
 
-  /** Compares a range with the history. `at` 0: the machine's revision. */
+  /** Compares a range read with the history. If `at` is 0, reads at the current revision. */
   checkRange(member: MemberId, machine: StateMachine, range: KeyRange, at: Revision): void {
     let found: ReturnType<StateMachine['range']>;
     try {
@@ -49,13 +56,14 @@ export class Linearizable {
         error.reason === 'REVISION_COMPACTED'
           ? at !== 0 && at < machine.compactedRevision
           : error.reason === 'REVISION_IN_FUTURE' && at > machine.revision;
-      if (!right) this.world.violated('linearizable', `member ${member} refuses a read at ${at}: ${error.message}`);
+      if (!right)
+        this.world.violated('linearizable', `member ${member} rejected a read at revision ${at}: ${error.message}`);
       return;
     }
     if (at !== 0 && at < machine.compactedRevision)
       this.world.violated(
         'linearizable',
-        `member ${member} reads at ${at}, compacted up to ${machine.compactedRevision}`,
+        `member ${member} served a read at revision ${at}, but has compacted up to ${machine.compactedRevision}`,
       );
     const expected = this.history.range(range, at === 0 ? machine.revision : at);
     const same =
@@ -63,7 +71,7 @@ export class Linearizable {
     if (!same)
       this.world.violated(
         'linearizable',
-        `member ${member} reads ${found.items.length} keys from ${range.key} at ${at || machine.revision} that differ from the ${expected.length} of the history`,
+        `member ${member} returned ${found.items.length} keys from ${range.key} at revision ${at || machine.revision} that differ from the ${expected.length} in the history`,
       );
   }
 
@@ -74,7 +82,7 @@ export class Linearizable {
     if (found?.version !== version || (found && found.author !== expected?.tag))
       this.world.violated(
         'linearizable',
-        `member ${member} has version ${found?.version} of ${key} by ${found?.author} at ${machine.revision}, the history ${version} by ${expected?.tag}`,
+        `member ${member} has version ${found?.version} of ${key} by ${found?.author} at revision ${machine.revision}, but the history has version ${version} by ${expected?.tag}`,
       );
   }
 

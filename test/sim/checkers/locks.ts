@@ -1,4 +1,7 @@
-/** Keys that sessions hold, as Consul has them: one holder at most, and after a session has ended nobody else for as long as its lock delay. */
+/**
+ * Checks Consul locks: a key has at most one holder, and cannot be acquired during the lock delay after its holder's
+ * session ends.
+ */
 import type { Key, LeaseId } from '../../../src/base/ids.js';
 import type { Applied } from '../../../src/core/machine/types.js';
 import { lockRoot, sessionRoot } from '../../../src/core/model/consul-keys.js';
@@ -7,17 +10,17 @@ import { parseSession, type SessionRecord } from '../../../src/protocols/consul/
 import type { World } from '../world.js';
 
 export class Locks {
-  /** Times that a key was locked. */
+  /** The number of lock acquisitions. */
   acquired = 0;
   private readonly sessions = new Map<string, SessionRecord>();
   private readonly holders = new Map<Key, string>();
-  /** Until when nobody may lock a key, by the cluster clock. */
+  /** By key: the end of its lock delay, in cluster time. */
   private readonly delays = new Map<Key, number>();
   private readonly deadlines = new Map<LeaseId, number>();
 
   constructor(private readonly world: World) {}
 
-  /** An entry was applied for the first time. */
+  /** Called the first time any member applies an entry. */
   onApplied({ meta: { clock }, changes, writes }: Applied): void {
     for (const { revision, changes: ofRevision } of changes) {
       const versions = ofRevision.map(({ current }) => current);
@@ -42,11 +45,11 @@ export class Locks {
     if (holder !== undefined)
       this.world.violated(
         'locks',
-        `${key} goes from ${holder} to ${session} at ${revision}, and nobody has let go of it`,
+        `${key} passed from ${holder} to ${session} at revision ${revision} without being released`,
       );
     const until = this.delays.get(key) ?? 0;
     if (clock < until)
-      this.world.violated('locks', `${session} locks ${key} at ${clock}, and its lock delay lasts until ${until}`);
+      this.world.violated('locks', `${session} locked ${key} at ${clock}, but the lock delay lasts until ${until}`);
     this.holders.set(key, session);
   }
 
@@ -56,7 +59,7 @@ export class Locks {
     this.delays.delete(key);
     const session = holder === undefined ? undefined : this.sessions.get(holder);
     if (!session || !ended.has(session.id)) return;
-    // A lease that nobody renewed has ended at its deadline, whenever that was seen.
+    // An expired lease counts as ended at its deadline, even if the expiry was applied later.
     const endedAt = Math.min(clock, this.deadlines.get(session.lease) ?? clock);
     this.delays.set(key, endedAt + session.lockDelayMs);
   }

@@ -1,4 +1,4 @@
-/** Log matching (Raft §5.3): entries of equal index and term are equal, and so is all before them. */
+/** Log matching (Raft §5.3): entries with the same index and term are identical, and so are all preceding entries. */
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
 import type { Raft } from '../../../src/core/raft/raft.js';
 import { hashOf } from '../hash.js';
@@ -11,7 +11,7 @@ interface Seen {
 
 export class Logs {
   private readonly seen = new Map<number, Seen>();
-  /** Per member: the term of each entry that was looked at. */
+  /** By member: the term of each entry already checked. */
   private readonly checked = new Map<MemberId, (Term | undefined)[]>();
 
   constructor(private readonly world: World) {}
@@ -35,7 +35,7 @@ export class Logs {
       const known = this.seen.get(key);
       if (!known) this.seen.set(key, { hash: hashOf([entry.kind, entry.data]), before });
       else if (known.hash !== hashOf([entry.kind, entry.data]))
-        this.world.violated('log matching', `member ${id} has another entry ${index} of term ${term}`);
+        this.world.violated('log matching', `member ${id} has a different entry at index ${index} in term ${term}`);
       else if (before !== undefined && known.before !== undefined && before !== known.before)
         this.world.violated('log matching', `logs agree at entry ${index} of term ${term} and differ before it`);
     }

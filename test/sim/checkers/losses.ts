@@ -1,6 +1,7 @@
 /**
- * Who has lost data does no harm (src/core/raft/recovery.ts): it gives no vote that it may have given before, acknowledges nothing that is not committed without it, and shows no older
- * state than it has shown. It is whole again only when it holds all that was committed when it lost data, and knows the terms in which it had voted.
+ * Checks recovery from data loss (src/core/raft/recovery.ts). A recovering member must not vote, acknowledge
+ * uncommitted entries, or serve older state than it served before. It counts as recovered only when it has every entry
+ * committed before the loss and has reached every term in which it voted.
  */
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
 import type { Raft } from '../../../src/core/raft/raft.js';
@@ -10,9 +11,9 @@ import type { World } from '../world.js';
 import { persistedBy } from './persisted.js';
 
 interface Lost {
-  /** All over the cluster. */
+  /** The cluster's highest commit index at the time of the loss. */
   readonly committed: Index;
-  /** Of its own machine. */
+  /** The highest applied index that the member had served. */
   readonly shown: Index;
 }
 
@@ -28,7 +29,10 @@ export class LostData {
     private readonly find: (member: MemberId) => SimMember | undefined,
   ) {}
 
-  /** @param told a member whose disk is just empty cannot know that it had shown something before it meets another one */
+  /**
+   * @param told whether the disk reveals the loss. With an empty disk, a member cannot know about its past until it
+   * meets a peer.
+   */
   onLoss(member: MemberId, told: boolean): void {
     const before = this.lost.get(member);
     const shown = (told ? Math.max(before?.shown ?? 0, this.shown.get(member) ?? 0) : 0) as Index;
@@ -43,14 +47,15 @@ export class LostData {
     else if (message.kind === 'voteRequest') this.onVote(from, message.term, from);
     if (!member?.lacksData) return;
     if (message.kind === 'voteReply' && message.granted) wrong('votes');
-    // To ask whether it could is no harm: one that is empty and has met nobody yet takes the cluster for a new one.
+    // A pre-vote is harmless: an empty member that has met no peer assumes that the cluster is new.
     if (message.kind === 'voteRequest') wrong('campaigns');
-    // A crash takes back nothing of what the others say.
+    // The rules below end once the member knows that it has recovered, because a crash cannot undo what its peers
+    // reported.
     if (!member.recovers) return;
-    if (message.kind === 'preVoteReply' && message.granted) wrong('would vote');
+    if (message.kind === 'preVoteReply' && message.granted) wrong('grants a pre-vote');
     if (message.kind === 'appendReply' && !message.rejected && message.index > this.committed)
       wrong(`acknowledges entry ${message.index}, though only ${this.committed} are committed`);
-    if (message.kind === 'heartbeatReply' && message.readRound > 0) wrong('vouches for reads');
+    if (message.kind === 'heartbeatReply' && message.readRound > 0) wrong('confirms a read index round');
   }
 
   private onVote(from: MemberId, term: Term, to: MemberId): void {
@@ -59,7 +64,7 @@ export class LostData {
     this.votes.set(key, to);
     if (term > (this.votedIn.get(from) ?? 0)) this.votedIn.set(from, term);
     if (before !== undefined && before !== to)
-      this.world.violated('losses', `member ${from} votes for ${to} in term ${term}, in which it voted for ${before}`);
+      this.world.violated('losses', `member ${from} voted for ${to} in term ${term}, after voting for ${before}`);
   }
 
   onStep(member: SimMember, raft: Raft): void {
@@ -73,7 +78,7 @@ export class LostData {
       if (lost !== undefined && applied < lost.shown)
         this.world.violated(
           'losses',
-          `member ${id} shows its state of entry ${applied}; before its loss it had ${lost.shown}`,
+          `member ${id} serves its state at entry ${applied}, but had served entry ${lost.shown} before its data loss`,
         );
       this.shown.set(id, applied);
     }
@@ -81,14 +86,14 @@ export class LostData {
     if (term < (this.votedIn.get(id) ?? 0))
       this.world.violated(
         'losses',
-        `member ${id} is whole in term ${term}, and had voted in term ${this.votedIn.get(id)}`,
+        `member ${id} finished recovery in term ${term}, but had voted in term ${this.votedIn.get(id)}`,
       );
     const persisted = persistedBy(raft);
     if (persisted === undefined) return;
     if (persisted < lost.committed)
       this.world.violated(
         'losses',
-        `member ${id} is whole with entry ${persisted}, and ${lost.committed} were committed when it lost data`,
+        `member ${id} finished recovery at entry ${persisted}, but entry ${lost.committed} was committed before its data loss`,
       );
     if (!replica.isBehind) this.lost.delete(id);
   }

@@ -1,4 +1,7 @@
-/** What an operator has set of an instance stays, whatever its owner does: no listed instance is better than its mark, and only an operator ends one. */
+/**
+ * Checks status overrides: whatever its owner does, an instance's status is never better than its override, and only an
+ * operator can clear the override.
+ */
 import type { LeaseId } from '../../../src/base/ids.js';
 import type { Batch } from '../../../src/core/machine/batch.js';
 import { parseObject } from '../../../src/core/machine/registry/json-object.js';
@@ -10,7 +13,7 @@ import type { World } from '../world.js';
 const fromBest = ['UP', 'STARTING', 'DRAINING', 'DOWN'];
 
 export class Marks {
-  /** Leases that marks hang on: they outlive their instances by a day, which no run lasts. */
+  /** The leases of status overrides. They outlive their instances by a day, which is longer than any run. */
   readonly leases = new Set<LeaseId>();
   private readonly marks = new Map<string, string>();
   private readonly inMaintenance = new Set<string>();
@@ -18,7 +21,7 @@ export class Marks {
 
   constructor(private readonly world: World) {}
 
-  /** An entry was applied for the first time. */
+  /** Called the first time any member applies an entry. */
   onApplied({ runs }: Batch, { changes }: Applied): void {
     const lifted = new Set<string>();
     for (const { requests } of runs)
@@ -26,7 +29,7 @@ export class Marks {
         if (command.kind === 'setStatus' && command.operatorName && command.status === 'UP')
           lifted.add(`${command.namespace}/${command.service}/${command.instance}`);
     for (const { changes: ofRevision, revision } of changes) {
-      // Maintenance that Consul's API has enabled ends with the service.
+      // Maintenance enabled through Consul's API ends when the service is deregistered.
       for (const { current } of ofRevision) {
         const [, name = ''] = /^\/quorate\/registry\/(.*)$/.exec(current.key) ?? [];
         if (current.deleted && this.inMaintenance.has(name)) lifted.add(name);
@@ -36,7 +39,10 @@ export class Marks {
         const [, name = ''] = /^\/quorate\/(?:mark|registry)\/(.*)$/.exec(current.key) ?? [];
         const [mark, status] = [this.marks.get(name), this.listed.get(name)];
         if (mark !== undefined && status !== undefined && fromBest.indexOf(status) < fromBest.indexOf(mark))
-          this.world.violated('marks', `${name} is ${status} at ${revision}, an operator has set ${mark}`);
+          this.world.violated(
+            'marks',
+            `${name} is ${status} at revision ${revision}, but an operator set it to ${mark}`,
+          );
       }
     }
   }
@@ -46,7 +52,7 @@ export class Marks {
     if (name === undefined) return;
     if (root === 'mark' && !deleted) this.leases.add(lease);
     if (root === 'mark' && deleted && !lifted.has(name))
-      this.world.violated('marks', `the mark of ${name} has ended, and no operator has said so`);
+      this.world.violated('marks', `the status override of ${name} was removed without an operator's request`);
     if (root === 'mark' && !deleted && parseObject(value)?.operatorName === maintenanceOperator)
       this.inMaintenance.add(name);
     else if (root === 'mark') this.inMaintenance.delete(name);

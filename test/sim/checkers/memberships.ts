@@ -1,7 +1,10 @@
 /**
- * The membership changes by the rules (dissertation ch. 4): the newest one in a log counts; a leader begins a change when the one before is committed,
- * and an entry of its term; voters change through both halves of a joint membership; who becomes a voter has caught up, and is somebody; who was
- * removed never comes back under its id, and never leads again once it knows; whoever is described anew stays what it is.
+ * Checks the rules of membership changes (dissertation ch. 4):
+ * - The newest configuration in a member's log is in effect.
+ * - A leader starts a change only after committing the previous one and an entry of its own term.
+ * - Voters change through joint consensus, and a new voter has started and caught up.
+ * - A removed ID never returns, and a member that knows of its removal is never leader.
+ * - Updating a member's record keeps its name and intended role.
  */
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
 import { ticksForDisks } from '../../../src/core/raft/disk-pace.js';
@@ -21,27 +24,27 @@ interface Seen {
   readonly membership: Membership;
 }
 
-/** What a leader's log ended with at a tick. */
+/** A leader's last log index at one tick. */
 interface Sample {
   readonly tick: number;
   readonly last: Index;
-  /** Longest that a round of catching up may take then, ticks. */
+  /** The maximum length of a catch-up round at that time, in ticks. */
   readonly round: number;
 }
 
-/** Most entries that are looked at after a log was replaced. */
+/** How many entries to check after a log was replaced. */
 const deep = 50;
 
 export class Memberships {
-  /** Entries of kind membership that were appended by leaders after the bootstrap. */
+  /** The number of membership entries that leaders appended after the bootstrap. */
   changes = 0;
   private readonly seen = new Map<MemberId, Seen>();
-  /** Of each leader, since its election: with slow disks two rounds reach back more than twenty election timeouts. */
+  /** By leader, all samples since its election. With slow disks, two rounds can span over twenty election timeouts. */
   private readonly samples = new Map<MemberId, Sample[]>();
 
   constructor(
     private readonly world: World,
-    /** Undefined: it is down, or has lost its data. */
+    /** Returns undefined if the member is down or has lost its data. */
     private readonly raftOf: (member: MemberId) => Raft | undefined,
   ) {}
 
@@ -54,7 +57,7 @@ export class Memberships {
     const leads = role === 'leader';
     if (leads) this.sample(raft, before);
     if (leads && index <= raft.state.commit && ![...membership.voters, ...membership.outgoing].includes(id))
-      this.wrong(`member ${id} leads in term ${term}, and its removal by entry ${index} is committed`);
+      this.wrong(`member ${id} is leader in term ${term}, but its removal in entry ${index} is committed`);
     if (before?.term === term && before.leads === leads && before.last === last && before.lastTerm === lastTerm) return;
     this.checkEffect(raft, before);
     if (leads && before && index > before.index && log.termAt(index) === term)
@@ -63,23 +66,25 @@ export class Memberships {
     this.seen.set(id, { raft, term, leads, last, lastTerm, index, membership });
   }
 
-  /** What is in the log counts, and nothing else. */
+  /** Checks that the membership in effect is the newest one in the log. */
   private checkEffect(raft: Raft, before: Seen | undefined): void {
     const { id, commit, log, memberships } = raft.state;
     if (memberships.index > log.last)
-      this.wrong(`member ${id} goes by the membership of entry ${memberships.index}, which is not in its log any more`);
+      this.wrong(`member ${id} uses the membership of entry ${memberships.index}, which is no longer in its log`);
     const grown = before !== undefined && log.last >= before.last && log.termAt(before.last) === before.lastTerm;
     const from = (grown ? before.last : Math.max(0, log.last - deep)) as Index;
     for (const entry of raft.tailAfter(from))
       if (entry.kind === 'membership' && entry.index > Math.max(commit, memberships.index))
-        this.wrong(`member ${id} has the membership of entry ${entry.index} and goes by that of ${memberships.index}`);
+        this.wrong(
+          `member ${id} has the membership of entry ${entry.index}, but uses that of entry ${memberships.index}`,
+        );
   }
 
   private onElected(raft: Raft): void {
     const { id, term, memberships } = raft.state;
     const committed = memberships['configs'][0]?.membership;
     if (committed?.removed?.includes(id))
-      this.wrong(`member ${id} leads in term ${term} and knows that it was removed`);
+      this.wrong(`member ${id} became leader in term ${term} although it knows that it was removed`);
   }
 
   private onAppended(raft: Raft, old: Membership, oldIndex: Index): void {
@@ -91,16 +96,17 @@ export class Memberships {
     if (log.termAt(commit) !== term) this.wrong(`${who} before an entry of its term ${term} is committed`);
     const changed = !same(membership.voters, old.voters);
     if (old.outgoing.length > 0 && (changed || membership.outgoing.length > 0))
-      this.wrong(`${who}, which does not end the joint one of entry ${oldIndex}`);
+      this.wrong(`${who}, which does not leave the joint configuration of entry ${oldIndex}`);
     if (old.outgoing.length === 0 && changed && !same(membership.outgoing, old.voters))
-      this.wrong(`${who} with other voters and not joint with the old ones`);
+      this.wrong(`${who}, which changes the voters without joint consensus`);
     const present = new Set(allMembers(membership));
     const removed = new Set(membership.removed);
     for (const member of [...allMembers(old), ...(old.removed ?? [])])
-      if (!present.has(member) && !removed.has(member)) this.wrong(`${who}, which forgets member ${member}`);
+      if (!present.has(member) && !removed.has(member))
+        this.wrong(`${who}, which drops member ${member} without recording its removal`);
     const recorded = new Set(membership.records?.map(({ id: member }) => member));
     for (const member of present)
-      if (!recorded.has(member)) this.wrong(`${who}, which does not say who member ${member} is`);
+      if (!recorded.has(member)) this.wrong(`${who}, which has no record for member ${member}`);
     for (const member of present)
       if (removed.has(member)) this.wrong(`${who}, in which removed member ${member} is back`);
     for (const member of membership.voters) if (!old.voters.includes(member)) this.checkCaughtUp(raft, member);
@@ -110,22 +116,27 @@ export class Memberships {
   private checkRecords(who: string, { voters, records = [] }: Membership, old: Membership): void {
     for (const record of records) {
       const { id, name, promote, replaces } = record;
-      if (name === '' && voters.includes(id)) this.wrong(`${who}, in which ${id} votes, and nobody has started it`);
+      if (name === '' && voters.includes(id))
+        this.wrong(`${who}, in which ${id} is a voter although it has never started`);
       const before = old.records?.find((each) => each.id === id);
       if (!before) continue;
-      if (before.name !== '' && name !== before.name) this.wrong(`${who}, in which ${before.name} is called ${name}`);
+      if (before.name !== '' && name !== before.name)
+        this.wrong(`${who}, in which ${before.name} is renamed to ${name}`);
       if (promote !== before.promote || replaces !== before.replaces)
-        this.wrong(`${who}, in which ${id} is to become something else than before`);
+        this.wrong(`${who}, in which the intended role of ${id} has changed`);
     }
   }
 
-  /** The last round of a learner took less than an election timeout, and ended less than one ago (dissertation §4.2.1); slow disks get more time. */
+  /**
+   * A learner's last catch-up round must take less than an election timeout and have ended less than one ago
+   * (dissertation §4.2.1). Slow disks get more time.
+   */
   private checkCaughtUp(raft: Raft, learner: MemberId): void {
     const { id, now } = raft.state;
     const ofLearner = this.raftOf(learner);
     const held = ofLearner && persistedBy(ofLearner);
     const samples = this.samples.get(id) ?? [];
-    // Each round is held to the limit of the tick at which it ends.
+    // The limit for a round is the one in effect at the tick when it ends.
     const longestSince = (from: number): number =>
       Math.max(0, ...samples.filter(({ tick }) => tick >= from - 1).map(({ round }) => round));
     const ended = now - longestSince(now) - 1;
@@ -133,7 +144,7 @@ export class Memberships {
     const wanted = (samples.findLast(({ tick }) => tick <= since) ?? samples[0])?.last ?? 0;
     if (held !== undefined && held < wanted)
       this.wrong(
-        `member ${id} makes ${learner} a voter, which has ${held} entries; ${wanted} were in the log long ago`,
+        `member ${id} promoted ${learner}, which has only ${held} entries although entry ${wanted} was appended long ago`,
       );
   }
 

@@ -1,6 +1,7 @@
 /**
- * What is committed cannot be lost any more: nobody who lacks it could win an election among the logs as they are (Raft §5.4). Seen when an entry is
- * first applied, so that a rule which is broken shows without the crashes that would make it felt (Raft figure 8).
+ * Checks that committed entries cannot be lost: given the current logs, no member without the entry could win an
+ * election (Raft §5.4). The check runs when an entry is first applied, so it finds bugs without the crashes of Raft
+ * figure 8.
  */
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
 import type { Raft } from '../../../src/core/raft/raft.js';
@@ -10,13 +11,13 @@ import { decides } from './majorities.js';
 export class Permanence {
   private readonly rafts = new Map<MemberId, Raft>();
 
-  /** @param lacksData it has lost its data, so it neither votes nor campaigns */
+  /** @param lacksData whether a member has lost its data, and so neither votes nor campaigns */
   constructor(
     private readonly world: World,
     private readonly lacksData: (member: MemberId) => boolean,
   ) {}
 
-  /** The log of a member that is down is as it was last seen. */
+  /** Records the member's log. While the member is down, the last recorded log is used. */
   onStep(raft: Raft): void {
     this.rafts.set(raft.state.id, raft);
   }
@@ -41,7 +42,7 @@ function holds({ state: { log, commit } }: Raft, index: Index, term: Term): bool
   return index <= log.last && (own === undefined || own === term);
 }
 
-/** By the log on its disk, whatever it has voted so far. */
+/** Whether the voter's persisted log permits a vote for the candidate, ignoring any vote already cast. */
 function wouldVote({ state: { log, recovering } }: Raft, { state: candidate }: Raft): boolean {
   const own = log.termAt(log.persisted);
   if (recovering || own === undefined) return false;

@@ -1,6 +1,7 @@
 /**
- * A write is applied if and only if the rights at its place in the log allow it to who really sent it; a request id or a stream of bulk writes is remembered for one
- * user alone; and nothing of users is in the log before their level.
+ * Checks that a write is applied if and only if the permissions at its log position allow it for its real sender, that
+ * request IDs and bulk streams are deduplicated per user, and that the log has no user data below the required feature
+ * level.
  */
 import { isDenial } from '../../../src/base/errors.js';
 import { since } from '../../../src/base/levels.js';
@@ -20,18 +21,18 @@ interface Write {
 }
 
 export class Permissions {
-  /** While users were on. */
+  /** Counts of writes while authentication was enabled. */
   allowed = 0;
   refused = 0;
-  /** Requests that got an earlier answer. */
+  /** Requests that were deduplicated. */
   repeats = 0;
-  /** By label: see labelsOf. */
+  /** Keyed by label; see labelsOf. */
   private readonly writes = new Map<string, Write>();
-  /** By user and id. False: it is not sure whom the caller was taken for. */
+  /** Keyed by user and request ID. The value is false if the caller's identity was ambiguous. */
   private readonly remembered = new Map<string, boolean>();
-  /** What the newest entry has added to those. */
+  /** The keys that the newest entry added to `remembered`. */
   private rememberedLast: string[] = [];
-  /** What is being applied for the first time; that all others make the same of it is for committed.ts. */
+  /** The batch being applied for the first time. committed.ts checks that other members apply it identically. */
   private batch: Batch | undefined;
   private lastIndex = 0;
   private requestId = '';
@@ -46,7 +47,7 @@ export class Permissions {
     this.writes.set(label, { visit, demand });
   }
 
-  /** Looks on at each command, since rights and leases change within an entry. */
+  /** Hooks into each command, because permissions and leases can change within an entry. */
   observe(machine: StateMachine): void {
     const apply = machine.apply.bind(machine);
     const applyOnce = machine['applyOnce'].bind(machine);
@@ -60,7 +61,7 @@ export class Permissions {
         this.lastIndex = Math.max(this.lastIndex, batch.index);
         return applied;
       } catch (error) {
-        // Its member stops half way, as at a damaged record; the next one begins the entry anew.
+        // The member stopped midway, for example at a corrupt record. The next member applies the entry from the start.
         for (const name of this.rememberedLast) this.remembered.delete(name);
         this.policies.forgetAfter(this.lastIndex);
         throw error;
@@ -84,7 +85,7 @@ export class Permissions {
   private beforeTheLevel({ index, runs }: Batch): void {
     for (const { command, principal } of runs.flatMap(({ requests }) => requests))
       if (principal || command.kind === 'changeAuth' || (command.kind === 'leaseKeepAlive' && command.principals))
-        this.world.violated('levels', `entry ${index} speaks of users before their level`);
+        this.world.violated('levels', `entry ${index} contains user data below the required feature level`);
   }
 
   private judge(machine: StateMachine, { index, wallMs }: Batch, command: Command, run: () => Result): Result {
@@ -100,18 +101,18 @@ export class Permissions {
       const wrong = (what: string): void =>
         this.world.violated('permissions', `entry ${index} ${what} ${visit.words}, which needs ${needs.join(', ')}`);
       if (!may.includes(!refused)) wrong(refused ? 'refuses' : 'applies');
-      if (refused && machine.revision !== revision) wrong('refuses and yet applies');
+      if (refused && machine.revision !== revision) wrong('denies and yet applies');
       visit.refusedInLog ||= refused;
       if (policy.enabled) this[refused ? 'refused' : 'allowed']++;
     }
     if (command.kind === 'changeAuth' && result.kind !== 'error') {
-      this.world.trace.note('changes rights', `e${index}`, JSON.stringify(command.change));
+      this.world.trace.note('changes permissions', `e${index}`, JSON.stringify(command.change));
       this.policies.add(index, policy.with(command.change, wallMs));
     }
     return result;
   }
 
-  /** Nobody may make such a token. */
+  /** Whether the command creates a token with more permissions than its user, which is never allowed. */
   private exceedsItsUser(command: Command): boolean {
     if (command.kind !== 'changeAuth' || command.change.action !== 'addToken') return false;
     const policy = this.policies.newest;
@@ -119,7 +120,7 @@ export class Permissions {
     return user !== undefined && command.change.grants.some((grant) => !policy.has(user.life, grantText(grant)));
   }
 
-  /** @param apply runs the command, or the operations of a packet, unless it takes them for a repeat */
+  /** @param apply runs the command or the packet's operations, unless they are deduplicated */
   private once<T extends { readonly result: Result }>(command: Command, id: string, apply: () => T): T {
     const visit = this.batch && this.writesOf(command)[0]?.visit;
     if (!visit) return apply();
@@ -129,17 +130,23 @@ export class Permissions {
     if (this.runs === runs && !(command.kind === 'bulk' && isRefusal(outcome.result))) {
       this.repeats++;
       if (!names.some((name) => remembered.has(name)))
-        world.violated('deduplication', `${visit.words} gets an answer to ${id}, and nothing was done for its user`);
+        world.violated(
+          'deduplication',
+          `${visit.words} was deduplicated as ${id}, but its user has had no such request applied`,
+        );
     } else if (!isRefusal(outcome.result)) {
       if (names.every((name) => remembered.get(name)))
-        world.violated('deduplication', `${visit.words} is applied, and its user has had ${id} applied before`);
+        world.violated(
+          'deduplication',
+          `${visit.words} was applied, but its user's request ${id} had already been applied`,
+        );
       this.rememberedLast.push(...names.filter((name) => !remembered.has(name)));
       for (const name of names) remembered.set(name, names.length === 1);
     }
     return outcome;
   }
 
-  /** Undefined: it is not of a user. */
+  /** An element is undefined if the write was not sent by a simulated user. */
   private writesOf(command: Command): (Write | undefined)[] {
     return labelsOf(command, this.requestId).map((label) => this.writes.get(label));
   }
@@ -149,7 +156,10 @@ function isRefusal(result: Result): boolean {
   return result.kind === 'error' && isDenial(result.reason);
 }
 
-/** Something in a command that only one call has sent. The log says who has, too, but that is what is to be checked. */
+/**
+ * Returns labels that identify the sender of a command. The principal in the log cannot be used, because it is under
+ * test.
+ */
 function labelsOf(command: Command, requestId: string): readonly string[] {
   switch (command.kind) {
     case 'put':

@@ -1,6 +1,6 @@
 /**
- * What a member says is on its disk and stays there (Raft §5.2, §5.3, figure 2): votes that it gives and asks for, entries that it acknowledges; and it
- * drops none of those while the term lasts.
+ * Checks that a member persists votes and entries before announcing them (Raft §5.2, §5.3, figure 2), and drops no
+ * acknowledged entry during the term.
  */
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
 import type { Raft } from '../../../src/core/raft/raft.js';
@@ -22,21 +22,21 @@ export class Promises {
     if (!raft) return;
     if (message.kind === 'voteRequest') this.onVote(raft, message.term, message.from, 'asks for votes');
     else if (message.kind === 'voteReply' && message.granted) this.onVote(raft, message.term, message.to, 'votes');
-    // One that waited for the disk while the term changed speaks of the entries before that.
+    // If the term changed while the reply waited for the disk, the reply refers to the earlier entries.
     else if (message.kind === 'appendReply' && !message.rejected && message.term === raft.state.term)
       this.onAcknowledged(raft, message);
   }
 
   private onVote({ state: { id, persistence } }: Raft, term: Term, votedFor: MemberId, does: string): void {
     if (persistence.term > term || (persistence.term === term && persistence.votedFor === votedFor)) return;
-    this.world.violated('promises', `member ${id} ${does} in term ${term} before that is on its disk`);
+    this.world.violated('promises', `member ${id} ${does} in term ${term} before persisting its vote`);
   }
 
   private onAcknowledged(raft: Raft, { from, to, term, index }: AppendReply): void {
     const persisted = persistedBy(raft);
     if (persisted !== undefined && persisted < index)
       this.world.violated('promises', `member ${from} acknowledges entry ${index}, which it has not written`);
-    // What agrees with the leader's log, not how long its own is.
+    // The acknowledged index must be one that matches the leader's log, not just the follower's last index.
     const leader = this.raftOf(to)?.state;
     const own = raft.state.log.termAt(index);
     if (leader?.role === 'leader' && leader.term === term && own !== undefined) {
@@ -44,7 +44,7 @@ export class Promises {
       if (wanted !== undefined && wanted !== own)
         this.world.violated(
           'promises',
-          `member ${from} acknowledges entry ${index} of term ${own}, the leader's is of ${wanted}`,
+          `member ${from} acknowledges entry ${index} of term ${own}, but the leader's entry has term ${wanted}`,
         );
     }
     const known = this.promised.get(from);

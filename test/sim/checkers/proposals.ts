@@ -21,7 +21,7 @@ const successors: Partial<Record<ProposalState, readonly ProposalState[]>> = {
 
 interface Tracked {
   state: ProposalState;
-  /** The document's own text when the proposal was made. */
+  /** The document's overrides when the proposal was made. */
   readonly original: string | undefined;
 }
 
@@ -40,13 +40,13 @@ export class Proposals {
     return [...this.tracked].flatMap(([id, { state }]) => (state === 'WAITING' || state === 'TEMPORARY' ? id : []));
   }
 
-  /** A leader was given these readings of its voters' clocks. */
+  /** Records the voters' clock readings that a leader received. */
   onClocks(times: readonly number[], voters: number): void {
     const reached = times.filter((time) => 2 * times.filter((other) => other >= time).length > voters);
     this.reachedMs = Math.max(this.reachedMs, ...reached);
   }
 
-  /** An entry was applied for the first time. */
+  /** Called the first time any member applies an entry. */
   onApplied({ changes }: Applied): void {
     for (const { revision, changes: ofRevision } of changes) {
       const before = new Map(this.values);
@@ -91,7 +91,7 @@ export class Proposals {
       if (key === layerKey && this.lastEditOfDependent > proposal.publishedAt) this.undoneAfterEdits++;
     } else {
       expect(is === was, `changes ${key} when it becomes ${state}`);
-      expect(state !== 'PUBLISHED' || is !== proposed, 'stays for good');
+      expect(state !== 'PUBLISHED' || is !== proposed, 'is never undone');
     }
   }
 

@@ -1,7 +1,7 @@
 /**
- * Who leads was elected, and what a leader commits is stored, by a majority of the voters that count there and then, of both groups while they are
- * joint (Raft §5.2, §5.3, dissertation §4.3). Told from the messages, not from what the leader believes: votes that were given, and entries that
- * were acknowledged.
+ * Checks that leaders are elected, and entries committed, by a majority of the current voters, or both majorities in a
+ * joint configuration (Raft §5.2, §5.3, dissertation §4.3). It counts the vote and append replies actually sent, not
+ * the leader's own records.
  */
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
 import type { Raft } from '../../../src/core/raft/raft.js';
@@ -10,11 +10,11 @@ import type { PeerMessage } from '../../../src/replica/transport/transport.js';
 import type { World } from '../world.js';
 import { decides } from './majorities.js';
 
-/** Of one term. */
+/** The votes and acknowledgments of one term. */
 interface Messages {
-  /** Candidate: who voted for it. */
+  /** The voters for each candidate. */
   readonly votes: Map<MemberId, Set<MemberId>>;
-  /** To its leader: up to where. */
+  /** The highest index that each member acknowledged to the term's leader. */
   readonly acknowledged: Map<MemberId, Index>;
 }
 
@@ -54,11 +54,13 @@ export class Quorums {
   private onElected({ state: { id, term, membership } }: Raft): void {
     const votes = new Set(this.of(term).votes.get(id)).add(id);
     if (decides(membership, votes)) return;
-    const sentence = `member ${id} leads in term ${term} by the votes of ${list(votes)}; the voters are ${words(membership)}`;
+    const sentence = `member ${id} became leader in term ${term} with the votes of ${list(votes)}; the voters are ${words(membership)}`;
     this.world.violated('quorums', sentence);
   }
 
-  /** @param before what counted before this event: a joint membership that it commits ends in the same event */
+  /**
+   * @param before the membership before this event, because a joint configuration is left in the event that commits it
+   */
   private onCommitted({ state: { id, term, commit, membership, log } }: Raft, before: Membership): void {
     const holders = new Set<MemberId>();
     for (const [member, index] of this.of(term).acknowledged) if (index >= commit) holders.add(member);

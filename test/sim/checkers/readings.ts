@@ -1,6 +1,7 @@
 /**
- * What a reader of documents holds after each message is exactly what is meant for it at that revision: no release in part, none that it is not in, and none
- * lost while it runs, unless the reader was replaced. `since` never falls. The rules are written down a second time here, over the bare records.
+ * Checks that after each message a document reader holds exactly the versions it should at that revision. It gets a
+ * release completely or not at all, only if selected, and keeps it while the release runs unless the reader was
+ * replaced. `since` never decreases. The rules are reimplemented here on the raw records.
  */
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
@@ -27,11 +28,11 @@ export function openReleases(history: History, revision: Revision): Release[] {
 }
 
 export class Readings {
-  /** Of the last message. */
+  /** The revision of the last message. */
   revision: Revision | undefined;
   private readonly held = new Map<string, string>();
   private readonly since = new Map<string, number>();
-  /** The releases that it was in at the last message. */
+  /** The releases that included this reader at the last message. */
   private entered = new Set<number>();
 
   constructor(
@@ -88,7 +89,7 @@ export function placeOf(salt: string, name: string): number {
   return createHash('sha256').update(salt).update(Buffer.of(0)).update(name).digest().readUIntBE(0, 6);
 }
 
-/** The last admission that concerns the reader decides. Undefined: none does. */
+/** Whether the release selects the reader, according to the last admission that applies. Undefined if none applies. */
 function chooses({ salt, steps, admissions }: Release, { name, zone }: Facts): boolean | undefined {
   const place = placeOf(salt, name);
   const last = admissions

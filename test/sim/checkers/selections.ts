@@ -1,6 +1,6 @@
 /**
- * What a watch of instances tells its consumer: after every message the consumer holds exactly what its selector selects of the state at the message's revision,
- * nothing was passed over, nothing was said for nothing, and the checksum is that of what it holds.
+ * Checks instance watches. After each message, the consumer must hold exactly the instances that its selector matches
+ * at that revision, no change may be skipped, no message may be empty, and the checksum must match.
  */
 import { createHash } from 'node:crypto';
 import type { Key, MemberId, Revision } from '../../../src/base/ids.js';
@@ -8,7 +8,7 @@ import type { WatchRegistryResponse } from '../../../src/wire/proto/gen/quorate.
 import type { History } from '../history.js';
 import type { World } from '../world.js';
 
-/** Names as they are stored; none: everything. */
+/** A selector, with statuses and healths in their stored form. An empty list matches everything. */
 export interface Selected {
   readonly statuses: readonly string[];
   readonly healths: readonly string[];
@@ -22,10 +22,10 @@ const range = { key: root as Key, end: '/quorate/registry/app/s0' as Key };
 const twoTo48 = 2 ** 48;
 
 export class SelectionChecker {
-  /** Messages that were taken in. */
+  /** The number of messages received. */
   told = 0;
   private holding = new Map<string, number>();
-  /** What it holds is that of this revision; undefined: it holds nothing yet. */
+  /** The revision of the held instances. Undefined before the first message. */
   private at: Revision | undefined;
 
   constructor(
@@ -49,26 +49,29 @@ export class SelectionChecker {
       if (this.at !== undefined && revision < this.at) this.wrong(member, `goes back from ${this.at} to ${revision}`);
       this.holding = new Map(snapshot.instances.map((instance) => [instance.id, instance.revision]));
     } else if (changes) {
-      if (this.at === undefined || revision <= this.at) this.wrong(member, `tells ${revision} after ${this.at}`);
-      if (changes.updated.length + changes.removed.length === 0) this.wrong(member, `wakes for nothing at ${revision}`);
+      if (this.at === undefined || revision <= this.at)
+        this.wrong(member, `received revision ${revision} after ${this.at}`);
+      if (changes.updated.length + changes.removed.length === 0)
+        this.wrong(member, `received an empty change at revision ${revision}`);
       if (!changes.conflated) this.compare(member, (revision - 1) as Revision, 'before');
       for (const { id } of changes.removed)
-        if (!this.holding.delete(id)) this.wrong(member, `removes ${id}, which was not told of, at ${revision}`);
+        if (!this.holding.delete(id))
+          this.wrong(member, `received the removal of unknown instance ${id} at revision ${revision}`);
       for (const { id, revision: modified } of changes.updated) this.holding.set(id, modified);
     }
     this.at = revision;
     this.compare(member, revision, 'at');
     const sum = checksumOf(this.holding);
-    if (checksum !== sum) this.wrong(member, `says checksum ${checksum} at ${revision}, it is ${sum}`);
+    if (checksum !== sum) this.wrong(member, `received checksum ${checksum} at revision ${revision}, expected ${sum}`);
   }
 
-  /** It begins anew, and holds nothing. */
+  /** Resets the checker for a new consumer. */
   forget(): void {
     this.holding = new Map();
     this.at = undefined;
   }
 
-  /** Whether nothing has happened up to the revision that it should have been told of. */
+  /** Whether the consumer has received every relevant change up to the revision. */
   isUpToDate(revision: Revision): boolean {
     return this.at !== undefined && same(this.holding, this.expected(revision));
   }
@@ -76,7 +79,7 @@ export class SelectionChecker {
   private compare(member: MemberId, revision: Revision, when: string): void {
     const expected = this.expected(revision);
     if (same(this.holding, expected)) return;
-    this.wrong(member, `holds ${words(this.holding)} ${when} ${revision}, it selects ${words(expected)}`);
+    this.wrong(member, `holds ${words(this.holding)} ${when} revision ${revision}, expected ${words(expected)}`);
   }
 
   private expected(revision: Revision): Holding {
@@ -108,7 +111,7 @@ function words(holding: Holding): string {
   return `{${[...holding].sort().map(([id, revision]) => `${id}@${revision}`)}}`;
 }
 
-/** Reckoned as registry.proto defines it. */
+/** Computes the checksum as registry.proto defines it. */
 function checksumOf(holding: Holding): number {
   let sum = 0;
   for (const [id, revision] of holding) {

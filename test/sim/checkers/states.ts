@@ -1,4 +1,4 @@
-/** The state of a member stands for exactly its applied index: chain hash on disk, revision, clock; and revisions only grow. */
+/** Checks that a member's chain hash, revision and clock match its applied index, and that revisions never decrease. */
 import type { Index, MemberId, Revision } from '../../../src/base/ids.js';
 import type { History } from '../history.js';
 import type { SimMember } from '../members.js';
@@ -14,12 +14,12 @@ export class States {
     private readonly history: History,
   ) {}
 
-  /** All chain hashes in one: what two runs of a seed must share. */
+  /** The latest chain hash, which must be the same in every run of a seed. */
   get hash(): string {
     return [...this.chains].map(([index, { hash }]) => `${index}:${hash}`).at(-1) ?? '';
   }
 
-  /** A machine was loaded from disk, at a start or after an image. */
+  /** Called when a state machine has been loaded from disk, at startup or after a snapshot. */
   onLoaded(member: SimMember): void {
     const machine = member.replica?.machine;
     if (!machine || machine.appliedIndex === 0) return;

@@ -1,6 +1,6 @@
 /**
- * Who is not in the cluster any more, or was away, disturbs nobody: a member that hears its leader enters no term because another asks for its vote,
- * unless the leader wished it (dissertation §4.2.3).
+ * Checks leader stickiness (dissertation §4.2.3), which keeps removed or returning members from disrupting the cluster.
+ * A member with a live leader must not raise its term for a vote request, except during a leadership transfer.
  */
 import type { MemberId, Term } from '../../../src/base/ids.js';
 import type { Raft } from '../../../src/core/raft/raft.js';
@@ -19,7 +19,7 @@ export class Stickiness {
 
   constructor(private readonly world: World) {}
 
-  /** What the event hands over, if it does. */
+  /** Records the message that the current event delivers. */
   onArrives(message: PeerMessage): void {
     this.arrived = message;
   }
@@ -32,7 +32,7 @@ export class Stickiness {
     if (asked && before?.raft === raft && before.hearsLeader && term > before.term)
       this.world.violated(
         'stickiness',
-        `member ${id} has a leader in term ${before.term} and follows ${asked.from} into term ${term}`,
+        `member ${id} had a leader in term ${before.term}, but moved to term ${term} on a vote request from ${asked.from}`,
       );
     const hearsLeader = role === 'leader' || (leader !== undefined && now - leaderHeardAt < options.electionTicks);
     if (before?.raft !== raft || before.term !== term || before.hearsLeader !== hearsLeader)

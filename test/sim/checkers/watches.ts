@@ -1,4 +1,7 @@
-/** Watches are ordered, unique, complete, atomic per revision and resumable; what a watch says of its progress is never ahead of what it gave. */
+/**
+ * Checks that watches are ordered, unique, complete, atomic per revision and resumable, and that progress notifications
+ * never run ahead of delivered events.
+ */
 import type { MemberId, Revision } from '../../../src/base/ids.js';
 import type { Change } from '../../../src/core/machine/types.js';
 import type { KeyRange } from '../../../src/replica/watch/types.js';
@@ -6,7 +9,7 @@ import { covers, type History, sameVersion } from '../history.js';
 import type { World } from '../world.js';
 
 export class WatchChecker {
-  /** All changes up to here were given, on one member or several. */
+  /** All changes up to this revision have been delivered, possibly by several members. */
   position = 1 as Revision;
   delivered = 0;
 
@@ -17,7 +20,7 @@ export class WatchChecker {
     readonly name: string,
   ) {}
 
-  /** Another watch, from somewhere else. */
+  /** Starts a new watch after the given revision. */
   beginAfter(position: Revision): void {
     this.position = position;
   }
@@ -25,7 +28,7 @@ export class WatchChecker {
   onChanges(member: MemberId, revision: Revision, changes: readonly Change[]): void {
     this.delivered++;
     if (revision <= this.position) {
-      this.wrong(member, `gives revision ${revision} after ${this.position}`);
+      this.wrong(member, `delivered revision ${revision} after ${this.position}`);
       return;
     }
     this.expectNothing(member, (revision - 1) as Revision);
@@ -37,36 +40,40 @@ export class WatchChecker {
         return wanted !== undefined && sameVersion(current, wanted);
       });
     if (!same)
-      this.wrong(member, `gives ${changes.length} changes of revision ${revision} that are not its ${expected.length}`);
+      this.wrong(
+        member,
+        `delivered ${changes.length} changes for revision ${revision} that differ from the ${expected.length} expected`,
+      );
     this.position = revision;
   }
 
-  /** @param applied revision of the member that says it */
+  /** @param applied the revision of the member that sent the notification */
   onProgress(member: MemberId, revision: Revision, applied: Revision): void {
     if (revision > applied) {
-      this.wrong(member, `says it has given all up to ${revision}, its member is at ${applied}`);
+      this.wrong(member, `reported progress up to ${revision}, but the member is at ${applied}`);
       return;
     }
     if (revision <= this.position) return;
     if (revision > this.history.revision) {
-      this.wrong(member, `says it has given all up to ${revision}, which is not there yet`);
+      this.wrong(member, `reported progress up to ${revision}, which does not exist yet`);
       return;
     }
     this.expectNothing(member, revision);
     this.position = revision;
   }
 
-  /** A resync: the state at `revision` is taken as a whole, but never an older one. */
+  /** A resync: the client reloads the full state at `revision`, but never moves backward. */
   onCompacted(member: MemberId, compacted: Revision, revision: Revision): void {
     // A watch may begin at the compacted revision itself.
-    if (compacted <= this.position + 1) this.wrong(member, `says ${this.position} is compacted, ${compacted} is`);
+    if (compacted <= this.position + 1)
+      this.wrong(member, `reported ${this.position} as compacted, but the compacted revision is ${compacted}`);
     if (revision > this.position) this.position = revision;
   }
 
   private expectNothing(member: MemberId, upTo: Revision): void {
     for (let missed = this.position + 1; missed <= upTo; missed++)
       if (this.concerned(missed).length > 0) {
-        this.wrong(member, `passes over revision ${missed} on the way from ${this.position} to ${upTo}`);
+        this.wrong(member, `skipped revision ${missed} between ${this.position} and ${upTo}`);
         return;
       }
   }

@@ -1,4 +1,4 @@
-/** Consul's instances, checks and sessions. */
+/** Mutants of Consul's instances, checks and sessions. */
 import type { Mutant } from './mutant.js';
 
 export const consulBugs: readonly Mutant[] = [
@@ -19,7 +19,7 @@ export const consulBugs: readonly Mutant[] = [
   {
     name: 'node-fault-skips-written-instances',
     plants: 'An instance that a txn writes misses the failure of its node in the same txn.',
-    why: 'The machine and the txn each leave the instance to the other.',
+    why: 'The state machine and the txn each leave updating the instance to the other.',
     edits: [
       {
         file: 'src/server/call/record-txn.ts',
@@ -32,7 +32,7 @@ export const consulBugs: readonly Mutant[] = [
   },
   {
     name: 'failed-txn-changes-registry',
-    plants: 'A txn whose compares fail still grants its leases and writes its instances.',
+    plants: 'A txn whose compares fail still creates its leases and writes its instances.',
     why: 'Release 0.2.0 left the leases of a rejected registration behind.',
     edits: [
       { file: 'src/core/machine/commands/txn.ts', find: ' && path.next() ? txn.registry', replace: ' ? txn.registry' },

@@ -1,11 +1,11 @@
-/** Comparing what members hold: false alarms, and who is believed. */
+/** Mutants of the consistency check: false alarms, and trusting the wrong members. */
 import type { Mutant } from './mutant.js';
 
 export const contentsBugs: readonly Mutant[] = [
   {
     name: 'answer-to-an-earlier-question-compared',
-    plants: 'Contents are compared with answers to earlier questions, too.',
-    why: 'What a member held after one entry says nothing of what it holds after another: messages come late, and again.',
+    plants: 'The consistency check accepts responses from earlier rounds.',
+    why: 'Messages can be delayed or duplicated, and the state at one entry cannot be compared with the state at another.',
     edits: [
       {
         file: 'src/replica/integrity/consistency-check.ts',
@@ -19,7 +19,7 @@ export const contentsBugs: readonly Mutant[] = [
   {
     name: 'disks-compared-as-of-different-entries',
     plants: 'Members compare their disks as of different log entries.',
-    why: 'A disk that has gone on holds something else, rightly. Guarded by the index of the store and by that of the image; here by neither.',
+    why: 'Disks at different indexes legitimately differ. Both the store and the snapshot check the index, so both checks are removed.',
     edits: [
       {
         file: 'src/replica/integrity/consistency-check.ts',
@@ -42,8 +42,8 @@ export const contentsBugs: readonly Mutant[] = [
   },
   {
     name: 'majority-of-those-who-answered-is-believed',
-    plants: 'Without a majority of all voters the largest group of those who answered is believed.',
-    why: 'Members that are down may side with either: two of five would have the third throw its data away.',
+    plants: 'Without a majority of all voters, the largest group of respondents is trusted.',
+    why: 'Unreachable members might agree with either side, so two of five could make a third discard its data.',
     edits: [
       {
         file: 'src/replica/integrity/differences.ts',
@@ -52,6 +52,6 @@ export const contentsBugs: readonly Mutant[] = [
       },
     ],
     seeds: 0,
-    unit: { test: 'test/replica/integrity/differences.test.ts', because: 'members of the simulator hold the same' },
+    unit: { test: 'test/replica/integrity/differences.test.ts', because: 'simulated members never diverge' },
   },
 ];

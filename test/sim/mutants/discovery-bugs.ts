@@ -1,11 +1,11 @@
-/** Services: the guard, health, what watches of instances select, and drains. */
+/** Service discovery mutants: self-preservation, health, instance watches and drains. */
 import type { Mutant } from './mutant.js';
 
 export const discoveryBugs: readonly Mutant[] = [
   {
     name: 'deregistered-counts-as-ended',
-    plants: 'An instance that is deregistered counts as one whose lease has expired.',
-    why: 'Eureka’s self-preservation counts renewals alone: instances that are shut down on purpose look like ones that were cut off.',
+    plants: 'A deregistered instance counts as expired.',
+    why: 'Eureka’s self-preservation counts only renewals, so a deliberate shutdown looks like a network failure.',
     edits: [
       {
         file: 'src/core/machine/commands/deregister.ts',
@@ -20,7 +20,7 @@ export const discoveryBugs: readonly Mutant[] = [
   {
     name: 'suspect-cannot-be-deregistered',
     plants: 'A SUSPECT instance stays when its owner deregisters it.',
-    why: 'Eureka’s self-preservation once more: what is held is held also against its owner’s word.',
+    why: 'As in Eureka’s self-preservation, an instance stays held even against its owner’s request.',
     edits: [
       {
         file: 'src/core/machine/commands/deregister.ts',
@@ -33,8 +33,8 @@ export const discoveryBugs: readonly Mutant[] = [
   },
   {
     name: 'guard-never-steps-in',
-    plants: 'The guard never keeps a vanished service listed, because it compares a share with a percentage.',
-    why: 'A share compared with a number that is a hundred times too large: the guard is there and does nothing.',
+    plants: 'Self-preservation never starts, because it compares a fraction with a percentage.',
+    why: 'The threshold is a hundred times too high, so the feature is enabled but has no effect.',
     edits: [
       {
         file: 'src/core/machine/registry/services.ts',
@@ -47,8 +47,8 @@ export const discoveryBugs: readonly Mutant[] = [
   },
   {
     name: 'guard-steps-in-for-few',
-    plants: 'The guard steps in however few instances have vanished.',
-    why: 'The least number is forgotten: in a small service one death is most of it.',
+    plants: 'Self-preservation starts however few instances have expired.',
+    why: 'Without the minimum count, a single failure exceeds the threshold in a small service.',
     edits: [
       {
         file: 'src/core/machine/registry/services.ts',
@@ -61,8 +61,8 @@ export const discoveryBugs: readonly Mutant[] = [
   },
   {
     name: 'guard-forgets-at-restart',
-    plants: 'A restarted member does not count the instances that the guard remembers.',
-    why: 'Raft §7: what a decision depends on is part of the state. How many have ended is known only to members that lived through it.',
+    plants: 'A restarted member does not count the expired instances that self-preservation remembers.',
+    why: 'Raft §7: every input to a decision must be part of the state. Otherwise only members that never restarted know the count.',
     edits: [
       {
         file: 'src/core/machine/kv/key-space.ts',
@@ -75,8 +75,8 @@ export const discoveryBugs: readonly Mutant[] = [
   },
   {
     name: 'guard-missing-from-image',
-    plants: 'Snapshots leave out the instances that the guard remembers.',
-    why: 'Raft §7: an image without what the guard remembers makes another member of whoever takes it.',
+    plants: 'Snapshots omit the expired instances that self-preservation remembers.',
+    why: 'Raft §7: a member that installs such a snapshot diverges from the others.',
     edits: [
       {
         file: 'src/storage/snapshot-stream.ts',
@@ -89,7 +89,7 @@ export const discoveryBugs: readonly Mutant[] = [
   {
     name: 'guard-lists-a-part-first',
     plants: 'When a large lease expires, only some of its instances stay listed at first.',
-    why: 'Found here: what does not fit into the first revision leaves the list until its own, and consumers call the few that are left.',
+    why: 'A past bug: instances that do not fit into the first revision are briefly unlisted, and consumers call the few that remain.',
     edits: [
       {
         file: 'src/core/machine/leases/expiry.ts',
@@ -100,13 +100,13 @@ export const discoveryBugs: readonly Mutant[] = [
     seeds: 0,
     unit: {
       test: 'test/core/machine/registry/self-preservation.test.ts',
-      because: 'no lease of the simulator has so many instances',
+      because: 'no simulated lease has that many instances',
     },
   },
   {
     name: 'replaced-owner-takes-back',
     plants: 'An owner whose instance was taken over takes it back with its next update.',
-    why: 'Found here: two processes with one id, each of which takes the instance back with its next update, change it for ever.',
+    why: 'A past bug: two processes with the same ID overwrite each other’s instance forever.',
     edits: [
       {
         file: 'src/core/machine/commands/register.ts',
@@ -117,13 +117,13 @@ export const discoveryBugs: readonly Mutant[] = [
     seeds: 0,
     unit: {
       test: 'test/core/machine/registry/registry.test.ts',
-      because: 'sessions of the simulator have an instance each',
+      because: 'each simulated client has its own instance',
     },
   },
   {
     name: 'mark-ends-with-registration',
-    plants: 'The status that an operator has set is lost when the instance registers again.',
-    why: 'Eureka without its override: what an operator took out of service is back with the next registration.',
+    plants: 'An operator’s status override is lost when the instance registers again.',
+    why: 'Eureka has status overrides for this reason: otherwise the next registration puts the instance back in service.',
     edits: [
       {
         file: 'src/core/machine/commands/register.ts',
@@ -136,8 +136,8 @@ export const discoveryBugs: readonly Mutant[] = [
   },
   {
     name: 'suspect-for-ever',
-    plants: 'Instances stay SUSPECT for a minute longer than they may.',
-    why: 'Eureka’s self-preservation has no end of its own: what is gone for good stays listed.',
+    plants: 'Instances stay SUSPECT for a minute longer than the hold time.',
+    why: 'Eureka’s self-preservation has no time limit, so dead instances stay listed.',
     edits: [
       {
         file: 'src/core/machine/leases/expiry.ts',
@@ -150,15 +150,15 @@ export const discoveryBugs: readonly Mutant[] = [
   },
   {
     name: 'hold-is-a-clients-lease-after-restart',
-    plants: 'A restarted member takes the guard’s leases for those of clients.',
-    why: 'Whose lease it is does not come back from disk: the hold of a service ends differently on members that were restarted.',
+    plants: 'A restarted member treats self-preservation leases as client leases.',
+    why: 'The lease’s owner is not loaded from disk, so a hold ends differently on restarted members.',
     edits: [{ file: 'src/storage/records.ts', find: 'ofMachine: record.ofMachine,', replace: 'ofMachine: false,' }],
     seeds: 60,
   },
   {
     name: 'suspects-counted-as-alive',
-    plants: 'The guard counts SUSPECT instances as alive.',
-    why: 'The guard takes those that it holds itself for a service that is well again, and lets go of them after a window.',
+    plants: 'Self-preservation counts SUSPECT instances as alive.',
+    why: 'The held instances make the service look recovered, so they are released after one window.',
     edits: [
       {
         file: 'src/core/machine/registry/services.ts',
@@ -171,16 +171,16 @@ export const discoveryBugs: readonly Mutant[] = [
   },
   {
     name: 'registered-again-and-still-remembered',
-    plants: 'The guard still remembers an instance as vanished after it has registered again.',
-    why: 'Who comes back in time is remembered as ended all the same: the guard counts it twice, and lists what was there before over it.',
+    plants: 'An instance is still remembered as expired after it has registered again.',
+    why: 'Self-preservation then counts the instance twice, and can overwrite it with its old record.',
     edits: [{ file: 'src/core/machine/commands/register.ts', find: '  clearExpiryRecord(parts, key);\n', replace: '' }],
     seeds: 30,
     expect: ['guards'],
   },
   {
     name: 'health-of-another-registration',
-    plants: 'The result of a check is applied to an instance that has registered anew since.',
-    why: 'Consul’s checks by name: what a check found of a dead instance is held against its successor.',
+    plants: 'A health check result is applied to an instance that has since registered again.',
+    why: 'As with Consul’s checks, which are keyed by name, a dead instance’s result is applied to its successor.',
     edits: [
       {
         file: 'src/core/machine/commands/set-health.ts',
@@ -194,7 +194,7 @@ export const discoveryBugs: readonly Mutant[] = [
   {
     name: 'check-overwrites-suspect',
     plants: 'The result of a check replaces the health of a SUSPECT instance.',
-    why: 'A check that reaches an instance that is cut off from the store makes it look registered, on a lease that ends.',
+    why: 'A successful check of an instance that cannot reach the store makes it look registered, although its lease is about to end.',
     edits: [
       {
         file: 'src/core/machine/registry/instance-json.ts',
@@ -207,8 +207,8 @@ export const discoveryBugs: readonly Mutant[] = [
   },
   {
     name: 'failing-made-suspect',
-    plants: 'The guard lists an instance that was FAILING as SUSPECT, which counts as usable.',
-    why: 'Found here: the guard made usable again what a check had found broken.',
+    plants: 'Self-preservation lists a FAILING instance as SUSPECT, which counts as usable.',
+    why: 'A past bug: self-preservation put an instance back in service after its check had failed.',
     edits: [
       {
         file: 'src/core/machine/registry/instance-json.ts',
@@ -222,7 +222,7 @@ export const discoveryBugs: readonly Mutant[] = [
   {
     name: 'checksum-of-names-alone',
     plants: 'The checksum of a list of instances does not cover their revisions.',
-    why: 'A checksum that does not cover the revision proves which instances there are, and not which versions of them.',
+    why: 'Without revisions, the checksum proves which instances a client has, but not which versions.',
     edits: [
       {
         file: 'src/base/instance-checksum.ts',
@@ -235,8 +235,8 @@ export const discoveryBugs: readonly Mutant[] = [
   },
   {
     name: 'leaving-the-selection-untold',
-    plants: 'A watch is not told when an instance stops matching its selector.',
-    why: 'Kubernetes’ watches with a field selector: an object that no longer matches is a deletion to whoever watches.',
+    plants: 'A watch is not notified when an instance stops matching its selector.',
+    why: 'As in a Kubernetes watch with a field selector, an object that stops matching must be reported as deleted.',
     edits: [
       {
         file: 'src/protocols/quorate/registry-view.ts',
@@ -250,7 +250,7 @@ export const discoveryBugs: readonly Mutant[] = [
   {
     name: 'selection-not-known-at-resume',
     plants: 'A resumed watch does not know which instances its client has.',
-    why: 'Kubernetes’ watches again: a stream that resumes does not know what its client holds, so it says nothing of what leaves.',
+    why: 'As in Kubernetes, a resumed watch that does not know its client’s state cannot report instances that leave the selection.',
     edits: [
       {
         file: 'src/protocols/quorate/registry-view.ts',
@@ -263,8 +263,8 @@ export const discoveryBugs: readonly Mutant[] = [
   },
   {
     name: 'drain-answers-before-acknowledged',
-    plants: 'A drain is over before its subscribers have acknowledged the change.',
-    why: 'The deregistration of AWS’ load balancers without a delay: consumers still call what is being stopped.',
+    plants: 'A drain completes before its subscribers have acknowledged the change.',
+    why: 'Like an AWS load balancer without a deregistration delay: consumers still call the instance being stopped.',
     edits: [
       {
         file: 'src/replica/drains.ts',
@@ -277,8 +277,8 @@ export const discoveryBugs: readonly Mutant[] = [
   },
   {
     name: 'drain-asks-own-member-only',
-    plants: 'A drain waits only for the subscribers of the member that was asked.',
-    why: 'What is known of streams is not replicated: a member that asks nobody knows only of its own.',
+    plants: 'A drain waits only for the subscribers of the member that received the request.',
+    why: 'Watch streams are not replicated state, so a member must query its peers to learn about theirs.',
     edits: [
       {
         file: 'src/replica/drains.ts',
@@ -291,8 +291,8 @@ export const discoveryBugs: readonly Mutant[] = [
   },
   {
     name: 'older-acknowledgement-counts',
-    plants: 'An acknowledgement of an earlier change ends a drain.',
-    why: 'That a subscriber has acknowledged something says nothing of this change.',
+    plants: 'An acknowledgment of an earlier change completes a drain.',
+    why: 'An earlier acknowledgment does not show that the subscriber has seen this change.',
     edits: [
       {
         file: 'src/replica/watch/subscribers.ts',
@@ -306,7 +306,7 @@ export const discoveryBugs: readonly Mutant[] = [
   {
     name: 'moving-subscriber-forgotten',
     plants: 'A subscriber whose stream has broken counts as gone at once.',
-    why: 'A stream that broke is not a consumer that is gone: it is on its way to another member.',
+    why: 'A consumer whose stream broke is usually reconnecting to another member.',
     edits: [
       {
         file: 'src/replica/watch/subscribers.ts',
@@ -320,7 +320,7 @@ export const discoveryBugs: readonly Mutant[] = [
   {
     name: 'subscribers-of-lost-member-forgotten',
     plants: 'A drain does not wait for the subscribers of a member that was killed.',
-    why: 'Found here: a member that is killed and back at once has forgotten its subscribers, and says that there are none.',
+    why: 'A past bug: a member that restarts quickly has forgotten its subscribers, and reports that there are none.',
     edits: [
       {
         file: 'src/replica/drains.ts',
@@ -334,7 +334,7 @@ export const discoveryBugs: readonly Mutant[] = [
   {
     name: 'subscribers-of-removed-member-forgotten',
     plants: 'A drain does not wait for the subscribers of a member that was just removed.',
-    why: 'Found here: the clients of a member that was removed a moment ago are on their way to others.',
+    why: 'A past bug: the clients of a recently removed member are still reconnecting to other members.',
     edits: [
       {
         file: 'src/replica/drains.ts',

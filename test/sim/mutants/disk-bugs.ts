@@ -1,11 +1,11 @@
-/** What is on disk together with what, restarts, trimming and images. */
+/** Storage mutants: atomic writes, restarts, log trimming and snapshots. */
 import type { Mutant } from './mutant.js';
 
 export const diskBugs: readonly Mutant[] = [
   {
     name: 'applied-index-behind-its-state',
-    plants: 'The applied index on disk is older than the state beside it.',
-    why: 'etcd #13766: the applied index was not written with the state that it stands for; after a crash entries were applied again.',
+    plants: 'The applied index on disk is older than the stored state.',
+    why: 'etcd #13766: the applied index was not written atomically with its state, so entries were reapplied after a crash.',
     edits: [
       {
         file: 'src/storage/batch-encoder.ts',
@@ -18,7 +18,7 @@ export const diskBugs: readonly Mutant[] = [
   {
     name: 'state-and-log-in-two-batches',
     plants: 'The state is written in one batch and the log in a second.',
-    why: 'etcd #13766, the other way round: the state reaches the disk in a batch before that of the log.',
+    why: 'The reverse of etcd #13766: the state reaches the disk before the log.',
     edits: [
       {
         file: 'src/storage/record-store.ts',
@@ -31,8 +31,8 @@ export const diskBugs: readonly Mutant[] = [
   },
   {
     name: 'reapplied-after-restart',
-    plants: 'A restarted member applies again what its state already holds.',
-    why: 'etcd #13766: what the state on disk holds is handed out again after a restart.',
+    plants: 'A restarted member reapplies entries that are already in its state.',
+    why: 'etcd #13766: entries already reflected on disk are applied again after a restart.',
     edits: [
       {
         file: 'src/replica/raft-setup.ts',
@@ -45,7 +45,7 @@ export const diskBugs: readonly Mutant[] = [
   {
     name: 'log-trimmed-before-state-is-synced',
     plants: 'The log is trimmed up to the applied index, whether or not that state is synced.',
-    why: 'Raft §7: entries may go once the snapshot that replaces them is on stable storage.',
+    why: 'Raft §7: entries may be discarded only once the snapshot that replaces them is on stable storage.',
     edits: [
       {
         file: 'src/replica/snapshots/trimmer.ts',
@@ -58,7 +58,7 @@ export const diskBugs: readonly Mutant[] = [
   {
     name: 'image-over-newer-log',
     plants: 'A follower installs a snapshot although its log already has the snapshot’s last entry.',
-    why: 'Raft §7: where the log already holds the last entry of the image, what follows it is kept; the follower has acknowledged it.',
+    why: 'Raft §7: if the log has the snapshot’s last entry, later entries must be kept, because the follower has acknowledged them.',
     edits: [
       {
         file: 'src/core/raft/follower.ts',
@@ -67,12 +67,12 @@ export const diskBugs: readonly Mutant[] = [
       },
     ],
     seeds: 0,
-    unit: { test: 'test/core/raft/snapshot.test.ts', because: 'hundreds of seeds bring no image that late' },
+    unit: { test: 'test/core/raft/snapshot.test.ts', because: 'no snapshot arrives that late in hundreds of seeds' },
   },
   {
     name: 'older-image-installed',
     plants: 'A follower installs a snapshot that is older than what it has committed.',
-    why: 'Raft §7: an image that came late must not take the state back.',
+    why: 'Raft §7: a delayed snapshot must not revert the state.',
     edits: [
       {
         file: 'src/core/raft/follower.ts',
@@ -84,8 +84,8 @@ export const diskBugs: readonly Mutant[] = [
   },
   {
     name: 'deduplication-missing-from-image',
-    plants: 'Snapshots leave out the remembered requests.',
-    why: 'Raft §8 and dissertation §6.3: what makes repeats harmless is part of the state, and so of the snapshot.',
+    plants: 'Snapshots omit the deduplication records.',
+    why: 'Raft §8 and dissertation §6.3: deduplication records are part of the state, and so of the snapshot.',
     edits: [
       {
         file: 'src/storage/snapshot-stream.ts',
@@ -97,8 +97,8 @@ export const diskBugs: readonly Mutant[] = [
   },
   {
     name: 'deduplication-lost-at-restart',
-    plants: 'A restarted member does not load the remembered requests.',
-    why: 'Dissertation §6.3: the same for a restart from disk.',
+    plants: 'A restarted member does not load the deduplication records.',
+    why: 'Dissertation §6.3: deduplication records must survive a restart.',
     edits: [
       {
         file: 'src/core/machine/state-machine.ts',
@@ -124,7 +124,7 @@ export const diskBugs: readonly Mutant[] = [
   {
     name: 'image-installed-without-hard-state',
     plants: 'Term and vote are not written with an installed snapshot.',
-    why: 'Raft figure 2: term and vote must be as new as the log beside them.',
+    why: 'Raft figure 2: the stored term and vote must be at least as new as the stored log.',
     edits: [
       {
         file: 'src/storage/record-store.ts',
@@ -136,22 +136,22 @@ export const diskBugs: readonly Mutant[] = [
   },
   {
     name: 'old-writes-flushed-over-image',
-    plants: 'Writes of the old state that were waiting go into the installed snapshot.',
-    why: 'Raft §7: what was gathered of the old state must not be written into the new one.',
+    plants: 'Pending writes of the old state are flushed into the installed snapshot.',
+    why: 'Raft §7: buffered writes of the old state must not be applied to the new one.',
     edits: [{ file: 'src/replica/applier.ts', find: '    persister.dropForInstall();\n', replace: '' }],
     seeds: 100,
   },
   {
     name: 'own-commands-open-after-image',
-    plants: 'Commands of this member that a snapshot covers are never answered.',
-    why: 'A member that skips entries by an image never sees the outcomes of its own commands among them.',
+    plants: 'A member’s pending commands that a snapshot covers never get a response.',
+    why: 'A member that skips entries by installing a snapshot never sees the results of its own commands in them.',
     edits: [{ file: 'src/replica/applier.ts', find: '    this.settleOwn(machine);\n', replace: '' }],
     seeds: 500,
   },
   {
     name: 'damage-not-noticed',
-    plants: 'Records are read without comparing their checksum.',
-    why: 'etcd #18096: a record that is not what was written is taken as it is, and the member goes on with it.',
+    plants: 'Records are read without verifying their checksum.',
+    why: 'etcd #18096: the member accepts a corrupt record and keeps running.',
     edits: [
       {
         file: 'src/storage/checksum.ts',
@@ -163,8 +163,8 @@ export const diskBugs: readonly Mutant[] = [
   },
   {
     name: 'values-forgotten-before-written',
-    plants: 'Values leave the memory when their write begins, and not when it has ended.',
-    why: 'Write-behind: what is not yet readable on disk is dropped from memory when its write begins instead of when it ends.',
+    plants: 'Values are evicted from memory when their write starts instead of when it completes.',
+    why: 'With write-behind, a value must stay in memory until it can be read from disk.',
     edits: [
       {
         file: 'src/replica/persister.ts',
@@ -177,8 +177,8 @@ export const diskBugs: readonly Mutant[] = [
   },
   {
     name: 'incarnation-reused',
-    plants: 'A restarted member goes on under its last incarnation.',
-    why: 'Dissertation §6.3: sequence numbers of a new session must not be taken for those of an old one.',
+    plants: 'A restarted member reuses its previous incarnation number.',
+    why: 'Dissertation §6.3: the sequence numbers of a new session must not be confused with those of an old one.',
     edits: [
       {
         file: 'src/storage/opening.ts',

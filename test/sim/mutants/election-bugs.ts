@@ -1,11 +1,11 @@
-/** Votes, terms and leaders. */
+/** Election mutants: votes, terms and leadership. */
 import type { Mutant } from './mutant.js';
 
 export const electionBugs: readonly Mutant[] = [
   {
     name: 'vote-sent-before-sync',
-    plants: 'A member answers a vote request before its vote is on disk.',
-    why: 'Raft figure 2: the vote must be on disk before the answer goes. A crash between the two lets a member vote twice in a term.',
+    plants: 'A member responds to a vote request before its vote is on disk.',
+    why: 'Raft figure 2: the vote must be persisted before the response. Otherwise a crash lets a member vote twice in a term.',
     edits: [
       {
         file: 'src/core/raft/voting.ts',
@@ -18,7 +18,7 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'hard-state-never-synced',
     plants: 'Term and vote are written without a sync of their own.',
-    why: 'Raft figure 2: currentTerm and votedFor are persistent state. Here they are written like the commit hint, whenever there is company.',
+    why: 'Raft figure 2: currentTerm and votedFor are persistent state. Here, like the commit hint, they are only written along with other data.',
     edits: [
       {
         file: 'src/replica/persister.ts',
@@ -31,7 +31,7 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'vote-asked-before-sync',
     plants: 'A candidate asks for votes before its new term and its own vote are on disk.',
-    why: 'Raft figure 2: a candidate persists its new term and its own vote before it asks. After a crash it could ask again in the same term with another log.',
+    why: 'Raft figure 2: a candidate must persist its term and vote first. Otherwise, after a crash, it could campaign in the same term with a different log.',
     edits: [
       {
         file: 'src/core/raft/candidate.ts',
@@ -56,8 +56,8 @@ export const electionBugs: readonly Mutant[] = [
   },
   {
     name: 'vote-for-longer-log-of-older-term',
-    plants: 'A member votes for a candidate with the longer log, whatever term that ends in.',
-    why: 'Raft §5.4.1: the last term counts before the length.',
+    plants: 'A member votes for any candidate with a longer log, regardless of its last term.',
+    why: 'Raft §5.4.1: the last term takes precedence over the length.',
     edits: [
       {
         file: 'src/core/raft/log.ts',
@@ -69,8 +69,8 @@ export const electionBugs: readonly Mutant[] = [
   },
   {
     name: 'vote-kept-across-terms',
-    plants: 'The vote of the last term still counts in the next one.',
-    why: 'Raft §5.1: votedFor belongs to a term. Kept over, it makes a member vote only for the candidate that it once chose.',
+    plants: 'A vote from the previous term still counts in the next one.',
+    why: 'Raft §5.1: votedFor is per term. If it is kept, the member only ever votes for one candidate.',
     edits: [
       {
         file: 'src/core/raft/roles.ts',
@@ -82,8 +82,8 @@ export const electionBugs: readonly Mutant[] = [
   },
   {
     name: 'vote-forgotten-within-term',
-    plants: 'A member that becomes a follower forgets whom it has voted for in this term.',
-    why: 'Raft §5.2: at most one vote a term. Clearing it whenever a member becomes a follower lets it vote twice.',
+    plants: 'A member that becomes a follower forgets its vote in the current term.',
+    why: 'Raft §5.2: at most one vote per term. Clearing the vote on becoming a follower allows a second one.',
     edits: [
       {
         file: 'src/core/raft/roles.ts',
@@ -95,8 +95,8 @@ export const electionBugs: readonly Mutant[] = [
   },
   {
     name: 'second-vote-granted',
-    plants: 'A member votes for every candidate that asks, also within one term.',
-    why: 'Raft §5.2, first come first served: a vote that is given is given.',
+    plants: 'A member votes for every candidate that asks, even within one term.',
+    why: 'Raft §5.2: votes are first come, first served, and final.',
     edits: [
       {
         file: 'src/core/raft/voting.ts',
@@ -108,8 +108,8 @@ export const electionBugs: readonly Mutant[] = [
   },
   {
     name: 'old-leader-obeyed',
-    plants: 'Messages of older terms are taken like those of the present one.',
-    why: 'Raft §5.1: a request of an older term is rejected.',
+    plants: 'Messages from older terms are accepted as current.',
+    why: 'Raft §5.1: a request with a stale term must be rejected.',
     edits: [
       {
         file: 'src/core/raft/raft.ts',
@@ -121,8 +121,8 @@ export const electionBugs: readonly Mutant[] = [
   },
   {
     name: 'pre-vote-bumps-term',
-    plants: 'A pre-vote request raises the term of the member that is asked.',
-    why: 'Dissertation §9.6: a pre-vote changes nothing at the one that is asked. If it raises the term, a member that is cut off on one side deposes every leader.',
+    plants: 'A pre-vote request raises the receiver’s term.',
+    why: 'Dissertation §9.6: a pre-vote must not change the receiver’s state. Otherwise a member behind a one-way partition deposes every leader.',
     edits: [
       {
         file: 'src/core/raft/raft.ts',
@@ -134,8 +134,8 @@ export const electionBugs: readonly Mutant[] = [
   },
   {
     name: 'check-quorum-missing',
-    plants: 'A leader that no longer hears a majority goes on leading.',
-    why: 'Dissertation §6.2: a leader that hears no quorum steps down. One that can send but not hear would hold its followers for ever.',
+    plants: 'A leader that has lost contact with a majority does not step down.',
+    why: 'Dissertation §6.2: a leader that can send but not receive would otherwise prevent elections forever.',
     edits: [
       { file: 'src/core/raft/leader.ts', find: 'if (!isQuorumActive(raft)) {', replace: 'if (!isQuorumActive) {' },
     ],
@@ -143,8 +143,8 @@ export const electionBugs: readonly Mutant[] = [
   },
   {
     name: 'transfer-to-lagging-member',
-    plants: 'Leadership is handed to a member that does not have the whole log yet.',
-    why: 'Dissertation §3.10: the target campaigns only once its log is as long as the leader’s; else nobody can win and the cluster stands still.',
+    plants: 'Leadership is transferred to a member whose log is incomplete.',
+    why: 'Dissertation §3.10: the target must have the leader’s entire log before it campaigns, or it cannot win and the cluster stalls.',
     edits: [
       {
         file: 'src/core/raft/transfer.ts',
@@ -157,7 +157,7 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'majority-too-small',
     plants: 'One member of three counts as a majority.',
-    why: 'Raft §5.2: half is not a majority. The rounding that gives one of three.',
+    why: 'Raft §5.2: a quorum is more than half. This is the rounding error that gives one of three.',
     edits: [
       {
         file: 'src/core/raft/quorum.ts',
@@ -170,7 +170,7 @@ export const electionBugs: readonly Mutant[] = [
   {
     name: 'wiped-voter-votes',
     plants: 'A member whose data directory was emptied votes as soon as it is connected.',
-    why: 'Dissertation §11.2 and Raft’s model of failures: a member that lost its disk may have voted and acknowledged; under its old name it must first catch up.',
+    why: 'Dissertation §11.2: a member that lost its disk may have cast votes and acknowledged entries, so it must catch up before it votes under its old ID.',
     edits: [
       {
         file: 'src/replica/replica.ts',
@@ -182,8 +182,8 @@ export const electionBugs: readonly Mutant[] = [
   },
   {
     name: 'leader-gives-up-slow-disk',
-    plants: 'A leader hands over because its disk is slow, even if all others are as slow.',
-    why: 'Found here: a leader handed over for its slow disk, whoever else had one that was as slow.',
+    plants: 'A leader with a slow disk transfers leadership even if all other disks are as slow.',
+    why: 'A past bug: the leader did not compare its disk with those of its followers.',
     edits: [
       {
         file: 'src/replica/monitor/slow-disk.ts',
@@ -197,8 +197,8 @@ export const electionBugs: readonly Mutant[] = [
   },
   {
     name: 'candidates-overtake-each-other',
-    plants: 'A candidate begins the next election while the disks are still writing the votes of this one.',
-    why: 'Raft §5.6: the broadcast time, syncs included, must be far below the election timeout. Where it is not, each candidate begins anew before it can be elected.',
+    plants: 'A candidate starts a new election while the votes of the current one are still being persisted.',
+    why: 'Raft §5.6: the broadcast time, including syncs, must be far below the election timeout. Otherwise every candidate times out before it can win.',
     edits: [{ file: 'src/core/raft/raft.ts', find: '    if (awaitsDisks(raft)) return;\n', replace: '' }],
     seeds: 60,
     expect: ['liveness'],

@@ -1,4 +1,4 @@
-/** All planted bugs. */
+/** All mutants. */
 import { consulBugs } from './consul-bugs.js';
 import { contentsBugs } from './contents-bugs.js';
 import { discoveryBugs } from './discovery-bugs.js';

@@ -1,11 +1,11 @@
-/** Members of several versions, and the level by which they go. */
+/** Mutants of mixed-version clusters and the feature level. */
 import type { Mutant } from './mutant.js';
 
 export const levelBugs: readonly Mutant[] = [
   {
     name: 'level-raised-without-learners',
-    plants: 'The level of the cluster rises although a learner does not know it.',
-    why: 'A learner applies the log, too: one of an older version would make another state of it.',
+    plants: 'The feature level is raised although a learner does not support it.',
+    why: 'Learners apply the log too, so a learner on an older version would diverge.',
     edits: [
       {
         file: 'src/replica/membership/upgrade.ts',
@@ -18,8 +18,8 @@ export const levelBugs: readonly Mutant[] = [
   },
   {
     name: 'level-raised-while-a-member-is-away',
-    plants: 'The level of the cluster rises while a member is away.',
-    why: 'Nobody knows in what version a member that is away comes back.',
+    plants: 'The feature level is raised while a member is unreachable.',
+    why: 'An unreachable member may come back with any version.',
     edits: [
       {
         file: 'src/replica/membership/upgrade.ts',
@@ -32,8 +32,8 @@ export const levelBugs: readonly Mutant[] = [
   },
   {
     name: 'level-not-in-the-state-on-disk',
-    plants: 'The level is not written to the disk.',
-    why: 'A member that starts again, or gets an image, must go on by the level of the others.',
+    plants: 'The feature level is not written to disk.',
+    why: 'After a restart or a snapshot, a member must run at the same feature level as the others.',
     edits: [
       {
         file: 'src/storage/records.ts',
@@ -45,8 +45,8 @@ export const levelBugs: readonly Mutant[] = [
   },
   {
     name: 'level-forgotten-when-loaded',
-    plants: 'A restarted member goes by the first level, whatever its disk says.',
-    why: 'The level is on disk, and the machine that is made of it goes by the first one again.',
+    plants: 'A restarted member runs at the first feature level, regardless of what its disk says.',
+    why: 'The level is stored, but not restored when the state machine is loaded.',
     edits: [
       {
         file: 'src/core/machine/state-machine.ts',
@@ -58,8 +58,8 @@ export const levelBugs: readonly Mutant[] = [
   },
   {
     name: 'new-rule-before-its-level',
-    plants: 'Limits of the newest level hold before the cluster has reached it.',
-    why: 'The mistake that levels are there for: a version does what it can, and not what all can.',
+    plants: 'The limits of the newest feature level apply before the cluster has reached it.',
+    why: 'Feature levels exist to prevent this: a member must only use behavior that all members support.',
     edits: [
       {
         file: 'src/core/machine/state-machine.ts',
@@ -71,8 +71,8 @@ export const levelBugs: readonly Mutant[] = [
   },
   {
     name: 'directory-open-to-older-versions',
-    plants: 'A data directory keeps its old format number when the level rises.',
-    why: 'An older version that is started on the directory once the level is raised would go on by its own rules.',
+    plants: 'A data directory keeps its old format number when the feature level is raised.',
+    why: 'An older version could then open the directory and apply the log by its old rules.',
     edits: [
       {
         file: 'src/storage/record-store.ts',

@@ -3,8 +3,8 @@ import type { Mutant } from './mutant.js';
 export const lockBugs: readonly Mutant[] = [
   {
     name: 'lock-within-delay',
-    plants: 'A key is locked although its last holder’s session ended less than the lock delay ago.',
-    why: 'Consul’s lock delay: who has lost its session may not know it yet.',
+    plants: 'A key can be locked during the lock delay after its holder’s session ended.',
+    why: 'Consul has a lock delay because a client may not know yet that it has lost its session.',
     edits: [
       {
         file: 'src/protocols/consul/items.ts',
@@ -17,8 +17,8 @@ export const lockBugs: readonly Mutant[] = [
   },
   {
     name: 'lock-taken-from-holder',
-    plants: 'A session locks a key that another one holds.',
-    why: 'Consul: acquire answers false while another session holds the key.',
+    plants: 'A session locks a key that another session holds.',
+    why: 'In Consul, acquire returns false while another session holds the key.',
     edits: [
       {
         file: 'src/protocols/consul/items.ts',
@@ -36,8 +36,8 @@ export const lockBugs: readonly Mutant[] = [
   },
   {
     name: 'records-not-compared',
-    plants: 'A txn of records takes effect although what it has read is another by then.',
-    why: 'Software transactional memory: a txn sees one state, or is made anew.',
+    plants: 'A record txn commits although the records that it read have changed.',
+    why: 'As in software transactional memory, a txn must see one consistent state or be retried.',
     edits: [
       {
         file: 'src/server/call/record-txn.ts',
@@ -50,8 +50,8 @@ export const lockBugs: readonly Mutant[] = [
   },
   {
     name: 'lock-outlives-session',
-    plants: 'What a session holds hangs on no lease.',
-    why: 'Consul: the end of a session frees its keys.',
+    plants: 'A session’s locks are not attached to its lease.',
+    why: 'In Consul, ending a session releases its locks.',
     edits: [
       {
         file: 'src/protocols/consul/items.ts',
@@ -60,6 +60,9 @@ export const lockBugs: readonly Mutant[] = [
       },
     ],
     seeds: 0,
-    unit: { test: 'test/protocols/consul/sessions.test.ts', because: 'a key that stays locked is no second holder' },
+    unit: {
+      test: 'test/protocols/consul/sessions.test.ts',
+      because: 'a lock that is never released does not violate mutual exclusion',
+    },
   },
 ];

@@ -1,4 +1,4 @@
-/** Replication and commitment of the log. */
+/** Log replication and commit mutants. */
 import type { Mutant } from './mutant.js';
 
 export const logBugs: readonly Mutant[] = [
@@ -18,7 +18,7 @@ export const logBugs: readonly Mutant[] = [
   {
     name: 'append-acknowledged-before-sync',
     plants: 'A follower acknowledges entries before they are on disk.',
-    why: 'Raft figure 2: entries are on disk before the follower answers. A power cut takes back what the leader counted.',
+    why: 'Raft figure 2: a follower must persist entries before responding. Otherwise a power loss undoes what the leader counted.',
     edits: [
       {
         file: 'src/core/raft/ready.ts',
@@ -31,7 +31,7 @@ export const logBugs: readonly Mutant[] = [
   {
     name: 'log-written-without-sync',
     plants: 'The store reports log entries as written without a sync.',
-    why: 'Raft figure 2 again, a layer below: the store says done and the bytes are in a cache.',
+    why: 'Raft figure 2, one layer down: the store reports success while the bytes are still in a cache.',
     edits: [
       {
         file: 'src/storage/record-store.ts',
@@ -43,7 +43,7 @@ export const logBugs: readonly Mutant[] = [
   },
   {
     name: 'leader-counts-its-unsynced-entry',
-    plants: 'A leader counts its own copy of an entry before that is on disk.',
+    plants: 'A leader counts its own copy of an entry before it is on disk.',
     why: 'Dissertation §10.2.1: the leader may write in parallel, but its own copy counts only once it is on disk.',
     edits: [
       {
@@ -56,8 +56,8 @@ export const logBugs: readonly Mutant[] = [
   },
   {
     name: 'single-member-commits-before-sync',
-    plants: 'A cluster of one commits an entry before it is on disk.',
-    why: 'etcd #14370: in a cluster of one an entry was committed, applied and answered before its write was synced.',
+    plants: 'A single-member cluster commits an entry before it is on disk.',
+    why: 'etcd #14370: a single-member cluster committed, applied and acknowledged an entry before syncing it.',
     edits: [
       {
         file: 'src/core/raft/state.ts',
@@ -75,8 +75,8 @@ export const logBugs: readonly Mutant[] = [
   },
   {
     name: 'matching-suffix-truncated',
-    plants: 'A follower cuts its log off at every append, also where the entries are the same.',
-    why: 'Raft §5.3: only a conflicting entry takes those after it away. A late append would cut off entries that were acknowledged.',
+    plants: 'A follower truncates its log at every append, even if the entries match.',
+    why: 'Raft §5.3: only a conflict truncates the log. Otherwise a delayed append would remove acknowledged entries.',
     edits: [
       { file: 'src/core/raft/follower.ts', find: 'const at = log.findConflict(entries);', replace: 'const at = 0;' },
     ],
@@ -84,8 +84,8 @@ export const logBugs: readonly Mutant[] = [
   },
   {
     name: 'previous-entry-not-compared',
-    plants: 'A follower takes entries without comparing the term of the entry before them.',
-    why: 'Raft §5.3: an append is accepted only where index and term of the entry before it match.',
+    plants: 'A follower accepts entries without checking the term of the preceding entry.',
+    why: 'Raft §5.3: an append is accepted only if the preceding entry’s index and term match.',
     edits: [
       {
         file: 'src/core/raft/follower.ts',
@@ -97,8 +97,8 @@ export const logBugs: readonly Mutant[] = [
   },
   {
     name: 'whole-log-acknowledged',
-    plants: 'A follower acknowledges all of its log, and not only what the append covered.',
-    why: 'Raft figure 2: matchIndex is what the append covered, not how long the follower’s log is; the rest may conflict. Alone it is harmless: the back-off finds the last entry on which the logs agree, so the first append takes away all that conflicts. Here a leader begins at its commit index, which Raft allows.',
+    plants: 'A follower acknowledges its entire log instead of only what the append covered.',
+    why: 'Raft figure 2: entries beyond the append may conflict. Alone this is harmless, because the back-off finds the last matching entry and the first append removes all conflicts. So a second edit makes a leader start at its commit index, which Raft allows.',
     edits: [
       {
         file: 'src/core/raft/follower.ts',
@@ -116,7 +116,7 @@ export const logBugs: readonly Mutant[] = [
   {
     name: 'commit-beyond-what-matches',
     plants: 'A follower commits entries that the append did not cover.',
-    why: 'Raft figure 2: commitIndex is at most the index of the last new entry; what follows in the log may be another leader’s. Planted with a leader that begins at its commit index, as whole-log-acknowledged is.',
+    why: 'Raft figure 2: commitIndex is at most the index of the last new entry, because later entries may be from another leader. Needs the same second edit as whole-log-acknowledged.',
     edits: [
       {
         file: 'src/core/raft/follower.ts',
@@ -133,8 +133,8 @@ export const logBugs: readonly Mutant[] = [
   },
   {
     name: 'heartbeat-commits-unmatched-entries',
-    plants: 'Heartbeats tell a follower to commit entries that it may not have, or has otherwise.',
-    why: 'Raft figure 2 for heartbeats: they may name only what the follower is known to hold.',
+    plants: 'Heartbeats tell a follower to commit entries that it may lack or that may conflict.',
+    why: 'Raft figure 2: a heartbeat’s commit index must not exceed what the follower is known to have.',
     edits: [
       {
         file: 'src/core/raft/leader.ts',
@@ -147,7 +147,7 @@ export const logBugs: readonly Mutant[] = [
   {
     name: 'leader-without-own-entry',
     plants: 'A new leader does not append an entry of its own term.',
-    why: 'Raft §8: a new leader commits an entry of its term at once; without it nothing of its predecessors is committed and no read is served.',
+    why: 'Raft §8: until a new leader commits an entry of its term, it cannot commit earlier entries or serve reads.',
     edits: [
       {
         file: 'src/core/raft/roles.ts',
@@ -159,8 +159,8 @@ export const logBugs: readonly Mutant[] = [
   },
   {
     name: 'replaced-entries-count-as-synced',
-    plants: 'A finished write of replaced entries counts for the entries that took their place.',
-    why: 'Raft figure 2: a write under way holds entries that a new leader has replaced; its end must not vouch for the new ones.',
+    plants: 'A completed write of overwritten entries marks their replacements as persisted.',
+    why: 'Raft figure 2: a write in flight may contain entries that a new leader has since replaced, so its completion says nothing about the new ones.',
     edits: [
       {
         file: 'src/core/raft/follower.ts',
@@ -185,8 +185,8 @@ export const logBugs: readonly Mutant[] = [
   },
   {
     name: 'replaced-entries-still-gathered',
-    plants: 'Replaced entries that wait for the next write are written all the same.',
-    why: 'Raft §5.3: entries that wait for the disk are replaced as those on it are.',
+    plants: 'Replaced entries that are queued for the next write are still written.',
+    why: 'Raft §5.3: truncation must also remove entries that are waiting for the disk.',
     edits: [
       {
         file: 'src/replica/persister.ts',
@@ -210,7 +210,7 @@ export const logBugs: readonly Mutant[] = [
     seeds: 0,
     unit: {
       test: 'test/core/raft/quorum.test.ts',
-      because: 'it finds joint-needs-new-majority-only, which plants this and the same for elections',
+      because: 'it detects joint-needs-new-majority-only, which includes this edit',
     },
   },
 ];

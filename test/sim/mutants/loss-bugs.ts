@@ -1,11 +1,11 @@
-/** Members that have lost data and take part as if they had not (src/core/raft/recovery.ts). */
+/** Mutants in which a member that has lost data participates normally (src/core/raft/recovery.ts). */
 import type { Mutant } from './mutant.js';
 
 export const lossBugs: readonly Mutant[] = [
   {
     name: 'vote-after-loss',
-    plants: 'A member that has lost data votes before it is whole again.',
-    why: 'Raft figure 2 has votes survive a restart; one that was lost could be given twice.',
+    plants: 'A member that has lost data votes before it has recovered.',
+    why: 'Raft figure 2: votes must survive a restart. A lost vote could be cast twice.',
     edits: [
       {
         file: 'src/core/raft/voting.ts',
@@ -19,7 +19,7 @@ export const lossBugs: readonly Mutant[] = [
   {
     name: 'acknowledgement-after-loss-counts',
     plants: 'A member that has lost data acknowledges entries that are not committed yet.',
-    why: 'Who may have voted for a later leader helps an earlier one to commit.',
+    why: 'The member may have voted for a later leader, and would now help an earlier one to commit.',
     edits: [
       {
         file: 'src/core/raft/follower.ts',
@@ -31,7 +31,7 @@ export const lossBugs: readonly Mutant[] = [
   },
   {
     name: 'old-state-shown-after-loss',
-    plants: 'A member that has lost data answers reads and watches from its old state.',
+    plants: 'A member that has lost data serves reads and watches from its old state.',
     why: 'Reads of a member that has lost data would go back in time until it has caught up.',
     edits: [
       {
@@ -44,8 +44,8 @@ export const lossBugs: readonly Mutant[] = [
   },
   {
     name: 'loss-forgotten-at-next-start',
-    plants: 'A loss of data is not noted on disk, so the next start knows nothing of it.',
-    why: 'The second start after a loss finds nothing missing any more, and the member is as little whole as at the first.',
+    plants: 'Data loss is not recorded on disk, so the next start is unaware of it.',
+    why: 'The second start after a loss finds nothing missing, but the member has still not recovered.',
     edits: [
       {
         file: 'src/storage/opening.ts',
@@ -57,8 +57,8 @@ export const lossBugs: readonly Mutant[] = [
   },
   {
     name: 'whole-without-majority',
-    plants: 'A member counts as whole again once it has what one leader says is committed.',
-    why: 'One leader that says what it has committed may have been deposed with the vote that was lost.',
+    plants: 'A member counts as recovered once it has what a single leader reports as committed.',
+    why: 'That leader may have been deposed with the help of the lost vote.',
     edits: [
       {
         file: 'src/core/raft/recovery.ts',
@@ -70,8 +70,8 @@ export const lossBugs: readonly Mutant[] = [
   },
   {
     name: 'empty-start-after-loss-founds',
-    plants: 'A member that begins with an empty directory after damage takes part as if it were new.',
-    why: 'A member that begins anew after damage takes part as if there had never been a cluster.',
+    plants: 'A member that starts with an empty directory after corruption participates as if it were new.',
+    why: 'The member would behave as if the cluster had never existed.',
     edits: [
       {
         file: 'src/storage/opening.ts',
@@ -83,18 +83,18 @@ export const lossBugs: readonly Mutant[] = [
   },
   {
     name: 'second-history-after-accepted-loss',
-    plants: 'A first member that has lost the log since it was alone leads by itself once the loss is accepted.',
-    why: 'A founder whose log is lost back to when it was alone takes itself for a majority, and the others go on without it.',
+    plants: 'After an accepted loss, a founding member whose log predates all other members leads alone.',
+    why: 'Its remaining log says that it is the only voter, so it forms a majority while the others continue without it.',
     edits: [
       { file: 'src/core/raft/accepted-loss.ts', find: '  if (hasUnknownVoters(raft)) return true;\n', replace: '' },
     ],
     seeds: 0,
-    unit: { test: 'test/core/raft/recovering.test.ts', because: 'no loss is accepted there' },
+    unit: { test: 'test/core/raft/recovering.test.ts', because: 'simulated operators never accept a loss' },
   },
   {
     name: 'founder-refuses-before-others-call',
-    plants: 'A member that has lost data refuses at once when it knows no others, and does not wait for their calls.',
-    why: 'A founder whose log is lost back to when it was alone knows nobody who could make it whole; they know it.',
+    plants: 'A member that has lost data and knows no peers stops immediately instead of waiting for them to connect.',
+    why: 'A founding member whose log predates all other members knows no peer to recover from, but the peers know it.',
     edits: [
       {
         file: 'src/replica/membership/recovery-watch.ts',
@@ -105,7 +105,7 @@ export const lossBugs: readonly Mutant[] = [
     seeds: 0,
     unit: {
       test: 'test/replica/membership/recovery-watch.test.ts',
-      because: 'members lose data there only when all agree on the voters, and seldom back to the bootstrap',
+      because: 'simulated members lose data only when all agree on the voters, and rarely back to the bootstrap',
     },
   },
 ];

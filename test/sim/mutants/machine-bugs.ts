@@ -1,11 +1,11 @@
-/** Exactly once, determinism, time and leases, compaction. */
+/** State machine mutants: exactly-once writes, determinism, time, leases and compaction. */
 import type { Mutant } from './mutant.js';
 
 export const machineBugs: readonly Mutant[] = [
   {
     name: 'repeated-sequence-applied-again',
-    plants: 'Commands that a member sends again are applied again.',
-    why: 'Dissertation §6.3: after an election a member sends again what may be in the log already. Guarded by the leader and by the machine; here by neither.',
+    plants: 'Commands that a member resends are applied twice.',
+    why: 'Dissertation §6.3: after an election, a member resends commands that may already be in the log. Both the leader and the state machine deduplicate, so both checks are removed.',
     edits: [
       {
         file: 'src/core/machine/origins.ts',
@@ -22,8 +22,8 @@ export const machineBugs: readonly Mutant[] = [
   },
   {
     name: 'refused-for-want-of-room-and-done',
-    plants: 'A command that is refused with OVERLOADED is queued all the same.',
-    why: 'A caller that was told OVERLOADED tries again with a new request: what was refused must not be done as well.',
+    plants: 'A command that is rejected with OVERLOADED is still queued.',
+    why: 'A client retries after OVERLOADED with a new request, so the rejected one must not be applied too.',
     edits: [
       {
         file: 'src/replica/writes/pending-writes.ts',
@@ -35,8 +35,8 @@ export const machineBugs: readonly Mutant[] = [
   },
   {
     name: 'older-incarnation-accepted',
-    plants: 'Commands from before a member’s restart are taken for new ones.',
-    why: 'Dissertation §6.3: what an earlier life of a member sent and the network kept must not be taken for new.',
+    plants: 'Commands from before a member’s restart are accepted as new.',
+    why: 'Dissertation §6.3: delayed messages from an earlier incarnation must be ignored.',
     edits: [
       {
         file: 'src/core/machine/origins.ts',
@@ -54,7 +54,7 @@ export const machineBugs: readonly Mutant[] = [
   {
     name: 'sequence-gap-accepted',
     plants: 'Commands are accepted although an earlier one of the same member is missing.',
-    why: 'Dissertation §6.3: a command that overtakes a lost one would be applied without it, and the lost one taken for a repeat later.',
+    why: 'Dissertation §6.3: a command that overtakes a lost one would be applied, and the lost one later dropped as a duplicate.',
     edits: [
       {
         file: 'src/core/machine/origins.ts',
@@ -72,8 +72,8 @@ export const machineBugs: readonly Mutant[] = [
   },
   {
     name: 'request-id-ignored',
-    plants: 'A request that is repeated with its request id is applied again.',
-    why: 'Dissertation §6.3: a client that repeats a request at another member gets the remembered answer, and is not served twice.',
+    plants: 'A request that is retried with the same request ID is applied twice.',
+    why: 'Dissertation §6.3: a client that retries on another member must get the stored response.',
     edits: [
       {
         file: 'src/core/machine/state-machine.ts',
@@ -85,8 +85,8 @@ export const machineBugs: readonly Mutant[] = [
   },
   {
     name: 'bulk-packet-applied-again',
-    plants: 'A packet of bulk writes that is sent again is applied again.',
-    why: 'Dissertation §6.3: a packet of bulk writes that is sent again after a broken call was applied before.',
+    plants: 'A resent bulk packet is applied twice.',
+    why: 'Dissertation §6.3: a packet that is resent after a broken call may already have been applied.',
     edits: [
       {
         file: 'src/core/machine/bulk-streams.ts',
@@ -100,7 +100,7 @@ export const machineBugs: readonly Mutant[] = [
   {
     name: 'bulk-gap-accepted',
     plants: 'A packet of bulk writes is applied although the one before it is missing.',
-    why: 'Dissertation §6.3: a packet that overtakes a lost one would be applied before it, and the lost one taken for a repeat.',
+    why: 'Dissertation §6.3: a packet that overtakes a lost one would be applied, and the lost one later dropped as a duplicate.',
     edits: [
       {
         file: 'src/core/machine/bulk-streams.ts',
@@ -118,8 +118,8 @@ export const machineBugs: readonly Mutant[] = [
   },
   {
     name: 'deduplication-kept-only-where-answered',
-    plants: 'Only the member that answers a request remembers it.',
-    why: 'Dissertation §6.3: the remembered requests are replicated state. Kept only by the member that answers, they are gone with that member.',
+    plants: 'Only the member that responds to a request stores its deduplication record.',
+    why: 'Dissertation §6.3: deduplication records must be replicated, or they are lost with that member.',
     edits: [
       {
         file: 'src/core/machine/state-machine.ts',
@@ -132,8 +132,8 @@ export const machineBugs: readonly Mutant[] = [
   },
   {
     name: 'cluster-clock-goes-back',
-    plants: 'The cluster clock takes every stamp, also an earlier one.',
-    why: 'Dissertation §6.3 (time in the state machine): stamps of a new leader, or of an entry without one, must not take the clock back.',
+    plants: 'The cluster clock accepts every timestamp, even an earlier one.',
+    why: 'Dissertation §6.3: neither a new leader’s timestamps nor an entry without one may move the clock backward.',
     edits: [
       {
         file: 'src/core/machine/state-machine.ts',
@@ -146,7 +146,7 @@ export const machineBugs: readonly Mutant[] = [
   {
     name: 'local-time-in-machine',
     plants: 'The deadline of a lease depends on the clock of the member that applies it.',
-    why: 'Dissertation §8.1: a state machine that looks at a clock is not the same machine everywhere.',
+    why: 'Dissertation §8.1: a state machine that reads a local clock is not deterministic.',
     edits: [
       {
         file: 'src/core/machine/leases/leases.ts',
@@ -160,7 +160,7 @@ export const machineBugs: readonly Mutant[] = [
   {
     name: 'map-order-in-machine',
     plants: 'The keys of an ended lease are handled in the order in which they were attached.',
-    why: 'Dissertation §8.1: the order of a set is its history, which differs on a member that was restored from disk.',
+    why: 'Dissertation §8.1: a set’s iteration order is its insertion order, which differs on a member restored from disk.',
     edits: [
       {
         file: 'src/core/machine/leases/expiry.ts',
@@ -172,8 +172,8 @@ export const machineBugs: readonly Mutant[] = [
   },
   {
     name: 'ties-decided-by-heap',
-    plants: 'Leases that end in the same millisecond end in an order of chance.',
-    why: 'Dissertation §8.1: leases that end at the same time, in the order in which a heap happens to hold them.',
+    plants: 'Leases with the same deadline expire in arbitrary order.',
+    why: 'Dissertation §8.1: the order would depend on the heap’s internal layout, which is not deterministic.',
     edits: [
       {
         file: 'src/core/machine/leases/deadlines.ts',
@@ -184,13 +184,13 @@ export const machineBugs: readonly Mutant[] = [
     seeds: 0,
     unit: {
       test: 'test/core/machine/leases/deadlines.test.ts',
-      because: 'leases of a run seldom end at the same millisecond',
+      because: 'simulated leases rarely expire in the same millisecond',
     },
   },
   {
     name: 'deduplication-order-of-load',
-    plants: 'Remembered requests are loaded in the order of their ids, and not of their age.',
-    why: 'Dissertation §8.1: the oldest requests are forgotten first; restored in the order of ids others would be.',
+    plants: 'Deduplication records are loaded in ID order instead of by age.',
+    why: 'Dissertation §8.1: the oldest records are evicted first, so a restarted member would evict different ones.',
     edits: [
       {
         file: 'src/core/machine/deduplication.ts',
@@ -201,13 +201,13 @@ export const machineBugs: readonly Mutant[] = [
     seeds: 0,
     unit: {
       test: 'test/core/machine/deduplication.test.ts',
-      because: 'requests are forgotten after ten minutes of cluster time, longer than a run lasts',
+      because: 'records are evicted after ten minutes of cluster time, which is longer than a run',
     },
   },
   {
     name: 'renewal-not-written',
-    plants: 'The new deadline of a lease that is kept alive does not reach the disk.',
-    why: 'etcd’s lease checkpoints (#9888): a deadline that is only in memory is another one after a restart.',
+    plants: 'A renewed lease’s new deadline is not written to disk.',
+    why: 'etcd’s lease checkpoints (#9888): a deadline kept only in memory changes on restart.',
     edits: [
       {
         file: 'src/core/machine/leases/leases.ts',
@@ -220,7 +220,7 @@ export const machineBugs: readonly Mutant[] = [
   {
     name: 'lease-keeps-key-that-left-it',
     plants: 'A lease deletes keys that have moved to another lease.',
-    why: 'etcd’s lessor: a key that is put without the lease, or on another one, no longer dies with the first.',
+    why: 'As in etcd’s lessor, a put without the lease, or with another one, must detach the key from the old lease.',
     edits: [
       {
         file: 'src/core/machine/leases/leases.ts',
@@ -232,8 +232,8 @@ export const machineBugs: readonly Mutant[] = [
   },
   {
     name: 'status-change-drops-lease',
-    plants: 'A change of its status takes an instance off its lease.',
-    why: 'etcd’s ignore_lease: an update that does not mean to touch the lease makes the instance immortal.',
+    plants: 'A status change detaches an instance from its lease.',
+    why: 'etcd has ignore_lease for this reason: an update that accidentally drops the lease makes the instance permanent.',
     edits: [
       {
         file: 'src/core/machine/commands/set-status.ts',
@@ -246,7 +246,7 @@ export const machineBugs: readonly Mutant[] = [
   {
     name: 'stalled-leader-expires-leases',
     plants: 'After a stall the cluster clock jumps by all the time that has passed.',
-    why: 'etcd #15247: a leader that was paused or stuck on its disk sees much time pass at once and revokes leases whose keep-alives wait in its queues.',
+    why: 'etcd #15247: after a pause or a disk stall, a leader revokes leases whose keep-alives are still in its queues.',
     edits: [
       {
         file: 'src/replica/writes/cluster-clock.ts',
@@ -258,8 +258,8 @@ export const machineBugs: readonly Mutant[] = [
   },
   {
     name: 'keep-alive-answered-by-deposed-leader',
-    plants: 'A leader answers keep-alives before they are committed.',
-    why: 'etcd #15247 and #16822: a leader answers a keep-alive from its own table; it may be deposed, and the lease gone.',
+    plants: 'A leader acknowledges keep-alives before they are committed.',
+    why: 'etcd #15247 and #16822: a leader that renews from its own table may be deposed, and the lease already gone.',
     edits: [
       {
         file: 'src/replica/serving.ts',
@@ -273,7 +273,7 @@ export const machineBugs: readonly Mutant[] = [
   {
     name: 'compaction-drops-version-read-at-it',
     plants: 'A compaction drops the version that a read at the compacted revision needs.',
-    why: 'etcd’s kvindex compaction: of the versions at or before the compacted revision the newest stays if it was alive.',
+    why: 'As in etcd’s kvindex, the newest version at or before the compacted revision must be kept unless it is a tombstone.',
     edits: [
       {
         file: 'src/core/machine/kv/key-index.ts',
@@ -285,8 +285,8 @@ export const machineBugs: readonly Mutant[] = [
   },
   {
     name: 'compaction-drops-live-key',
-    plants: 'A compaction drops keys that are still there.',
-    why: 'The same mistake for the newest version of a key: only a tombstone may go.',
+    plants: 'A compaction drops live keys.',
+    why: 'A key’s newest version may be dropped only if it is a tombstone.',
     edits: [
       {
         file: 'src/core/machine/kv/key-index.ts',
@@ -298,8 +298,8 @@ export const machineBugs: readonly Mutant[] = [
   },
   {
     name: 'compaction-restarts-on-the-way',
-    plants: 'A restarted member forgets how far a compaction had come.',
-    why: 'A compaction whose progress is not part of the state: after a restart a member has forgotten more or less than the others.',
+    plants: 'A restarted member forgets the progress of a compaction.',
+    why: 'If the progress is not part of the state, a restarted member removes different versions than the others.',
     edits: [
       {
         file: 'src/core/machine/state-machine.ts',
@@ -315,8 +315,8 @@ export const machineBugs: readonly Mutant[] = [
   },
   {
     name: 'revision-goes-back-after-compaction',
-    plants: 'A restarted member takes the revision of the newest version on disk for the current one.',
-    why: 'etcd #17780: the current revision is taken from the newest version on disk, which a compaction may have dropped as a tombstone. Guarded by the stored revision and by what a compaction keeps; here by neither.',
+    plants: 'A restarted member derives its current revision from the newest version on disk.',
+    why: 'etcd #17780: a compaction may have dropped the newest version as a tombstone. Both the stored revision and the kept tombstone prevent this, so both are removed.',
     edits: [
       {
         file: 'src/core/machine/kv/key-index.ts',
@@ -335,8 +335,8 @@ export const machineBugs: readonly Mutant[] = [
   },
   {
     name: 'view-not-restored-from-image',
-    plants: 'What is known of documents is not loaded after a restart or with a snapshot.',
-    why: 'etcd #14571 and #11651: what was derived from the log (there: users and roles) is not there after an image or a restart, and the member decides by it otherwise than the others.',
+    plants: 'The document index is not rebuilt after a restart or a snapshot.',
+    why: 'etcd #14571 and #11651: derived state (users and roles in etcd) is missing after a snapshot or restart, so the member diverges.',
     edits: [
       {
         file: 'src/core/machine/state-machine.ts',
@@ -348,8 +348,8 @@ export const machineBugs: readonly Mutant[] = [
   },
   {
     name: 'txn-checked-only-where-answered',
-    plants: 'Only the member that answers a txn refuses its reads at compacted revisions.',
-    why: 'etcd #18667: a txn that reads a compacted revision was refused on one member and applied on another.',
+    plants: 'Only the member that responds to a txn rejects its reads at compacted revisions.',
+    why: 'etcd #18667: a txn that reads a compacted revision was rejected on one member and applied on another.',
     edits: [
       {
         file: 'src/core/machine/commands/txn.ts',
@@ -363,7 +363,7 @@ export const machineBugs: readonly Mutant[] = [
   {
     name: 'old-value-left-in-memory',
     plants: 'The old value of a key stays in memory when a new one is written.',
-    why: 'A value that nobody has read since the last write is no longer kept in memory: the one that it replaces must go.',
+    why: 'A value that has not been read since the last write is not cached, so the value that it replaces must be evicted.',
     edits: [
       {
         file: 'src/core/machine/kv/values.ts',

@@ -1,9 +1,9 @@
 /**
- * Plants each bug in a copy of the project and lets the simulator find it. Prints what found it, after how many seeds and seconds; fails when one
- * survives, no longer fits the code, or does not run.
+ * Applies each mutant to a copy of the project and runs the simulator on it. Prints which checker detected it, after
+ * how many seeds and seconds. Fails if a mutant survives, no longer applies, or does not run.
  *
- *   npm run sim -- --mutants [--only name,…] [--from seed] [--seeds at most] [--jobs at once] [--skip-clean]
- *   npm run sim -- --mutants --list    says what each of them plants
+ *    npm run sim -- --mutants [--only name,…] [--from SEED] [--seeds MAX] [--jobs N] [--skip-clean]
+ *    npm run sim -- --mutants --list    describes each mutant
  */
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
@@ -13,7 +13,7 @@ import { Copy } from './plant.js';
 import { inOrder } from './pool.js';
 import { hunt, simulate, type Verdict } from './run.js';
 
-/** Longest that one bug may keep a processor. */
+/** The time limit for one mutant. */
 const limitMs = 15 * 60_000;
 
 const { values } = parseArgs({
@@ -39,24 +39,24 @@ if (values.list) {
   process.exit();
 }
 if (!values['skip-clean']) for (const users of [false, true]) await checkClean(users);
-console.log(`${'planted bug'.padEnd(width)}${'found by'.padEnd(28)}${'seeds'.padStart(6)}${'seconds'.padStart(9)}`);
+console.log(`${'mutant'.padEnd(width)}${'found by'.padEnd(28)}${'seeds'.padStart(6)}${'seconds'.padStart(9)}`);
 const started = performance.now();
 for await (const { words, found } of inOrder(chosen, jobs, judge)) {
   console.log(words);
   if (!found) failures++;
 }
-console.log(`${chosen.length - failures} of ${chosen.length} planted bugs found in ${secondsSince(started)} s`);
+console.log(`${chosen.length - failures} of ${chosen.length} mutants detected in ${secondsSince(started)} s`);
 process.exitCode = failures === 0 ? 0 : 1;
 
 function choose(only: string | undefined): readonly Mutant[] {
   if (only === undefined) return mutants;
   const names = only.split(',');
   const unknown = names.find((name) => !mutants.some((mutant) => mutant.name === name));
-  if (unknown !== undefined) throw new Error(`there is no planted bug ${unknown}`);
+  if (unknown !== undefined) throw new Error(`unknown mutant ${unknown}`);
   return mutants.filter(({ name }) => names.includes(name));
 }
 
-/** What is found must be the planted bug: without it the same seeds pass. */
+/** Checks that the same seeds pass on unmodified code, so that any violation is caused by the mutant. */
 async function checkClean(users: boolean): Promise<void> {
   const seeds = Math.max(0, ...chosen.map((mutant) => (Boolean(mutant.users) === users ? mutant.seeds : 0)));
   const worlds = users ? ' with users' : '';
@@ -76,18 +76,20 @@ async function checkClean(users: boolean): Promise<void> {
       if (verdict.kind === 'survived') continue;
       passed = false;
       const at =
-        verdict.kind === 'found' ? `${verdict.by}, seed ${first + verdict.seeds - 1}${worlds}` : 'it does not run';
-      console.log(`NOTHING PLANTED AND YET: ${at}: ${verdict.sentence}\n`);
+        verdict.kind === 'found'
+          ? `${verdict.by}, seed ${first + verdict.seeds - 1}${worlds}`
+          : 'the simulator does not run';
+      console.log(`UNMODIFIED CODE FAILS: ${at}: ${verdict.sentence}\n`);
     }
   } finally {
     copy.remove();
   }
   if (passed)
-    console.log(`nothing planted: seeds ${from} to ${from + seeds - 1}${worlds} pass in ${secondsSince(began)} s\n`);
+    console.log(`unmodified code: seeds ${from} to ${from + seeds - 1}${worlds} pass in ${secondsSince(began)} s\n`);
   else failures++;
 }
 
-/** Plants one and says in words what came of it. */
+/** Tests one mutant and formats its line of the report. */
 async function judge(mutant: Mutant): Promise<{ readonly words: string; readonly found: boolean }> {
   const began = performance.now();
   const verdict = await hunt(mutant, from, limitMs).catch(
@@ -98,7 +100,7 @@ async function judge(mutant: Mutant): Promise<{ readonly words: string; readonly
   if (verdict.kind === 'found') {
     const seeds = mutant.unit ? '-' : `${verdict.seeds}`;
     const words = `${name}${verdict.by.padEnd(28)}${seeds.padStart(6)}${seconds}   ${verdict.sentence}`;
-    const why = mutant.unit ? `\n${''.padEnd(width)}not by the simulator: ${mutant.unit.because}` : '';
+    const why = mutant.unit ? `\n${''.padEnd(width)}not detected by the simulator: ${mutant.unit.because}` : '';
     return { words: words + why, found: true };
   }
   const words =

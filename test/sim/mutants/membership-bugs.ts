@@ -1,11 +1,11 @@
-/** Who decides, and how that changes. */
+/** Mutants of quorums and membership changes. */
 import type { Mutant } from './mutant.js';
 
 export const membershipBugs: readonly Mutant[] = [
   {
     name: 'removed-member-disturbs',
     plants: 'Members grant votes and pre-votes although they hear from a leader.',
-    why: 'Dissertation §4.2.3: who hears a leader ignores those that want another. Without that, and without asking first, a member that does not know of its removal deposes leader after leader.',
+    why: 'Dissertation §4.2.3: a member with a live leader ignores vote requests. Otherwise a member that is unaware of its removal deposes one leader after another.',
     edits: [
       {
         file: 'src/core/raft/raft.ts',
@@ -45,8 +45,8 @@ export const membershipBugs: readonly Mutant[] = [
   },
   {
     name: 'learner-commits',
-    plants: 'What learners have stored counts for commits.',
-    why: 'Dissertation §4.2.1: what a learner stores does not count for a commit.',
+    plants: 'Entries stored on learners count toward a commit.',
+    why: 'Dissertation §4.2.1: learners are not part of the commit quorum.',
     edits: [
       {
         file: 'src/core/raft/replication.ts',
@@ -58,8 +58,8 @@ export const membershipBugs: readonly Mutant[] = [
   },
   {
     name: 'two-changes-in-flight',
-    plants: 'A leader begins a change of the membership while the last one is not committed.',
-    why: 'Dissertation §4.1 and the correction of 2015: the next change waits until the last one is committed, or two majorities need not meet.',
+    plants: 'A leader starts a membership change before the previous one is committed.',
+    why: 'Dissertation §4.1 and its 2015 correction: with overlapping changes, two majorities may not intersect.',
     edits: [
       {
         file: 'src/core/raft/change.ts',
@@ -73,7 +73,7 @@ export const membershipBugs: readonly Mutant[] = [
   {
     name: 'change-before-commit-of-term',
     plants: 'A new leader changes the membership before it has committed an entry of its term.',
-    why: 'The bug in the dissertation’s single-server change (raft-dev, July 2015): a new leader may begin a change only once an entry of its term is committed.',
+    why: 'The bug in the dissertation’s single-server change (raft-dev, July 2015): a new leader must first commit an entry of its term.',
     edits: [
       {
         file: 'src/core/raft/change.ts',
@@ -87,7 +87,7 @@ export const membershipBugs: readonly Mutant[] = [
   {
     name: 'joint-needs-new-majority-only',
     plants: 'During a joint change a majority of the new voters decides alone.',
-    why: 'Dissertation §4.3: while voters are joint, elections and commits need a majority of the old ones as well.',
+    why: 'Dissertation §4.3: in a joint configuration, elections and commits also need a majority of the old voters.',
     edits: [
       {
         file: 'src/core/raft/quorum.ts',
@@ -106,7 +106,7 @@ export const membershipBugs: readonly Mutant[] = [
   {
     name: 'joint-needs-old-majority-only',
     plants: 'During a joint change a majority of the old voters decides alone.',
-    why: 'Dissertation §4.3: while voters are joint, elections and commits need a majority of the new ones as well.',
+    why: 'Dissertation §4.3: in a joint configuration, elections and commits also need a majority of the new voters.',
     edits: [
       {
         file: 'src/core/raft/quorum.ts',
@@ -125,15 +125,15 @@ export const membershipBugs: readonly Mutant[] = [
   {
     name: 'half-of-even-is-majority',
     plants: 'Two of four voters, and one of two, count as a majority.',
-    why: 'Raft §5.2: of four voters three are a majority, of two both. Rounding up the half is right for odd numbers only, and so for most clusters.',
+    why: 'Raft §5.2: a majority is three of four, or two of two. Rounding half up is correct only for odd sizes, which most clusters have.',
     edits: [{ file: 'src/core/raft/quorum.ts', find: 'return (size >> 1) + 1;', replace: 'return (size + 1) >> 1;' }],
     seeds: 50,
     expect: ['quorums', 'authority'],
   },
   {
     name: 'single-member-never-commits',
-    plants: 'A leader does not look for what is committed when its own write has ended.',
-    why: 'Raft §5.3: a majority of one is the leader itself. Commits are counted here when others answer, and nobody does.',
+    plants: 'A leader does not advance its commit index when its own write completes.',
+    why: 'Raft §5.3: a single member is its own majority. Here the commit index advances only on follower responses, and there are none.',
     edits: [
       {
         file: 'src/core/raft/raft.ts',
@@ -146,8 +146,8 @@ export const membershipBugs: readonly Mutant[] = [
   },
   {
     name: 'membership-counts-once-committed',
-    plants: 'A new membership counts only from its commit on, and not from its place in the log.',
-    why: 'Dissertation §4.1: a membership counts as soon as it is in a log. Used from its commit on, the old majority alone decides on the change, and the two need not meet.',
+    plants: 'A new membership takes effect when it is committed instead of when it is appended.',
+    why: 'Dissertation §4.1: otherwise the old majority alone decides on the change, and the old and new majorities may not intersect.',
     edits: [
       {
         file: 'src/core/raft/membership-log.ts',
@@ -159,8 +159,8 @@ export const membershipBugs: readonly Mutant[] = [
   },
   {
     name: 'membership-stays-after-truncation',
-    plants: 'A membership still counts after its entry was replaced in the log.',
-    why: 'Dissertation §4.1: when the entry is replaced, the membership before it counts again.',
+    plants: 'A membership stays in effect after its log entry is overwritten.',
+    why: 'Dissertation §4.1: when the entry is overwritten, the previous membership must be restored.',
     edits: [
       {
         file: 'src/core/raft/follower.ts',
@@ -174,7 +174,7 @@ export const membershipBugs: readonly Mutant[] = [
   {
     name: 'promoted-before-caught-up',
     plants: 'Learners become voters before they have caught up.',
-    why: 'Dissertation §4.2.1: a newcomer votes only once its log keeps up, or the cluster stands still until it does.',
+    why: 'Dissertation §4.2.1: a voter that has not caught up can stall the cluster until it does.',
     edits: [
       {
         file: 'src/core/raft/change.ts',
@@ -187,7 +187,7 @@ export const membershipBugs: readonly Mutant[] = [
   },
   {
     name: 'slow-round-counts-as-caught-up',
-    plants: 'A learner has caught up with its first round, however long that took.',
+    plants: 'A learner counts as caught up after its first round, however long that took.',
     why: 'Dissertation §4.2.1: only a round that is shorter than an election timeout shows that little is left to send.',
     edits: [
       {
@@ -201,7 +201,7 @@ export const membershipBugs: readonly Mutant[] = [
   },
   {
     name: 'leader-outlives-its-removal',
-    plants: 'A leader goes on after its removal was committed.',
+    plants: 'A leader does not step down after its removal is committed.',
     why: 'Dissertation §4.2.2: a leader that is not in the committed membership steps down.',
     edits: [
       {
@@ -215,8 +215,8 @@ export const membershipBugs: readonly Mutant[] = [
   },
   {
     name: 'identity-used-again',
-    plants: 'A member that is added under the name of a removed one gets its id.',
-    why: 'Dissertation §4.2 and etcd’s rule of ids: who was removed may have promised what it has forgotten, so its id never comes back. Here the id is made of the name alone.',
+    plants: 'A member that is added under the name of a removed one gets the same ID.',
+    why: 'Dissertation §4.2 and etcd: IDs are never reused, because the old member may have made promises that the new one does not know. Here the ID is derived from the name alone.',
     edits: [
       {
         file: 'src/replica/membership/change-request.ts',
@@ -229,7 +229,7 @@ export const membershipBugs: readonly Mutant[] = [
   {
     name: 'removed-forgotten',
     plants: 'The cluster remembers only the members that the last change removed.',
-    why: 'A member that was removed is told so when it calls. Without the memory of it, it goes on as if it were cut off.',
+    why: 'A removed member learns of its removal when it connects. If the cluster has forgotten it, it keeps running as if partitioned.',
     edits: [
       {
         file: 'src/core/raft/membership.ts',
@@ -242,8 +242,8 @@ export const membershipBugs: readonly Mutant[] = [
   },
   {
     name: 'founders-left-out',
-    plants: 'A change made before the first members are in the log leaves them out of the membership.',
-    why: 'Found here: a member that was added before the first leader had written the founders into the log left them out of it.',
+    plants: 'A change made before the initial members are in the log drops them from the membership.',
+    why: 'A past bug: adding a member before the first leader had logged the initial members left them out.',
     edits: [
       {
         file: 'src/replica/membership/change-request.ts',
@@ -255,8 +255,8 @@ export const membershipBugs: readonly Mutant[] = [
   },
   {
     name: 'unknown-leader-refused',
-    plants: 'A member refuses the connection of a leader that it has not heard of.',
-    why: 'Found here: a member that was away while others joined refused the leader that it had not heard of. The edit is in the twin of the transport, which the simulator runs.',
+    plants: 'A member rejects connections from a leader that it does not know.',
+    why: 'A past bug: a member that was down while others joined rejected the new leader. The edit is in the in-memory transport, which the simulator uses.',
     edits: [
       {
         file: 'test/support/memory-transport.ts',
@@ -265,6 +265,9 @@ export const membershipBugs: readonly Mutant[] = [
       },
     ],
     seeds: 0,
-    unit: { test: 'test/replica/transport/memory.test.ts', because: 'hundreds of seeds bring no such absence' },
+    unit: {
+      test: 'test/replica/transport/memory.test.ts',
+      because: 'no member is down at that moment in hundreds of seeds',
+    },
   },
 ];

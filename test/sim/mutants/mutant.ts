@@ -1,8 +1,8 @@
-/** A planted bug: a small edit of the product that makes a classic mistake, and what finds it. */
+/** A mutant is a small edit that introduces a classic bug, with the checks that must detect it. */
 
 /** `find` occurs exactly once in the file. */
 export interface Edit {
-  /** From the root of the project. */
+  /** Relative to the project root. */
   readonly file: string;
   readonly find: string;
   readonly replace: string;
@@ -10,20 +10,18 @@ export interface Edit {
 
 export interface Mutant {
   readonly name: string;
-  /** What the planted code does wrong, in one sentence. */
+  /** What the mutated code does wrong, in one sentence. */
   readonly plants: string;
-  /** The rule that it breaks, and where that is written or was broken before. */
+  /** The rule that the mutant breaks, with its source or a known occurrence of the bug. */
   readonly why: string;
-  /** More than one where the product guards a rule twice. */
+  /** Several edits are needed if the code enforces the rule in several places. */
   readonly edits: readonly Edit[];
-  /** Found within so many seeds, or it counts as survived. */
+  /** The mutant survives unless it is detected within this many seeds. */
   readonly seeds: number;
-  /** It is looked for in the worlds with users, and not in those without. */
+  /** Run the simulator with authentication instead of without. */
   readonly users?: true;
-  /** The checkers of which one must find it; undefined: any may. */
+  /** One of these checkers must detect the mutant. If undefined, any checker may. */
   readonly expect?: readonly string[];
-  /**
-   * Nothing that the simulator checks shows it, for the reason given; these tests fail instead. The runner runs them on the planted copy.
-   */
+  /** For a mutant that the simulator cannot detect: the unit test file that must fail instead, and the reason. */
   readonly unit?: { readonly test: string; readonly because: string };
 }

@@ -3,20 +3,20 @@ import { describe, expect, it } from 'vitest';
 import { mutants } from './index.js';
 import { planted } from './plant.js';
 
-describe('planted bugs', () => {
-  it('have names of their own', () => {
+describe('mutants', () => {
+  it('have unique names', () => {
     expect(new Set(mutants.map(({ name }) => name)).size).toBe(mutants.length);
   });
 
-  it('are at least forty that the simulator must find', () => {
+  it('include at least forty that the simulator must detect', () => {
     expect(mutants.filter(({ unit }) => !unit).length).toBeGreaterThanOrEqual(40);
   });
 
-  it('say in one sentence what they plant', () => {
+  it('are each described in one sentence', () => {
     for (const { name, plants } of mutants) expect(plants, name).toMatch(/^[A-Z][^.]+\.$/);
   });
 
-  it.each(mutants.map((mutant) => [mutant.name, mutant] as const))('%s fits the code', (_, mutant) => {
+  it.each(mutants.map((mutant) => [mutant.name, mutant] as const))('%s applies to the current code', (_, mutant) => {
     expect(() => planted(mutant)).not.toThrow();
     if (mutant.unit) expect(existsSync(mutant.unit.test)).toBe(true);
     else expect(mutant.seeds).toBeGreaterThan(0);

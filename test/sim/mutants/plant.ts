@@ -1,4 +1,4 @@
-/** Puts a planted bug into a copy of the tree. */
+/** Applies a mutant to a copy of the project. */
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,15 +9,15 @@ import type { Edit, Mutant } from './mutant.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
-/** What a run needs. */
+/** The files and directories that a run needs. */
 const parts = ['src', 'test', 'proto', 'package.json', 'tsconfig.json', 'tsconfig.build.json'];
 
-/** The edit does not fit the code any more. */
+/** Thrown if an edit no longer matches the code. */
 export class DoesNotApply extends Error {
   override readonly name = 'DoesNotApply';
 }
 
-/** A copy of the project under the temporary directory, with packages linked. remove() it. */
+/** A temporary copy of the project, with node_modules linked. Call remove() when done. */
 export class Copy {
   readonly directory = mkdtempSync(join(tmpdir(), 'quorate-mutant-'));
 
@@ -30,9 +30,12 @@ export class Copy {
     for (const [file, text] of planted(mutant)) writeFileSync(join(this.directory, file), text);
   }
 
-  /** Makes one file of the simulator as it is here, and names it. To load its modules one by one would take longer than most bugs need to be found. */
+  /**
+   * Bundles this copy's simulator and returns the bundle's path. Loading the modules one by one would take longer than
+   * detecting most mutants.
+   */
   async bundleSimulator(): Promise<string> {
-    // As deep as src/base/package.ts, which finds the project by its own place.
+    // At the same depth as src/base/package.ts, which locates the project root from its own path.
     const outfile = join(this.directory, 'dist/sim/main.js');
     await build({
       absWorkingDir: this.directory,
@@ -59,8 +62,8 @@ export class Copy {
 }
 
 /**
- * The changed files of a mutant, by name.
- * @throws DoesNotApply where a text is missing or occurs more than once
+ * Returns the contents of a mutant's edited files, by path.
+ * @throws DoesNotApply if a `find` text is missing or occurs more than once
  */
 export function planted(mutant: Pick<Mutant, 'name' | 'edits'>): Map<string, string> {
   const texts = new Map<string, string>();

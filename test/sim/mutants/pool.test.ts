@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { inOrder } from './pool.js';
 
-it('gives results in the order of the pieces, and does no more at once than it may', async () => {
+it('yields results in input order and respects the concurrency limit', async () => {
   const ends: (() => void)[] = [];
   let most = 0;
   let under = 0;
@@ -27,7 +27,7 @@ it('gives results in the order of the pieces, and does no more at once than it m
   expect(most).toBe(2);
 });
 
-it('fails when a piece fails', async () => {
+it('rejects when a task fails', async () => {
   const take = async (): Promise<void> => {
     for await (const _ of inOrder([1], 1, () => Promise.reject(new Error('it broke')))) expect.unreachable();
   };

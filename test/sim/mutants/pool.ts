@@ -1,4 +1,4 @@
-/** Several pieces of work at once, whose results come in the order of the pieces. */
+/** Runs tasks with limited concurrency and yields their results in input order. */
 export async function* inOrder<Piece, Result>(
   pieces: readonly Piece[],
   atOnce: number,
@@ -21,7 +21,7 @@ export async function* inOrder<Piece, Result>(
   while (given < pieces.length) {
     while (results.length < pieces.length && under < atOnce) begin(pieces[results.length] as Piece);
     const next = results[given] as Promise<Result>;
-    // A later piece may end first: then another begins while the first is still under way.
+    // If a later task finishes first, start another without waiting for the oldest.
     const woken = new Promise<undefined>((resolve) => {
       wake = () => resolve(undefined);
     });

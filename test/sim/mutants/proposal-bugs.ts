@@ -18,7 +18,7 @@ export const proposalBugs: readonly Mutant[] = [
   {
     name: 'one-clock-publishes',
     plants: 'The fastest clock decides when a proposal is due.',
-    why: 'docs/guides/review.md: it is time when the wall clocks of most voters say so.',
+    why: 'docs/guides/review.md: a proposal is due when the wall clocks of a majority of voters say so.',
     edits: [{ file: 'src/server/config/majority-time.ts', find: '[Math.floor(voters.length / 2)]', replace: '[0]' }],
     seeds: 100,
     expect: ['proposals'],

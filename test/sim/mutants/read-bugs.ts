@@ -1,11 +1,11 @@
-/** Linearizable reads. */
+/** Mutants of linearizable reads. */
 import type { Mutant } from './mutant.js';
 
 export const readBugs: readonly Mutant[] = [
   {
     name: 'read-without-quorum-round',
-    plants: 'A leader answers linearizable reads without asking a majority whether it still leads.',
-    why: 'Dissertation §6.4, step 3: a leader that was deposed and does not know it would answer from the past.',
+    plants: 'A leader serves linearizable reads without confirming its leadership with a majority.',
+    why: 'Dissertation §6.4, step 3: a deposed leader that is unaware of it would return stale data.',
     edits: [
       {
         file: 'src/core/raft/read-index.ts',
@@ -17,7 +17,7 @@ export const readBugs: readonly Mutant[] = [
   },
   {
     name: 'read-before-own-commit',
-    plants: 'A new leader answers linearizable reads before it has committed an entry of its term.',
+    plants: 'A new leader serves linearizable reads before it has committed an entry of its term.',
     why: 'Dissertation §6.4, step 1: before it has committed an entry of its term a leader does not know what is committed.',
     edits: [
       {
@@ -30,8 +30,8 @@ export const readBugs: readonly Mutant[] = [
   },
   {
     name: 'read-joins-round-under-way',
-    plants: 'A read joins a round of heartbeats that began before it came.',
-    why: 'Dissertation §6.4: the index of a round was noted before a read that comes later; writes between them would be missed.',
+    plants: 'A read joins a heartbeat round that started before the read arrived.',
+    why: 'Dissertation §6.4: the round’s index was recorded before the read arrived, so writes in between would be missed.',
     edits: [
       {
         file: 'src/core/raft/read-index.ts',
@@ -51,8 +51,8 @@ export const readBugs: readonly Mutant[] = [
   },
   {
     name: 'callers-join-asked-round',
-    plants: 'A read shares the answer to a question that its member had sent to the leader before the read came.',
-    why: 'The same for the callers of one member: one that comes after the question went out shares its answer.',
+    plants: 'A read shares a read index request that its member sent before the read arrived.',
+    why: 'Dissertation §6.4, for batched reads on one member: the returned index may predate the read.',
     edits: [
       {
         file: 'src/replica/reads.ts',
@@ -64,8 +64,8 @@ export const readBugs: readonly Mutant[] = [
   },
   {
     name: 'read-does-not-wait-for-apply',
-    plants: 'A read is answered before the member has applied the read index.',
-    why: 'Dissertation §6.4, step 4: the reader waits until its machine has reached the index.',
+    plants: 'A read is served before the member has applied the read index.',
+    why: 'Dissertation §6.4, step 4: a read must wait until the state machine has reached the read index.',
     edits: [
       {
         file: 'src/replica/reads.ts',
@@ -77,8 +77,8 @@ export const readBugs: readonly Mutant[] = [
   },
   {
     name: 'stale-read-after-pause',
-    plants: 'A leader takes what it heard within the last election timeout for a proof that it leads.',
-    why: 'Dissertation §6.4.1: a lease for reads assumes that time was seen to pass. Counted in ticks, a member that was paused thinks that it was not.',
+    plants: 'A leader treats any contact within the last election timeout as proof of its leadership.',
+    why: 'Dissertation §6.4.1: a read lease needs a reliable clock. A member that counts ticks does not notice that it was paused.',
     edits: [
       {
         file: 'src/core/raft/read-index.ts',

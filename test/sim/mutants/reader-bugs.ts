@@ -3,8 +3,8 @@ import type { Mutant } from './mutant.js';
 export const readerBugs: readonly Mutant[] = [
   {
     name: 'reader-forgets-holds',
-    plants: 'A consumer whose facts have changed drops out of its release.',
-    why: 'Nobody leaves a running release.',
+    plants: 'A consumer whose attributes have changed drops out of its release.',
+    why: 'A consumer must stay in a release while it runs.',
     edits: [
       {
         file: 'src/server/config/canary/rank.ts',
@@ -17,8 +17,8 @@ export const readerBugs: readonly Mutant[] = [
   },
   {
     name: 'reader-since-falls',
-    plants: 'What comes back after a release has the revision of its first publication.',
-    why: 'Clients order by `since`, which never falls.',
+    plants: 'The stable version restored after a release has the revision of its original publication.',
+    why: 'Clients order versions by `since`, which must never decrease.',
     edits: [
       {
         file: 'src/server/config/canary/served-version.ts',
@@ -32,7 +32,7 @@ export const readerBugs: readonly Mutant[] = [
   {
     name: 'reader-snapshot-in-part',
     plants: 'A snapshot lacks the documents that a release has added.',
-    why: 'No release is seen in part.',
+    why: 'A consumer must get all of a release or none of it.',
     edits: [
       {
         file: 'src/server/config/canary/served-version.ts',
@@ -45,16 +45,16 @@ export const readerBugs: readonly Mutant[] = [
   },
   {
     name: 'reader-keeps-taken-back',
-    plants: 'Who has a release is not told that it was taken back.',
-    why: 'Who had it gets what the others have.',
+    plants: 'A consumer in a release is not notified of its rollback.',
+    why: 'After a rollback, every consumer must get the stable version.',
     edits: [{ file: 'src/server/config/canary/changes.ts', find: ': entered !== undefined;', replace: ': false;' }],
     seeds: 40,
     expect: ['readings', 'liveness'],
   },
   {
     name: 'reader-resumes-into-release',
-    plants: 'A watch resumes although its new facts have put it into a release that it was never sent.',
-    why: 'What a consumer has follows from the revision and its facts.',
+    plants: 'A watch resumes although the consumer’s new attributes put it in a release that it never received.',
+    why: 'A consumer’s documents must be determined by the revision and its attributes.',
     edits: [
       {
         file: 'src/server/config/canary/changes.ts',
@@ -67,8 +67,8 @@ export const readerBugs: readonly Mutant[] = [
   },
   {
     name: 'reader-gets-the-future',
-    plants: 'A watch that catches up is sent a release as it stands now, not as it stood then.',
-    why: 'Every member gives the same answer at the same revision.',
+    plants: 'A watch that is catching up gets a release’s current state instead of its state at that revision.',
+    why: 'Every member must return the same result for the same revision.',
     edits: [
       {
         file: 'src/server/config/canary/changes.ts',
@@ -82,7 +82,7 @@ export const readerBugs: readonly Mutant[] = [
   {
     name: 'reader-sees-unreleased',
     plants: 'Every watch is sent the versions of a release.',
-    why: 'Who is not chosen sees the value for all.',
+    why: 'Consumers that are not selected must get the stable version.',
     edits: [
       {
         file: 'src/protocols/quorate/config/watch.ts',

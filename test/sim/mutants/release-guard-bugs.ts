@@ -3,8 +3,8 @@ import type { Mutant } from './mutant.js';
 export const releaseGuardBugs: readonly Mutant[] = [
   {
     name: 'election-forgets-bad-judgement',
-    plants: 'The unsure judgement of a new leader ends a row of bad ones.',
-    why: 'docs/guides/configuration.md: a new leader goes on where the last one was.',
+    plants: 'A new leader’s inconclusive analysis result resets the count of bad results.',
+    why: 'docs/guides/canary-releases.md: a new leader continues the previous leader’s analysis.',
     edits: [
       {
         file: 'src/core/machine/commands/release-judge.ts',
@@ -17,8 +17,8 @@ export const releaseGuardBugs: readonly Mutant[] = [
   },
   {
     name: 'taken-back-at-first-sight',
-    plants: 'One bad judgement takes a release back.',
-    why: 'docs/guides/configuration.md: health counts twice in a row.',
+    plants: 'A single bad analysis result rolls a release back.',
+    why: 'docs/guides/canary-releases.md: a rollback needs two bad results in a row.',
     edits: [
       {
         file: 'src/core/machine/commands/release-judge.ts',
@@ -31,8 +31,8 @@ export const releaseGuardBugs: readonly Mutant[] = [
   },
   {
     name: 'unsure-time-counts',
-    plants: 'Time in which the guard could not tell counts for a step.',
-    why: 'docs/guides/configuration.md: good time lies between two good judgements.',
+    plants: 'Time during which the analysis was inconclusive counts toward a step.',
+    why: 'docs/guides/canary-releases.md: only time between two good results counts.',
     edits: [
       { file: 'src/core/machine/commands/release-judge.ts', find: 'timed?.verdict === verdict ?', replace: 'timed ?' },
     ],
@@ -41,8 +41,8 @@ export const releaseGuardBugs: readonly Mutant[] = [
   },
   {
     name: 'step-inherits-time',
-    plants: 'A step begins with the good time of the one before.',
-    why: 'docs/guides/configuration.md: each step has its own time.',
+    plants: 'A step starts with the healthy time of the previous step.',
+    why: 'docs/guides/canary-releases.md: each step has its own duration.',
     edits: [
       {
         file: 'src/core/machine/commands/release-judge.ts',
@@ -55,16 +55,16 @@ export const releaseGuardBugs: readonly Mutant[] = [
   },
   {
     name: 'outage-blames-release',
-    plants: 'A release is taken back although the others fail, too.',
-    why: 'docs/guides/configuration.md: the guard is unsure when a fifth of the rest fails.',
+    plants: 'A release is rolled back although consumers of the stable version are failing too.',
+    why: 'docs/guides/canary-releases.md: the analysis is inconclusive if a fifth of the other consumers fail.',
     edits: [{ file: 'src/core/model/canary-analysis.ts', find: '5 * failing >= consumers', replace: 'false' }],
     seeds: 300,
     expect: ['judgements'],
   },
   {
     name: 'image-forgets-releases',
-    plants: 'A machine that is loaded knows of no open release.',
-    why: 'What is derived from records is derived again from an image.',
+    plants: 'Open releases are not restored when the state machine is loaded.',
+    why: 'State derived from records must be rebuilt from a snapshot.',
     edits: [
       {
         file: 'src/core/machine/state-machine.ts',

@@ -1,19 +1,19 @@
-/** Users and their rights. */
+/** Mutants of authentication and permissions. */
 import type { Mutant } from './mutant.js';
 
 const bugs: readonly Mutant[] = [
   {
     name: 'write-not-checked-when-applied',
-    plants: 'A write is checked only by the member that takes it.',
-    why: 'Rights may go while a command is on its way, and that member may lag.',
+    plants: 'A write is authorized only by the member that receives it.',
+    why: 'Permissions may be revoked while a command is in flight, and that member may lag.',
     edits: [{ file: 'src/core/machine/state-machine.ts', find: '    if (denial) return denial;\n', replace: '' }],
     seeds: 60,
     expect: ['permissions'],
   },
   {
     name: 'bulk-operations-not-checked',
-    plants: 'Who may send a packet may do all that is in it.',
-    why: 'Each operation of a packet is a write of its own.',
+    plants: 'Any caller that may send a bulk packet may perform all of its operations.',
+    why: 'Each operation in a packet must be authorized separately.',
     edits: [
       {
         file: 'src/core/machine/state-machine.ts',
@@ -31,8 +31,8 @@ const bugs: readonly Mutant[] = [
   },
   {
     name: 'principal-lost-by-put-codec',
-    plants: 'A put is read from the log without its caller.',
-    why: 'Puts have a codec of their own, which must know every field.',
+    plants: 'A put is decoded from the log without its principal.',
+    why: 'Puts have a hand-written codec, which must handle every field.',
     edits: [
       {
         file: 'src/replica/codec/batch-codec.ts',
@@ -45,8 +45,8 @@ const bugs: readonly Mutant[] = [
   },
   {
     name: 'principal-lost-by-bulk-codec',
-    plants: 'A packet is read from the log without its caller.',
-    why: 'Packets have a codec of their own, which must know every field.',
+    plants: 'A bulk packet is decoded from the log without its principal.',
+    why: 'Packets have a hand-written codec, which must handle every field.',
     edits: [
       { file: 'src/replica/codec/bulk-codec.ts', find: "requestId: '', principal }", replace: "requestId: '' }" },
     ],
@@ -55,7 +55,7 @@ const bugs: readonly Mutant[] = [
   },
   {
     name: 'keep-alives-share-a-caller',
-    plants: 'All keep-alives of a command are judged as those of its first caller.',
+    plants: 'All keep-alives in a command are authorized as its first caller.',
     why: 'A member puts the keep-alives of all its streams into one command.',
     edits: [
       {
@@ -69,8 +69,8 @@ const bugs: readonly Mutant[] = [
   },
   {
     name: 'txn-checks-one-branch',
-    plants: 'The branch for failure of a txn needs no rights.',
-    why: 'Both branches count, whichever is taken.',
+    plants: 'The failure branch of a txn is not authorized.',
+    why: 'Both branches must be authorized, whichever one runs.',
     edits: [
       { file: 'src/core/machine/auth/key-rights.ts', find: 'of operation.failure)', replace: 'of operation.success)' },
     ],
@@ -79,23 +79,23 @@ const bugs: readonly Mutant[] = [
   },
   {
     name: 'rights-cache-stale',
-    plants: 'What a caller may do is remembered across changes.',
-    why: 'A grant that is revoked is gone from the next command on.',
+    plants: 'The permission cache is not cleared when permissions change.',
+    why: 'A revocation must take effect with the next command.',
     edits: [{ file: 'src/core/machine/auth/table.ts', find: '    this.rightsCache.clear();\n', replace: '' }],
     seeds: 60,
   },
   {
     name: 'lease-cache-not-narrowed',
-    plants: 'Who could write all keys of a lease is taken to be able to write those that come later.',
-    why: 'Who ends a lease or keeps it alive decides about all its keys.',
+    plants: 'A caller that could write all keys of a lease stays authorized when new keys are attached.',
+    why: 'Revoking or renewing a lease affects all of its keys.',
     edits: [{ file: 'src/core/machine/leases/leases.ts', find: '    onKeyLeased(lease, key);\n', replace: '' }],
     seeds: 60,
     expect: ['permissions', 'state hash'],
   },
   {
     name: 'principal-numbers-reused',
-    plants: 'A new user, password or token gets the lowest number that is free.',
-    why: 'Sessions and commands on their way name their caller by number, and would become those of somebody else.',
+    plants: 'A new user, password or token gets the lowest free principal number.',
+    why: 'Sessions and in-flight commands identify their caller by number, and would be attributed to someone else.',
     edits: [
       {
         file: 'src/core/machine/auth/table.ts',
@@ -109,8 +109,8 @@ const bugs: readonly Mutant[] = [
   },
   {
     name: 'session-outlives-its-password',
-    plants: 'A new password has the number of the one before.',
-    why: 'Who changes a password that has leaked must be rid of its sessions.',
+    plants: 'A new password keeps the principal number of the old one.',
+    why: 'Changing a leaked password must end its sessions.',
     edits: [
       {
         file: 'src/core/machine/auth/user-changes.ts',
@@ -124,7 +124,7 @@ const bugs: readonly Mutant[] = [
   {
     name: 'token-outlives-its-user',
     plants: 'The tokens of a deleted user are kept.',
-    why: 'They would be good again for the next user of that name.',
+    why: 'The tokens would become valid again for the next user with that name.',
     edits: [
       { file: 'src/core/machine/auth/user-changes.ts', find: '(token) => token.user === name', replace: '() => false' },
     ],
@@ -132,8 +132,8 @@ const bugs: readonly Mutant[] = [
   },
   {
     name: 'token-has-all-of-its-user',
-    plants: 'A token may do all that its user may.',
-    why: 'It may do only what its own grants allow, too.',
+    plants: 'A token has all the permissions of its user.',
+    why: 'A token must also be limited by its own grants.',
     edits: [
       {
         file: 'src/core/machine/auth/table.ts',
@@ -146,8 +146,8 @@ const bugs: readonly Mutant[] = [
   },
   {
     name: 'ended-token-accepted',
-    plants: 'The end of a token is not looked at when a command is applied.',
-    why: 'A token may end while its command is on its way.',
+    plants: 'Token expiry is not checked when a command is applied.',
+    why: 'A token may expire while its command is in flight.',
     edits: [
       {
         file: 'src/core/machine/auth/permission.ts',
@@ -160,8 +160,8 @@ const bugs: readonly Mutant[] = [
   },
   {
     name: 'token-ends-by-own-clock',
-    plants: 'Each member looks at its own clock for the end of a token when it applies a command.',
-    why: 'Members would make different states of one log.',
+    plants: 'Each member checks token expiry against its own clock when it applies a command.',
+    why: 'Members would diverge on the same log.',
     edits: [
       {
         file: 'src/core/machine/auth/permission.ts',
@@ -174,16 +174,16 @@ const bugs: readonly Mutant[] = [
   },
   {
     name: 'stream-outlives-its-token',
-    plants: 'Streams are not looked at when a token ends.',
-    why: 'No entry of the log says that it has.',
+    plants: 'Streams are not rechecked when a token expires.',
+    why: 'No log entry announces an expiry.',
     edits: [{ file: 'src/server/call/calls.ts', find: 'if (ended.length > 0) this.checkPermissions();', replace: '' }],
     seeds: 100,
     expect: ['disclosures', 'streams'],
   },
   {
     name: 'request-ids-shared-by-users',
-    plants: 'Request ids are remembered without their user.',
-    why: "One user would get another's answer, and its own write would be dropped.",
+    plants: 'Request IDs are deduplicated across users.',
+    why: "One user would get another's response, and its own write would be dropped.",
     edits: [
       {
         file: 'src/core/machine/state-machine.ts',
@@ -196,8 +196,8 @@ const bugs: readonly Mutant[] = [
   },
   {
     name: 'bulk-streams-shared-by-users',
-    plants: 'Streams of bulk writes are remembered without their user.',
-    why: "One user's packet would be taken for a repeat of another's.",
+    plants: 'Bulk streams are deduplicated across users.',
+    why: "One user's packet would be dropped as a duplicate of another's.",
     edits: [
       {
         file: 'src/core/machine/state-machine.ts',
@@ -210,8 +210,8 @@ const bugs: readonly Mutant[] = [
   },
   {
     name: 'request-ids-apart-by-credential',
-    plants: 'Request ids are remembered for each password and token, and not for their user.',
-    why: 'Who logs in anew and repeats a request would have it applied twice.',
+    plants: 'Request IDs are deduplicated per credential instead of per user.',
+    why: 'A request that is retried after a new login would be applied twice.',
     edits: [
       {
         file: 'src/core/machine/auth/permission.ts',
@@ -225,7 +225,7 @@ const bugs: readonly Mutant[] = [
   {
     name: 'users-missing-from-image',
     plants: 'Snapshots leave out users, roles and tokens.',
-    why: 'Raft §7: a member that takes such an image lets everybody do everything.',
+    why: 'Raft §7: a member that installs such a snapshot gives everyone full access.',
     edits: [
       {
         file: 'src/storage/snapshot-stream.ts',
@@ -250,8 +250,8 @@ const bugs: readonly Mutant[] = [
   },
   {
     name: 'streams-not-told-after-image',
-    plants: 'Streams are not checked when an image takes the place of the state.',
-    why: 'An image brings changes of rights that the member never applies.',
+    plants: 'Streams are not rechecked when a snapshot is installed.',
+    why: 'A snapshot contains permission changes that the member never applies as entries.',
     edits: [
       {
         file: 'src/replica/applier.ts',
@@ -264,7 +264,7 @@ const bugs: readonly Mutant[] = [
   },
   {
     name: 'streams-told-after-the-hub',
-    plants: 'Streams are checked after the changes of the entry have gone out.',
+    plants: 'Streams are rechecked only after the entry’s changes have been sent.',
     why: 'One entry may hold a revocation and, after it, a write.',
     edits: [
       {
@@ -283,31 +283,31 @@ const bugs: readonly Mutant[] = [
   },
   {
     name: 'etcd-watch-keeps-its-rights',
-    plants: "The watches of a stream of etcd's API are checked only when they are made.",
-    why: 'Each of them has needs of its own, of which the stream knows nothing.',
+    plants: 'Watches on an etcd stream are authorized only when they are created.',
+    why: 'Each watch needs its own permissions, which the stream does not track.',
     edits: [{ file: 'src/server/call/streaming-call.ts', find: 'this.running?.checkPermissions?.();', replace: '' }],
     seeds: 60,
     expect: ['disclosures', 'streams'],
   },
   {
     name: 'etcd-watch-keeps-documents',
-    plants: 'A watch of all keys goes on showing documents to who was an administrator.',
-    why: '"All keys" opens no documents.',
+    plants: 'A watch of all keys keeps sending documents to a former administrator.',
+    why: 'Permission for all keys does not include documents.',
     edits: [{ file: 'src/protocols/etcd/watch-stream.ts', find: 'else watch.onPermissionsChanged();', replace: '' }],
     seeds: 100,
     expect: ['disclosures'],
   },
   {
     name: 'read-not-checked-after-barrier',
-    plants: 'A read is checked only when it comes in.',
-    why: 'It would show what was written after its rights went.',
+    plants: 'A read is authorized only when it arrives.',
+    why: 'The read could return data written after its permission was revoked.',
     edits: [{ file: 'src/server/call/call.ts', find: '      this.caller.check();\n', replace: '' }],
     seeds: 60,
     expect: ['disclosures'],
   },
   {
     name: 'refused-without-catching-up',
-    plants: 'A member refuses a call by the rights that it happens to have.',
+    plants: 'A member denies a request without first catching up on permission changes.',
     why: 'The grant may just have been acknowledged by another member.',
     edits: [
       { file: 'src/server/call/caller.ts', find: 'this.calls.authenticator.catchUp()', replace: 'Promise.resolve()' },
@@ -317,16 +317,16 @@ const bugs: readonly Mutant[] = [
   },
   {
     name: 'caller-not-looked-for-again',
-    plants: 'Who was not known when a call came in stays without a name.',
-    why: 'Found here: a member that has just joined knows of no users, and of all once the call has waited for the log.',
+    plants: 'A caller that was unknown when its request arrived is never identified again.',
+    why: 'A past bug: a member that has just joined knows no users until the request has waited for the log.',
     edits: [{ file: 'src/server/call/caller.ts', find: 'auth.revision === this.identifiedAt', replace: 'true' }],
     seeds: 100,
     expect: ['refusals'],
   },
   {
     name: 'users-before-their-level',
-    plants: 'Changes of users are proposed while members of an older version are there.',
-    why: 'Those cannot read the command.',
+    plants: 'User changes are proposed while members of an older version are in the cluster.',
+    why: 'Older members cannot decode the command.',
     edits: [{ file: 'src/server/call/change-auth.ts', find: 'levelFor(change),', replace: 'since.first,' }],
     seeds: 60,
     expect: ['levels'],

@@ -1,4 +1,4 @@
-/** Runs what is to find a planted bug, and says what came of it. */
+/** Runs the simulator or unit tests against a mutant, and reports the result. */
 import { spawn } from 'node:child_process';
 import { dirname } from 'node:path';
 import type { Mutant } from './mutant.js';
@@ -7,7 +7,7 @@ import { Copy } from './plant.js';
 export type Verdict =
   | { readonly kind: 'found'; readonly by: string; readonly sentence: string; readonly seeds: number }
   | { readonly kind: 'survived' }
-  /** It does not run as a program: this says nothing about the checks. */
+  /** The mutant does not run properly, which says nothing about the checks. */
   | { readonly kind: 'broken'; readonly sentence: string };
 
 interface Ended {
@@ -16,13 +16,13 @@ interface Ended {
   readonly tookTooLong: boolean;
 }
 
-/** The simulator's last line when it found something. */
+/** The simulator's last line when it has found a violation. */
 const violation = /^violation: ([^:]+): (.*) \(seed (\d+)\)$/m;
 
-/** What the language throws, as against what the product or a checker asserts. */
+/** JavaScript runtime errors, as opposed to assertions in the product or a checker. */
 const thrown = /\b(?:Type|Reference|Syntax|Range)Error\b|ERR_MODULE_NOT_FOUND/;
 
-/** @param simulator what `Copy.bundleSimulator` has made */
+/** @param simulator the path returned by `Copy.bundleSimulator` */
 export async function simulate(
   simulator: string,
   from: number,
@@ -39,7 +39,7 @@ export async function simulate(
   return { kind: 'found', by, sentence, seeds: Number(seed) - from + 1 };
 }
 
-/** Runs the tests that are to fail. */
+/** Runs the unit tests that are expected to fail. */
 export async function runTests(copy: Copy, test: string, limitMs: number): Promise<Verdict> {
   copy.write('vitest.config.ts', 'export default {};\n');
   const ended = await node(copy.directory, ['node_modules/vitest/vitest.mjs', 'run', test, '--reporter=json'], limitMs);
@@ -50,7 +50,7 @@ export async function runTests(copy: Copy, test: string, limitMs: number): Promi
   return { kind: 'found', by: test, sentence: `${failed} tests fail`, seeds: 0 };
 }
 
-/** Plants the bug in a copy and lets it be found there. */
+/** Applies the mutant to a copy of the project and tries to detect it. */
 export async function hunt(mutant: Mutant, from: number, limitMs: number): Promise<Verdict> {
   const copy = new Copy();
   try {
@@ -65,7 +65,7 @@ export async function hunt(mutant: Mutant, from: number, limitMs: number): Promi
 }
 
 function lastWords({ code, output, tookTooLong }: Ended, limitMs: number): string {
-  if (tookTooLong) return `it did not end within ${Math.round(limitMs / 1000)} s`;
+  if (tookTooLong) return `timed out after ${Math.round(limitMs / 1000)} s`;
   const lines = output.trim().split('\n');
   const telling = lines.findLast((line) => thrown.test(line)) ?? lines.at(-1) ?? '';
   return `exit code ${code}: ${telling.trim()}`;

@@ -1,11 +1,11 @@
-/** Watches: order, gaps, repeats and progress. */
+/** Watch mutants: ordering, gaps, duplicates and progress. */
 import type { Mutant } from './mutant.js';
 
 export const watchBugs: readonly Mutant[] = [
   {
     name: 'live-before-caught-up',
     plants: 'A watch that is behind gets live changes before it has caught up.',
-    why: 'etcd’s unsynced watchers: one that joins the live ones before it has read everything loses what lies between.',
+    why: 'As with etcd’s unsynced watchers, joining the synced group too early loses the events in between.',
     edits: [
       {
         file: 'src/replica/watch/catch-up.ts',
@@ -17,8 +17,8 @@ export const watchBugs: readonly Mutant[] = [
   },
   {
     name: 'catching-up-repeats',
-    plants: 'Watches that catch up together are told all changes, also those that they have had.',
-    why: 'etcd #17247, duplicated events: watchers that catch up together at different places are all given the same.',
+    plants: 'Watches that catch up together all get every change, including ones that they already have.',
+    why: 'etcd #17247, duplicated events: watchers that catch up from different revisions get the same events.',
     edits: [
       {
         file: 'src/replica/watch/hub.ts',
@@ -30,8 +30,8 @@ export const watchBugs: readonly Mutant[] = [
   },
   {
     name: 'event-lost-when-stream-is-full',
-    plants: 'A change for which a stream had no room counts as sent.',
-    why: 'etcd #17529, stream starvation: the change for which there was no room counts as delivered.',
+    plants: 'A change that did not fit into a full stream counts as sent.',
+    why: 'etcd #17529, stream starvation: an event that could not be sent counts as delivered.',
     edits: [
       {
         file: 'src/replica/watch/watcher.ts',
@@ -43,8 +43,8 @@ export const watchBugs: readonly Mutant[] = [
   },
   {
     name: 'full-stream-resumes-live',
-    plants: 'A watch whose stream was full goes on with live changes and skips what it missed.',
-    why: 'etcd #17529 again: a stream that drains goes on with the present and skips what it missed.',
+    plants: 'A watch whose stream was full resumes with live changes and skips what it missed.',
+    why: 'etcd #17529: a stream that drains must first send the events that it missed.',
     edits: [
       {
         file: 'src/replica/watch/hub.ts',
@@ -57,7 +57,7 @@ export const watchBugs: readonly Mutant[] = [
   {
     name: 'progress-ahead-of-events',
     plants: 'A watch that is behind reports the progress of its member.',
-    why: 'etcd #15220: progress of the member is reported on a stream that has not been given its events yet.',
+    why: 'etcd #15220: the member’s revision is reported as progress on a stream that has not received its events yet.',
     edits: [
       {
         file: 'src/replica/watch/watcher.ts',
@@ -83,7 +83,7 @@ export const watchBugs: readonly Mutant[] = [
   {
     name: 'future-watch-gets-old-events',
     plants: 'A watch that begins at a future revision is sent the changes before it.',
-    why: 'etcd #20221: a watch from a revision that the member has not reached is given the earlier ones as they come.',
+    why: 'etcd #20221: a watch that starts at a future revision receives earlier events.',
     edits: [
       {
         file: 'src/replica/watch/hub.ts',
@@ -96,7 +96,7 @@ export const watchBugs: readonly Mutant[] = [
   {
     name: 'future-watch-tells-progress',
     plants: 'A watch that begins at a future revision reports that revision as progress.',
-    why: 'etcd #20221: a watch from a revision that the member has not reached says that it has given everything up to there.',
+    why: 'etcd #20221: a watch that starts at a future revision claims to have delivered everything up to it.',
     edits: [
       {
         file: 'src/replica/watch/watcher.ts',
@@ -109,7 +109,7 @@ export const watchBugs: readonly Mutant[] = [
   {
     name: 'change-told-twice',
     plants: 'Revisions with several changes are sent twice.',
-    why: 'etcd #17247: a txn’s changes come out twice, so watches are given the same revision again.',
+    why: 'etcd #17247: a txn’s changes are published twice, so watches get the same revision again.',
     edits: [
       {
         file: 'src/replica/watch/hub.ts',
@@ -123,7 +123,7 @@ export const watchBugs: readonly Mutant[] = [
   {
     name: 'watch-travels-back-in-time',
     plants: 'A watch that resumes on a member that lags begins at that member’s revision.',
-    why: 'etcd #15271: a client resumes at a member that is behind, and is shown again what it has seen.',
+    why: 'etcd #15271: a client that resumes on a lagging member receives events that it has already seen.',
     edits: [
       {
         file: 'src/replica/watch/hub.ts',
@@ -135,8 +135,8 @@ export const watchBugs: readonly Mutant[] = [
   },
   {
     name: 'image-repeats-live-watches',
-    plants: 'After a snapshot was installed, watches are sent changes that they have had.',
-    why: 'etcd’s watchable store after a restore: a watcher that was up to date is sent through history again.',
+    plants: 'After a snapshot is installed, watches get changes that they already have.',
+    why: 'As in etcd’s watchable store after a restore, an up-to-date watcher is sent the history again.',
     edits: [
       {
         file: 'src/replica/watch/hub.ts',
@@ -149,7 +149,7 @@ export const watchBugs: readonly Mutant[] = [
   {
     name: 'image-skips-live-watches',
     plants: 'After a snapshot was installed, watches are not sent the changes that it covered.',
-    why: 'etcd’s watchable store after a restore (#8411): what lies between the old state and the image is never told.',
+    why: 'etcd #8411: after a restore, the events between the old state and the snapshot are never sent.',
     edits: [
       {
         file: 'src/replica/applier.ts',
@@ -162,7 +162,7 @@ export const watchBugs: readonly Mutant[] = [
   {
     name: 'delete-lost-at-compacted-revision',
     plants: 'A compaction forgets the deletions of the compacted revision itself.',
-    why: 'etcd #19179: a watch may begin at the compacted revision itself, whose tombstones were scrubbed.',
+    why: 'etcd #19179: a watch may start at the compacted revision itself, so its tombstones must be kept.',
     edits: [
       {
         file: 'src/core/machine/kv/key-index.ts',
@@ -175,7 +175,7 @@ export const watchBugs: readonly Mutant[] = [
   {
     name: 'delete-before-later-put-lost-at-compacted-revision',
     plants: 'A compaction forgets a deletion of the compacted revision if the key was put again later.',
-    why: 'etcd #18089: the same tombstone where the key has been put again since.',
+    why: 'etcd #18089: a tombstone at the compacted revision must be kept even if the key was recreated.',
     edits: [
       {
         file: 'src/core/machine/kv/key-index.ts',
@@ -188,7 +188,7 @@ export const watchBugs: readonly Mutant[] = [
   {
     name: 'watch-begins-before-compacted-revision',
     plants: 'A watch may begin one revision before the compacted one.',
-    why: 'etcd’s watch may begin at the compacted revision and not one before it, where tombstones are missing.',
+    why: 'In etcd, a watch may start at the compacted revision but not before it, where tombstones are missing.',
     edits: [
       {
         file: 'src/replica/watch/history.ts',
@@ -201,7 +201,7 @@ export const watchBugs: readonly Mutant[] = [
   {
     name: 'compacted-watch-goes-on',
     plants: 'A watch that begins at a compacted revision is sent what is left of the history.',
-    why: 'etcd #18089: a watch from a revision that is compacted is not refused but given what is left.',
+    why: 'etcd #18089: a watch from a compacted revision gets the remaining events instead of an error.',
     edits: [
       {
         file: 'src/replica/watch/history.ts',
@@ -213,8 +213,8 @@ export const watchBugs: readonly Mutant[] = [
   },
   {
     name: 'recent-changes-forgotten-too-early',
-    plants: 'Recent changes leave the memory before they are on disk.',
-    why: 'etcd #17529: what is dropped from memory is not on disk yet, so a watcher that reads on finds a gap.',
+    plants: 'Recent changes are evicted from memory before they are on disk.',
+    why: 'etcd #17529: a watcher that is catching up finds the changes neither in memory nor on disk.',
     edits: [
       {
         file: 'src/replica/watch/recent.ts',
@@ -226,8 +226,8 @@ export const watchBugs: readonly Mutant[] = [
   },
   {
     name: 'history-of-another-store',
-    plants: 'A watch goes on reading history while a snapshot replaces the store.',
-    why: 'Found here: while an image took the place of the store, history was read of the new one and checked against the compaction of the old one.',
+    plants: 'A watch keeps reading history while a snapshot replaces the store.',
+    why: 'A past bug: during an installation, history was read from the new store and checked against the old store’s compacted revision.',
     edits: [{ file: 'src/replica/watch/hub.ts', find: '    this.catchUp.suspend();\n', replace: '' }],
     seeds: 0,
     unit: { test: 'test/replica/watch/hub.test.ts', because: 'it took the simulator 3,231 seeds' },
@@ -235,7 +235,7 @@ export const watchBugs: readonly Mutant[] = [
   {
     name: 'revision-cut-in-two',
     plants: 'The changes of one revision are sent in two parts.',
-    why: 'etcd’s fragmented watch responses: the changes of a revision come together or not at all.',
+    why: 'As with etcd’s fragmented watch responses, the changes of a revision must be delivered atomically.',
     edits: [
       {
         file: 'src/storage/scans.ts',
@@ -244,6 +244,9 @@ export const watchBugs: readonly Mutant[] = [
       },
     ],
     seeds: 0,
-    unit: { test: 'test/storage/memory.test.ts', because: 'a read of history holds 256 KiB, more than a run writes' },
+    unit: {
+      test: 'test/storage/memory.test.ts',
+      because: 'one history read returns 256 KiB, which is more than a run writes',
+    },
   },
 ];

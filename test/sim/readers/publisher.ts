@@ -1,4 +1,4 @@
-/** Publishes and releases a few documents, and moves the releases on, back and out of each other's way. */
+/** Publishes documents and starts canary releases, then advances, pauses, promotes, aborts and replaces them. */
 import { since } from '../../../src/base/levels.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import type { ConfigChange } from '../../../src/core/model/publication.js';

@@ -1,4 +1,7 @@
-/** Programs that follow documents while those are released. They lag, stay away, move between members, change their facts, and restart with or without their file. */
+/**
+ * Clients that watch documents during canary releases. They lag, disconnect, switch members, change their attributes,
+ * and restart with or without their cache file.
+ */
 import { FatalError } from '../../../src/base/errors.js';
 import { HeldReleases } from '../../../src/client/consumer.js';
 import { ConfigDocument } from '../../../src/client/document.js';
@@ -13,7 +16,7 @@ import type { Surroundings } from '../traffic.js';
 import { Dice } from '../users/dice.js';
 import { Publisher } from './publisher.js';
 
-/** A quarter of the seeds have readers, and somebody who publishes for them. */
+/** A quarter of the seeds get readers and a publisher. */
 export function drawReaders(around: Surroundings, history: History): Reader[] {
   if (around.world.random('readers')() >= 0.25) return [];
   new Publisher(around, history);
@@ -23,7 +26,7 @@ export function drawReaders(around: Surroundings, history: History): Reader[] {
 interface Link {
   readonly member: SimMember;
   readonly run: number;
-  /** Sent and not read yet; lost with the stream. */
+  /** Messages sent but not yet read. They are lost if the stream breaks. */
   readonly unread: Buffer[];
   running?: Running;
   ended?: true;
@@ -33,7 +36,7 @@ export class Reader {
   calm = false;
   private readonly dice: Dice;
   private checker: Readings;
-  /** Undefined: it says nothing of itself. */
+  /** Undefined if the reader does not identify itself as a consumer. */
   private facts: Facts | undefined;
   private holds = new HeldReleases();
   private needsSnapshot = true;
@@ -99,7 +102,7 @@ export class Reader {
       afterRevision: this.needsSnapshot ? undefined : this.checker.revision,
       consumer: this.facts && { ...this.facts, holds: this.holds.of(namespace) },
     };
-    world.trace.note('is read', member.id, JSON.stringify(request));
+    world.trace.note('opens a document watch', member.id, JSON.stringify(request));
     const stream = new ConsumerStream(
       (message) => link.unread.push(message),
       (error) => {

@@ -1,4 +1,4 @@
-/** Changes users, roles and tokens, and hands out what there is to show, also when it is good no longer. */
+/** Changes users, roles and tokens, and hands out credentials, including ones that are no longer valid. */
 
 import { tokenHash } from '../../../src/base/token-secret.js';
 import { readSession } from '../../../src/server/auth/sessions.js';
@@ -15,7 +15,7 @@ const verbs = [
   ['service read', 'service register', 'service manage'],
   ['key read', 'key write', 'key readwrite', 'key readwrite'],
 ];
-/** Of each kind of secret, so many of the newest are in use. */
+/** How many of the newest secrets of each kind are in use. */
 const inUse = 4;
 
 export const root: Credential = { kind: 'certificate', user: 'root' };
@@ -30,7 +30,7 @@ export class Administration {
     private readonly policies: Policies,
   ) {}
 
-  /** There is little to refuse or allow before. */
+  /** Whether enough users exist for permission checks to be meaningful. */
   get isSetUp(): boolean {
     return this.policies.newest.users.has('root') && this.policies.newest.users.size > 2;
   }
@@ -53,7 +53,8 @@ export class Administration {
     const { replica } = caller.port;
     const from = replica.machine.appliedIndex;
     caller.write(authService.login, { user, password }, { needs: [] }, ({ session }) => {
-      // Users may have been switched on between its signature and the answer, which ends it.
+      // Enabling authentication between signing and the response invalidates the session, so find the key that signed
+      // it.
       const to = replica.machine.appliedIndex;
       const signer = this.policies.between(from, to).find(({ key }) => readSession(session, key));
       const { key } = signer ?? this.policies.at(to);
@@ -78,7 +79,7 @@ export class Administration {
     );
   }
 
-  /** What is not there, or was taken away, comes soon. */
+  /** Returns a change that recreates a missing role or user, or enables authentication again. */
   private missing(password: string): ChangeAuthRequestIn | undefined {
     const { dice } = this;
     const policy = this.policies.newest;
@@ -121,7 +122,7 @@ export class Administration {
     };
   }
 
-  /** One of each kind. */
+  /** Returns one grant of each kind. */
   private grants(): string[] {
     const { dice } = this;
     return verbs.map((ofKind) => {

@@ -1,4 +1,6 @@
-/** Somebody with a credential at a port: makes calls, and tells the checkers what they take and what came of them. */
+/**
+ * A client with a credential. It sends requests, and reports their required permissions and results to the checkers.
+ */
 import { isDenial, type Reason } from '../../../src/base/errors.js';
 import type { Method } from '../../../src/wire/proto/schema.js';
 import type { Disclosures } from '../checkers/disclosures.js';
@@ -16,19 +18,22 @@ export interface Judges {
 }
 
 export interface Stream<Req> {
-  /** @param writes what each write in the request takes, by its label (checkers/permissions.ts) */
+  /** @param writes the permissions that each write in the request needs, by label (checkers/permissions.ts) */
   send(request: Req, writes?: Readonly<Record<string, Demand>>): void;
-  /** Does something later, unless the call is over by then. */
+  /** Schedules a step, which is skipped if the call has ended by then. */
   after(ms: number, step: () => void): void;
   hangUp(): void;
 }
 
-/** What it takes to read all that a message holds; or the message ends a watch, for want of rights or otherwise. */
+/**
+ * Returns the permissions needed to read a message's contents, or whether the message ends a watch with a denial or
+ * otherwise.
+ */
 type Contents<Res> = (message: Res) => readonly string[] | 'refusal' | 'end';
 type Rpc<Req extends object, Res extends object> = Method<Req, object, object, Res>;
 
 export class Caller {
-  /** @param tag no other caller has it */
+  /** @param tag unique among callers */
   constructor(
     private readonly judges: Judges,
     readonly port: Port,
@@ -55,7 +60,7 @@ export class Caller {
     this.open(method, { needs: [need] }, (answer, visit) => disclosures.onRead(visit, contents(answer))).send(request);
   }
 
-  /** The caller hangs up after `forMs`. */
+  /** Opens a stream, which the caller closes after `forMs`. */
   stream<Req extends object, Res extends object>(
     method: Rpc<Req, Res>,
     need: string,
@@ -66,7 +71,7 @@ export class Caller {
     const stream = this.open(method, { needs: [need] }, (message, visit) => {
       const found = contents(message);
       if (found === 'refusal') disclosures.onRefused(visit, true);
-      // The stream stays, so that it shows if its watch goes on all the same.
+      // Keep the stream open, to detect a watch that keeps sending after it has ended.
       if (typeof found === 'string') disclosures.onOver(visit);
       else disclosures.onMessage(visit, found);
     });
@@ -83,7 +88,7 @@ export class Caller {
     const { world, policies, permissions, disclosures } = this.judges;
     const visit = new Visit(policies, port, `${method.path.split('.').at(-1)} ${tag}`, credential, demand);
     let over = false;
-    world.trace.note('is called', port.member.id, `${visit.words}, entry ${visit.index}: ${demand.needs.join(', ')}`);
+    world.trace.note('receives', port.member.id, `${visit.words}, entry ${visit.index}: ${demand.needs.join(', ')}`);
     const wire = port.open(method.path, credential, {
       onMessage: (message) => {
         visit.onAnswered();
@@ -94,7 +99,7 @@ export class Caller {
         if (!port.isOpen) return;
         world.trace.note('ends', port.member.id, `${visit.name} ${reason ?? 'OK'}`);
         if (reason && isMistake(reason)) world.violated('answers', `${visit.words} fails with ${reason}`);
-        // Logins need nothing, and who has to wait for others' wrong passwords may have the right one.
+        // Logins need no permission, and even a correct password can be delayed by other callers' failed attempts.
         if (reason && isDenial(reason) && reason !== 'LOGIN_DELAYED' && demand.needs.length > 0)
           disclosures.onRefused(visit, method.responseStream);
         disclosures.onOver(visit);
@@ -111,7 +116,7 @@ export class Caller {
   }
 }
 
-/** A request that is not understood would test nothing. */
+/** Whether the error means that the request was malformed, in which case it tested nothing. */
 function isMistake(reason: Reason): boolean {
   return reason.startsWith('INVALID_') && reason !== 'INVALID_TOKEN';
 }

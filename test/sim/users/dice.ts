@@ -1,4 +1,4 @@
-/** Chance, and the few names that users and their grants are about: few, so that they meet. */
+/** Random helpers, and the names that requests and grants use. There are few names, so that they overlap. */
 import { present } from '../../../src/base/assert.js';
 import type { Random } from '../../../src/base/random.js';
 
@@ -20,12 +20,12 @@ export class Dice {
     return this.random() < share;
   }
 
-  /** As likely in each order of magnitude. */
+  /** Returns a log-uniform random number. */
   between(low: number, high: number): number {
     return low * (high / low) ** this.random();
   }
 
-  /** Undefined: there are none. */
+  /** Returns a random item, or undefined if there are none. */
   any<T>(items: Iterable<T>): T | undefined {
     const all = [...items];
     return all[Math.floor(this.random() * all.length)];

@@ -1,11 +1,12 @@
 /**
- * Who may do what, at one point of the log: the model that the product is judged by. It shares no logic with the product and knows nothing of its numbers for
- * callers. Grants and needs are text, as people write them; `lease` and `own USER` are needs that nobody is granted.
+ * The reference model of permissions at one log position. It shares no logic with the product and does not use its
+ * principal numbers. Grants and required permissions are in their text form. `lease` and `own USER` are requirements
+ * that have no corresponding grant.
  */
 import type { AuthChange } from '../../../src/core/machine/commands/change-auth.js';
 import { grantText } from '../../../src/core/model/grant-text.js';
 
-/** What a caller shows. No password is used twice, and each is its own hash (port.ts). */
+/** A caller's credential. Passwords are never reused, and each is its own hash (port.ts). */
 export type Credential =
   | { readonly kind: 'none' }
   | { readonly kind: 'certificate'; readonly user: string }
@@ -13,14 +14,14 @@ export type Credential =
   | { readonly kind: 'session'; readonly secret: string; readonly password: string; readonly key: string | undefined }
   | { readonly kind: 'token'; readonly secret: string; readonly sha256: string };
 
-/** Whom a credential is taken for: the `life` of a user, a password, the hash of a token, or one of the two below. */
+/** The identity that a credential resolves to: a user's `life`, a password, a token hash, `nobody` or `stranger`. */
 export type Identity = string;
 export const nobody: Identity = 'nobody';
 export const stranger: Identity = 'a stranger';
 
 interface User {
   readonly name: string;
-  /** Who is deleted and added again is somebody else. */
+  /** Distinguishes a recreated user from a deleted one with the same name. */
   readonly life: Identity;
   readonly roles: Set<string>;
   password: string | undefined;
@@ -43,7 +44,7 @@ const implied: Readonly<Record<string, readonly string[]>> = {
 
 export class Policy {
   enabled = false;
-  /** Signs sessions. */
+  /** The session signing key. */
   key: string | undefined;
   readonly users = new Map<string, User>();
   readonly roles = new Map<string, Set<string>>();
@@ -72,7 +73,7 @@ export class Policy {
     return !this.enabled || needs.every((need) => !this.hasEnded(identity, wallMs) && this.has(identity, need));
   }
 
-  /** Whether users are on or not. */
+  /** Whether the identity has the permission, regardless of whether authentication is enabled. */
   has(identity: Identity, need: string): boolean {
     if (need.startsWith('key readwrite'))
       return ['read', 'write'].every((verb) => this.has(identity, need.replace('readwrite', verb)));
@@ -85,7 +86,7 @@ export class Policy {
     return (!token && need === `own ${user.name}`) || covers(this.grantsOf([...user.roles]), need);
   }
 
-  /** The policy after a change that was made; this one stays as it is. */
+  /** Returns a copy of the policy with the change applied. */
   with(change: AuthChange, wallMs: number): Policy {
     const next = Object.assign(new Policy(), structuredClone({ ...this }));
     next.make(change, wallMs);
@@ -167,7 +168,7 @@ function covers(grants: readonly string[], need: string): boolean {
   });
 }
 
-/** What it takes to read a raw key, or to decide about one that hangs on a lease. */
+/** Returns the permission needed to read a raw key, or to renew or revoke the lease that it is attached to. */
 export function needOfKey(verb: 'read' | 'write', key: string): string {
   if (!key.startsWith('/quorate/')) return `key ${verb} ${key}`;
   const [, , root, namespace, name] = key.split('/');

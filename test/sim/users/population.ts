@@ -1,4 +1,4 @@
-/** The users of a world: administrators change who may do what, while callers write, read and watch at any member. */
+/** The authentication workload: administrators change permissions while callers write, read and watch on any member. */
 import type { MemberReplica } from '../../../src/replica/replica.js';
 import { Disclosures } from '../checkers/disclosures.js';
 import { Permissions } from '../checkers/permissions.js';
@@ -13,7 +13,7 @@ import { read, watch } from './reads.js';
 import { Policies } from './visit.js';
 import { Writes } from './writes.js';
 
-/** What the checkers have had to judge. */
+/** Counts of the decisions that the checkers have verified. */
 export type Judged = Pick<Permissions, 'allowed' | 'refused' | 'repeats'> &
   Pick<Disclosures, 'shown' | 'turnedAway' | 'endedStreams'>;
 
@@ -63,7 +63,10 @@ export class Population implements Judges {
     return { allowed, refused, repeats, shown, turnedAway, endedStreams };
   }
 
-  /** Some changes have calls on their heels: these pass the port by the old rights, and share the entry that brings the new ones. */
+  /**
+   * Some changes are immediately followed by requests. Those are admitted under the old permissions, but share a log
+   * entry with the change.
+   */
   private administer(port: Port): void {
     this.administration.change(this.caller(port, root));
     if (!this.administration.isSetUp || this.dice.chance(0.5)) return;
@@ -76,7 +79,7 @@ export class Population implements Judges {
   private call(port: Port): void {
     const { dice, administration } = this;
     const number = dice.random();
-    // Only readers show passwords: the log does not tell whether a writer was held up for wrong ones.
+    // Only readers use passwords, because the log does not show whether a writer was delayed by failed logins.
     const password = number < 0.2 && dice.chance(0.2) ? administration.password() : undefined;
     const caller = this.caller(port, password ?? administration.credential());
     if (number < 0.2) read(caller, dice);

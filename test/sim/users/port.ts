@@ -1,4 +1,7 @@
-/** The client port of one run of a member: the product's own from the table of methods on, without HTTP/2 and without scrypt. */
+/**
+ * The client port of one member process. It runs the production code from the method table on, without HTTP/2 or
+ * scrypt.
+ */
 import { Socket } from 'node:net';
 import { present } from '../../../src/base/assert.js';
 import { silentLog } from '../../../src/base/log.js';
@@ -26,7 +29,7 @@ import { type Listener, Wire } from './wire.js';
 
 const hashMs = 20;
 
-/** Takes its time, so that rights can change meanwhile. */
+/** Takes simulated time, so that permissions can change during a hash. */
 class PlainHasher extends PasswordHasher {
   override hash(password: string): Promise<string> {
     return new Promise((resolve) => setTimeout(() => resolve(password), hashMs));
@@ -37,7 +40,7 @@ class PlainHasher extends PasswordHasher {
   }
 }
 
-/** To be made and called in events of its member: see process.ts. */
+/** Must be created and called within events of its member; see process.ts. */
 export class Port {
   readonly scope: Scope;
   private readonly methods = new Map<string, Method>();
@@ -73,14 +76,14 @@ export class Port {
     return this.scope.alive && !this.member.isStopping;
   }
 
-  /** Begins a call; the wire takes its requests. */
+  /** Starts a call. Send its requests through the returned wire. */
   open(path: string, credential: Credential, listener: Listener): Wire {
     const method = present(this.methods.get(path), `${path} is served`);
     const socket = this.socketOf(credential.kind === 'certificate' ? credential.user : undefined);
     return new Wire(method, socket, headerOf(credential), listener);
   }
 
-  /** All without a certificate share one connection, as behind a proxy. */
+  /** All callers without a certificate share one connection, as if behind a proxy. */
   private socketOf(certificateName: string | undefined): Socket {
     const socket = this.sockets.get(certificateName) ?? new Socket();
     this.sockets.set(certificateName, socket);

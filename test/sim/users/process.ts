@@ -1,6 +1,7 @@
 /**
- * The client port takes time, timers and chance from its process, where a replica gets them handed in. While a world with users runs, the process has those of the
- * member whose event it is. Such a world never waits for the real event loop, so nothing else runs meanwhile.
+ * Unlike the replica, the client port uses global time, timers and randomness. During a run with authentication, the
+ * globals are replaced with those of the member whose event is running. Such a run never yields to the real event loop,
+ * so no other code sees them.
  */
 import crypto from 'node:crypto';
 import { syncBuiltinESMExports } from 'node:module';
@@ -54,7 +55,7 @@ export async function inSimulatedProcess<T>(world: World, fleet: Fleet, run: () 
   }
 }
 
-/** @returns what puts back the real ones */
+/** Returns a function that restores the original properties. */
 function replace(owner: object, properties: object): () => void {
   const real = Object.fromEntries(Object.keys(properties).map((name) => [name, Reflect.get(owner, name)]));
   Object.assign(owner, properties);

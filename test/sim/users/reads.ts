@@ -1,4 +1,4 @@
-/** What users read and watch, each with what the manual says that it takes. */
+/** Reads and watches, each with the permission that the manual says it needs. */
 import { kvService, watchService } from '../../../src/wire/proto/gen/etcd.js';
 import { Consistency } from '../../../src/wire/proto/gen/quorate/v1/Consistency.js';
 import { configService, registryService } from '../../../src/wire/proto/gen/quorate.js';
@@ -48,7 +48,7 @@ export function watch(caller: Caller, dice: Dice): void {
   ])();
 }
 
-/** One key, a prefix, a document as a key, or all keys, among which documents and instances lie. */
+/** Picks one key, a prefix, a document's raw key, or all keys, which include documents and instances. */
 function rawKeys(dice: Dice): { key: Buffer; range_end: Buffer; need: string } {
   const { namespace, path } = dice.place();
   const [key, end, need] = dice.pick([

@@ -1,14 +1,14 @@
-/** A call of a user as the checkers know it, and the policies that it is judged by. */
+/** A user's call as the checkers see it, and the policies that it is checked against. */
 import { present } from '../../../src/base/assert.js';
 import type { LeaseId } from '../../../src/base/ids.js';
 import type { StateMachine } from '../../../src/core/machine/state-machine.js';
 import { type Credential, type Identity, needOfKey, Policy, stranger } from './policy.js';
 import type { Port } from './port.js';
 
-/** What a call or a write takes, in the words of policy.ts. */
+/** The permissions that a call or write needs, in the text form of policy.ts. */
 export interface Demand {
   readonly needs: readonly string[];
-  /** Its caller must be allowed to write all that hangs on this one, too. */
+  /** The caller must also be allowed to write every key attached to this lease. */
   readonly lease?: LeaseId | undefined;
 }
 
@@ -17,7 +17,7 @@ export function needsOf({ needs, lease }: Demand, machine: StateMachine): readon
   return [...needs, ...keys.map((key) => needOfKey('write', key))];
 }
 
-/** All that there were, in the order of the log. */
+/** The history of policies, in log order. */
 export class Policies {
   private all = [{ index: 0, policy: new Policy() }];
 
@@ -25,7 +25,7 @@ export class Policies {
     return this.last.policy;
   }
 
-  /** Of the entry that made the newest. */
+  /** The index of the entry that created the newest policy. */
   get changedAt(): number {
     return this.last.index;
   }
@@ -42,7 +42,7 @@ export class Policies {
     this.all = this.all.filter((each) => each.index <= index);
   }
 
-  /** After that entry. */
+  /** Returns the policy in effect after the given entry. */
   at(index: number): Policy {
     return this.all.findLast((each) => each.index <= index)?.policy ?? this.newest;
   }
@@ -53,14 +53,14 @@ export class Policies {
 }
 
 export class Visit {
-  /** By its member's clock. */
+  /** The start time, on the member's clock. */
   readonly begunAt: number;
-  /** The last entry that had changed rights, anywhere, when it began. */
+  /** The last entry that had changed permissions on any member when the call started. */
   readonly floor: number;
-  /** One of its writes was refused when it was applied, and rightly. */
+  /** Whether one of the call's writes was correctly denied when it was applied. */
   refusedInLog = false;
   private readonly from: number;
-  /** Its member has made up its mind who calls by this entry at the latest. */
+  /** The member had identified the caller by this entry at the latest. */
   private admittedBy: number | undefined;
 
   constructor(
@@ -75,22 +75,25 @@ export class Visit {
     this.from = this.index;
   }
 
-  /** What its member has applied. */
+  /** The member's applied index. */
   get index(): number {
     return this.port.replica.machine.appliedIndex;
   }
 
-  /** What its member goes by. */
+  /** The policy in effect on the member. */
   get policy(): Policy {
     return this.policies.at(this.index);
   }
 
-  /** Its member goes by other rights than were the newest when it began. */
+  /** Whether the member's policy differs from the newest one at the start of the call. */
   get sawChange(): boolean {
     return this.policy !== this.policies.at(this.floor);
   }
 
-  /** Whom its member can have taken the caller for: one, unless that changed while the call waited. */
+  /**
+   * The identities that the member may have resolved the caller to. There are several only if it changed during the
+   * call.
+   */
   get identities(): Identity[] {
     const found = this.policies.between(this.from, this.admittedBy ?? this.index).flatMap((policy) => {
       const identity = policy.identify(this.credential);

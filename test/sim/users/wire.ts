@@ -1,4 +1,4 @@
-/** One call of gRPC without a connection. Its caller reads at once whatever is sent. */
+/** An in-memory gRPC call. The caller reads every message immediately. */
 import type { Socket } from 'node:net';
 import type { Reason } from '../../../src/base/errors.js';
 import type {
@@ -13,7 +13,7 @@ import { type CallStatus, OK } from '../../../src/net/grpc/status.js';
 
 export interface Listener {
   onMessage(message: Buffer): void;
-  /** @param reason undefined: all went well, or the caller has hung up */
+  /** @param reason undefined on success, or if the caller closed the call */
   onEnd(reason: Reason | undefined): void;
 }
 
@@ -38,7 +38,7 @@ export class Wire implements SingleCall, StreamCall {
     this.metadata = { get: (key) => (key === 'authorization' && authorization ? [authorization] : []) };
   }
 
-  // ---- for the caller ----
+  // ---- client side ----
 
   request(message: Buffer): void {
     if (this.method.kind === 'bidi') {
@@ -52,7 +52,7 @@ export class Wire implements SingleCall, StreamCall {
     this.end({ code: OK, details: '' });
   }
 
-  // ---- for the member ----
+  // ---- server side ----
 
   respond(failure: CallStatus | null, answer?: Buffer): void {
     if (answer) this.send(answer);
@@ -63,7 +63,7 @@ export class Wire implements SingleCall, StreamCall {
     if (!this.over) this.listener.onMessage(message);
   }
 
-  /** The details are the reason: see Port. */
+  /** Port puts the error reason into `details`. */
   end({ code, details }: CallStatus): void {
     if (this.over) return;
     this.over = true;

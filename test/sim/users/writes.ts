@@ -1,4 +1,4 @@
-/** What users write, each with what the manual says that it takes. */
+/** Writes, each with the permissions that the manual says it needs. */
 import type { LeaseId } from '../../../src/base/ids.js';
 import { int64OfLease } from '../../../src/protocols/etcd/int64.js';
 import { kvService, leaseService } from '../../../src/wire/proto/gen/etcd.js';
@@ -8,13 +8,13 @@ import type { World } from '../world.js';
 import type { Caller } from './caller.js';
 import type { Dice } from './dice.js';
 
-/** All callers use the same request id and the same name of a bulk stream for so long. */
+/** For this long, all callers share the same request ID and bulk stream name. */
 const sharedIdMs = 400;
-/** Keep-alives come on one beat, and in each world by one API, so that those of several callers share a command. */
+/** Keep-alives are synchronized and use one API per run, so that those of several callers share a command. */
 const beatMs = 200;
 
 export class Writes {
-  /** Everybody uses the newest, whoever has asked for them. */
+  /** The newest leases. All callers use them, regardless of who created them. */
   private leases: LeaseId[] = [];
   private granted = 0;
   private readonly renewsNatively: boolean;
@@ -47,12 +47,15 @@ export class Writes {
     this.dice.pick(kinds).call(this, caller);
   }
 
-  /** Something that watches tell of. */
+  /** Makes a write that triggers watch events. */
   news(caller: Caller): void {
     this.dice.pick([this.put, this.publish, this.register]).call(this, caller);
   }
 
-  /** A lease fills with its owner's keys, then gets one that the owner may not be allowed to write. Chance alone seldom does that. */
+  /**
+   * Attaches an owner's keys to a lease, then one that the owner may not be allowed to write. Random writes rarely do
+   * that.
+   */
   shareLease(owner: () => Caller, other: Caller): void {
     const { namespace } = this.dice.place();
     this.grant(owner(), (lease) => {
@@ -149,7 +152,7 @@ export class Writes {
     renew();
   }
 
-  /** Each packet is the first of a stream, whose name others use, too. */
+  /** Sends each packet as the first of a stream whose name other callers use too. */
   private bulk(caller: Caller): void {
     const stream = caller.stream(bulkService.write, 'lease', this.dice.between(200, 2_000));
     const send = (number: number): void => {
@@ -173,7 +176,7 @@ export class Writes {
     return this.dice.chance(0.7) ? this.dice.any(this.leases) : undefined;
   }
 
-  /** Such a command has nothing but its lease to be known by, so only one call may send it. */
+  /** These commands can be identified only by their lease, so only one call may send each. */
   private claim(kind: 'leaseRevoke' | 'leaseKeepAlive'): { lease: LeaseId; label: string } | undefined {
     const lease = this.leases.findLast((id) => !this.labels.has(`${kind} ${id}`));
     if (!lease) return undefined;
