@@ -1,34 +1,34 @@
-/** What went through etcd's API. Lines of a history (history.ts). */
+/** History records for etcd's API (see history.ts). */
 
-/** One key, as a write or an event leaves it. */
+/** The state of one key after a write or an event. */
 export interface RawChange {
   readonly key: string;
-  /** Absent: deleted. Otherwise no two writes of a run have the same. */
+  /** Absent for a deletion. Otherwise unique within a run. */
   readonly value?: string;
 }
 
-/** One call of etcd's KV: a put, a delete of a key, a delete of a range, or a txn of several. */
+/** One etcd KV request: a put, a key or range deletion, or a txn. */
 export interface RawCall {
   readonly caller: string;
   readonly begin: number;
   readonly end: number;
-  /** What it may change; of a range delete that was acknowledged, what it deleted. */
+  /** The changes that the request may make. For an acknowledged range deletion, the keys that it deleted. */
   readonly changes: readonly RawChange[];
-  /** Deletes every key that begins so. */
+  /** For a range deletion, the prefix of the deleted keys. */
   readonly deletedPrefix?: string;
-  /** refused: it changed nothing · unknown: it may have taken effect, or will. */
+  /** `refused` means that nothing changed. `unknown` means that the request may take effect at any time, or never. */
   readonly outcome: 'ok' | 'refused' | 'unknown';
   readonly reason?: string;
-  /** Of the answer's header; absent when nothing was changed. */
+  /** The revision in the response header. Absent if nothing changed. */
   readonly revision?: number;
 }
 
 export interface RawEvent extends RawChange {
   readonly revision: number;
-  /** Of a put: how often the key was written in this life of it, and where that began. */
+  /** For a put, the key's version. `created` is its create revision. */
   readonly version: number;
   readonly created: number;
-  /** Revision of prev_kv; absent: it was not sent. */
+  /** The revision of prev_kv, if it was sent. */
   readonly previous?: number;
 }
 
@@ -36,17 +36,20 @@ export interface RawWatched {
   readonly watcher: string;
   readonly at: number;
   /**
-   * begin: a watch was asked for from `revision` on · created: it is there, at `revision` · events: a message with `revision` in its header · progress:
-   * everything up to `revision` was told · compacted: it ended since everything before `revision` is gone.
+   * - begin: a watch was requested from `revision`.
+   * - created: the watch was created at `revision`.
+   * - events: a message with `revision` in its header.
+   * - progress: everything up to `revision` has been delivered.
+   * - compacted: the watch ended because history before `revision` is compacted.
    */
   readonly kind: 'begin' | 'created' | 'events' | 'progress' | 'compacted';
   readonly revision: number;
-  /** Of begin. */
+  /** Set only for `begin`. */
   readonly prefix?: string;
   readonly events?: readonly RawEvent[];
 }
 
-/** A raw key when all was over. */
+/** A raw key at the end of the run. */
 export interface RawFinal extends RawChange {
   readonly revision: number;
   readonly version: number;

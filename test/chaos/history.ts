@@ -1,4 +1,7 @@
-/** What a run of chaos leaves behind: one file of JSON lines for each list. Validators know nothing else of the run. Times are milliseconds of one clock. */
+/**
+ * The history of a chaos run, stored as one JSON Lines file per list. It is the validators' only input. Times are
+ * milliseconds on a single clock.
+ */
 
 import { once } from 'node:events';
 import { createReadStream, createWriteStream, type WriteStream } from 'node:fs';
@@ -12,21 +15,21 @@ export interface Version {
   readonly key: string;
   readonly version: number;
   readonly revision: number;
-  /** Empty for a deletion; otherwise no two writes of a run have the same, but for rollbacks. */
+  /** Empty for a deletion. Otherwise unique within a run, except for rollbacks. */
   readonly value: string;
   readonly deleted: boolean;
-  /** The mark of the rollback that made this version. */
+  /** The marker of the rollback that created this version. */
   readonly rollback?: string;
 }
 
 export interface Change {
   readonly key: string;
-  /** Absent: delete. */
+  /** Absent for a deletion. */
   readonly value?: string;
   readonly ifVersion?: number;
 }
 
-/** On a document that the call does not change; version 0: there is none. */
+/** A condition on a document that the request does not change. Version 0 means that it must not exist. */
 export interface Precondition {
   readonly key: string;
   readonly version: number;
@@ -37,11 +40,10 @@ export interface Rollback {
   readonly key: string;
   readonly toVersion: number;
   readonly ifVersion?: number;
-  /** No two rollbacks of a run have the same. */
+  /** A marker that is unique within a run. */
   readonly mark: string;
 }
 
-/** What was asked. */
 export type Request =
   | { readonly kind: 'get'; readonly key: string; readonly serializable: boolean; readonly minRevision?: number }
   | { readonly kind: 'put'; readonly key: string; readonly value: string; readonly ifVersion?: number }
@@ -57,16 +59,16 @@ export type Request =
   | { readonly kind: 'compact' }
   | { readonly kind: 'transfer' };
 
-/** What was answered. */
+/** The response to a successful request. */
 export interface Answer {
   /** New versions, in the order of the changes. */
   readonly versions?: readonly number[];
   readonly revision?: number;
-  /** Of a get, with at most one, and of a list. */
+  /** The result of a list, or of a get, which has at most one. */
   readonly documents?: readonly Version[];
   readonly lease?: string;
   readonly ids?: readonly string[];
-  /** Of a drain. */
+  /** This and the following fields are the result of a drain. */
   readonly subscribers?: number;
   readonly acknowledged?: number;
   readonly missing?: readonly string[];
@@ -79,21 +81,22 @@ export interface Call {
   readonly end: number;
   readonly request: Request;
   /**
-   * ok: `answer` is there · refused: it changed nothing, for this reason · unknown: a mutation may take effect later or never, and a read was not
-   * answered.
+   * - ok: `answer` is set.
+   * - refused: nothing changed; see `reason`.
+   * - unknown: a read got no response, or a write may take effect at any time or never.
    */
   readonly outcome: 'ok' | 'refused' | 'unknown';
   readonly reason?: string;
   readonly answer?: Answer;
 }
 
-/** One event that a watch of the documents yielded. */
+/** One event from a document watch. */
 export interface Watched {
   readonly watcher: string;
-  /** Asked to resume after this revision with a new watch before this event. */
+  /** Set if this is the first event of a new watch that resumed after this revision. */
   readonly resumedAfter?: number;
   readonly at: number;
-  /** end: of a watch that was given up before the run was over. */
+  /** `end` marks a watch that was closed before the end of the run. */
   readonly kind: 'snapshot' | 'changes' | 'progress' | 'end';
   readonly revision: number;
   readonly resync: boolean;
@@ -101,16 +104,16 @@ export interface Watched {
   readonly items: readonly Version[];
 }
 
-/** An instance as a watch of the registry tells it. */
+/** An instance as reported by a registry watch. */
 export interface InstanceState {
   readonly id: string;
   readonly lease: string;
   readonly status: string;
-  /** In which it came to be so. */
+  /** The revision of the instance's last change. */
   readonly revision: number;
 }
 
-/** One event that a watch of the registry yielded. */
+/** One event from a registry watch. */
 export interface WatchedRegistry {
   readonly watcher: string;
   readonly kind: 'snapshot' | 'changes' | 'progress';
@@ -118,11 +121,11 @@ export interface WatchedRegistry {
   readonly resync: boolean;
   readonly conflated: boolean;
   readonly updated: readonly InstanceState[];
-  /** Ids. */
+  /** Instance IDs. */
   readonly removed: readonly string[];
 }
 
-/** An instance that a watch of the registry saw come or go. */
+/** An instance's appearance or removal, as seen by a registry watch. */
 export interface Sighting {
   readonly watcher: string;
   readonly at: number;
@@ -131,7 +134,7 @@ export interface Sighting {
   readonly kind: 'there' | 'gone';
 }
 
-/** How a service looked to a consumer, after each change. */
+/** A consumer's view of a service, recorded after each change. */
 export interface Look {
   readonly consumer: string;
   readonly service: string;
@@ -142,18 +145,18 @@ export interface Look {
     readonly health: string;
     readonly revision: number;
   }[];
-  /** It is the last one: the consumer is gone. */
+  /** Whether this is the consumer's last record before it stopped. */
   readonly ended: boolean;
 }
 
-/** Instances were cut off together, until some of them were held (or in vain) and all came back. */
+/** A mass failure of instances. `held` says whether self-preservation started before they came back. */
 export interface Cut {
   readonly begin: number;
   readonly end: number;
   readonly held: boolean;
 }
 
-/** A registration that the client keeps alive changed its state. */
+/** A state change of a registration that the client keeps alive. */
 export interface Kept {
   readonly id: string;
   readonly at: number;
@@ -164,23 +167,23 @@ export interface Fault {
   readonly kind: string;
   readonly victim: string;
   readonly begin: number;
-  /** Nothing is in the way of recovery any more: processes are started, links are open. */
+  /** When the fault was repaired: processes restarted and links open. */
   readonly healed: number;
-  /** The cluster is whole again. */
+  /** When the cluster had recovered. */
   readonly end: number;
 }
 
-/** An operator changed who the members are, and it counts. */
+/** A completed membership change. */
 export interface MemberChange {
   readonly kind: 'added' | 'removed' | 'replaced';
   readonly member: string;
-  /** What it was, or what struck meanwhile. */
+  /** The member's state and any concurrent fault, as text. */
   readonly how: string;
   readonly begin: number;
   readonly end: number;
 }
 
-/** The state of a member when all was over. */
+/** A member's state at the end of the run. */
 export interface FinalState {
   readonly member: string;
   readonly index: number;
@@ -197,12 +200,12 @@ export interface History {
   readonly cuts: Cut[];
   readonly faults: Fault[];
   readonly memberChanges: MemberChange[];
-  /** All versions of all documents, as read when all was over. */
+  /** All versions of all documents, read at the end of the run. */
   readonly versions: Version[];
   readonly finals: FinalState[];
   readonly etcdCalls: RawCall[];
   readonly etcdWatched: RawWatched[];
-  /** All raw keys, as read when all was over. */
+  /** All raw keys, read at the end of the run. */
   readonly etcdFinals: RawFinal[];
   readonly registerCalls: RegisterCall[];
   readonly lockHolds: LockHold[];

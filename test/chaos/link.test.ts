@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { until } from '../support/until.js';
 import { Link } from './link.js';
 
-describe('a link', () => {
+describe('Link', () => {
   let server: Server;
   let link: Link;
   let port: number;
@@ -24,7 +24,7 @@ describe('a link', () => {
     server.close();
   });
 
-  /** Both ends of a connection, and what has arrived at each. */
+  /** Opens a connection, and returns both ends and the data that each has received. */
   async function open() {
     const caller = connect(port, '127.0.0.1').on('error', () => undefined);
     sockets.push(caller);
@@ -40,7 +40,7 @@ describe('a link', () => {
     return { caller, listener, heard };
   }
 
-  it('carries bytes both ways, also slowly, in order', async () => {
+  it('carries bytes in both directions, in order even when slowed', async () => {
     const { caller, listener, heard } = await open();
     caller.write('a');
     listener.write('b');
@@ -53,7 +53,7 @@ describe('a link', () => {
     expect(heard.listener).toBe('acdefghi');
   });
 
-  it('that is shut in one direction carries the other, and what waited when it opens', async () => {
+  it('blocks one direction only, and delivers the buffered bytes when unblocked', async () => {
     const { caller, listener, heard } = await open();
     link.block('caller');
     caller.write('a');
@@ -65,7 +65,7 @@ describe('a link', () => {
     await until('the other does again', () => heard.listener === 'a');
   });
 
-  it('that is cut ends its connections and takes new ones; closed, it refuses them until it is opened', async () => {
+  it('accepts new connections after a cut, and refuses them while closed', async () => {
     const { caller, listener } = await open();
     const ends = Promise.all([once(caller, 'close'), once(listener, 'close')]);
     link.cut();

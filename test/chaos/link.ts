@@ -1,4 +1,4 @@
-/** The way from one member to the peer port of another, through a TCP proxy that can be shut, slowed and cut. */
+/** A TCP proxy from one member to another's peer port. It can be blocked, slowed and cut. */
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 
@@ -10,26 +10,26 @@ interface Pipe {
   readonly listener: Socket;
 }
 
-/** Bytes held back in one direction before the sender is no longer read. */
+/** The bytes buffered in one direction before backpressure is applied to the sender. */
 const heldLimit = 1 << 20;
 
 export class Link {
   private server: Server | undefined;
   private readonly pipes = new Set<Pipe>();
-  /** Directions in which nothing passes, by sender: bytes wait, as they do in a network that loses every packet. */
+  /** The blocked directions, by sender. Bytes wait, as they do in TCP when every packet is lost. */
   private readonly shut = new Set<Side>();
-  /** Called when a direction opens. */
+  /** Callbacks to run when the link is unblocked. */
   private readonly waiting = new Set<() => void>();
   private delayMs = 0;
   private jitterMs = 0;
 
-  /** @param port to listen on; 0: any */
+  /** @param port the port to listen on, or 0 for any */
   constructor(
     private readonly target: number,
     private port = 0,
   ) {}
 
-  /** Begins to listen, on the same port as before. */
+  /** Starts listening, on the same port as before. */
   async open(): Promise<number> {
     if (this.server) return this.port;
     const server = createServer((caller) => this.onConnection(caller));
@@ -42,7 +42,7 @@ export class Link {
     return this.port;
   }
 
-  /** From now on connections are refused, as by a host whose process is gone. */
+  /** Refuses connections from now on, like a host whose process has died. */
   close(): void {
     this.server?.close();
     this.server = undefined;
@@ -66,13 +66,13 @@ export class Link {
     return this.shut.size > 0;
   }
 
-  /** Lets what waited pass. */
+  /** Unblocks both directions and delivers the buffered bytes. */
   unblock(): void {
     this.shut.clear();
     for (const pass of [...this.waiting]) pass();
   }
 
-  /** Every chunk takes so long, and up to so much longer, in the same order. */
+  /** Delays every chunk by `delayMs` plus up to `jitterMs`, preserving order. */
   slow(delayMs: number, jitterMs: number): void {
     this.delayMs = delayMs;
     this.jitterMs = jitterMs;

@@ -1,11 +1,12 @@
 /**
- * Chaos on real processes: faults by a seeded schedule while traffic of every kind goes through every member; what callers saw is then held against
- * docs/internals/guarantees.md. Exits with 1 when anything is violated, and keeps the history then.
+ * Chaos test with real processes. Injects faults on a seeded schedule while all kinds of traffic go through every
+ * member, then validates the history against docs/internals/guarantees.md. On a violation, keeps the history and exits
+ * with 1.
  *
- *   npm run chaos -- [--minutes 1] [--seed N] [--members 3] [--tls] [--keep]
- *   npm run chaos -- --check DIRECTORY      judges the files of an earlier run again
- *   npm run chaos -- --damage [--rounds 100] [--seed N]      loses and damages files of members (damage/rounds.ts)
- *   npm run chaos -- --planted [--only name,…]      plants bugs in copies of the project, each of which a minute must find
+ *    npm run chaos -- [--minutes 1] [--seed N] [--members 3] [--tls] [--keep]
+ *    npm run chaos -- --check DIRECTORY                    validates a saved history again
+ *    npm run chaos -- --damage [--rounds 100] [--seed N]   corrupts members' files (damage/rounds.ts)
+ *    npm run chaos -- --planted [--only name,…]            checks that one minute of chaos finds each planted bug
  */
 import { setMaxListeners } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -29,9 +30,9 @@ import { Traffic } from './traffic/traffic.js';
 import { validators } from './validators/index.js';
 import { World } from './world.js';
 
-/** Without faults at the end: longer than the last leases take to end and be missed. */
+/** The fault-free period at the end, long enough for the last leases to expire and for watches to see it. */
 const calmMs = 7_000;
-/** Sentences printed of each validator. */
+/** The maximum number of violations printed per validator. */
 const mostTold = 20;
 
 const { values } = parseArgs({
@@ -61,18 +62,18 @@ async function run(): Promise<void> {
   const directory = await mkdtemp(path.join(tmpdir(), 'quorate-chaos-'));
   const problems = await record(directory, Number(seed), Number(minutes) * 60_000, Number(members));
   const isGreen = await judge(directory, problems);
-  if (isGreen) console.log(`\nnothing violated (seed ${seed})`);
+  if (isGreen) console.log(`\nno violations (seed ${seed})`);
   if (isGreen && !values.keep) {
     await rm(directory, { recursive: true });
     return;
   }
   console.log(
-    `\nhistory kept in ${directory}\nsame schedule again: ${replay}\nsame history judged again: npm run chaos -- --check ${directory}`,
+    `\nhistory kept in ${directory}\nreplay the schedule: ${replay}\nvalidate the history again: npm run chaos -- --check ${directory}`,
   );
   if (!isGreen) process.exitCode = 1;
 }
 
-/** Runs a cluster under faults and writes its history; returns what went wrong meanwhile. */
+/** Runs a cluster under faults and records its history. Returns the problems found during the run. */
 async function record(directory: string, seed: number, durationMs: number, members: number): Promise<string[]> {
   const recorder = new Recorder(directory);
   const world = await World.prepare(seededRandom(seed + 1), members, values.tls);
@@ -81,7 +82,7 @@ async function record(directory: string, seed: number, durationMs: number, membe
     console.log(`${((performance.now() - started) / 1_000).toFixed(1).padStart(6)} s  ${sentence}`);
   let unmount: (() => Promise<unknown>) | undefined;
   const calls = new AbortController();
-  // Every caller waits for it.
+  // Every caller listens to this signal.
   setMaxListeners(0, calls.signal);
   try {
     const diskMember = world.names.at(-1) ?? '';
@@ -122,7 +123,7 @@ async function record(directory: string, seed: number, durationMs: number, membe
 
 async function recordFinalStates(world: World, recorder: Recorder): Promise<void> {
   const states = await until(
-    'all members have applied the same',
+    'all members have the same applied index',
     async () => {
       const found = (await world.statuses(true)).filter((state) => state !== undefined);
       const indexes = new Set(found.map(({ stateHashIndex }) => stateHashIndex));
@@ -130,14 +131,17 @@ async function recordFinalStates(world: World, recorder: Recorder): Promise<void
     },
     60_000,
   ).catch(() => {
-    world.problem('the members do not come to rest at one index');
+    world.problem('the members did not converge on one index');
     return [];
   });
   for (const { name, stateHashIndex, stateHash } of states)
     recorder.add('finals', { member: name, index: stateHashIndex, hash: stateHash });
 }
 
-/** Prints what was done and found. A run that ended early cannot be judged: how it ended in truth is not known. */
+/**
+ * Prints the report and runs the validators. A run that ended early is not validated, because its final state is
+ * unknown.
+ */
 async function judge(directory: string, problems: readonly string[]): Promise<boolean> {
   const history = await readHistory(directory);
   for (const line of reportOf(history)) console.log(line);

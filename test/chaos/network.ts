@@ -1,4 +1,4 @@
-/** All links between members: one from each to each other, so that faults can strike one direction alone. */
+/** The links between members: one per ordered pair, so that a fault can affect a single direction. */
 import { rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Random } from '../../src/base/random.js';
@@ -7,14 +7,14 @@ import { freePorts } from '../support/ports.js';
 import { Link } from './link.js';
 
 export class Network {
-  /** By name of the member that connects and of the one that listens. */
+  /** Keyed by the connecting member, then by the listening member. */
   private readonly links = new Map<string, Map<string, Link>>();
   private readonly members: TestMember[] = [];
 
-  /** The option `detours` of a test cluster. */
+  /** The value for the test cluster's `detours` option. */
   readonly detours = (directory: string, name: string): string => path.join(directory, `${name}.detours.json`);
 
-  /** Makes the links to and from a new member. */
+  /** Creates the links to and from a new member. */
   async add(member: TestMember, directory: string): Promise<void> {
     const outgoing = new Map<string, Link>();
     for (const other of this.members) {
@@ -26,7 +26,7 @@ export class Network {
     for (const { name } of this.members) await this.writeDetours(name, directory);
   }
 
-  /** The member will not come back. */
+  /** Closes the links of a member that was removed. */
   remove(name: string): void {
     for (const link of this.linksOf(name)) link.close();
     this.links.delete(name);
@@ -49,24 +49,24 @@ export class Network {
     await rename(`${file}.new`, file);
   }
 
-  /** The process of a member is gone: connections to it are refused, and those from it have ended. */
+  /** Called when a member's process has exited. Refuses connections to it and closes those from it. */
   memberGone(name: string): void {
     for (const link of this.linksTo(name)) link.close();
     for (const link of this.links.get(name)?.values() ?? []) link.cut();
   }
 
-  /** The process of a member is started. */
+  /** Called before a member's process starts. */
   async memberStarts(name: string): Promise<void> {
     await Promise.all(this.linksTo(name).map((link) => link.open()));
   }
 
-  /** Nothing that `from` says reaches `to`, on whichever connection. */
+  /** Blocks all traffic from `from` to `to`, on both connections. */
   block(from: string, to: string): void {
     this.links.get(from)?.get(to)?.block('caller');
     this.links.get(to)?.get(from)?.block('listener');
   }
 
-  /** All that is said to and by this member takes longer. */
+  /** Delays all traffic to and from this member. */
   slow(name: string, delayMs: number, jitterMs: number): void {
     for (const link of this.linksOf(name)) link.slow(delayMs, jitterMs);
   }
@@ -75,7 +75,7 @@ export class Network {
     for (const link of this.linksOf(name)) link.cut();
   }
 
-  /** Ends blocks and delays; connections either go on with what waited, or are lost with it. */
+  /** Removes all blocks and delays. Each blocked link either delivers its buffered bytes or is reset. */
   heal(random: Random): void {
     for (const link of this.all()) {
       link.slow(0, 0);
@@ -102,7 +102,7 @@ export class Network {
 }
 
 async function linkTo({ peer }: TestMember): Promise<Link> {
-  // Kept while the member is down: nobody else may get it meanwhile.
+  // Use a reserved port, so that no other process takes it while the member is down.
   const [port] = await freePorts(1);
   const link = new Link(Number(peer.split(':')[1]), port);
   await link.open();

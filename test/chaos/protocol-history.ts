@@ -1,4 +1,4 @@
-/** What went through the protocols of Consul, Eureka and ZooKeeper. Lines of a history (history.ts). */
+/** History records for the Consul, Eureka and ZooKeeper protocols (see history.ts). */
 
 export type Protocol = 'consul' | 'eureka' | 'zookeeper';
 

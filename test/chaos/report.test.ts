@@ -5,7 +5,7 @@ import { plan } from './faults/schedule.js';
 import { longestGap, reportOf } from './report.js';
 import { sampleHistory } from './validators/sample.js';
 
-it('a window of unavailability lies between two acknowledgements, or ends with the next fault', () => {
+it('an outage lasts from one acknowledgment to the next, or until the next fault', () => {
   expect(longestGap([10, 20, 90, 100], { begin: 25 }, 200)).toBe(65);
   expect(longestGap([10, 20, 90, 300], { begin: 25 }, 200)).toBe(110);
   expect(longestGap([10, 20], { begin: 5 }, 200)).toBe(10);
@@ -19,7 +19,7 @@ it('a report counts calls by kind and outcome, and faults by kind', () => {
   expect(lines).toMatch(/1 added, .*\n +0 removed/);
 });
 
-it('a seed decides the schedule, and every fault comes once before one comes again', () => {
+it('the seed determines the schedule, which includes every fault once before any repeats', () => {
   const kindsOf = (seed: number) => {
     const faults = plan(seededRandom(seed), processFaults);
     return Array.from({ length: 50 }, () => faults.next().value);

@@ -1,4 +1,4 @@
-/** What a run was, in numbers. */
+/** Summary statistics of a run. */
 import type { Fault, History, Watched } from './history.js';
 
 export function reportOf(history: History): string[] {
@@ -7,8 +7,8 @@ export function reportOf(history: History): string[] {
     'calls:',
     ...callLines(history),
     '',
-    'faults, the longest time without an acknowledged write around each, and the time until the cluster was whole again (ms):',
-    row('', 'times', 'median', 'worst', 'whole: median', 'worst'),
+    'faults, with the longest gap between acknowledged writes and the time until the cluster recovered (ms):',
+    row('', 'times', 'median', 'worst', 'recovery median', 'worst'),
     ...faultLines(history),
     '',
     'members:',
@@ -88,7 +88,7 @@ function faultLines(history: History): string[] {
   ];
 }
 
-/** Longest time without an acknowledgement between the beginning of a fault and that of the next. */
+/** Returns the longest time without an acknowledgment between the start of a fault and the start of the next. */
 export function longestGap(acknowledged: readonly number[], { begin }: Pick<Fault, 'begin'>, next: number): number {
   let longest = 0;
   let last = begin;

@@ -1,4 +1,4 @@
-/** The cluster under chaos: its processes, the links between them, and what must not happen to either. */
+/** The cluster under test: its processes, the links between them, and checks for unexpected exits. */
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -8,16 +8,16 @@ import { TestCluster, type TestMember } from '../support/cluster.js';
 import { until } from '../support/until.js';
 import { Network } from './network.js';
 
-/** Time for all members to be one cluster again after a fault. */
+/** The time limit for the cluster to recover after a fault. */
 const wholeWithinMs = 60_000;
-/** Time for a member to say how it is, and to read its whole state for that. */
+/** The time limits for a status request, without and with the state hash. */
 const statusWithinMs = 2_000;
 const hashWithinMs = 20_000;
-/** Time for a process that was told to stop, or that must give up. */
+/** The time limit for a process to exit after a signal or a fatal error. */
 export const endWithinMs = 30_000;
 
 export class World {
-  /** What went wrong, in sentences; the run ends at the first. */
+  /** The problems found so far. The run ends at the first. */
   readonly problems: string[] = [];
   private readonly broken = new AbortController();
   private readonly expectedEnds = new Set<string>();
@@ -25,9 +25,9 @@ export class World {
   private made: number;
   /** Members that are never removed. */
   readonly stays = new Set<string>();
-  /** Knows all members, for those who change them. */
+  /** A client that knows all members, for membership changes. */
   readonly operator: QuorateClient;
-  /** Told of members that come and go. */
+  /** Notified when members join and leave. */
   guests: { come(name: string): void; go(name: string): void } = { come() {}, go() {} };
 
   private constructor(
@@ -70,7 +70,7 @@ export class World {
     this.start(name);
   }
 
-  /** Starts a member that may end by itself. */
+  /** Starts a member that is allowed to exit on its own. */
   async bootToEnd(name: string): Promise<void> {
     await this.network.memberStarts(name);
     this.expectEnd(name);
@@ -85,32 +85,32 @@ export class World {
       this.network.memberGone(name);
       if (!this.expectedEnds.has(name))
         this.problem(
-          `${name} (pid ${pid}) ended by itself with ${code}: ${lastLine(this.cluster.output(name).slice(printed))}`,
+          `${name} (pid ${pid}) exited unexpectedly with code ${code}: ${lastLine(this.cluster.output(name).slice(printed))}`,
         );
     });
   }
 
-  /** Finds a name and addresses for a member that will join; it is not started. */
+  /** Allocates a name and addresses for a new member, without starting it. */
   async newcomer(): Promise<TestMember> {
     const member = await this.cluster.newcomer(`n${++this.made}`);
     await this.network.add(member, this.cluster.directory);
     return member;
   }
 
-  /** A newcomer is one of the members. */
+  /** Records that a new member has joined. */
   joined(name: string): void {
     this.probes.set(name, this.cluster.pinned(name));
     this.guests.come(name);
   }
 
-  /** A member was removed from the cluster: it must end by itself, cleanly, saying why. */
+  /** Checks that a removed member logs its removal and exits with 0, then forgets the member. */
   async removed(name: string): Promise<void> {
     this.expectEnd(name);
     const code = await Promise.race([this.cluster.exitCode(name), delay(endWithinMs, 'none' as const)]);
     const said = this.cluster.output(name).includes(`${name} was removed from the cluster and is stopping`);
     if (code !== 0 || !said)
       this.problem(
-        `${name}, which was removed, ${code === 'none' ? 'goes on' : `ended with ${code}`}: ${lastLine(this.cluster.output(name))}`,
+        `the removed member ${name} ${code === 'none' ? 'kept running' : `exited with code ${code}`}: ${lastLine(this.cluster.output(name))}`,
       );
     await this.cluster.kill(name);
     this.guests.go(name);
@@ -119,7 +119,7 @@ export class World {
     this.network.remove(name);
   }
 
-  /** From now on this member may end. */
+  /** Allows this member to exit from now on. */
   expectEnd(name: string): void {
     this.expectedEnds.add(name);
   }
@@ -129,7 +129,7 @@ export class World {
     await this.cluster.kill(name);
   }
 
-  /** Asks a member to stop, and insists on a clean end. */
+  /** Stops a member with SIGTERM and checks that it exits cleanly. */
   async stop(name: string): Promise<void> {
     this.expectEnd(name);
     const code = await Promise.race([this.cluster.signal(name, 'SIGTERM'), delay(endWithinMs, 'late' as const)]);
@@ -140,7 +140,7 @@ export class World {
       this.problem(`${name} stopped with exit code ${code}: ${lastLine(this.cluster.output(name))}`);
   }
 
-  /** What all members say; undefined for those that do not answer. */
+  /** Returns each member's status, or undefined for a member that does not respond. */
   statuses(withStateHash = false): Promise<(MemberStatus | undefined)[]> {
     const timeoutMs = withStateHash ? hashWithinMs : statusWithinMs;
     return Promise.all(
@@ -153,7 +153,7 @@ export class World {
     );
   }
 
-  /** What all members say, if they follow one leader and vote. */
+  /** Returns all statuses if every member follows the same leader and none is recovering. */
   private async asOne(): Promise<MemberStatus[] | undefined> {
     const states = (await this.statuses()).filter((state) => state !== undefined);
     const leaders = new Set(states.map(({ leaderId, term }) => `${leaderId} ${term}`));
@@ -161,7 +161,10 @@ export class World {
     return agree && states.every(({ leaderId, recovering }) => leaderId !== 0 && !recovering) ? states : undefined;
   }
 
-  /** Asks, each time it is called, whether they are one and have applied what was committed when they agreed first. */
+  /**
+   * Returns a function to poll. It checks that the members agree on a leader and have applied everything that was
+   * committed when they first agreed.
+   */
   wholeness(): () => Promise<boolean> {
     let goal: number | undefined;
     return async () => {
@@ -175,16 +178,16 @@ export class World {
 
   async whole(): Promise<void> {
     try {
-      await until('all members are one cluster again', this.wholeness(), wholeWithinMs);
+      await until('the cluster has recovered', this.wholeness(), wholeWithinMs);
     } catch {
       const states = await this.statuses();
       const told = this.names.map((name, i) => {
         const state = states[i];
         return state
           ? `${name} ${state.role} term ${state.term} leader ${state.leaderName} applied ${state.appliedIndex}${state.recovering ? ' recovering' : ''}`
-          : `${name} silent`;
+          : `${name} unreachable`;
       });
-      this.problem(`the cluster is not whole ${wholeWithinMs} ms after the fault ended: ${told.join('; ')}`);
+      this.problem(`the cluster has not recovered ${wholeWithinMs} ms after the fault ended: ${told.join('; ')}`);
     }
   }
 
@@ -193,7 +196,7 @@ export class World {
     return states.find((state) => state?.role === 'LEADER')?.name;
   }
 
-  /** How much each member has on its disk. */
+  /** Describes each member's disk usage. */
   async diskUse(): Promise<string> {
     const told: string[] = [];
     for (const name of this.names) {
@@ -208,7 +211,7 @@ export class World {
     return told.join(', ');
   }
 
-  /** Ends everything and removes the members' files. */
+  /** Stops everything and removes the members' files. */
   async close(): Promise<void> {
     for (const name of this.names) this.expectEnd(name);
     await this.cluster.stop();
@@ -216,7 +219,7 @@ export class World {
   }
 }
 
-/** The last error that a member told, or else the last thing that it said. */
+/** Returns the last error line of a member's output, or else its last line. */
 export function lastLine(output: string): string {
   const lines = output.trimEnd().split('\n');
   return lines.findLast((line) => line.includes('"level":"error"')) ?? lines.at(-1) ?? '';

@@ -7,18 +7,18 @@ const acknowledged = [
   { key: 'c', revision: 4 },
 ];
 
-describe('what is acknowledged', () => {
+describe('acknowledged writes', () => {
   it.each([
-    ['is there, with more that was never answered', { a: 2, b: 3, c: 4, d: 5 }, undefined],
-    ['is gone', { a: 2, b: 3 }, '1 of 3 acknowledged writes are lost: c of revision 4 is gone'],
-    ['is at another revision: a second history', { a: 2, b: 3, c: 5 }, 'c of revision 4 is at revision 5'],
+    ['pass if all are present, even with unacknowledged extras', { a: 2, b: 3, c: 4, d: 5 }, undefined],
+    ['fail if one is missing', { a: 2, b: 3 }, '1 of 3 acknowledged writes are lost: c of revision 4 is gone'],
+    ['fail if one is at another revision', { a: 2, b: 3, c: 5 }, 'c of revision 4 is at revision 5'],
   ])('%s', (_, contents, loss) => {
     const found = lossIn(acknowledged, new Map(Object.entries(contents)));
     if (loss === undefined) expect(found).toBeUndefined();
     else expect(found).toContain(loss);
   });
 
-  it('may lack its end when that was accepted, and nothing else', () => {
+  it('may lose only a suffix after an accepted loss', () => {
     expect(gapIn(acknowledged, new Map([['a', 2]]))).toBeUndefined();
     expect(gapIn(acknowledged, new Map())).toBeUndefined();
     expect(gapIn(acknowledged, new Map([['c', 4]]))).toContain('a of revision 2 is gone');

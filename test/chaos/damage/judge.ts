@@ -2,7 +2,10 @@ import type { Acknowledged, Contents } from './writes.js';
 
 const mostTold = 3;
 
-/** What a member lacks of the acknowledged writes, in a sentence; undefined: each is there, at the revision of its acknowledgement. */
+/**
+ * Describes the acknowledged writes that a member is missing. Returns undefined if each is present at its acknowledged
+ * revision.
+ */
 export function lossIn(acknowledged: readonly Acknowledged[], contents: Contents): string | undefined {
   const lost = acknowledged.filter(({ key, revision }) => contents.get(key) !== revision);
   if (lost.length === 0) return undefined;
@@ -14,8 +17,8 @@ export function lossIn(acknowledged: readonly Acknowledged[], contents: Contents
 }
 
 /**
- * After somebody agreed to go on with what is left: that must be what once was whole, the state at some revision. In a sentence what is wrong with it;
- * undefined: nothing is missing before something that is there.
+ * After an accepted loss, the remaining data must be the complete state at some revision. Describes any missing write
+ * that precedes a surviving one, or returns undefined.
  */
 export function gapIn(acknowledged: readonly Acknowledged[], contents: Contents): string | undefined {
   const kept = acknowledged.filter(({ key, revision }) => contents.get(key) === revision);

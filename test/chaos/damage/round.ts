@@ -1,4 +1,4 @@
-/** One cluster, one damaged file, and what came of it. */
+/** One round of the corruption test: one cluster, one damaged file, and the outcome. */
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Random, seededRandom } from '../../../src/base/random.js';
@@ -13,23 +13,26 @@ import { contentsOf, NumberedWrites } from './writes.js';
 /** Enough for several logs and tables. */
 const writesBefore = 400;
 const writesBetween = 100;
-/** For those who have lost data to elect each other, if they do not know it. */
+/** Enough time for members that have unknowingly lost data to elect a leader. */
 const aloneMs = 3_000;
 const wholeWithinMs = 120_000;
-/** One refusal may lead to another. */
+/** Following one startup error's instructions may lead to another error. */
 const mostRefusals = 4;
 
-/** What a seed decides. How far the processes are when it happens is chance. */
+/** The choices that the seed determines. Their timing relative to the processes is not deterministic. */
 interface Plan {
   readonly members: 1 | 3;
   readonly victim: string;
-  /** Otherwise it is stopped first. */
+  /** Whether the victim is running when its file is damaged. */
   readonly isRunning: boolean;
-  /** Another member misses the last writes, and is alone with the victim afterwards: two who know too little are a majority. */
+  /**
+   * A member that misses the last writes and is then left alone with the victim, so that two incomplete members form a
+   * majority.
+   */
   readonly laggard: string | undefined;
 }
 
-/** Clusters of one and of three take turns. */
+/** Alternates between clusters of one and three. */
 function planOf(seed: number, chance: Random): Plan {
   const [who, isRunning, lags] = [chance(), chance() < 0.5, chance() < 0.5];
   if (seed % 2 === 0) return { members: 1, victim: 'n1', isRunning, laggard: undefined };
@@ -38,11 +41,11 @@ function planOf(seed: number, chance: Random): Plan {
 }
 
 export class Round {
-  /** In words, as it went. */
+  /** A readable log of what happened in the round. */
   readonly story: string[] = [];
-  /** Empty: nothing acknowledged is lost, and the way out that was named works. */
+  /** Empty if no acknowledged write was lost and the suggested recovery worked. */
   readonly violations: string[] = [];
-  /** What was given up, and how many writes had been acknowledged by then. */
+  /** The kind of loss accepted during recovery, and the number of writes acknowledged by then. */
   private loss: { readonly kind: Loss; readonly acknowledged: number } = { kind: 'none', acknowledged: 0 };
   private refusals = 0;
 
@@ -53,7 +56,7 @@ export class Round {
     private readonly writes: NumberedWrites,
   ) {}
 
-  /** Plays it to the end; the caller closes the world. */
+  /** Runs the round. The caller must close its world. */
   static async play(seed: number): Promise<Round> {
     const chance = seededRandom(seed);
     const plan = planOf(seed, chance);
@@ -88,14 +91,14 @@ export class Round {
     await this.whole();
     await writes.more(1);
     await writes.stop();
-    // What is only in memory does not count.
+    // Restart all members, so that only data on disk counts.
     for (const name of world.names) await world.kill(name);
     for (const name of world.names) await (name === plan.victim ? world.bootToEnd(name) : world.boot(name));
     await this.whole();
     await this.judge();
   }
 
-  /** Ends with the victim stopped. */
+  /** Damages one of the victim's files, and leaves the victim stopped. */
   private async strike(earlier: string): Promise<void> {
     const { world, writes, chance } = this;
     const { victim, isRunning, members } = this.plan;
@@ -116,7 +119,7 @@ export class Round {
     await world.kill(victim);
   }
 
-  /** The member that has everything is away while the other two are there. */
+  /** Runs the victim and the lagging member for a while without the member that has all the data. */
   private async leaveAlone(laggard: string): Promise<void> {
     const { world, plan } = this;
     const knowing = world.names.filter((name) => name !== laggard && name !== plan.victim);
@@ -128,17 +131,17 @@ export class Round {
     this.story.push(`then alone with ${laggard}, which had missed the last writes`);
   }
 
-  /** Waits for one cluster of all members, and helps the victim as it asks for. */
+  /** Waits until the cluster has recovered, following the victim's instructions whenever it refuses to start. */
   private async whole(): Promise<void> {
     const { world, plan } = this;
     let isWhole = world.wholeness();
     await until(
-      'all members are one cluster again',
+      'the cluster has recovered',
       async () => {
-        if (world.problems.length > 0) throw new Error('another member was harmed');
+        if (world.problems.length > 0) throw new Error('another member failed');
         if (!world.cluster.runs(plan.victim)) {
           await this.help();
-          // It may have less than before, as was agreed.
+          // Reset the target index, because an accepted loss may have lowered it.
           isWhole = world.wholeness();
         }
         return isWhole();
@@ -151,11 +154,11 @@ export class Round {
   private async help(): Promise<void> {
     const { world, plan } = this;
     const { msg: sentence }: { readonly msg: string } = JSON.parse(lastLine(world.cluster.output(plan.victim)));
-    this.story.push(`refused: ${sentence}`);
-    if (++this.refusals > mostRefusals) throw new Error('it refuses again and again');
+    this.story.push(`refused to start: ${sentence}`);
+    if (++this.refusals > mostRefusals) throw new Error('the member keeps refusing to start');
     const kind = await followWayOut(world.cluster, plan.victim, sentence);
     if (kind !== 'none') {
-      if (plan.members > 1) throw new Error('it gives up data that a majority has');
+      if (plan.members > 1) throw new Error('the suggested recovery discards data that a majority still has');
       this.loss = { kind, acknowledged: this.writes.acknowledged.length };
     }
     await world.bootToEnd(plan.victim);
@@ -167,7 +170,7 @@ export class Round {
     for (const { name, client } of this.world.cluster.members) {
       const contents = await contentsOf(client);
       const givenUp = lossIn(before, contents);
-      if (givenUp !== undefined) this.story.push(`given up: ${givenUp}`);
+      if (givenUp !== undefined) this.story.push(`accepted loss: ${givenUp}`);
       const wrong = [lossIn(after, contents), this.loss.kind === 'accepted' ? gapIn(before, contents) : undefined];
       for (const sentence of wrong) if (sentence !== undefined) this.violations.push(`${name}: ${sentence}`);
     }

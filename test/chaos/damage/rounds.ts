@@ -1,6 +1,6 @@
 /**
- * Loses, cuts, flips and swaps files of members under load. Each round ends with every acknowledged write there, or with a refusal that names a way out
- * that works.
+ * Deletes, truncates, flips and swaps members' files under load. Each round must end with every acknowledged write
+ * present, or with a startup error whose instructions work.
  */
 import { cp, mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -8,7 +8,7 @@ import path from 'node:path';
 import type { World } from '../world.js';
 import { Round } from './round.js';
 
-/** Round i has the seed `first + i`. @returns whether nothing was violated */
+/** Runs round i with the seed `first + i`. Returns true if there was no violation. */
 export async function damageRounds(first: number, rounds: number): Promise<boolean> {
   console.log(`seed ${first}: npm run chaos -- --damage --rounds ${rounds} --seed ${first}`);
   let violated = 0;
@@ -19,7 +19,7 @@ export async function damageRounds(first: number, rounds: number): Promise<boole
       if (round.violations.length === 0) continue;
       violated++;
       for (const sentence of round.violations) console.log(`  VIOLATION ${sentence}`);
-      console.log(`  again: npm run chaos -- --damage --rounds 1 --seed ${seed}; files: ${await keep(round.world)}`);
+      console.log(`  replay: npm run chaos -- --damage --rounds 1 --seed ${seed}; files: ${await keep(round.world)}`);
     } finally {
       await round.world.close();
     }
@@ -28,7 +28,7 @@ export async function damageRounds(first: number, rounds: number): Promise<boole
   return violated === 0;
 }
 
-/** What the members have and what they said. */
+/** Saves the members' data and logs, and returns the directory. */
 async function keep({ cluster }: World): Promise<string> {
   const directory = await mkdtemp(path.join(tmpdir(), 'quorate-damage-'));
   await cp(cluster.directory, directory, { recursive: true });

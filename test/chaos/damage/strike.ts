@@ -1,4 +1,4 @@
-/** Damage to one file of a data directory. */
+/** Damages one file in a data directory. */
 import { copyFile, cp, open, readdir, readFile, rename, rm, stat, truncate } from 'node:fs/promises';
 import path from 'node:path';
 import type { Random } from '../../../src/base/random.js';
@@ -6,35 +6,35 @@ import type { Random } from '../../../src/base/random.js';
 interface Target {
   readonly file: string;
   readonly bytes: number;
-  /** The same file as it was earlier, if there was one. */
+  /** The path of an earlier copy of this file, if any. */
   readonly earlier: string | undefined;
-  /** Another file of this kind. */
+  /** Another file of the same kind. */
   readonly other: string | undefined;
 }
 
-/** What can happen to a file; those that need something that is not there are not drawn. */
+/** The kinds of damage. Each returns undefined if it does not apply to the file. */
 const damages: Readonly<Record<string, (target: Target, chance: Random) => Promise<string | undefined> | undefined>> = {
   deleted: ({ file }) => rm(file).then(() => 'deleted'),
   emptied: ({ file, bytes }) => (bytes > 0 ? truncate(file).then(() => 'emptied') : undefined),
   cut({ file, bytes }, chance) {
     const left = Math.floor(chance() * bytes);
-    return bytes > 1 ? truncate(file, left).then(() => `cut to ${left} of ${bytes} bytes`) : undefined;
+    return bytes > 1 ? truncate(file, left).then(() => `truncated to ${left} of ${bytes} bytes`) : undefined;
   },
   'cut between two records': async ({ file }, chance) => {
     const ends = recordEnds(await readFile(file));
     if (ends.length < 2) return undefined;
     const left = pick(ends.slice(0, -1), chance);
     await truncate(file, left);
-    return `cut between two records, at byte ${left} of ${ends.at(-1)}`;
+    return `truncated between two records, at byte ${left} of ${ends.at(-1)}`;
   },
   flipped: ({ file, bytes }, chance) => (bytes > 0 ? flip(file, Math.floor(chance() * bytes), chance) : undefined),
   swapped: ({ file, other }) =>
     other === undefined ? undefined : swap(file, other).then(() => `swapped with ${path.basename(other)}`),
   'put back': ({ file, earlier }) =>
-    earlier === undefined ? undefined : copyFile(earlier, file).then(() => 'put back from earlier'),
+    earlier === undefined ? undefined : copyFile(earlier, file).then(() => 'reverted to an earlier copy'),
 };
 
-/** Copies a directory, also one that is written to: what vanishes meanwhile is left out. */
+/** Copies a directory that may be in use, skipping files that disappear meanwhile. */
 export async function keepCopy(directory: string, copy: string): Promise<void> {
   await rm(copy, { recursive: true, force: true });
   for (const file of await filesIn(directory))
@@ -44,10 +44,10 @@ export async function keepCopy(directory: string, copy: string): Promise<void> {
 }
 
 /**
- * Damages a file by chance. Half of the time it is a write-ahead log, where everything is that was written last; otherwise each kind of file is as likely
- * as the others, though there are many tables and one CURRENT.
- * @param earlier a copy of the directory from before
- * @returns what was done, in words
+ * Damages a random file. Half of the time it is a write-ahead log, which holds the newest writes. Otherwise each kind
+ * of file is equally likely, although there are many tables and only one CURRENT.
+ * @param earlier an earlier copy of the directory
+ * @returns a description of the damage
  */
 export async function strike(directory: string, earlier: string, chance: Random): Promise<string> {
   for (;;) {
@@ -67,7 +67,7 @@ export async function strike(directory: string, earlier: string, chance: Random)
       const done = await damage(target, chance);
       if (done !== undefined) return `${file} ${done}`;
     } catch (error) {
-      // A running member deletes what it needs no more: another file is drawn.
+      // A running member may have deleted the file. Pick another.
       if (!(error instanceof Error && 'code' in error && error.code === 'ENOENT')) throw error;
     }
   }
@@ -85,7 +85,7 @@ function kindsOf(files: readonly string[]): Map<string, string[]> {
   return kinds;
 }
 
-/** Without its number. */
+/** Returns the file name without its number. */
 function kindOf(file: string): string {
   return file.replaceAll(/\d+/g, '');
 }
@@ -95,8 +95,8 @@ async function sizeOf(file: string): Promise<number | undefined> {
 }
 
 /**
- * Where the records of one of LevelDB's logs end; none for other files. A log that is cut there looks whole: nothing in it tells that there was more.
- * Fragments have a header (checksum, length, type) and do not cross blocks.
+ * Returns the end offsets of the records in a LevelDB log, or none for other files. A log truncated at one of them
+ * looks complete. Each fragment has a header (checksum, length, type) and stays within one block.
  */
 function recordEnds(log: Buffer): number[] {
   const [blockBytes, headerBytes, full, last] = [32_768, 7, 1, 4];
@@ -137,6 +137,6 @@ async function swap(file: string, other: string): Promise<void> {
 
 function pick<Item>(items: readonly Item[], chance: Random): Item {
   const item = items[Math.floor(chance() * items.length)];
-  if (item === undefined) throw new Error('there is nothing to draw from');
+  if (item === undefined) throw new Error('cannot pick from an empty list');
   return item;
 }

@@ -1,20 +1,20 @@
-/** Does what a member says when it refuses to start, word by word, as an operator would. */
+/** Follows the instructions in a member's startup error literally, as an operator would. */
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { TestCluster } from '../../support/cluster.js';
 import { quorate } from '../../support/command.js';
 
-/** What was given up by that. */
+/** The data lost by a recovery. */
 export type Loss =
-  /** Nothing: the others have it all. */
+  /** No loss: the other members have all the data. */
   | 'none'
-  /** The end of the history. */
+  /** The end of the history is lost. */
   | 'accepted'
-  /** Whatever could not be read. */
+  /** The unreadable records are lost. */
   | 'unreadable';
 
 interface Way {
-  /** How a sentence names it. */
+  /** Matches the instructions in the error message. */
   readonly says: RegExp;
   follow(cluster: TestCluster, victim: string, directory: string): Promise<Loss>;
 }
@@ -44,16 +44,16 @@ const ways: readonly Way[] = [
   },
 ];
 
-/** @throws Error when the sentence names no way, or one that does not work */
+/** @throws Error if the message has no recovery instructions, or they do not work */
 export async function followWayOut(cluster: TestCluster, victim: string, sentence: string): Promise<Loss> {
   for (const { says, follow } of ways) {
     const directory = says.exec(sentence)?.[1];
     if (directory !== undefined) return follow(cluster, victim, directory);
   }
-  throw new Error('it names no way out');
+  throw new Error('the error message has no recovery instructions');
 }
 
-/** Saves what can be read and makes a new cluster of it, of another name as that of the lost one is known to clients. */
+/** Rescues the readable data and restores it as a new cluster. It gets a new name, because clients know the old one. */
 async function rescue(cluster: TestCluster, victim: string, directory: string): Promise<Loss> {
   const file = path.join(cluster.directory, 'rescued.snapshot');
   const rescued: { readonly complete: boolean } = JSON.parse(
@@ -68,6 +68,6 @@ async function rescue(cluster: TestCluster, victim: string, directory: string): 
 
 async function command(cluster: TestCluster, ...line: string[]): Promise<string> {
   const { code, output, errors } = await quorate(cluster, ...line);
-  if (code !== 0) throw new Error(`quorate ${line.join(' ')} ended with ${code}: ${errors.trim()}`);
+  if (code !== 0) throw new Error(`quorate ${line.join(' ')} exited with code ${code}: ${errors.trim()}`);
   return output;
 }

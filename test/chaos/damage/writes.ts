@@ -1,6 +1,6 @@
 /**
- * Numbered writes: each puts a key of its own that nobody touches again. So what is acknowledged is there for good, at the revision that was told, and
- * whoever holds something else there has lost it or has another history.
+ * Each numbered write puts a unique key that is never changed again. An acknowledged write must therefore stay at its
+ * revision, and a member with anything else has lost it or diverged.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { kvService } from '../../../src/wire/proto/gen/etcd.js';
@@ -8,9 +8,9 @@ import { Wire } from '../../protocols/etcd/wire.js';
 import { until } from '../../support/until.js';
 
 const prefix = 'numbered/';
-/** As etcd's clients ask for all keys below `numbered/`. */
+/** The etcd key range for the prefix. */
 const range = { key: Buffer.from(prefix), range_end: Buffer.from('numbered0') };
-/** Most are small; some fill the log, so that tables are made of it. */
+/** Most values are small. Occasional large ones fill the write-ahead log, so that LevelDB creates tables. */
 const smallBytes = 100;
 const largeBytes = 250_000;
 const largeEvery = 20;
@@ -24,7 +24,7 @@ export interface Acknowledged {
   readonly revision: number;
 }
 
-/** What a member holds: the revision of each key's last change. */
+/** A member's keys, each with the revision of its last change. */
 export type Contents = ReadonlyMap<string, number>;
 
 export class NumberedWrites {
@@ -36,7 +36,7 @@ export class NumberedWrites {
   private readonly callers: Promise<void>[];
   private readonly wires: Wire[];
 
-  /** Writes through every member at once until stop(). */
+  /** Writes through all members concurrently until stop() is called. */
   constructor(endpoints: readonly string[]) {
     this.wires = endpoints.map((address) => new Wire(address));
     this.callers = this.wires.flatMap((wire) => Array.from({ length: callersPerMember }, () => this.write(wire)));
@@ -53,24 +53,24 @@ export class NumberedWrites {
       this.underWay++;
       const answer = await wire.unary(kvService.put, { key: Buffer.from(key), value: valueAt(key) });
       this.underWay--;
-      // Whatever else came back: it may have been applied, and nothing is promised of it.
+      // After an error the write may or may not have been applied, so it is not checked.
       if ('response' in answer) this.acknowledged.push({ key, revision: Number(answer.response.header?.revision) });
       else await delay(pauseMs);
     }
   }
 
-  /** Waits for so many more acknowledgements, unless `enough` says that none will come. */
+  /** Waits for `count` more acknowledgments, or until `enough` returns true. */
   async more(count: number, enough: () => boolean = () => false): Promise<void> {
     const goal = this.acknowledged.length + count;
     const what = `${count} more writes are acknowledged`;
     await until(what, () => this.acknowledged.length >= goal || enough(), writtenWithinMs);
   }
 
-  /** Nothing is written meanwhile. */
+  /** Runs `work` with writes paused. */
   async without(work: () => Promise<void>): Promise<void> {
     this.isHeld = true;
     try {
-      await until('no write is under way', () => this.underWay === 0, writtenWithinMs);
+      await until('no write is in flight', () => this.underWay === 0, writtenWithinMs);
       await work();
     } finally {
       this.isHeld = false;
@@ -84,13 +84,13 @@ export class NumberedWrites {
   }
 }
 
-/** Different for each key, and long for some. */
+/** Returns a value that is unique to the key, and large for some keys. */
 function valueAt(key: string): Buffer {
   const isLarge = Number(key.slice(prefix.length)) % largeEvery === 0;
   return Buffer.alloc(isLarge ? largeBytes : smallBytes, `${key} `);
 }
 
-/** All numbered keys as one member has them, without asking the others. @throws Error when a value is not what was written */
+/** Reads all numbered keys from one member's local state. @throws Error if a value differs from what was written */
 export async function contentsOf(address: string): Promise<Contents> {
   const wire = new Wire(address);
   try {
@@ -98,8 +98,7 @@ export async function contentsOf(address: string): Promise<Contents> {
     if (!('response' in answer)) throw new Error(`${address} cannot be read: ${answer.text}`);
     const contents = new Map<string, number>();
     for (const { key, value, mod_revision: revision } of answer.response.kvs) {
-      if (!value.equals(valueAt(key.toString())))
-        throw new Error(`${address} has another value at ${key} than was written`);
+      if (!value.equals(valueAt(key.toString()))) throw new Error(`${address} has the wrong value at ${key}`);
       contents.set(key.toString(), Number(revision));
     }
     return contents;

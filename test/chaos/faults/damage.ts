@@ -1,7 +1,7 @@
 /**
-/**
- * Damage on the disk of a stopped member. What follows it in a write-ahead log is lost, and the others make the member whole; for damage elsewhere it puts its data directory aside
- * and begins anew. One that has joined must refuse then, in one sentence, and come back when that sentence is followed.
+ * Flips a bit on a stopped member's disk. In a write-ahead log, the later records are lost and the member recovers them
+ * from its peers. For other files, an initial member moves its data directory aside and starts empty. A member that
+ * joined later must refuse to start, and recover when its instructions are followed.
  */
 import { open, readdir, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -33,8 +33,8 @@ export const damage: Fault = {
       await world.boot(victim);
       const aside = `${directory}.damaged`;
       const saysSo = () => world.cluster.output(victim).slice(printed).includes(`moved the data directory to ${aside}`);
-      await until('the damage is found', saysSo).catch(() =>
-        world.problem(`${victim} with ${place} flipped goes on as if nothing had happened`),
+      await until('the corruption is detected', saysSo).catch(() =>
+        world.problem(`${victim} did not detect that ${place} was flipped`),
       );
       await rm(aside, { recursive: true, force: true });
       return;
@@ -44,7 +44,7 @@ export const damage: Fault = {
     const output = world.cluster.output(victim).slice(printed);
     if (code !== ExitCode.DATA || !sentence.test(lastLine(output)))
       world.problem(
-        `${victim} with ${place} flipped ${code === 'none' ? 'goes on' : `ended with ${code}`}: ${lastLine(output)}`,
+        `${victim} with ${place} flipped ${code === 'none' ? 'kept running' : `exited with code ${code}`}: ${lastLine(output)}`,
       );
     await world.kill(victim);
     await empty(directory);
@@ -53,7 +53,7 @@ export const damage: Fault = {
   },
 };
 
-/** Flips one bit of a table or log file and tells where. Tables that the database does not consist of are left alone: nobody reads them. */
+/** Flips one bit in a table or log file, and describes its location. Skips obsolete tables, which are never read. */
 async function flipBit(directory: string, chance: Random): Promise<string> {
   const files: { readonly file: string; readonly size: number }[] = [];
   const manifest = await readManifest(directory);

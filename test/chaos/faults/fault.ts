@@ -1,4 +1,4 @@
-/** What can be done to a cluster. Each fault ends by itself with everything in working order again, though not yet caught up. */
+/** The fault interface. Each fault repairs itself before it returns, although members may still be catching up. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Random } from '../../../src/base/random.js';
 import type { World } from '../world.js';
@@ -7,9 +7,9 @@ export interface Fault {
   readonly kind: string;
   /** How often it is chosen, relative to the others. */
   readonly weight: number;
-  /** Strikes this member alone. */
+  /** If set, the fault always hits this member. */
   readonly only?: string;
-  /** @param chance decided by the seed, drawn from in a fixed order */
+  /** @param chance seeded randomness, which must be drawn in a fixed order */
   strike(world: World, victim: string, chance: Random): Promise<void>;
 }
 
@@ -34,7 +34,7 @@ export function lasting({ kind, weight, leastMs, mostMs, begin, end }: Lasting):
   };
 }
 
-/** A time between these, decided by chance. */
+/** Returns a random duration between the bounds. */
 export function between(chance: Random, leastMs: number, mostMs: number): number {
   return leastMs + chance() * (mostMs - leastMs);
 }

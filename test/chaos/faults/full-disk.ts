@@ -1,4 +1,4 @@
-/** A full disk, on a small file system of its own for one member. */
+/** Fills a member's disk, which is a small dedicated file system. */
 import { execFile } from 'node:child_process';
 import { mkdir, open, rm } from 'node:fs/promises';
 import path from 'node:path';
@@ -9,11 +9,11 @@ import { endWithinMs, lastLine, type World } from '../world.js';
 import type { Fault } from './fault.js';
 
 const run = promisify(execFile);
-/** Room for the state of a long run twice, since an image is gathered beside the old state. */
+/** Twice the state of a long run, because a snapshot is staged next to the old state. */
 const sizeMiB = 1_024;
 const block = Buffer.alloc(1 << 20, 1);
 
-/** Gives a member a file system of its own; undefined when nothing can be mounted here. The answer ends it. */
+/** Mounts a dedicated file system for a member. Returns a function that unmounts it, or undefined if mounting fails. */
 export async function mountDisk(world: World, member: string): Promise<(() => Promise<unknown>) | undefined> {
   const directory = world.cluster.dataDirectory(member);
   await mkdir(directory, { recursive: true });
@@ -21,12 +21,12 @@ export async function mountDisk(world: World, member: string): Promise<(() => Pr
     await run('mount', ['-t', 'tmpfs', '-o', `size=${sizeMiB}m`, 'none', directory]);
     return () => run('umount', ['-l', directory]);
   } catch (error) {
-    console.log(`SKIPPED: the full disk, since nothing can be mounted here: ${String(error)}`);
+    console.log(`SKIPPED: the full-disk fault, because mounting failed: ${String(error)}`);
     return undefined;
   }
 }
 
-/** Fills the disk of this member, whoever the victim is. */
+/** Returns a fault that always fills this member's disk. */
 export function fullDisk(member: string): Fault {
   return {
     kind: 'full-disk',
@@ -41,7 +41,7 @@ export function fullDisk(member: string): Fault {
       const output = world.cluster.output(member).slice(printed);
       if (code !== ExitCode.DISK || !/the disk is full; free some space and restart this member/.test(lastLine(output)))
         world.problem(
-          `${member} with a full disk ${code === 'none' ? 'goes on' : `ended with ${code}`}: ${lastLine(output)}`,
+          `${member} with a full disk ${code === 'none' ? 'kept running' : `exited with code ${code}`}: ${lastLine(output)}`,
         );
       await world.kill(member);
       await rm(filler);

@@ -8,7 +8,7 @@ function others(world: World, victim: string): string[] {
   return world.names.filter((name) => name !== victim);
 }
 
-/** Links that fail, and all of which work again later. */
+/** Builds a link fault that heals after a random time. */
 function ofLinks(
   fault: Pick<Fault, 'kind' | 'weight'>,
   begin: (world: World, victim: string, chance: Random) => void,
@@ -26,7 +26,7 @@ function cutOff(world: World, victim: string): void {
 
 export const partition = ofLinks({ kind: 'partition', weight: 4 }, cutOff);
 
-/** A member that was paused goes on while it is cut off: one that led does not hear that others have gone on without it. */
+/** Resumes a paused member while it is partitioned, so that a former leader does not learn that it was replaced. */
 const wakesAlone: Fault = {
   kind: 'wakes-alone',
   weight: 2,
@@ -49,7 +49,7 @@ const mute = ofLinks({ kind: 'one-way-out', weight: 2 }, (world, victim) => {
   for (const other of others(world, victim)) world.network.block(victim, other);
 });
 
-/** One pair of members cannot talk to each other, both can to the rest. */
+/** Two members cannot reach each other, but both can reach the rest. */
 const broken = ofLinks({ kind: 'one-link', weight: 2 }, (world, victim) => {
   const [other = victim] = others(world, victim);
   world.network.block(victim, other);

@@ -1,6 +1,6 @@
 /**
- * Operators change who the members are while traffic runs, and in most cases while another fault strikes. They go on asking until it is done, as docs/internals/architecture.md
- * tells them that they may.
+ * Membership changes under load, usually combined with another fault. The operator retries each change until it
+ * succeeds, which is safe.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { ExitCode } from '../../../src/base/errors.js';
@@ -15,16 +15,19 @@ import type { Fault } from './fault.js';
 import { cuts, partition, slow } from './links.js';
 import { kill, pause } from './processes.js';
 
-/** Sizes between which the cluster is kept. */
+/** The minimum and maximum cluster size. */
 const fewest = 3;
 const most = 5;
-/** For a change to be made and to count, whatever strikes meanwhile: a newcomer needs a whole image, which takes long on a busy machine. */
+/**
+ * The time limit for a change to take effect despite faults. A new member needs a full snapshot, which is slow on a
+ * busy host.
+ */
 const changedWithinMs = 120_000;
 const callMs = 4_000;
-/** What may strike while members change. */
+/** The faults that can accompany a membership change. */
 const companions: readonly Fault[] = [kill, pause, partition, slow, cuts];
 
-/** A member joins, and is made a voter by the cluster itself. */
+/** Adds a member, which the cluster promotes to voter automatically. */
 export function adding(record: (change: MemberChange) => void): Fault {
   return {
     kind: 'add',
@@ -34,7 +37,7 @@ export function adding(record: (change: MemberChange) => void): Fault {
   };
 }
 
-/** A member is removed: the leader, a follower, or one that is dead. */
+/** Removes the leader, a follower or a dead member. */
 export function removing(record: (change: MemberChange) => void): Fault {
   return {
     kind: 'remove',
@@ -44,7 +47,7 @@ export function removing(record: (change: MemberChange) => void): Fault {
   };
 }
 
-/** A member is replaced: one that has lost its data by itself under the same name, or a healthy one by another. */
+/** Replaces a wiped member under the same name, or a healthy member with a new one. */
 export function replacing(record: (change: MemberChange) => void): Fault {
   return {
     kind: 'replace',
@@ -105,7 +108,7 @@ async function remove(
   record({ kind: 'removed', member: victim, how: `${was}, ${how}`, begin, end: performance.now() });
 }
 
-/** The member comes back with nothing on disk. */
+/** Replaces a member that has an empty data directory with itself, and restarts it. */
 export async function replaceWiped(world: World, victim: string): Promise<void> {
   await replaceMember(world, victim, world.cluster.member(victim));
   world.cluster.rejoin(victim);
@@ -127,14 +130,14 @@ async function replaceHealthy(world: World, victim: string): Promise<void> {
 async function replaceMember(world: World, victim: string, by: TestMember): Promise<void> {
   const successor: NewMember = { name: by.name, clientAddress: by.client, peerAddress: by.peer };
   let learner: ClusterMember | undefined;
-  await operate(world, `replace ${victim} by ${by.name}`, async (operator) => {
+  await operate(world, `replace ${victim} with ${by.name}`, async (operator) => {
     learner = await operator.replaceMember(victim, successor);
   });
   if (learner && (!learner.learner || learner.name !== by.name))
-    world.problem(`${victim} is replaced by ${learner.name}, which is no learner`);
+    world.problem(`${victim} was replaced by ${learner.name}, which is not the expected learner`);
 }
 
-/** Asks until it is done. */
+/** Retries an operator request until it succeeds. */
 async function operate(
   world: World,
   what: string,
@@ -165,11 +168,11 @@ async function operate(
   ).catch(() => world.problem(`the operator could not ${what} within ${changedWithinMs} ms: ${refusal}`));
 }
 
-/** Waits until the change counts: these are the members, and all of them vote. */
+/** Waits until exactly these members are in the cluster and all are voters. */
 async function untilVoters(world: World, names: readonly string[]): Promise<void> {
   let seen = '';
   await until(
-    'the members are as wished',
+    'the membership has changed',
     async () => {
       const { members } = await world.operator.cluster
         .members({ timeoutMs: callMs })
@@ -178,7 +181,7 @@ async function untilVoters(world: World, names: readonly string[]): Promise<void
       return members.every(({ learner }) => !learner) && sameNames(members, names);
     },
     changedWithinMs,
-  ).catch(() => world.problem(`the members are not ${names.join(', ')} after ${changedWithinMs} ms, but ${seen}`));
+  ).catch(() => world.problem(`after ${changedWithinMs} ms the members are ${seen}, expected ${names.join(', ')}`));
 }
 
 function sameNames(members: readonly ClusterMember[], names: readonly string[]): boolean {
@@ -190,7 +193,7 @@ function sameNames(members: readonly ClusterMember[], names: readonly string[]):
   );
 }
 
-/** Does this, in most cases while one of the other members, or their links, are struck. Returns what struck. */
+/** Runs `act`, usually while a fault hits another member or its links. Returns a description of that fault. */
 async function under(world: World, chance: Random, member: string, act: () => Promise<void>): Promise<string> {
   const companion = chance() < 0.7 ? companions[Math.floor(chance() * companions.length)] : undefined;
   const others = world.names.filter((name) => name !== member);
@@ -198,7 +201,7 @@ async function under(world: World, chance: Random, member: string, act: () => Pr
   const waitMs = chance() * 1_000;
   if (!companion || victim === undefined) {
     await act();
-    return 'in peace';
+    return 'no other fault';
   }
   const strike = async () => {
     await delay(waitMs);
@@ -208,13 +211,15 @@ async function under(world: World, chance: Random, member: string, act: () => Pr
   return `${companion.kind} of ${victim}`;
 }
 
-/** A member that has joined, and whose directory was emptied, is told to be replaced, and does not start. */
+/** Checks that a joined member with an empty data directory refuses to start and suggests `cluster replace`. */
 export async function expectRefusal(world: World, member: string): Promise<void> {
   const printed = world.cluster.output(member).length;
   await world.bootToEnd(member);
   const code = await Promise.race([world.cluster.exitCode(member), delay(endWithinMs, 'none' as const)]);
   const said = lastLine(world.cluster.output(member).slice(printed));
   if (code !== ExitCode.DATA || !said.includes(`quorate cluster replace ${member} ${member}`))
-    world.problem(`${member} without its data ${code === 'none' ? 'goes on' : `ended with ${code}`}: ${said}`);
+    world.problem(
+      `${member} without its data ${code === 'none' ? 'kept running' : `exited with code ${code}`}: ${said}`,
+    );
   await world.kill(member);
 }

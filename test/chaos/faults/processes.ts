@@ -1,4 +1,4 @@
-/** Faults of processes. */
+/** Process faults. */
 import type { World } from '../world.js';
 import { type Fault, lasting } from './fault.js';
 

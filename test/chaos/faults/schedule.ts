@@ -1,4 +1,4 @@
-/** Which faults come when: decided by the seed alone, but for who leads at the moment. */
+/** The fault schedule. It depends only on the seed and on which member is leader. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Random } from '../../../src/base/random.js';
 import { seededRandom } from '../../../src/base/random.js';
@@ -6,19 +6,19 @@ import type { Recorder } from '../history.js';
 import type { World } from '../world.js';
 import { between, type Fault } from './fault.js';
 
-/** Every so many pauses between faults is long enough for leases to end on a healthy cluster. */
+/** Every fifth pause between faults is long enough for leases to expire on a healthy cluster. */
 const longPauseEvery = 5;
 const longPauseMs = 8_000;
 
 export interface Planned {
   readonly fault: Fault;
-  /** Strikes the leader, or the follower of this number. */
+  /** The leader, or an index into the followers. */
   readonly victim: 'leader' | number;
   readonly seed: number;
   readonly pauseMs: number;
 }
 
-/** The endless plan of a seed. Every fault comes once, in an order by chance, before chance alone decides. */
+/** Yields a seed's endless schedule: every fault once in random order, then random faults. */
 export function* plan(chance: Random, faults: readonly Fault[]): Generator<Planned, never, undefined> {
   let first = [...faults];
   for (let n = 1; ; n++) {
@@ -42,7 +42,10 @@ function draw(chance: Random, faults: readonly Fault[]): Fault {
   throw new Error('no faults to draw from');
 }
 
-/** One fault after the other until the end; each begins on a whole cluster, so that never more than one member is broken (but by all-killed). */
+/**
+ * Injects faults one at a time until the deadline. Each starts on a recovered cluster, so at most one member is down,
+ * except with all-killed.
+ */
 export async function strikeUntil(
   over: number,
   world: World,
@@ -64,7 +67,7 @@ export async function strikeUntil(
     if (world.problems.length === 0) await world.whole();
     const end = performance.now();
     recorder.add('faults', { kind: fault.kind, victim, begin, healed, end });
-    const lasted = `${Math.round(healed - begin)} ms, whole again ${Math.round(end - healed)} ms later`;
+    const lasted = `${Math.round(healed - begin)} ms, recovered ${Math.round(end - healed)} ms later`;
     tell(`${fault.kind} of ${victim}${victim === leader ? ' (leader)' : ''} for ${lasted}`);
     if (world.problems.length === 0) await delay(pauseMs, undefined, { signal: world.signal }).catch(() => undefined);
   }

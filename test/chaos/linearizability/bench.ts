@@ -1,7 +1,8 @@
 /**
- * How fast the checker is: 100,000 operations on 100 documents by 5 callers each, one in a hundred without an answer. The goal is under a minute.
+ * Benchmarks the checker: 100,000 operations on 100 documents with 5 callers each, 1% of them without a response. The
+ * goal is under a minute.
  *
- *   npm run bench -- checker
+ *    npm run bench -- checker
  */
 import { seededRandom } from '../../../src/base/random.js';
 import { checkHistory } from './checker.js';

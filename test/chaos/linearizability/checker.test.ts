@@ -15,32 +15,32 @@ const shuffled = (operations: readonly DocumentOperation[], seed: number) => {
 };
 
 describe('a history of one document', () => {
-  it.each(good)('is linearizable: $name', ({ operations }) => {
+  it.each(good)('is linearizable with $name', ({ operations }) => {
     for (let seed = 0; seed < 5; seed++)
       expect(checkHistory(configDocument, shuffled(operations, seed))).toEqual({ kind: 'linearizable' });
   });
 
-  it.each(bad)('is not: $name', ({ operations }) => {
+  it.each(bad)('is not linearizable with $name', ({ operations }) => {
     for (let seed = 0; seed < 5; seed++)
       expect(checkHistory(configDocument, shuffled(operations, seed))).toMatchObject({ kind: 'violation' });
   });
 
-  it('that is not names the answer that nothing explains', () => {
+  it('names the response that cannot be linearized', () => {
     const [stale] = bad;
     expect(checkHistory(configDocument, stale?.operations ?? [])).toEqual({
       kind: 'violation',
       problem:
-        '2 of 3 answers can be explained, up to version 2 (b); not this one: {"kind":"get"} answered {"kind":"found","version":1,"value":"a"}',
+        '2 of 3 operations can be linearized, up to version 2 (b); not this one: {"kind":"get"} returned {"kind":"found","version":1,"value":"a"}',
     });
   });
 
-  it('that takes too long to decide is said to be undecided', () => {
+  it('is reported as undecided when the search exceeds its budget', () => {
     const operations = randomHistory(seededRandom(1), { operations: 100, callers: 5, lost: 0 });
     expect(checkHistory(configDocument, operations, 10)).toMatchObject({ kind: 'undecided' });
   });
 });
 
-/** Tries every order: a second route to the verdict, for short histories. */
+/** A brute-force reference checker for short histories, which tries every order. */
 function isLinearizable(history: readonly DocumentOperation[], state: DocumentState = configDocument.initial): boolean {
   if (history.every(({ output }) => output === undefined)) return true;
   const firstReturn = Math.min(
@@ -54,14 +54,14 @@ function isLinearizable(history: readonly DocumentOperation[], state: DocumentSt
 }
 
 describe('random histories', () => {
-  it('are linearizable as they were made', () => {
+  it('are linearizable as generated', () => {
     for (let seed = 0; seed < 300; seed++) {
       const history = randomHistory(seededRandom(seed), { operations: 60, callers: 4, lost: 0.15 });
       expect({ seed, ...checkHistory(configDocument, history) }).toEqual({ seed, kind: 'linearizable' });
     }
   });
 
-  it('with one answer changed get the verdict of a search through all orders', () => {
+  it('get the same verdict as from brute force when one operation is changed', () => {
     const verdicts = { linearizable: 0, violation: 0, undecided: 0 };
     for (let seed = 0; seed < 1_500; seed++) {
       const random = seededRandom(seed);
@@ -70,7 +70,7 @@ describe('random histories', () => {
       const j = Math.floor(random() * history.length);
       const [a, b] = [history[i], history[j]];
       if (a === undefined || b === undefined) continue;
-      // The answer of another operation of its kind, or other times.
+      // Copy the response of another operation of the same kind, or else its times.
       if (a.input.kind === b.input.kind) history[i] = { ...a, output: b.output };
       else history[i] = { ...a, call: b.call, return: b.return };
       const { kind } = checkHistory(configDocument, history);
@@ -98,13 +98,13 @@ describe('a history of a set of instances', () => {
     return: call + 1,
   });
 
-  it('is linearizable when every list can be placed', () => {
+  it('is linearizable when every list fits some order', () => {
     const lost = { input: { kind: 'deregister', id: 'a' } as const, output: undefined, call: 3, return: 0 };
     const history = [register('a', 0, 1), register('b', 2, 9), list(4, 'a'), lost, list(6, 'b', 'a'), list(10, 'b')];
     expect(checkHistory(instanceSet, history)).toEqual({ kind: 'linearizable' });
   });
 
-  it('is not when an instance is missing, too many, or deregistered twice', () => {
+  it('is not linearizable when an instance is missing, unexpected or deregistered twice', () => {
     expect(checkHistory(instanceSet, [register('a', 0, 1), list(2)])).toMatchObject({ kind: 'violation' });
     expect(checkHistory(instanceSet, [register('a', 0, 1), list(2, 'a', 'b')])).toMatchObject({ kind: 'violation' });
     const deregister = (call: number) => ({

@@ -1,39 +1,40 @@
 /**
- * Decides whether a history is linearizable: the search of Wing and Gong ("Testing and verifying concurrent objects", 1993) with the pruning of Lowe
- * ("Testing for linearizability", 2017): each configuration - the set of operations that have taken effect, and the state - is visited once, and an
- * operation without an answer takes effect only when one that has an answer cannot go on without it.
+ * Decides whether a history is linearizable, using the search of Wing and Gong ("Testing and verifying concurrent
+ * objects", 1993) with the pruning of Lowe ("Testing for linearizability", 2017). Each configuration (the set of
+ * linearized operations plus the state) is visited once. An operation without a response is linearized only when a
+ * completed one needs it.
  */
 import type { Model, Operation } from './model.js';
 
 export type Verdict =
   | { readonly kind: 'linearizable' }
-  /** `problem` tells how far the longest explanation came and which answer it cannot explain. */
+  /** `problem` describes the longest linearization found and the response that does not fit. */
   | { readonly kind: 'violation'; readonly problem: string }
-  /** The search was given up. */
+  /** The search exceeded its budget. */
   | { readonly kind: 'undecided'; readonly problem: string };
 
-/** A place in the list of calls and returns of operations with an answer, by time. */
+/** A node in the time-ordered list of the calls and returns of completed operations. */
 interface Place<Input, Output> {
   readonly operation: Operation<Input, Output>;
-  /** Number of the operation, for the set of those that have taken effect. */
+  /** The operation's index in the set of linearized operations. */
   readonly id: number;
-  /** Undefined: this place is a return. */
+  /** Undefined if this node is itself a return. */
   readonly itsReturn: Place<Input, Output> | undefined;
   before: Place<Input, Output> | Head<Input, Output>;
   after: Place<Input, Output> | undefined;
 }
 
-/** Stands before the first place. */
+/** The list's sentinel node. */
 interface Head<Input, Output> {
   after: Place<Input, Output> | undefined;
 }
 
-/** An operation that has taken effect, and how to undo that. */
+/** A linearized operation, with the previous state for backtracking. */
 type Taken<State, Input, Output> =
   | { readonly place: Place<Input, Output>; readonly state: State }
   | { readonly open: number; readonly state: State };
 
-/** Configurations looked at before a search is given up. */
+/** The maximum number of search steps. */
 const defaultBudget = 5_000_000;
 
 /** Checks the history of one object. */
@@ -48,13 +49,13 @@ export function checkHistory<State, Input, Output>(
 class Search<State, Input, Output> {
   private readonly head: Head<Input, Output>;
   private readonly closed: number;
-  /** Operations without an answer, by time of their call. */
+  /** Operations without a response, ordered by call time. */
   private readonly open: readonly Operation<Input, Output>[];
   private readonly effective: Uint16Array;
   private readonly visited = new Set<string>();
   private readonly taken: Taken<State, Input, Output>[] = [];
   private state: State;
-  /** Of operations with an answer. */
+  /** The number of completed operations that have been linearized. */
   private effectiveClosed = 0;
   private furthest = -1;
   private problem = '';
@@ -76,8 +77,8 @@ class Search<State, Input, Output> {
     let place = this.head.after;
     for (;;) {
       if (this.effectiveClosed === this.closed) return { kind: 'linearizable' };
-      if (--this.budget < 0) return { kind: 'undecided', problem: `given up; ${this.problem}` };
-      // Some operation with an answer is left, so a return is, and the walk ends there at the latest.
+      if (--this.budget < 0) return { kind: 'undecided', problem: `search budget exceeded; ${this.problem}` };
+      // A completed operation remains, so the walk stops at its return at the latest.
       if (place?.itsReturn !== undefined) {
         place = this.take(place) ? this.start() : place.after;
         continue;
@@ -95,7 +96,7 @@ class Search<State, Input, Output> {
     return this.head.after;
   }
 
-  /** Nothing can explain the answers when the next one to return needs a state that is gone. */
+  /** Returns false if the next operation to return needs a state that is no longer reachable. */
   private isHopeful({ operation }: Place<Input, Output>): boolean {
     this.remember(operation);
     const { input, output } = operation;
@@ -115,7 +116,7 @@ class Search<State, Input, Output> {
     return true;
   }
 
-  /** Lets the first of the operations from number `from` on that can take effect before this time do so. */
+  /** Linearizes the first open operation, from index `from`, that can take effect before the given time. */
   private takeOpen(from: number, before: number): boolean {
     for (let i = from; i < this.open.length; i++) {
       const operation = this.open[i];
@@ -131,7 +132,7 @@ class Search<State, Input, Output> {
     return false;
   }
 
-  /** Undoes the last step and returns where to go on; undefined: everything was tried. */
+  /** Backtracks one step and returns where to continue, or undefined if the search is exhausted. */
   private back(): Place<Input, Output> | undefined {
     for (;;) {
       const last = this.taken.pop();
@@ -156,7 +157,7 @@ class Search<State, Input, Output> {
     return place;
   }
 
-  /** Marks the operation as effective, unless this configuration was visited before. */
+  /** Marks the operation as linearized, unless the resulting configuration was already visited. */
   private enter(id: number, next: State): boolean {
     this.flip(id);
     const { buffer, byteLength } = this.effective;
@@ -181,12 +182,12 @@ class Search<State, Input, Output> {
     if (this.effectiveClosed <= this.furthest) return;
     this.furthest = this.effectiveClosed;
     this.problem =
-      `${this.effectiveClosed} of ${this.closed} answers can be explained, up to ${this.model.describeState(this.state)}; ` +
+      `${this.effectiveClosed} of ${this.closed} operations can be linearized, up to ${this.model.describeState(this.state)}; ` +
       `not this one: ${this.model.describe(input, output)}`;
   }
 }
 
-/** Calls and returns by time, behind an entry that stands for the beginning; a call comes before a return at the same time. */
+/** Builds the time-ordered list of calls and returns. On a tie, calls come first. */
 function listOf<Input, Output>(operations: readonly Operation<Input, Output>[]): Head<Input, Output> {
   const head: Head<Input, Output> = { after: undefined };
   const places: Place<Input, Output>[] = [];
@@ -210,7 +211,7 @@ function unlink<Input, Output>({ before, after }: Place<Input, Output>): void {
   if (after) after.before = before;
 }
 
-/** Undoes unlink(), in the reverse order of several. */
+/** Undoes unlink(). Several unlinks must be undone in reverse order. */
 function relink<Input, Output>(place: Place<Input, Output>): void {
   place.before.after = place;
   if (place.after) place.after.before = place;

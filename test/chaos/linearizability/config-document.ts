@@ -1,10 +1,13 @@
-/** One config document: versions count on over deletions, `ifVersion` compares and writes in one step (docs/internals/guarantees.md). */
+/**
+ * The model of one document: versions keep counting across deletions, and `ifVersion` is an atomic compare-and-swap
+ * (docs/internals/guarantees.md).
+ */
 import type { Model } from './model.js';
 
 export interface DocumentState {
-  /** Of the last publication or deletion; 0: none yet. */
+  /** The version of the last publication or deletion, or 0 if there is none. */
   readonly version: number;
-  /** Undefined: there is no document. */
+  /** Undefined if the document does not exist. */
   readonly value: string | undefined;
 }
 
@@ -34,7 +37,7 @@ export const configDocument: Model<DocumentState, DocumentInput, DocumentOutput>
     if (output.kind === 'written') return output.version <= state.version;
     return output.kind === 'found' && output.version < state.version;
   },
-  describe: (input, output) => `${JSON.stringify(input)} answered ${output ? JSON.stringify(output) : 'nothing'}`,
+  describe: (input, output) => `${JSON.stringify(input)} returned ${output ? JSON.stringify(output) : 'nothing'}`,
   describeState: ({ version, value }) => `version ${version} (${value ?? 'no document'})`,
 };
 

@@ -1,4 +1,7 @@
-/** Histories of one document by hand, good and bad. Times are columns of a drawing: an operation spans from its call to its return. */
+/**
+ * Example histories of one document, both linearizable and not. Each operation spans from its call time to its return
+ * time.
+ */
 import type { DocumentInput, DocumentOutput } from './config-document.js';
 import type { Operation } from './model.js';
 
@@ -33,62 +36,62 @@ const get = (span: Span, value: string, version: number) =>
 const getNothing = (span: Span) => of(span, { kind: 'get' }, { kind: 'absent' });
 
 export const good: readonly NamedHistory[] = [
-  { name: 'nothing happened', operations: [] },
+  { name: 'no operations', operations: [] },
   {
-    name: 'one after the other',
+    name: 'sequential operations',
     operations: [put([0, 1], 'a', 1), get([2, 3], 'a', 1), put([4, 5], 'b', 2), get([6, 7], 'b', 2)],
   },
   {
-    name: 'a read during a write sees the old value',
+    name: 'a read that sees the old value during a write',
     operations: [put([0, 1], 'a', 1), put([2, 9], 'b', 2), get([3, 4], 'a', 1)],
   },
   {
-    name: 'a read during a write sees the new value',
+    name: 'a read that sees the new value during a write',
     operations: [put([0, 1], 'a', 1), put([2, 9], 'b', 2), get([3, 4], 'b', 2)],
   },
   {
-    name: 'concurrent writes in the order opposite to their calls',
+    name: 'concurrent writes applied in reverse call order',
     operations: [put([0, 9], 'a', 2), put([1, 8], 'b', 1), get([10, 11], 'a', 2)],
   },
-  { name: 'a write without an answer that took effect at once', operations: [lostPut(0, 'a'), get([1, 2], 'a', 1)] },
+  { name: 'an unacknowledged write that took effect at once', operations: [lostPut(0, 'a'), get([1, 2], 'a', 1)] },
   {
-    name: 'a write without an answer that took effect much later',
+    name: 'an unacknowledged write that took effect much later',
     operations: [lostPut(0, 'a'), getNothing([1, 2]), put([3, 4], 'b', 1), get([5, 6], 'b', 1), get([7, 8], 'a', 2)],
   },
   {
-    name: 'a write without an answer that never took effect',
+    name: 'an unacknowledged write that never took effect',
     operations: [put([0, 1], 'a', 1), lostPut(2, 'b'), get([3, 4], 'a', 1), put([5, 6], 'c', 2)],
   },
   {
-    name: 'two writes without an answer, of which only the later took effect',
+    name: 'two unacknowledged writes, of which only the later took effect',
     operations: [lostPut(0, 'a'), lostPut(1, 'b'), get([2, 3], 'b', 1), put([4, 5], 'c', 2)],
   },
   {
-    name: 'a write without an answer that only the version of the next one shows',
+    name: 'an unacknowledged write that shows only in the next version number',
     operations: [put([0, 1], 'a', 1), lostPut(2, 'b'), put([3, 4], 'c', 3)],
   },
   {
-    name: 'of two swaps of one version one is refused',
+    name: 'two compare-and-swaps of one version, of which one fails',
     operations: [swap([0, 9], 'a', 0, 1), mismatch([1, 8], 0), get([10, 11], 'a', 1)],
   },
   {
-    name: 'a swap is refused by a write that has no answer',
+    name: 'a compare-and-swap that fails because of an unacknowledged write',
     operations: [put([0, 1], 'a', 1), lostPut(2, 'b', 1), mismatch([3, 4], 1)],
   },
   {
-    name: 'a deletion counts as a version',
+    name: 'a deletion that counts as a version',
     operations: [put([0, 1], 'a', 1), remove([2, 3], 2), getNothing([4, 5]), put([6, 7], 'b', 3), get([8, 9], 'b', 3)],
   },
   {
-    name: 'a document that was deleted does not exist for ifVersion 0',
+    name: 'ifVersion 0 on a deleted document',
     operations: [put([0, 1], 'a', 1), remove([2, 3], 2), swap([4, 5], 'b', 0, 3)],
   },
   {
-    name: 'a deletion without an answer between two reads',
+    name: 'an unacknowledged deletion between two reads',
     operations: [put([0, 1], 'a', 1), lostDelete(2), get([3, 4], 'a', 1), getNothing([5, 6]), removeNothing([7, 8])],
   },
   {
-    name: 'a return at the very time of a call counts as concurrent',
+    name: 'a call at the exact time of a return, which counts as concurrent',
     operations: [put([0, 5], 'a', 1), put([5, 9], 'b', 2), get([9, 10], 'a', 1)],
   },
 ];
@@ -96,53 +99,59 @@ export const good: readonly NamedHistory[] = [
 export const bad: readonly NamedHistory[] = [
   { name: 'a stale read', operations: [put([0, 1], 'a', 1), put([2, 3], 'b', 2), get([4, 5], 'a', 1)] },
   { name: 'a lost write', operations: [put([0, 1], 'a', 1), getNothing([2, 3])] },
-  { name: 'a read of what nobody wrote', operations: [put([0, 1], 'a', 1), get([2, 3], 'z', 2)] },
-  { name: 'a read before the write was sent', operations: [get([0, 1], 'a', 1), put([2, 3], 'a', 1)] },
-  { name: 'two writes with one version', operations: [put([0, 9], 'a', 1), put([1, 8], 'b', 1)] },
-  { name: 'versions against the order of calls', operations: [put([0, 1], 'a', 2), put([2, 3], 'b', 1)] },
+  { name: 'a read of a value that was never written', operations: [put([0, 1], 'a', 1), get([2, 3], 'z', 2)] },
+  { name: 'a read of a write that was not sent yet', operations: [get([0, 1], 'a', 1), put([2, 3], 'a', 1)] },
+  { name: 'two writes with the same version', operations: [put([0, 9], 'a', 1), put([1, 8], 'b', 1)] },
+  { name: 'versions that contradict the real-time order', operations: [put([0, 1], 'a', 2), put([2, 3], 'b', 1)] },
   { name: 'a write that was applied twice', operations: [put([0, 1], 'a', 1), put([2, 3], 'b', 3)] },
   {
-    name: 'a read that goes back while the write is still under way',
+    name: 'a read that goes back in time while the write is in flight',
     operations: [put([0, 1], 'a', 1), put([2, 20], 'b', 2), get([3, 4], 'b', 2), get([5, 6], 'a', 1)],
   },
   {
-    name: 'two readers who disagree about the order',
+    name: 'two reads that disagree about the order',
     operations: [put([0, 20], 'a', 1), put([0, 20], 'b', 2), get([1, 2], 'b', 2), get([3, 4], 'a', 1)],
   },
-  { name: 'both of two swaps of one version', operations: [swap([0, 9], 'a', 0, 1), swap([1, 8], 'b', 0, 2)] },
   {
-    name: 'a swap that was refused though nothing had changed',
+    name: 'two successful compare-and-swaps of one version',
+    operations: [swap([0, 9], 'a', 0, 1), swap([1, 8], 'b', 0, 2)],
+  },
+  {
+    name: 'a compare-and-swap that failed although nothing had changed',
     operations: [put([0, 1], 'a', 1), mismatch([2, 3], 1)],
   },
   {
-    name: 'a refused swap that was made',
+    name: 'a failed compare-and-swap that took effect',
     operations: [put([0, 1], 'a', 1), mismatch([2, 3], 7), get([4, 5], 'refused', 2)],
   },
   {
-    name: 'a write without an answer that took effect twice',
+    name: 'an unacknowledged write that took effect twice',
     operations: [lostPut(0, 'a'), get([1, 2], 'a', 1), put([3, 4], 'b', 2), get([5, 6], 'a', 3)],
   },
   {
-    name: 'a write without an answer that was undone',
+    name: 'an unacknowledged write that was undone',
     operations: [put([0, 1], 'a', 1), lostPut(2, 'b'), get([3, 4], 'b', 2), get([5, 6], 'a', 1)],
   },
-  { name: 'an effect before the call', operations: [put([0, 1], 'a', 1), put([2, 3], 'c', 3), lostPut(4, 'b')] },
   {
-    name: 'a document that is back after its deletion',
+    name: 'a write that took effect before its call',
+    operations: [put([0, 1], 'a', 1), put([2, 3], 'c', 3), lostPut(4, 'b')],
+  },
+  {
+    name: 'a document that reappears after its deletion',
     operations: [put([0, 1], 'a', 1), remove([2, 3], 2), get([4, 5], 'a', 1)],
   },
   {
-    name: 'a version that goes back over a deletion',
+    name: 'a version that restarts after a deletion',
     operations: [put([0, 1], 'a', 1), remove([2, 3], 2), put([4, 5], 'b', 1)],
   },
-  { name: 'a deletion of nothing', operations: [remove([0, 1], 1)] },
-  { name: 'nothing to delete after a write', operations: [put([0, 1], 'a', 1), removeNothing([2, 3])] },
+  { name: 'a successful deletion of a missing document', operations: [remove([0, 1], 1)] },
+  { name: 'a deletion that finds nothing after a write', operations: [put([0, 1], 'a', 1), removeNothing([2, 3])] },
   {
-    name: 'a lost write that only the next version shows',
+    name: 'a lost write that shows only in the next version number',
     operations: [put([0, 1], 'a', 1), put([2, 3], 'b', 2), put([4, 5], 'c', 2)],
   },
   {
-    name: 'a conditional write without an answer that took effect over another version',
+    name: 'an unacknowledged conditional write that overwrote another version',
     operations: [put([0, 1], 'a', 1), lostPut(2, 'b', 1), put([3, 4], 'c', 2), get([5, 6], 'b', 3)],
   },
 ];

@@ -1,4 +1,4 @@
-/** The instances of a service whose leases do not end meanwhile: registered, deregistered, listed. */
+/** The model of a service's instances: register, deregister and list. Leases do not expire. */
 import type { Model } from './model.js';
 
 export type SetInput =
@@ -31,6 +31,6 @@ export const instanceSet: Model<State, SetInput, SetOutput> = {
     }
   },
   keyOf: (state) => [...state].sort().join(','),
-  describe: (input, output) => `${JSON.stringify(input)} answered ${output ? JSON.stringify(output) : 'nothing'}`,
+  describe: (input, output) => `${JSON.stringify(input)} returned ${output ? JSON.stringify(output) : 'nothing'}`,
   describeState: (state) => `{${[...state].sort().join(', ')}}`,
 };

@@ -1,4 +1,4 @@
-/** Linearizable histories by chance: each operation takes effect at a moment between its call and its return. */
+/** Generates random linearizable histories. Each operation takes effect between its call and its return. */
 import type { Random } from '../../../src/base/random.js';
 import { configDocument, type DocumentInput, type DocumentOutput, type DocumentState } from './config-document.js';
 import type { DocumentOperation } from './histories.js';
@@ -6,7 +6,7 @@ import type { DocumentOperation } from './histories.js';
 export interface RandomHistoryOptions {
   readonly operations: number;
   readonly callers: number;
-  /** Part of the operations that get no answer. */
+  /** The fraction of operations that get no response. */
   readonly lost: number;
 }
 
@@ -42,7 +42,7 @@ function randomInput(random: Random, state: DocumentState, n: number): DocumentI
   return { kind: 'delete' };
 }
 
-/** What the document answers in this state: the one output among all that the model takes. */
+/** Returns the only output that the model accepts in this state. */
 function answer(state: DocumentState, input: DocumentInput): DocumentOutput {
   const { version, value } = state;
   if (input.kind === 'get') return value === undefined ? { kind: 'absent' } : { kind: 'found', version, value };
@@ -52,6 +52,6 @@ function answer(state: DocumentState, input: DocumentInput): DocumentOutput {
     { kind: 'absent' },
   ];
   const taken = candidates.find((output) => configDocument.step(state, input, output) !== undefined);
-  if (taken === undefined) throw new Error('the model takes no answer');
+  if (taken === undefined) throw new Error('the model accepts no output');
   return taken;
 }

@@ -1,15 +1,17 @@
-/** One value that is read and overwritten; '' means that there is none. */
+/** The model of a single read-write register. '' means that it has no value. */
 import type { Model } from './model.js';
 
 export interface RegisterState {
   readonly value: string;
-  /** Deletions that were not acknowledged and have not shown yet. Counting them saves the checker from trying every subset. */
+  /**
+   * Unacknowledged deletions that have not been observed yet. Counting them saves the checker from trying every subset.
+   */
   readonly pendingDeletions: number;
 }
 
 export type RegisterInput = { readonly kind: 'read' | 'write' | 'pending deletion'; readonly value: string };
 
-/** The input says everything, so the output is always `true`. */
+/** The input includes the value read, so the output is always `true`. */
 export const register: Model<RegisterState, RegisterInput, true> = {
   initial: { value: '', pendingDeletions: 0 },
   step(state, { kind, value }) {

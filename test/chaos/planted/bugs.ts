@@ -1,19 +1,19 @@
-/** Bugs that a minute of chaos must find. */
+/** Bugs that a one-minute chaos run must detect. */
 import { present } from '../../../src/base/assert.js';
 import { mutants } from '../../sim/mutants/index.js';
 import type { Mutant } from '../../sim/mutants/mutant.js';
 
 export interface PlantedBug extends Pick<Mutant, 'name' | 'plants' | 'why' | 'edits'> {
-  /** Of a schedule that strikes what it takes. */
+  /** A seed whose schedule includes the faults that expose the bug. */
   readonly seed: number;
 }
 
 export const bugs: readonly PlantedBug[] = [
   {
     name: 'reads-answered-from-local-state',
-    plants: 'Members answer linearizable reads without asking the leader.',
+    plants: 'Members serve linearizable reads without contacting the leader.',
     seed: 46,
-    why: 'Dissertation §6.4: a member that asks nobody answers a linearizable read from the past when it lags or is cut off.',
+    why: 'Dissertation §6.4: a member that lags or is partitioned would return stale data.',
     edits: [
       {
         file: 'src/replica/reads.ts',
@@ -24,9 +24,9 @@ export const bugs: readonly PlantedBug[] = [
   },
   {
     name: 'acknowledged-before-commit',
-    plants: 'A leader commits what it alone has on disk.',
+    plants: 'A leader commits entries that are only on its own disk.',
     seed: 23,
-    why: 'Raft §5.3: what only the leader has on its disk is lost with it.',
+    why: 'Raft §5.3: an entry that only the leader has is lost when the leader fails.',
     edits: [
       {
         file: 'src/core/raft/replication.ts',
@@ -39,7 +39,7 @@ export const bugs: readonly PlantedBug[] = [
     name: 'event-lost-at-resume',
     plants: 'A watch that resumes after a revision skips the next one.',
     seed: 46,
-    why: 'etcd’s resumable watches: one that is resumed after a revision is owed the next one.',
+    why: 'As in etcd, a watch that resumes after a revision must receive the next one.',
     edits: [
       {
         file: 'src/protocols/quorate/watch-stream.ts',
@@ -53,7 +53,7 @@ export const bugs: readonly PlantedBug[] = [
     name: 'removed-member-goes-on',
     plants: 'A member that was removed does not stop.',
     seed: 62,
-    why: 'Dissertation §4.2.3: a member that is not one any more must not stay and disturb.',
+    why: 'Dissertation §4.2.3: a removed member must not keep running and disrupt the cluster.',
     edits: [
       {
         file: 'src/member/assemble.ts',
@@ -66,7 +66,7 @@ export const bugs: readonly PlantedBug[] = [
   { ...ofSimulator('read-without-quorum-round'), seed: 85 },
 ];
 
-/** One that the simulator finds, and real processes must find, too. */
+/** Returns a simulator mutant that the chaos test must detect too. */
 function ofSimulator(name: string): Mutant {
   return present(
     mutants.find((mutant) => mutant.name === name),

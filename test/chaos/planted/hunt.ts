@@ -1,11 +1,14 @@
-/** Plants each bug in a copy of the project and runs a minute of chaos on it. Prints what found it, and fails when nothing does. */
+/**
+ * Applies each planted bug to a copy of the project and runs one minute of chaos. Prints the violation found, and fails
+ * if there is none.
+ */
 import { spawn } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { Copy } from '../../sim/mutants/plant.js';
 import { bugs, type PlantedBug } from './bugs.js';
 
-/** A run that takes longer is stuck, and has found nothing. */
+/** A run that takes longer is considered stuck. */
 const limitMs = 10 * 60_000;
 
 interface Ended {
@@ -13,7 +16,7 @@ interface Ended {
   readonly output: string;
 }
 
-/** True when all were found. */
+/** Returns true if every bug was detected. */
 export async function huntAll(only: readonly string[] = bugs.map(({ name }) => name)): Promise<boolean> {
   const chosen = bugs.filter(({ name }) => only.includes(name));
   const width = Math.max(...bugs.map(({ name }) => name.length)) + 2;
@@ -34,7 +37,7 @@ interface Verdict {
   readonly sentence: string;
 }
 
-/** Tells the first violation. */
+/** Runs the chaos test on one planted bug and returns the first violation. */
 async function hunt(bug: PlantedBug): Promise<Verdict> {
   const copy = new Copy();
   try {
@@ -52,17 +55,17 @@ async function hunt(bug: PlantedBug): Promise<Verdict> {
   }
 }
 
-/** A run that was killed leaves its full disk mounted. */
+/** Removal can fail, because a killed run leaves its full-disk file system mounted. */
 function remove(copy: Copy): void {
   try {
     copy.remove();
   } catch (error) {
-    console.log(`${copy.directory} stays: ${String(error)}`);
+    console.log(`could not remove ${copy.directory}: ${String(error)}`);
   }
 }
 
 function node(copy: Copy, args: readonly string[]): Promise<Ended> {
-  // Histories that are kept go with the copy.
+  // Keep saved histories inside the copy, so that they are removed with it.
   const temporary = path.join(copy.directory, 'tmp');
   mkdirSync(temporary, { recursive: true });
   return new Promise((resolve, reject) => {

@@ -1,10 +1,10 @@
-/** Makes calls through the real client and writes down what became of them. */
+/** Sends requests through the real client and records their outcomes. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Random } from '../../../src/base/random.js';
 import { type QuorateClient, QuorateError, type Reason } from '../../../src/client/index.js';
 import type { Answer, Call, Recorder, Request } from '../history.js';
 
-/** Refusals by the state machine: the call is over and changed nothing. All other failures leave open what became of it. */
+/** Rejections that prove that nothing changed. After any other error, the outcome is unknown. */
 const final: ReadonlySet<Reason> = new Set<Reason>([
   'VERSION_MISMATCH',
   'CONFIG_NOT_FOUND',
@@ -18,7 +18,7 @@ const final: ReadonlySet<Reason> = new Set<Reason>([
 export interface TrafficOptions {
   readonly recorder: Recorder;
   readonly random: Random;
-  /** Ends the traffic; calls under way are finished. */
+  /** Stops the traffic. Requests in flight still complete. */
   readonly signal: AbortSignal;
 }
 

@@ -1,4 +1,4 @@
-/** Reads and writes of config documents, on few keys at a time so that callers meet. */
+/** Document reads and writes, on few keys at a time so that callers conflict. */
 import type { ConfigDocument } from '../../../src/client/index.js';
 import type { Answer, Change, Precondition, Version } from '../history.js';
 import type { Caller } from './caller.js';
@@ -6,24 +6,24 @@ import type { Caller } from './caller.js';
 export const namespace = 'chaos';
 
 const liveKeys = 8;
-/** Fewer than the versions that are kept, so that all can be read at the end. */
+/** Fewer than the number of versions kept, so that all can be read at the end. */
 const writesPerKey = 90;
 const timeoutMs = 4_000;
 const pauseMs = 20;
-/** Of values: most are small. */
+/** The size of the occasional large value. */
 const largeBytes = 20_000;
-/** Together more than limits.watchQueueBytes and the few events that wait in the client. */
+/** A burst exceeds limits.watchQueueBytes plus the few events that the client buffers. */
 const burstWrites = 80;
 const burstBytes = 20_000;
 const burstEveryMs = 20_000;
 
-/** The keys in use now. One that was written often enough makes room for a new one. */
+/** The keys in use. After `writesPerKey` writes, a key is replaced by a new one. */
 export class Keys {
   private made = 0;
   private readonly live = Array.from({ length: liveKeys }, () => this.create());
   private readonly writes = new Map<string, number>();
   private lastWritten: string | undefined;
-  /** Newest versions that some caller knows of. */
+  /** The newest version of each key that any caller has seen. */
   readonly known = new Map<string, number>();
 
   private create(): string {
@@ -46,7 +46,7 @@ export class Keys {
     return key;
   }
 
-  /** One whose write was acknowledged just now, if there is any. */
+  /** The key with the most recently acknowledged write, if any. */
   get newest(): string | undefined {
     return this.lastWritten;
   }
@@ -63,7 +63,7 @@ export class Keys {
 
 export class DocumentCalls {
   private written = 0;
-  /** Of the last write of this caller. */
+  /** The revision of this caller's last write. */
   private minRevision = 0;
 
   constructor(
@@ -85,14 +85,14 @@ export class DocumentCalls {
     return this.list();
   }
 
-  /** Now and then more at once than a watch stream has room for, so that a consumer that does not take it falls behind. */
+  /** Sends occasional bursts that overflow a watch stream's queue, so that slow consumers fall behind. */
   async runInBursts(): Promise<void> {
     await this.caller.repeat(2 * burstEveryMs, async () => {
       await Promise.all(Array.from({ length: burstWrites }, () => this.put(burstBytes)));
     });
   }
 
-  /** Reads what other callers have just written, again and again. */
+  /** Repeatedly reads the key that another caller has just written. */
   runAfterOthers(): Promise<void> {
     return this.caller.repeat(4 * pauseMs, () => {
       const { newest } = this.keys;
@@ -148,7 +148,7 @@ export class DocumentCalls {
     });
   }
 
-  /** To a version that is likely there. */
+  /** Rolls back to a version that probably exists. */
   private rollback(): Promise<unknown> {
     const { client } = this.caller;
     const key = this.keyToWrite();
@@ -166,13 +166,13 @@ export class DocumentCalls {
     });
   }
 
-  /** A transaction: several documents change, if they and others are as expected. */
+  /** Publishes several documents atomically, with version conditions on them and on others. */
   private publish(): Promise<unknown> {
     const { client } = this.caller;
     const keys = [...new Set([this.keyToWrite(), this.keyToWrite(), this.keyToWrite()])];
     const changes: Change[] = keys.map((key, i) => ({
       key,
-      // At least one has a value by which the publication is known.
+      // The first change always has a value, which identifies the publication.
       value: i > 0 && this.caller.chance(0.1) ? undefined : this.value(),
       ifVersion: this.caller.chance(0.2) ? this.condition(key) : undefined,
     }));
@@ -210,7 +210,7 @@ export class DocumentCalls {
     return this.keys.forWriting(Math.floor(this.caller.options.random() * liveKeys));
   }
 
-  /** None, the version that is likely right, or one that is likely wrong. */
+  /** Returns no condition, a version that is probably right, or one that is probably wrong. */
   private condition(key: string): number | undefined {
     const known = this.keys.known.get(key) ?? 0;
     if (this.caller.chance(0.5)) return undefined;
@@ -228,7 +228,7 @@ export class DocumentCalls {
 
 export function versionOf(document: ConfigDocument): Version {
   const { key, version, revision, deleted } = document;
-  // Values are padded behind a space.
+  // Strip the padding, which follows a space.
   const [value = ''] = document.text().split(' ', 1);
   return { key, version, revision, deleted, value, rollback: document.comment === '' ? undefined : document.comment };
 }

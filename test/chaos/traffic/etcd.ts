@@ -8,7 +8,7 @@ import { RawCaller, rangeOf, rawPrefix } from './raw-calls.js';
 import { RawWatcher } from './raw-watches.js';
 
 const callers = 3;
-/** How long the streams of the watches last, about. */
+/** The approximate lifetime of each watcher's streams, in milliseconds. */
 const stays = { staying: Number.POSITIVE_INFINITY, moving: 4_000, restless: 700 };
 const settleMs = 30_000;
 
@@ -34,7 +34,7 @@ export class EtcdTraffic {
       this.running.push(new RawCaller(`etcd.${n}`, () => this.wire(), this.options).run());
   }
 
-  /** To any member. */
+  /** Returns a connection to a random member. */
   private wire(): Wire {
     const { endpoints } = this.world.cluster;
     const address = endpoints[Math.floor(this.options.random() * endpoints.length)] ?? '';
@@ -43,12 +43,12 @@ export class EtcdTraffic {
     return wire;
   }
 
-  /** Waits for the last calls. */
+  /** Waits for the last requests. */
   async finish(): Promise<void> {
     await Promise.all(this.running);
   }
 
-  /** Reads all raw keys, and waits until every watch has come as far. */
+  /** Reads all raw keys, and waits until every watch has reached that revision. */
   async settle(): Promise<void> {
     const { kvs, header } = await until('all raw keys are read', async () => {
       const answer = await this.wire().unary(kvService.range, rangeOf(rawPrefix));
@@ -62,7 +62,7 @@ export class EtcdTraffic {
         version: Number(version),
       });
     const last = Number(header?.revision);
-    // Those that have not come so far are found by the validator.
+    // The validator reports watches that have not caught up.
     await until(
       'all watches of raw keys have seen the last revision',
       () => this.watchers.every(({ revision }) => revision >= last),

@@ -1,4 +1,4 @@
-/** Puts, deletes and txns of raw keys through etcd's API of any member, by a client that never repeats them. */
+/** Puts, deletions and txns of raw keys through etcd's API on any member, without retries. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { type DeleteRangeRequestIn, kvService, type RequestOpIn } from '../../../src/wire/proto/gen/etcd.js';
 import type { Answer, Wire } from '../../protocols/etcd/wire.js';
@@ -9,10 +9,10 @@ export const rawPrefix = 'raw/';
 const groups = ['a', 'b', 'c'];
 const keysOfGroup = 4;
 const pauseMs = 120;
-/** INVALID_ARGUMENT, NOT_FOUND, FAILED_PRECONDITION, OUT_OF_RANGE: these changed nothing. */
+/** INVALID_ARGUMENT, NOT_FOUND, FAILED_PRECONDITION and OUT_OF_RANGE, which prove that nothing changed. */
 const refusals = new Set([3, 5, 9, 11]);
 
-/** A change of a txn, and its operation. */
+/** One change in a txn, and the operation that makes it. */
 interface Part {
   readonly change: RawChange;
   readonly operation: RequestOpIn;
@@ -24,7 +24,7 @@ export class RawCaller {
 
   constructor(
     private readonly name: string,
-    /** A connection to some member. */
+    /** Returns a connection to a random member. */
     private readonly wire: () => Wire,
     private readonly options: TrafficOptions,
   ) {}
@@ -73,7 +73,7 @@ export class RawCaller {
     });
   }
 
-  /** Sometimes on a condition, and sometimes one that must be refused. */
+  /** Sends a txn, sometimes with a compare. If `wrong` is set, it puts a key twice and must be rejected. */
   private txn(wrong: boolean): Promise<void> {
     const keys = new Set([this.key(), this.key(), this.key()]);
     const parts = [...keys].map((key) => (this.chance(0.7) ? putPart(key, this.value()) : deletePart(key)));
@@ -133,7 +133,7 @@ function deletePart(key: string): Part {
   return { change: { key }, operation: { request_delete_range: { key: bytes(key) } } };
 }
 
-/** All keys that begin with a text that ends in a slash. */
+/** Returns the key range for a prefix that ends in a slash. */
 export function rangeOf(prefix: string): { readonly key: Buffer; readonly range_end: Buffer } {
   return { key: bytes(prefix), range_end: bytes(`${prefix.slice(0, -1)}0`) };
 }

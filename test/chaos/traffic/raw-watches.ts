@@ -1,4 +1,7 @@
-/** Watches of raw keys through etcd's API: two on each stream, with progress requests, resumed at the last revision + 1 after every break. */
+/**
+ * Watches raw keys through etcd's API: two watches per stream, with progress requests. After every break they resume at
+ * the last revision + 1.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Event, type WatchResponse, watchService } from '../../../src/wire/proto/gen/etcd.js';
 import { Wire } from '../../protocols/etcd/wire.js';
@@ -7,20 +10,20 @@ import type { TrafficOptions } from './caller.js';
 import { rangeOf, rawPrefix } from './raw-calls.js';
 
 const prefixes = [rawPrefix, `${rawPrefix}a/`];
-/** How often a stream is looked at, and how likely it is then asked for its progress. */
+/** The polling interval, and the probability of a progress request at each poll. */
 const lookMs = 50;
 const progressChance = 0.15;
 const pauseMs = 200;
-/** Stands for all watches of a stream. */
+/** The watch ID that addresses all watches of a stream. */
 const allWatches = '-1';
 
-/** One watch over all its streams. */
+/** One logical watch, across all the streams that carry it. */
 interface Part {
   readonly name: string;
   readonly prefix: string;
-  /** The revision that it asks for when it is resumed. */
+  /** The revision to resume from. */
   next: number;
-  /** On the stream that runs. */
+  /** The watch ID on the current stream. */
   id: string | undefined;
 }
 
@@ -29,16 +32,16 @@ export class RawWatcher {
 
   constructor(
     name: string,
-    /** Addresses of all members. */
+    /** Returns the addresses of all members. */
     private readonly addresses: () => readonly string[],
     private readonly options: TrafficOptions,
-    /** Breaks its stream after so long, about; infinite: stays where it is until the stream ends. */
+    /** The approximate time before the watcher breaks its stream. With Infinity, it stays until the stream ends. */
     private readonly stayMs: number,
   ) {
     this.parts = prefixes.map((prefix) => ({ name: `${name}:${prefix}`, prefix, next: 1, id: undefined }));
   }
 
-  /** Everything up to here was told. */
+  /** The revision up to which all events have been delivered. */
   get revision(): number {
     return Math.min(...this.parts.map(({ next }) => next - 1));
   }
@@ -53,7 +56,7 @@ export class RawWatcher {
     }
   }
 
-  /** One stream, until it ends or is broken. */
+  /** Runs one stream until it ends or is broken. */
   private async follow(address: string, signal: AbortSignal): Promise<void> {
     const { random } = this.options;
     const wire = new Wire(address);
@@ -71,16 +74,16 @@ export class RawWatcher {
       if (random() < progressChance) stream.send({ progress_request: {} });
       await delay(lookMs, undefined, { signal }).catch(() => undefined);
     }
-    // What arrives from now on was not seen.
+    // Ignore any later responses.
     broken = true;
     stream.cancel();
     wire.close();
   }
 
-  /** Whether the stream can go on. */
+  /** Returns whether the stream can continue. */
   private onResponse({ header, watch_id, created, canceled, compact_revision, events }: WatchResponse): boolean {
     const revision = Number(header?.revision ?? 0);
-    // Answered in the order of requests.
+    // Watches are created in request order.
     const part = this.parts.find(({ id }) => id === (created ? undefined : watch_id));
     if (created && part) {
       part.id = watch_id;

@@ -1,11 +1,14 @@
-/** Registrations: some are kept alive and change their status, many are left to their TTL, some are deregistered; views of them are written down. */
+/**
+ * Registry traffic. Some instances are kept alive and change status, many expire, and some are deregistered. Watches of
+ * them are recorded.
+ */
 import type { QuorateClient, RegistryEvent } from '../../../src/client/index.js';
 import type { InstanceState } from '../history.js';
 import type { Caller, TrafficOptions } from './caller.js';
 
 export const service = 'workers';
 const namespace = 'chaos';
-/** The two kinds of leases. */
+/** The TTLs of instances that expire and of those that are kept alive. */
 export const briefTtlMs = 2_000;
 export const keptTtlMs = 6_000;
 const keptIds = ['kept-0', 'kept-1', 'kept-2', 'kept-3'];
@@ -14,9 +17,9 @@ const timeoutMs = 4_000;
 
 const instance = (id: string) => ({ namespace, service, id, address: '127.0.0.1', port: 9 });
 
-/** Registrations that the client keeps alive until it is closed. */
+/** Registers instances that the client keeps alive until it is closed. */
 export async function keepRegistrations(client: QuorateClient, { recorder }: TrafficOptions): Promise<void> {
-  // Nearly all end by their TTL, which is what the guard is there to doubt.
+  // Nearly all instances expire, which would trigger self-preservation.
   await client.registry.putService(namespace, service, { guard: { off: true } });
   for (const id of keptIds) {
     await client.registry.register(instance(id), {
@@ -26,7 +29,7 @@ export async function keepRegistrations(client: QuorateClient, { recorder }: Tra
   }
 }
 
-/** Registers instances and forgets them, or deregisters them soon. */
+/** Registers instances and lets them expire, or deregisters them immediately. */
 export function registerBriefly(caller: Caller): Promise<void> {
   const { client } = caller;
   let made = 0;
@@ -63,7 +66,7 @@ export function listInstances(caller: Caller): Promise<void> {
   );
 }
 
-/** Writes down what one watch tells, and which instances come and go by it. */
+/** Records one watch's events, and the instances that appear and disappear in it. */
 export class InstanceWatcher {
   private readonly there = new Map<string, string>();
 

@@ -1,6 +1,7 @@
 /**
- * Two services under the guard. A fleet is rolled out again and again: a successor registers, the oldest is drained and leaves. Of a flock most are cut off at
- * once, stay away until they are suspect, and come back. Consumers of both write down what they would call.
+ * Two services with self-preservation. `fleet` has continuous rolling deployments: a new instance registers, and the
+ * oldest is drained and leaves. In `flock`, most instances stop renewing at once, and return after becoming suspect.
+ * Consumers of both record their views.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { QuorateClient, Registration } from '../../../src/client/index.js';
@@ -18,12 +19,12 @@ export const flockSize = cutIds.length + 2;
 const rolloutEveryMs = 1_500;
 const cutEveryMs = 6_000;
 const waitMs = 8_000;
-/** Longest that those who are cut off wait to be held. */
+/** How long the failed instances wait for self-preservation to start. */
 const heldWithinMs = 12_000;
 
 const instance = (service: string, id: string) => ({ namespace, service, id, address: '127.0.0.1', port: 9 });
 
-/** Registers the first of the fleet; then replaces the oldest one again and again. */
+/** Registers the initial fleet, then repeatedly replaces its oldest instance. */
 export async function rollOut(caller: Caller): Promise<void> {
   const { registry } = caller.client;
   const running: Registration[] = [];
@@ -45,7 +46,7 @@ export async function rollOut(caller: Caller): Promise<void> {
   });
 }
 
-/** Two of the flock stay; the others fall silent together and come back when they are held. */
+/** Keeps two flock instances alive. The others stop renewing together, and return once they are held. */
 export async function cutOff(caller: Caller): Promise<void> {
   const { client, options } = caller;
   const { registry } = client;
@@ -64,7 +65,7 @@ export async function cutOff(caller: Caller): Promise<void> {
     const begin = performance.now();
     await Promise.all(there.map((registration) => registration.close()));
     const held = await until(
-      'those who are cut off are held',
+      'self-preservation holds the expired instances',
       () => signal.aborted || suspects() > 0,
       heldWithinMs,
     ).then(
@@ -76,7 +77,7 @@ export async function cutOff(caller: Caller): Promise<void> {
   view.close();
 }
 
-/** Follows a service with a view and writes down each look of it, until the traffic ends: then owners leave, too. */
+/** Records every change of a service view until the traffic ends, which is when the instances' owners leave too. */
 export async function consume(
   name: string,
   client: QuorateClient,

@@ -12,12 +12,12 @@ import { changeStatus, InstanceWatcher, keepRegistrations, listInstances, regist
 import { consume, cutOff, fleet, flock, rollOut } from './services.js';
 import { DocumentWatcher } from './watches.js';
 
-/** Callers that know all members. */
+/** The number of callers that know all members. */
 const callersOfAll = 4;
 const compactEveryMs = 10_000;
 const transferEveryMs = 30_000;
 const settleMs = 30_000;
-/** How long slow consumers of watches take nothing, up to. */
+/** The maximum pause of a slow watch consumer. */
 const napMs = 8_000;
 
 export class Traffic {
@@ -25,7 +25,7 @@ export class Traffic {
   private readonly running: Promise<void>[] = [];
   private readonly watching: Promise<void>[] = [];
   private readonly watchers = new Map<string, DocumentWatcher>();
-  /** What goes through each member ends with it. */
+  /** By member: stops its traffic when it is removed. */
   private readonly stays = new Map<string, AbortController>();
   /** Keeps registrations alive. */
   private keeper: QuorateClient | undefined;
@@ -82,8 +82,8 @@ export class Traffic {
   }
 
   /**
-   * Traffic through one member: some callers never ask another, so that they are heard by a member that is cut off or lags; one begins there, and moves on
-   * when it must.
+   * Starts the traffic for one member. Pinned callers never fail over, so they keep sending to a partitioned or lagging
+   * member. Another caller starts there and fails over when needed.
    */
   come(name: string): void {
     const { cluster } = this.world;
@@ -117,13 +117,13 @@ export class Traffic {
     this.watching.push(watcher.run(this.endWatches.signal, givenUp));
   }
 
-  /** Waits for the last calls, which the signal of the options ends. Nothing is written after this. */
+  /** Waits for the last requests after the traffic signal has been aborted. Nothing is written afterward. */
   async finish(): Promise<void> {
     await Promise.all([...this.running, this.etcd.finish(), this.protocols.finish()]);
     await Promise.all([this.keeper, ...this.owners].map((client) => client?.close()));
   }
 
-  /** Reads all versions of all documents, and waits until every watch has come as far. */
+  /** Reads all versions of all documents, and waits until every watch has caught up. */
   async settle(): Promise<void> {
     const client = this.world.cluster.client();
     let last = 0;
@@ -134,7 +134,7 @@ export class Traffic {
       }
     }
     for (const watcher of this.watchers.values()) watcher.hurry();
-    // Those that have not come so far are found by the validator.
+    // The validator reports watches that have not caught up.
     await until(
       'all watches have seen the last revision',
       () => [...this.watchers.values()].every(({ revision }) => revision >= last),

@@ -1,34 +1,40 @@
-/** Follows the documents: one watch after the other, each resuming where the last one ended, if possible through another client. */
+/**
+ * Watches the documents with a series of watches. Each resumes where the last one ended, through another client if
+ * possible.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ConfigEvent, QuorateClient } from '../../../src/client/index.js';
 import type { Watched } from '../history.js';
 import type { TrafficOptions } from './caller.js';
 import { namespace, versionOf } from './documents.js';
 
-/** Events after which a watch that changes clients does so, about. */
+/** The approximate number of events before switching clients. */
 const eventsPerWatch = 400;
-/** How long a slow consumer reads between two naps. */
+/** How long a slow consumer reads between two pauses. */
 const awakeMs = 1_000;
 
 export class DocumentWatcher {
-  /** Everything up to here was seen. */
+  /** The revision up to which all events have been seen. */
   revision = 0;
 
   constructor(
     readonly name: string,
-    /** One: a single watch, which the client carries from member to member. More: resumed by hand on the next. */
+    /**
+     * With one client, a single watch that the client fails over by itself. With several, each new watch resumes on the
+     * next.
+     */
     private readonly clients: readonly QuorateClient[],
     private readonly options: TrafficOptions,
-    /** A slow consumer takes nothing for so long, up to, after each time that it has read for a while. */
+    /** The maximum pause between two periods of reading, for a slow consumer. */
     private napMs = 0,
   ) {}
 
-  /** From now on it takes every event at once. */
+  /** Stops pausing. */
   hurry(): void {
     this.napMs = 0;
   }
 
-  /** Goes on until one of the signals; the second is that the watch is given up. */
+  /** Runs until either signal aborts. `givenUp` also records that the watch was closed early. */
   async run(signal: AbortSignal, givenUp?: AbortSignal): Promise<void> {
     await this.follow(givenUp ? AbortSignal.any([signal, givenUp]) : signal);
     if (givenUp?.aborted) {

@@ -1,6 +1,6 @@
 /**
- * Publications under conditions, which concern several documents at once: one that was made found all of its conditions met at the revision before it, and
- * one that was refused found one of them unmet at some revision at which it may have been tried.
+ * Validates conditional publications of several documents. If one succeeded, all its conditions held at the previous
+ * revision. If one was rejected, a condition failed at some revision at which it could have run.
  */
 import type { Call, Precondition } from '../history.js';
 import type { Timeline } from './timeline.js';
@@ -30,14 +30,14 @@ export function checkConditions(calls: readonly Call[], timeline: Timeline, viol
       const tried = [from, ...timeline.between(from, to).map(({ revision }) => revision)];
       if (tried.every((revision) => unmetAt(revision) === undefined))
         violations.push(
-          `a publication of ${caller} was refused although its conditions held from revision ${from} to ${to}: ${JSON.stringify(conditions)}`,
+          `a publication of ${caller} was rejected although its conditions held from revision ${from} to ${to}: ${JSON.stringify(conditions)}`,
         );
     }
   }
   return checked;
 }
 
-/** The highest revision acknowledged before a call began, and the lowest of those that were begun after it ended. */
+/** Returns, for a call, the range of revisions at which it could have run, given the writes before and after it. */
 function acknowledgedAround(calls: readonly Call[]): (call: Call) => readonly [number, number] {
   const writes = calls.flatMap(({ request, outcome, answer, begin, end }) =>
     outcome === 'ok' && request.kind !== 'get' && request.kind !== 'list' && answer?.revision !== undefined

@@ -1,4 +1,4 @@
-/** The calls on each document as the checker of linearizability takes them. */
+/** Converts the calls on each document into input for the linearizability checker. */
 
 import type { Call, Change, History, Rollback } from '../history.js';
 import { checkHistory } from '../linearizability/checker.js';
@@ -21,7 +21,7 @@ export function checkDocuments(history: History, timeline: Timeline, reads: bool
     const { request } = call;
     if (request.kind === 'put' || request.kind === 'delete') add(request.key, writeOf(call, request, 0, timeline));
     else if (request.kind === 'rollback') add(request.key, rollbackOf(call, request, timeline));
-    // Which of its conditions refused a publication is not said.
+    // The error does not say which condition failed, so skip rejected publications.
     else if (request.kind === 'publish' && call.outcome !== 'refused')
       request.changes.forEach((change, i) => {
         add(change.key, writeOf(call, change, i, timeline));
@@ -41,8 +41,8 @@ export function checkDocuments(history: History, timeline: Timeline, reads: bool
 }
 
 /**
- * What became of a write without an answer is seen from the versions of the document where its value tells it; only deletions stay open. That the
- * versions themselves are right is checked apart.
+ * The outcome of an unacknowledged put is looked up by its unique value in the final versions, so only deletions stay
+ * unknown. The versions themselves are validated separately.
  */
 function writeOf(call: Call, change: Change, i: number, timeline: Timeline): DocumentOperation | undefined {
   const { value, ifVersion } = change;
@@ -59,7 +59,10 @@ function writeOf(call: Call, change: Change, i: number, timeline: Timeline): Doc
   return seenLater(call, change.key, value, input, timeline);
 }
 
-/** A write of what the older version has; where that is not kept or a deletion, nothing happens, and that is checked apart. */
+/**
+ * Treats a rollback as a put of the older version's value. Rollbacks to a missing or deleted version are validated
+ * separately.
+ */
 function rollbackOf(call: Call, request: Rollback, timeline: Timeline): DocumentOperation | undefined {
   const { key, toVersion, ifVersion, mark } = request;
   const value = timeline.version(key, toVersion)?.value;
@@ -72,7 +75,7 @@ function rollbackOf(call: Call, request: Rollback, timeline: Timeline): Document
   return seenLater(call, key, mark, input, timeline);
 }
 
-/** A write without an answer took effect some time, if its version is there. */
+/** If an unacknowledged write's version exists, the write took effect at some time after its call. */
 function seenLater(
   call: Call,
   key: string,

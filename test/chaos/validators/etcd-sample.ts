@@ -1,4 +1,4 @@
-/** A short history of etcd's API in which every promise is kept, and ways to break them. */
+/** A short, correct history of etcd's API, and ways to break it. */
 import type { RawCall, RawChange, RawEvent, RawWatched } from '../etcd-history.js';
 import type { History } from '../history.js';
 
@@ -51,7 +51,7 @@ export function etcdSample(): EtcdLists {
       call([put('k/b', 'never')], { outcome: 'refused', reason: '3' }),
       call([], { deletedPrefix: 'k/c' }),
     ],
-    // One watch that saw it all, one that was resumed, one that a compaction overtook.
+    // One uninterrupted watch, one that was resumed, and one that was ended by a compaction.
     etcdWatched: [
       line('w1', 'begin', 1),
       line('w1', 'created', 1),
@@ -82,7 +82,7 @@ export function etcdSample(): EtcdLists {
   };
 }
 
-/** Changes the first line of a watch that is of this kind and revision; undefined: drops it. */
+/** Changes the watch's first record with this kind and revision, or drops it if `to` is undefined. */
 function alter(
   { etcdWatched }: EtcdLists,
   watcher: string,
@@ -96,7 +96,7 @@ function alter(
   etcdWatched.splice(at, 1, ...[to?.(found) ?? []].flat());
 }
 
-/** Each with the sentence that must be said of it. */
+/** Each case has a title, a change to the history, and the expected violation. */
 export const etcdDoctored: readonly (readonly [string, (history: History) => void, RegExp])[] = [
   [
     'ordered: an event comes after a later one',
@@ -109,39 +109,39 @@ export const etcdDoctored: readonly (readonly [string, (history: History) => voi
       alter(history, 'w2', 'events', 3);
       alter(history, 'w2', 'events', 4, (l) => [l, line('w2', 'events', 3, a2)]);
     },
-    /w2: k\/a \(three, revision 3\) was told after a message of revision 4/,
+    /w2: k\/a \(three, revision 3\) was delivered after a message of revision 4/,
   ],
   [
     'unique: an event comes twice',
     (history) => alter(history, 'w1', 'events', 6, (l) => [l, l]),
-    /w1: k\/a \(four, revision 6\) was told after a message of revision 6/,
+    /w1: k\/a \(four, revision 6\) was delivered after a message of revision 6/,
   ],
   [
     'unique: an event is twice in a message',
     (history) => alter(history, 'w1', 'events', 6, (l) => ({ ...l, events: [a3, a3] })),
-    /w1: k\/a \(four, revision 6\) was told twice/,
+    /w1: k\/a \(four, revision 6\) was delivered twice/,
   ],
   [
-    'reliable: an acknowledged write is not told',
+    'reliable: an acknowledged write is not delivered',
     (history) => alter(history, 'w1', 'events', 6, (l) => ({ ...l, kind: 'progress', events: undefined })),
     /w1: missed k\/a \(four, revision 6\)/,
   ],
   [
-    'reliable: what only another watch was told of is not told',
+    'reliable: an event reaches only another watch',
     (history) => alter(history, 'w1', 'events', 4, (l) => ({ ...l, events: [gone] })),
     /w1: missed k\/a \(three, revision 3\)/,
   ],
   [
-    'reliable: no watch tells of a write that was not acknowledged, but versions count it',
+    'reliable: no watch delivers an unacknowledged write that took effect',
     (history) => {
       alter(history, 'w1', 'events', 4, (l) => ({ ...l, events: [{ ...gone, previous: 3 }] }));
       alter(history, 'w2', 'events', 3);
       alter(history, 'w2', 'begin', 4, (l) => ({ ...l, revision: 3 }));
     },
-    /w1: k\/a \(deleted, revision 4\) came after revision 3, but 2 was told before/,
+    /w1: k\/a \(deleted, revision 4\) came after revision 3, but 2 was delivered before/,
   ],
   [
-    'reliable: a watch stops telling',
+    'reliable: a watch stops delivering',
     (history) => {
       alter(history, 'w2', 'begin', 6);
       alter(history, 'w2', 'events', 6);
@@ -149,16 +149,16 @@ export const etcdDoctored: readonly (readonly [string, (history: History) => voi
     /w2: ended at revision 5, before k\/a \(four, revision 6\)/,
   ],
   [
-    'reliable: an event tells something else than another',
+    'reliable: two watches disagree about an event',
     (history) => alter(history, 'w1', 'events', 6, (l) => ({ ...l, events: [{ ...a3, value: 'five' }] })),
     /revision 6 of k\/a is four, but by watch w1 five/,
   ],
   [
-    'reliable: the events leave another state than is read',
+    'reliable: the events do not match the final state',
     (history) => {
       history.etcdFinals.splice(1, 1);
     },
-    /w1: leaves k\/b \(two, revision 2\) where in the end nothing was read/,
+    /w1: leaves k\/b \(two, revision 2\) but the final read returned nothing/,
   ],
   [
     'atomic: a revision is split over two messages',
@@ -167,10 +167,10 @@ export const etcdDoctored: readonly (readonly [string, (history: History) => voi
         { ...l, events: [a1] },
         { ...l, events: [b1] },
       ]),
-    /w1: k\/b \(two, revision 2\) was told after a message of revision 2/,
+    /w1: k\/b \(two, revision 2\) was delivered after a message of revision 2/,
   ],
   [
-    'atomic: a part of a revision is not told',
+    'atomic: part of a revision is not delivered',
     (history) => alter(history, 'w1', 'events', 2, (l) => ({ ...l, events: [a1] })),
     /w1: missed k\/b \(two, revision 2\)/,
   ],
@@ -189,32 +189,32 @@ export const etcdDoctored: readonly (readonly [string, (history: History) => voi
     /a call of c1 changed k\/b in revision 3, and others in 2/,
   ],
   [
-    'resumable: a resumed watch repeats',
+    'resumable: a resumed watch repeats an event',
     (history) => alter(history, 'w2', 'events', 4, (l) => ({ ...l, events: [a2, gone] })),
-    /w2: k\/a \(three, revision 3\) was told after a message of revision 3/,
+    /w2: k\/a \(three, revision 3\) was delivered after a message of revision 3/,
   ],
   [
-    'resumable: a resumed watch leaves something out',
+    'resumable: a resumed watch skips an event',
     (history) => alter(history, 'w2', 'events', 4),
     /w2: missed k\/a \(deleted, revision 4\)/,
   ],
   [
-    'resumable: a watch is resumed elsewhere than where it ended',
+    'resumable: a watch resumes at the wrong revision',
     (history) => alter(history, 'w2', 'begin', 4, (l) => ({ ...l, revision: 5 })),
     /w2: resumed at revision 5, though it had everything up to 3/,
   ],
   [
-    'resumable: a watch is ended by a compaction before it',
+    'resumable: a watch is ended by a compaction that does not affect it',
     (history) => alter(history, 'w3', 'compacted', 5, (l) => ({ ...l, revision: 3 })),
     /w3: was ended by a compaction at 3, though it began at 3/,
   ],
   [
     'bookmarkable: progress is ahead of the events',
     (history) => alter(history, 'w1', 'progress', 5, (l) => ({ ...l, revision: 6 })),
-    /w1: k\/a \(four, revision 6\) was told after progress at revision 6/,
+    /w1: k\/a \(four, revision 6\) was delivered after progress at revision 6/,
   ],
   [
-    'bookmarkable: a watch that trusts progress misses something',
+    'bookmarkable: a watch that resumes from its progress misses an event',
     (history) => {
       alter(history, 'w2', 'progress', 5, (l) => ({ ...l, revision: 6 }));
       alter(history, 'w2', 'begin', 6, (l) => ({ ...l, revision: 7 }));
@@ -225,7 +225,7 @@ export const etcdDoctored: readonly (readonly [string, (history: History) => voi
   [
     'bookmarkable: a header is ahead of the events',
     (history) => alter(history, 'w2', 'events', 2, (l) => ({ ...l, revision: 3 })),
-    /w2: k\/a \(three, revision 3\) was told after a message of revision 3/,
+    /w2: k\/a \(three, revision 3\) was delivered after a message of revision 3/,
   ],
   [
     'an event is outside of the range',
@@ -233,31 +233,31 @@ export const etcdDoctored: readonly (readonly [string, (history: History) => voi
     /w1: k\/b \(two, revision 2\) is not in its range/,
   ],
   [
-    'a key has the version of another life',
+    'a recreated key keeps its old version',
     (history) => alter(history, 'w1', 'events', 6, (l) => ({ ...l, events: [{ ...a3, version: 3, created: 2 }] })),
-    /w1: k\/a \(four, revision 6\) is version 3 of the life since 2, but 1 since 6 belongs there/,
+    /w1: k\/a \(four, revision 6\) is version 3 created at 2, expected version 1 created at 6/,
   ],
   [
-    'a refused write is told',
+    'a rejected write is delivered',
     ({ etcdCalls }) => {
       const at = etcdCalls.findIndex(({ outcome }) => outcome === 'unknown');
       const found = etcdCalls[at];
       if (found) etcdCalls[at] = { ...found, outcome: 'refused' };
     },
-    /three in k\/a, revision 3, is there although c1 was refused/,
+    /three in k\/a, revision 3, exists although c1 was rejected/,
   ],
   [
-    'a write is told that nobody made',
+    'a write that was never sent is delivered',
     ({ etcdCalls }) => {
       etcdCalls.splice(1, 1);
     },
-    /three in k\/a, revision 3, was written by nobody/,
+    /three in k\/a, revision 3, was never written by any call/,
   ],
   [
-    'a delete is told that nobody made',
+    'a deletion that was never sent is delivered',
     ({ etcdCalls }) => {
       etcdCalls.splice(2, 1);
     },
-    /k\/a was deleted in revision 4 by nobody/,
+    /k\/a was deleted in revision 4 without a request/,
   ],
 ];

@@ -1,4 +1,4 @@
-/** All changes of raw keys that anybody was told of, by revision: by the answers to calls, and by any watch. */
+/** All changes of raw keys that appeared in any response or watch event, by revision. */
 import type { RawCall, RawChange, RawWatched } from '../etcd-history.js';
 
 export class RawTimeline {
@@ -10,7 +10,7 @@ export class RawTimeline {
   constructor(calls: readonly RawCall[], watched: readonly RawWatched[]) {
     for (const { caller, outcome, revision, changes } of calls)
       if (outcome === 'ok' && revision !== undefined)
-        for (const change of changes) this.add(revision, change, `the answer to ${caller}`);
+        for (const change of changes) this.add(revision, change, `the response to ${caller}`);
     for (const { watcher, events = [] } of watched)
       for (const event of events) this.add(event.revision, event, `watch ${watcher}`);
   }
@@ -29,7 +29,7 @@ export class RawTimeline {
     return this.order;
   }
 
-  /** What a revision changed of the keys with a prefix. */
+  /** Returns a revision's changes to the keys with a prefix. */
   of(revision: number, prefix = ''): readonly RawChange[] {
     return [...(this.changes.get(revision)?.values() ?? [])].filter(({ key }) => key.startsWith(prefix));
   }

@@ -1,7 +1,7 @@
 /**
- * etcd's published guarantees of watches (etcd.io/docs, API guarantees): ordered, unique, reliable, atomic, resumable, bookmarkable. Raw keys have no
- * history that can be read when all is over, so the watches are held against each other, against the answers to calls, and against the versions that
- * each key counts.
+ * Validates etcd's published watch guarantees (etcd.io/docs, API guarantees): ordered, unique, reliable, atomic,
+ * resumable and bookmarkable. Raw keys have no history to read at the end, so the watches are compared with each other,
+ * with the responses, and with each key's version counter.
  */
 import type { RawCall, RawEvent, RawFinal, RawWatched } from '../etcd-history.js';
 import type { History } from '../history.js';
@@ -40,20 +40,20 @@ export function validateEtcd({ etcdCalls, etcdWatched, etcdFinals }: History): F
   return { violations, checked };
 }
 
-/** One watch over all its streams. */
+/** One logical watch, across all the streams that carried it. */
 class RawWatch {
   began = false;
   private prefix = '';
   private first = 0;
-  /** Everything up to here was told, or so it was said. */
+  /** The revision up to which the watch claims to have delivered everything. */
   private upTo = 0;
   private claim = 'the beginning';
-  /** Where the stream that runs began. */
+  /** The start revision of the current stream. */
   private asked = 0;
   private readonly seen = new Map<number, Set<string>>();
-  /** What a compaction has taken, from and to. */
+  /** The revision ranges lost to compaction. */
   private readonly gaps: (readonly [from: number, to: number])[] = [];
-  /** The last event of each key; after a gap, only of keys that were seen since. */
+  /** The last event of each key. After a compaction, only keys seen since then. */
   private readonly last = new Map<string, RawEvent>();
   private knowsAll = true;
 
@@ -86,38 +86,41 @@ class RawWatch {
     let before = 0;
     for (const event of events) {
       const { key, revision } = event;
-      if (revision <= this.upTo) this.complain(`${nameOf(event)} was told after ${this.claim}`);
+      if (revision <= this.upTo) this.complain(`${nameOf(event)} was delivered after ${this.claim}`);
       if (revision < before) this.complain(`${nameOf(event)} came after revision ${before} in one message`);
       before = Math.max(before, revision);
       const keys = this.seen.get(revision) ?? new Set<string>();
       this.seen.set(revision, keys);
-      if (keys.has(key)) this.complain(`${nameOf(event)} was told twice`);
+      if (keys.has(key)) this.complain(`${nameOf(event)} was delivered twice`);
       keys.add(key);
       if (!key.startsWith(this.prefix)) this.complain(`${nameOf(event)} is not in its range`);
       this.checkLife(event);
       this.last.set(key, event);
     }
-    if (header < before) this.complain(`a message with events of revision ${before} says that it is of ${header}`);
-    // npm etcd3 resumes after the revision in the header, so it must not be ahead of the events either.
+    if (header < before)
+      this.complain(`a message with events of revision ${before} has revision ${header} in its header`);
+    // The npm etcd3 client resumes after the header's revision, so the header must not be ahead of the events either.
     this.advance(Math.max(header, before), `a message of revision ${header}`);
   }
 
-  /** A key's puts count up from one within each of its lives; a delete ends one. */
+  /** Checks that a key's version counts up from 1, and restarts after a deletion. */
   private checkLife(event: RawEvent): void {
     const last = this.last.get(event.key);
     if (!last && !this.knowsAll) return;
     const alive = last?.value !== undefined ? last : undefined;
     if (event.previous !== undefined && event.previous !== alive?.revision)
-      this.complain(`${nameOf(event)} came after revision ${event.previous}, but ${alive?.revision} was told before`);
+      this.complain(
+        `${nameOf(event)} came after revision ${event.previous}, but ${alive?.revision} was delivered before`,
+      );
     if (event.value === undefined) {
-      if (!alive) this.complain(`${nameOf(event)}, which was not there`);
+      if (!alive) this.complain(`${nameOf(event)} deletes a key that did not exist`);
       return;
     }
     const version = (alive?.version ?? 0) + 1;
     const created = alive?.created ?? event.revision;
     if (event.version !== version || event.created !== created)
       this.complain(
-        `${nameOf(event)} is version ${event.version} of the life since ${event.created}, but ${version} since ${created} belongs there`,
+        `${nameOf(event)} is version ${event.version} created at ${event.created}, expected version ${version} created at ${created}`,
       );
   }
 
@@ -136,7 +139,7 @@ class RawWatch {
     this.claim = claim;
   }
 
-  /** Reliable, resumable and atomic: what anybody was told within what this watch claims to have told, it has told. */
+  /** Reliable, resumable and atomic: the watch must have delivered every known change up to its claimed revision. */
   mustHaveAll(timeline: RawTimeline): void {
     const { revisions } = timeline;
     for (const revision of revisions) {
@@ -151,16 +154,16 @@ class RawWatch {
     }
   }
 
-  /** What the events leave is what was read in the end. */
+  /** Checks that the events add up to the final state. */
   mustEndAs(finals: readonly RawFinal[]): void {
     const there = new Map(finals.filter(({ key }) => key.startsWith(this.prefix)).map((final) => [final.key, final]));
     for (const [key, event] of this.last) {
       const final = there.get(key);
       if (event.value !== final?.value || (final && event.version !== final.version))
-        this.complain(`leaves ${nameOf(event)} where in the end ${final ? told(final) : 'nothing'} was read`);
+        this.complain(`leaves ${nameOf(event)} but the final read returned ${final ? told(final) : 'nothing'}`);
     }
     for (const { key, value } of there.values())
-      if (this.knowsAll && !this.last.has(key)) this.complain(`knows nothing of ${key}, which in the end was ${value}`);
+      if (this.knowsAll && !this.last.has(key)) this.complain(`never delivered ${key}, whose final value is ${value}`);
   }
 
   private complain(sentence: string): void {
@@ -168,7 +171,7 @@ class RawWatch {
   }
 }
 
-/** Every change comes from one call that may have made it, and a call's changes have one revision. */
+/** Checks that every change comes from a call that could have made it, and that a call's changes share one revision. */
 function checkMakers(calls: readonly RawCall[], timeline: RawTimeline, violations: string[]): void {
   const makers = new Map<string, RawCall>();
   const deletes = { keys: new Set<string>(), prefixes: new Set<string>() };
@@ -184,17 +187,17 @@ function checkMakers(calls: readonly RawCall[], timeline: RawTimeline, violation
     for (const { key, value } of timeline.of(revision)) {
       if (value === undefined) {
         if (!deletes.keys.has(key) && !prefixes.some((prefix) => key.startsWith(prefix)))
-          violations.push(`${key} was deleted in revision ${revision} by nobody`);
+          violations.push(`${key} was deleted in revision ${revision} without a request`);
         continue;
       }
       const maker = makers.get(value);
       const is = maker?.changes.some((change) => change.key === key && change.value === value);
       if (!maker || !is) {
-        violations.push(`${value} in ${key}, revision ${revision}, was written by nobody`);
+        violations.push(`${value} in ${key}, revision ${revision}, was never written by any call`);
         continue;
       }
       if (maker.outcome === 'refused')
-        violations.push(`${value} in ${key}, revision ${revision}, is there although ${maker.caller} was refused`);
+        violations.push(`${value} in ${key}, revision ${revision}, exists although ${maker.caller} was rejected`);
       const known = revisionOf.get(maker) ?? maker.revision ?? revision;
       revisionOf.set(maker, known);
       if (known !== revision)
@@ -205,7 +208,7 @@ function checkMakers(calls: readonly RawCall[], timeline: RawTimeline, violation
     for (const { key, value } of maker.changes)
       if (value !== undefined && made.get(key) !== value)
         violations.push(
-          `revision ${revision} lacks ${value} in ${key}, which ${maker.caller} wrote with the rest of it`,
+          `revision ${revision} is missing ${value} in ${key}, which ${maker.caller} wrote in the same txn`,
         );
   }
 }

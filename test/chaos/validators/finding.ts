@@ -1,7 +1,7 @@
-/** What a validator says about a history. */
+/** A validator's result. */
 export interface Finding {
-  /** One sentence for each promise that was broken, with the facts. */
+  /** One message per violation. */
   readonly violations: string[];
-  /** How much was there to check, by kind: a validator that saw nothing proves nothing. */
+  /** How many items were checked, by kind. A validator that checked nothing proves nothing. */
   readonly checked: Record<string, number>;
 }

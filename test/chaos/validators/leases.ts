@@ -1,22 +1,25 @@
-/** "Leases and registrations" of docs/internals/guarantees.md: never early, and not late while the cluster is healthy. */
+/**
+ * Validates "Leases and registrations" in docs/internals/guarantees.md: a lease never expires early, nor late while the
+ * cluster is healthy.
+ */
 import type { Call, History, Sighting } from '../history.js';
 import type { Finding } from './finding.js';
 
-/** An owner that stops is gone between its TTL and so much later. */
+/** An unrenewed instance must be removed within this time after its TTL. */
 const promisedLateMs = 3_000;
-/** On its way to a watcher, on a machine that also runs the load. */
+/** The allowance for delivery to a watcher, on a host that also runs the load. */
 const tellingMs = 1_000;
-/** The clock of the cluster counts whole milliseconds. */
+/** The cluster clock has millisecond resolution. */
 const roundingMs = 5;
 
 interface Granted {
   readonly id: string;
   readonly lease: string;
   readonly ttlMs: number;
-  /** The lease was granted between these times. */
+  /** The lease was created between `begin` and `end`. */
   readonly begin: number;
   readonly end: number;
-  /** When its owner first asked to remove it. */
+  /** When the owner sent its deregistration, or Infinity if it did not. */
   readonly removed: number;
 }
 
@@ -75,7 +78,9 @@ function grantsOf(calls: readonly Call[]): Granted[] {
   });
 }
 
-/** An instance whose lease cannot have ended is in every list that was asked for after it was registered. */
+/**
+ * Checks that an instance appears in every list requested after its registration and before its lease can have expired.
+ */
 function checkLists(calls: readonly Call[], granted: readonly Granted[], violations: string[]): number {
   let checked = 0;
   for (const { request, outcome, answer, begin, end, caller } of calls) {

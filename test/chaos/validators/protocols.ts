@@ -1,4 +1,7 @@
-/** Through Consul, Eureka and ZooKeeper, reads and writes are linearizable, acknowledged writes survive, and locks exclude. */
+/**
+ * Validates that Consul, Eureka and ZooKeeper reads and writes are linearizable, acknowledged writes survive, and locks
+ * are exclusive.
+ */
 import type { History } from '../history.js';
 import { checkHistory } from '../linearizability/checker.js';
 import type { Operation } from '../linearizability/model.js';
@@ -36,7 +39,7 @@ function checkRegister(name: string, calls: readonly RegisterCall[]): string[] {
   return [`${name} ${verdict.kind === 'violation' ? 'is not linearizable' : 'cannot be checked'}: ${verdict.problem}`];
 }
 
-/** Values are unique, so the reads tell whether a write that was not acknowledged took effect, and by when. */
+/** Values are unique, so the reads show whether an unacknowledged write took effect, and by when. */
 function operationsOf(call: RegisterCall, all: readonly RegisterCall[]): Operation<RegisterInput, true>[] {
   const { kind, value, begin } = call;
   const until = (end: number, input: RegisterInput = { kind, value }) => [

@@ -1,4 +1,7 @@
-/** "Reads" of docs/internals/guarantees.md: linearizable ones reflect all that was acknowledged before, serializable ones some earlier state, lists one revision. */
+/**
+ * Validates "Reads" in docs/internals/guarantees.md. A linearizable read reflects every earlier acknowledged write, a
+ * serializable read some earlier state, and a list a single revision.
+ */
 import type { Call, History, Version } from '../history.js';
 import { checkDocuments } from './document-histories.js';
 import type { Finding } from './finding.js';
@@ -25,7 +28,7 @@ export function validateReads(history: History): Finding {
   return finding;
 }
 
-/** When each write was called, by its sign. */
+/** Returns the call time of each write, by its marker. */
 function beginsOf(calls: readonly Call[]): ReadonlyMap<string, number> {
   const begins = new Map<string, number>();
   for (const { request, begin } of calls) {
@@ -37,7 +40,7 @@ function beginsOf(calls: readonly Call[]): ReadonlyMap<string, number> {
   return begins;
 }
 
-/** The highest revision that was acknowledged before a time; times must be asked for in any order. */
+/** Returns a function that gives the highest revision acknowledged before a time. It may be called in any order. */
 function acknowledgedRevisions(calls: readonly Call[]): (before: number) => number {
   const ends: number[] = [];
   const highest: number[] = [];
@@ -62,7 +65,7 @@ function acknowledgedRevisions(calls: readonly Call[]): (before: number) => numb
   };
 }
 
-/** Of any read of one document; that linearizable ones are fresh is the checker's part. */
+/** Checks any single-document read. The linearizability checker covers the freshness of linearizable ones. */
 function problemsOfGet(
   { request, answer, end, caller }: Call,
   timeline: Timeline,
@@ -80,7 +83,7 @@ function problemsOfGet(
       ? []
       : [`${caller} asked for revision ${minRevision} and did not find ${nameOf(least)}`];
   }
-  if (!isThere(read, timeline)) return [`${caller} read ${nameOf(read)}, which never was`];
+  if (!isThere(read, timeline)) return [`${caller} read ${nameOf(read)}, which never existed`];
   const begin = begins.get(signOf(read));
   if (begin === undefined || begin > end) return [`${caller} read ${nameOf(read)} before it was written`];
   const least = minRevision === undefined ? undefined : timeline.at(key, minRevision);
@@ -94,7 +97,7 @@ function isThere(read: Version, timeline: Timeline): boolean {
   return kept !== undefined && !kept.deleted && kept.value === read.value && kept.revision === read.revision;
 }
 
-/** All pages together show the documents of one revision, and none older than what was acknowledged before. */
+/** Checks that all pages together show one revision, which is no older than any earlier acknowledged write. */
 function problemsOfList({ request, answer, caller }: Call, timeline: Timeline, least: number): string[] {
   if (request.kind !== 'list') return [];
   const revision = answer?.revision ?? 0;
@@ -109,9 +112,9 @@ function problemsOfList({ request, answer, caller }: Call, timeline: Timeline, l
     const isLive = expected !== undefined && !expected.deleted;
     if (isLive !== (found !== undefined) || (found && found.version !== expected?.version))
       problems.push(
-        `${caller} listed revision ${revision} with ${found ? nameOf(found) : `no ${key}`} where ${expected ? nameOf(expected) : 'nothing'} belongs`,
+        `${caller} listed revision ${revision} with ${found ? nameOf(found) : `no ${key}`} where ${expected ? nameOf(expected) : 'nothing'} was expected`,
       );
   }
-  for (const phantom of listed.values()) problems.push(`${caller} listed ${nameOf(phantom)}, which never was`);
+  for (const phantom of listed.values()) problems.push(`${caller} listed ${nameOf(phantom)}, which never existed`);
   return problems;
 }

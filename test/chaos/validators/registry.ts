@@ -1,11 +1,11 @@
 /**
- * The watches of the registry, which "Watches" of docs/internals/guarantees.md is about as well. What happened is what all of them together saw: they must agree,
- * and each must have seen all of it in order.
+ * Validates registry watches against "Watches" in docs/internals/guarantees.md. The reference is the union of what all
+ * watches saw: they must agree, and each must have seen all of it in order.
  */
 import type { Call, History, InstanceState, WatchedRegistry } from '../history.js';
 import type { Finding } from './finding.js';
 
-/** What became of the instances in one revision. */
+/** The instance changes of one revision. */
 interface Fact {
   readonly revision: number;
   readonly updated: ReadonlyMap<string, InstanceState>;
@@ -34,13 +34,13 @@ export function validateRegistry(history: History): Finding {
   return { violations, checked };
 }
 
-/** What all watches together saw. */
+/** The union of what all watches saw. */
 class Story {
   /** In the order of revisions. */
   readonly facts: readonly Fact[];
-  /** The earliest state that any watch began with. */
+  /** The earliest snapshot that any watch started with. */
   readonly base: WatchedRegistry | undefined;
-  /** From the base up to here, every revision was told to some watch that got every change. */
+  /** Every revision from the base up to this one was seen, without conflation, by some watch. */
   readonly knownTo: number;
   private readonly ofRevision = new Map<number, Fact>();
 
@@ -77,12 +77,12 @@ class Story {
   }
 }
 
-/** One watch, held against the story. */
+/** Compares one watch with the merged history. */
 class Watcher {
   private revision: number | undefined;
-  /** What the watch has told of. */
+  /** The state according to this watch. */
   private readonly view: State = new Map();
-  /** What there is, as the story goes. */
+  /** The state according to the merged history. */
   private readonly truth: State = new Map();
   private truthAt = -1;
   private next = 0;
@@ -126,17 +126,17 @@ class Watcher {
     }
   }
 
-  /** After every event the watch has told of all that is there, and of nothing else. */
+  /** Checks that after every event the watch's state equals the merged history's. */
   private compare(after: string): void {
     for (const [id, state] of this.view) {
       const there = this.truth.get(id);
-      if (!there) this.complain(`after ${after} it shows ${nameOf(state)}, which is not there`);
+      if (!there) this.complain(`after ${after} it shows ${nameOf(state)}, which does not exist`);
       else if (nameOf(there) !== nameOf(state))
         this.complain(`after ${after} it shows ${nameOf(state)} instead of ${nameOf(there)}`);
     }
     for (const [id, state] of this.truth)
       if (!this.view.has(id)) this.complain(`after ${after} it lacks ${nameOf(state)}`);
-    // Told once is enough.
+    // Resynchronize, so that each difference is reported only once.
     this.view.clear();
     for (const [id, state] of this.truth) this.view.set(id, state);
   }
@@ -146,7 +146,7 @@ class Watcher {
   }
 }
 
-/** What was acknowledged at a revision was told by the watches at this revision. */
+/** Checks that the watches saw each acknowledged change at its revision. */
 function checkAcknowledged(calls: readonly Call[], story: Story, violations: string[]): number {
   let checked = 0;
   for (const { request, outcome, answer, caller } of calls) {

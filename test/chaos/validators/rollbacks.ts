@@ -1,8 +1,10 @@
-/** A rollback publishes what an older version has, or is refused because there is no such version. */
+/**
+ * Validates that a rollback publishes the older version's value, or is rejected only if that version does not exist.
+ */
 import type { Call } from '../history.js';
 import { nameOf, type Timeline } from './timeline.js';
 
-/** Returns how many there were to check. */
+/** Returns the number of rollbacks checked. */
 export function checkRollbacks(calls: readonly Call[], timeline: Timeline, violations: string[]): number {
   const acknowledged = acknowledgedAt(calls);
   let checked = 0;
@@ -18,7 +20,7 @@ export function checkRollbacks(calls: readonly Call[], timeline: Timeline, viola
         );
     if (outcome !== 'refused' || reason !== 'VERSION_NOT_FOUND' || !target || target.deleted) continue;
     if ((acknowledged.get(`${key} ${toVersion}`) ?? Number.POSITIVE_INFINITY) < begin)
-      violations.push(`${caller} was told that there is no ${nameOf(target)}`);
+      violations.push(`${caller} got VERSION_NOT_FOUND for ${nameOf(target)}`);
   }
   return checked;
 }

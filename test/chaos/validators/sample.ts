@@ -1,4 +1,4 @@
-/** A short history in which every promise is kept. */
+/** A short history without violations. */
 import type {
   Answer,
   Call,
@@ -21,7 +21,10 @@ const version = (key: string, number: number, revision: number, value: string): 
   deleted: value === '',
 });
 
-/** What happened: k1 and k2 published in one revision, k1 written twice more and deleted; the answer to the third write was lost. */
+/**
+ * k1 and k2 are published in one revision, then k1 is written twice more and deleted. The response to its third write
+ * is lost.
+ */
 const first = version('k1', 1, 1, 'a');
 const twin = version('k2', 1, 1, 'b');
 const second = version('k1', 2, 2, 'c');
@@ -73,7 +76,7 @@ const f1 = { id: 'f1', status: 'UP', health: 'PASSING', revision: 9 };
 const six = ['a', 'b', 'c', 'd', 'e', 'f'].map((id) => ({ id, status: 'UP', health: 'PASSING', revision: 10 }));
 const held = six.map((instance, i) => (i < 4 ? { ...instance, health: 'SUSPECT', revision: 13 } : instance));
 
-/** A fresh copy, to be doctored. */
+/** Returns a fresh copy for a test to modify. */
 export function sampleHistory(): History {
   return {
     calls: [

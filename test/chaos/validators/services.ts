@@ -1,9 +1,12 @@
-/** What "Leases and registrations" of docs/internals/guarantees.md says of the guard and of drains, as consumers of services see it. */
+/**
+ * Validates self-preservation and drains as consumers see them ("Leases and registrations" in
+ * docs/internals/guarantees.md).
+ */
 import type { Call, History, Look } from '../history.js';
 import { fleet, fleetTtlMs, flock, flockSize } from '../traffic/services.js';
 import type { Finding } from './finding.js';
 
-/** On its way to a consumer, on a machine that also runs the load. */
+/** The allowance for delivery to a consumer, on a host that also runs the load. */
 const tellingMs = 1_000;
 
 export function validateServices(history: History): Finding {
@@ -21,14 +24,14 @@ export function validateServices(history: History): Finding {
   return { violations, checked };
 }
 
-/** A drain that says that nobody is missing and that all is known. */
+/** Whether the call is a drain that every subscriber acknowledged, with all members reachable. */
 function isComplete({ request, outcome, answer }: Call): boolean {
   return (
     request.kind === 'drain' && outcome === 'ok' && answer?.missing?.length === 0 && answer.silentMembers?.length === 0
   );
 }
 
-/** Nobody who followed the service before the drain and still does would call the instance when it is over. */
+/** Checks that every consumer that watched the service throughout the drain has seen it by the time it returns. */
 function checkDrain(
   { request, answer, begin, end }: Call,
   looks: ReadonlyMap<string, Look[]>,
@@ -41,13 +44,16 @@ function checkDrain(
     const known = last.instances.find(({ id }) => id === request.id);
     if (known && known.revision < (answer?.revision ?? 0))
       violations.push(
-        `the drain of ${request.id} said that nobody of ${answer?.subscribers} is missing, and ${consumer} knows it ${known.status} as of revision ${known.revision}, not ${answer?.revision}`,
+        `the drain of ${request.id} reported that all ${answer?.subscribers} subscribers acknowledged, but ${consumer} has it ${known.status} as of revision ${known.revision}, not ${answer?.revision}`,
       );
   }
   return 1;
 }
 
-/** A flock is never emptied; of a fleet whose owners live nobody is suspect while the cluster is healthy. @returns suspects seen */
+/**
+ * Checks that `flock` never loses most of its instances, and that no `fleet` instance is suspect while the cluster is
+ * healthy. Returns the number of suspects seen.
+ */
 function checkGuard(list: readonly Look[], { faults }: History, violations: string[]): number {
   let suspects = 0;
   let complete = false;

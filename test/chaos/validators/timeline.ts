@@ -1,4 +1,4 @@
-/** The versions of all documents in the order of their revisions: what happened, as the cluster itself tells it in the end. */
+/** All versions of all documents in revision order, as read from the cluster at the end of the run. */
 import type { Version } from '../history.js';
 
 export class Timeline {
@@ -7,7 +7,7 @@ export class Timeline {
   /** All versions of one revision, in the order of revisions. */
   readonly revisions: { readonly revision: number; readonly versions: Version[] }[] = [];
   readonly ofRevision = new Map<number, readonly Version[]>();
-  /** By the sign of the write that made them. */
+  /** By the marker of the write that created them. */
   readonly ofSign = new Map<string, Version[]>();
 
   constructor(versions: readonly Version[]) {
@@ -33,23 +33,23 @@ export class Timeline {
     return found?.version === version ? found : undefined;
   }
 
-  /** The newest version of a document at a revision; may record a deletion. */
+  /** Returns the newest version of a document at a revision, which may be a deletion. */
   at(key: string, revision: number): Version | undefined {
     return this.ofKey.get(key)?.findLast((version) => version.revision <= revision);
   }
 
-  /** What a condition on the version of a document is compared with at a revision; 0: there is none. */
+  /** Returns the version that a condition is compared with at a revision, or 0 if the document does not exist. */
   currentVersion(key: string, revision: number): number {
     const version = this.at(key, revision);
     return version === undefined || version.deleted ? 0 : version.version;
   }
 
-  /** Revisions after one and up to another in which documents changed. */
+  /** Returns the revisions in (after, upTo] that changed documents. */
   between(after: number, upTo: number): readonly { readonly revision: number; readonly versions: Version[] }[] {
     return this.revisions.slice(this.indexAfter(after), this.indexAfter(upTo));
   }
 
-  /** How many revisions are not above this one. */
+  /** Returns the number of revisions at or below this one. */
   private indexAfter(revision: number): number {
     let [low, high] = [0, this.revisions.length];
     while (low < high) {
@@ -61,7 +61,7 @@ export class Timeline {
   }
 }
 
-/** By which a version that is no deletion tells the one write that made it. */
+/** Returns the marker that identifies the write behind a version. Not valid for deletions. */
 export function signOf({ value, rollback }: Version): string {
   return rollback ?? value;
 }
@@ -72,7 +72,7 @@ function push<Key, Value>(map: Map<Key, Value[]>, key: Key, value: Value): void 
   else map.set(key, [value]);
 }
 
-/** A version in a sentence. */
+/** Formats a version for a message. */
 export function nameOf({ key, version, revision, value, deleted }: Version): string {
   return `${key} version ${version} (${deleted ? 'deleted' : value}, revision ${revision})`;
 }

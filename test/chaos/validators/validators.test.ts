@@ -5,7 +5,7 @@ import { validators } from './index.js';
 import { protocolDoctored } from './protocol-sample.js';
 import { sampleHistory } from './sample.js';
 
-/** Changes the lines of a list that a test picks. */
+/** Replaces the first record that matches. */
 function change<Line>(lines: Line[], which: (line: Line) => boolean, to: (line: Line) => Line): void {
   const at = lines.findIndex(which);
   const line = lines[at];
@@ -52,17 +52,17 @@ const doctored: Readonly<Record<string, readonly Doctored[]>> = {
     ],
     ['a write is applied twice', ({ versions }) => versions.push({ ...phantom, value: 'b' }), /applied more than once/],
     [
-      'a write is there that nobody made',
+      'a version was never written',
       ({ versions }) => versions.push(phantom),
-      /k2 version 2 .* was never written by anybody/,
+      /k2 version 2 .* was never written by any call/,
     ],
     [
-      'a refused write is there',
+      'a rejected write is applied',
       ({ versions }) => versions.push({ ...phantom, key: 'k1', version: 5, value: 'e' }),
-      /is there although the call was refused/,
+      /exists although the call was rejected/,
     ],
     [
-      'a document was deleted by nobody',
+      'a document was deleted without a request',
       ({ versions }) => versions.push({ ...phantom, value: '', deleted: true }),
       /k2 was deleted 1 times by 0 calls/,
     ],
@@ -93,17 +93,17 @@ const doctored: Readonly<Record<string, readonly Doctored[]>> = {
       /a publication of c1 is torn: .*nothing/,
     ],
     [
-      'a rollback brings back something else',
+      'a rollback restores the wrong value',
       ({ calls }) => change(calls, wrote('c'), asked({ kind: 'rollback', key: 'k1', toVersion: 1, mark: 'c' })),
       /c1 rolled k1 back to version 1 and made k1 version 2 \(c, .* of k1 version 1 \(a,/,
     ],
     [
       'a rollback does not find the version',
       ({ calls }) => change(calls, began(140), asked({ kind: 'rollback', key: 'k1', toVersion: 2, mark: 'back' })),
-      /c1 was told that there is no k1 version 2/,
+      /c1 got VERSION_NOT_FOUND for k1 version 2/,
     ],
     [
-      'a publication takes place although another document is not as it must be',
+      'a publication succeeds although a precondition fails',
       ({ calls }) =>
         change(
           calls,
@@ -120,7 +120,7 @@ const doctored: Readonly<Record<string, readonly Doctored[]>> = {
       /revision 1 was published by c1 on the condition that k3 has version 3, but it had 0/,
     ],
     [
-      'a publication is refused although all conditions hold',
+      'a publication is rejected although all conditions hold',
       ({ calls }) =>
         change(
           calls,
@@ -131,10 +131,10 @@ const doctored: Readonly<Record<string, readonly Doctored[]>> = {
             preconditions: [{ key: 'k1', version: 0 }],
           }),
         ),
-      /a publication of c1 was refused although its conditions held/,
+      /a publication of c1 was rejected although its conditions held/,
     ],
     [
-      'revisions go against time',
+      'revisions contradict the real-time order',
       ({ calls }) => change(calls, began(100), answered({ revision: 3 })),
       /revision 3 was given to c1, whose call began after revision 4/,
     ],
@@ -144,7 +144,7 @@ const doctored: Readonly<Record<string, readonly Doctored[]>> = {
       /writes of k1: violation/,
     ],
     [
-      'a condition that holds is refused',
+      'a write is rejected although its condition holds',
       ({ calls }) =>
         change(calls, wrote('e'), (call) => ({
           ...asked({ kind: 'put', key: 'k1', value: 'e', ifVersion: 2 })(call),
@@ -171,12 +171,12 @@ const doctored: Readonly<Record<string, readonly Doctored[]>> = {
       /reads and writes of k1: violation/,
     ],
     [
-      'a serializable read shows what never was',
+      'a serializable read returns a version that never existed',
       ({ calls }) => change(calls, began(66), answered({ documents: [phantom] })),
-      /c1 read k2 version 2 .*, which never was/,
+      /c1 read k2 version 2 .*, which never existed/,
     ],
     [
-      'a serializable read shows what is not yet written',
+      'a serializable read returns a version before it is written',
       ({ calls }) =>
         change(calls, began(66), (call) => ({
           ...call,
@@ -187,12 +187,12 @@ const doctored: Readonly<Record<string, readonly Doctored[]>> = {
       /before it was written/,
     ],
     [
-      'a serializable read is older than asked for',
+      'a serializable read is older than its minimum revision',
       ({ calls }) => change(calls, began(66), asked({ kind: 'get', key: 'k1', serializable: true, minRevision: 2 })),
       /asked for revision 2 and read k1 version 1/,
     ],
     [
-      'a serializable read does not find what it asked for',
+      'a serializable read misses a document that exists at its minimum revision',
       ({ calls }) => change(calls, began(96), asked({ kind: 'get', key: 'k2', serializable: true, minRevision: 4 })),
       /asked for revision 4 and did not find k2 version 1/,
     ],
@@ -254,7 +254,7 @@ const doctored: Readonly<Record<string, readonly Doctored[]>> = {
       /revision 2 have k1 version 2 \(z/,
     ],
     [
-      'an event is about nothing',
+      'an event reports a change that never happened',
       ({ watched }) => watched.splice(6, 0, { ...(watched[5] ?? fail()), revision: 8, items: [phantom] }),
       /revision 8 have k2 version 2/,
     ],
@@ -294,7 +294,7 @@ const doctored: Readonly<Record<string, readonly Doctored[]>> = {
       ({ watched }) => change(watched, seen('w3', 4, 'snapshot'), (event) => ({ ...event, revision: 2 })),
       /snapshot at revision 2 came after revision 3/,
     ],
-    ['a watch falls silent', ({ watched }) => drop(watched, seen('w2', 4)), /watch w2: ended at revision 3/],
+    ['a watch stops delivering', ({ watched }) => drop(watched, seen('w2', 4)), /watch w2: ended at revision 3/],
   ],
   registry: [
     [
@@ -303,12 +303,12 @@ const doctored: Readonly<Record<string, readonly Doctored[]>> = {
       /deregister of i2 was acknowledged to c1 at revision 7, where the watches saw nothing/,
     ],
     [
-      'a slow watch loses what happened meanwhile',
+      'a snapshot is missing an instance',
       ({ watchedRegistry }) => change(watchedRegistry, told('w2', 5), (event) => ({ ...event, updated: [] })),
       /registry watch w2: after snapshot at revision 5 it lacks i1/,
     ],
     [
-      'a full state shows what is gone',
+      'a snapshot includes a removed instance',
       ({ watchedRegistry }) =>
         change(watchedRegistry, told('w2', 8), (event) => ({
           ...event,
@@ -317,7 +317,7 @@ const doctored: Readonly<Record<string, readonly Doctored[]>> = {
       /registry watch w2: after snapshot at revision 8 it shows i1/,
     ],
     [
-      'two watches tell different things',
+      'two watches disagree',
       ({ watchedRegistry }) => {
         const [snapshot = fail(), first = fail()] = watchedRegistry;
         const other = first.updated.map((state) => ({ ...state, status: 'DOWN' }));
@@ -331,7 +331,7 @@ const doctored: Readonly<Record<string, readonly Doctored[]>> = {
       /registry watch w1: changes at revision 5 came after revision 6/,
     ],
     [
-      'a second full state is not marked',
+      'a second snapshot is not marked as a resync',
       ({ watchedRegistry }) => change(watchedRegistry, told('w2', 8), (event) => ({ ...event, resync: false })),
       /registry watch w2: a second snapshot, at revision 8, is not a resync/,
     ],
@@ -341,7 +341,7 @@ const doctored: Readonly<Record<string, readonly Doctored[]>> = {
       /registry watch w2: changes at revision 7 came before any state/,
     ],
     [
-      'an acknowledged change of the status is not told',
+      'an acknowledged status change is not delivered',
       ({ calls }) => change(calls, began(120), asked({ kind: 'status', service: 's', id: 'i2', status: 'DRAINING' })),
       /status of i2 was acknowledged to c1 at revision 6, where the watches saw i2 \(UP/,
     ],
@@ -369,7 +369,7 @@ const doctored: Readonly<Record<string, readonly Doctored[]>> = {
       /i1, .* was gone after 6395 ms/,
     ],
     [
-      'an instance is removed before it is asked to be',
+      'an instance is removed before its deregistration is sent',
       ({ sightings }) =>
         change(
           sightings,
@@ -391,9 +391,9 @@ const doctored: Readonly<Record<string, readonly Doctored[]>> = {
   ],
   services: [
     [
-      'a consumer does not act by a drain that nobody is missing of',
+      'a consumer has not seen a drain that was reported complete',
       ({ looks }) => drop(looks, ({ at }) => at === 203),
-      /the drain of f1 .* n1 of fleet knows it UP as of revision 9, not 12/,
+      /the drain of f1 .* n1 of fleet has it UP as of revision 9, not 12/,
     ],
     [
       'a service is emptied',
@@ -406,7 +406,7 @@ const doctored: Readonly<Record<string, readonly Doctored[]>> = {
       /n1 of flock saw 2 of 6 left/,
     ],
     [
-      'one whose owner lives is suspect',
+      'a live instance is suspect',
       ({ looks }) =>
         change(
           looks,
@@ -439,7 +439,7 @@ function fail(): never {
   throw new Error('the sample is shorter than that');
 }
 
-it('a history in which every promise is kept is accepted, and all of it is looked at', () => {
+it('every validator accepts a correct history and checks some of each kind of record', () => {
   for (const [name, validate] of Object.entries(validators)) {
     const { violations, checked } = validate(sampleHistory());
     expect({ name, violations }).toEqual({ name, violations: [] });
@@ -448,12 +448,12 @@ it('a history in which every promise is kept is accepted, and all of it is looke
   }
 });
 
-it('every validator is seen to fail', () => {
+it('every validator has failing cases', () => {
   expect(Object.keys(doctored)).toEqual(Object.keys(validators));
 });
 
-describe.each(Object.entries(doctored))('%s', (name, rows) => {
-  it.each(rows)('are seen to be broken when %s', (_promise, doctor, sentence) => {
+describe.each(Object.entries(doctored))('the %s validator', (name, rows) => {
+  it.each(rows)('reports a violation when %s', (_promise, doctor, sentence) => {
     const history = sampleHistory();
     doctor(history);
     const violations = validators[name]?.(history).violations ?? [];
@@ -461,7 +461,7 @@ describe.each(Object.entries(doctored))('%s', (name, rows) => {
   });
 });
 
-it('a lease may end late, and be lost, while the cluster is not healthy', () => {
+it('a lease may expire late, or be lost, while the cluster is unhealthy', () => {
   const history = sampleHistory();
   history.faults.push({ kind: 'pause', victim: 'n1', begin: 1_000, healed: 1_400, end: 1_500 });
   drop(history.sightings, ({ at }) => at === 2_500);
@@ -469,7 +469,7 @@ it('a lease may end late, and be lost, while the cluster is not healthy', () => 
   expect(validators.leases?.(history).violations).toEqual([]);
 });
 
-it('a watch that is given up need not see the end', () => {
+it('a watch that is closed early need not reach the last revision', () => {
   const history = sampleHistory();
   drop(history.watched, seen('w2', 4));
   const [event = fail()] = history.watched;

@@ -1,4 +1,7 @@
-/** "Watches" of docs/internals/guarantees.md: in order, each change once, all of them, all of a revision in one message, resumable on any member. */
+/**
+ * Validates "Watches" in docs/internals/guarantees.md: ordered, unique, complete, atomic per revision, and resumable on
+ * any member.
+ */
 import type { History, Version, Watched } from '../history.js';
 import type { Finding } from './finding.js';
 import { nameOf, Timeline } from './timeline.js';
@@ -23,7 +26,7 @@ export function validateWatches(history: History): Finding {
 }
 
 class Watcher {
-  /** Everything up to here was delivered; undefined: nothing yet. */
+  /** The revision up to which everything was delivered. Undefined before the first event. */
   private revision: number | undefined;
   private givenUp = false;
 
@@ -92,7 +95,7 @@ class Watcher {
         version.value === item.value &&
         version.rollback === item.rollback;
       if (!isRight)
-        this.complain(`${what} have ${nameOf(item)} where ${version ? nameOf(version) : 'nothing'} belongs`);
+        this.complain(`${what} have ${nameOf(item)} where ${version ? nameOf(version) : 'nothing'} was expected`);
       if (seen.has(item.key)) this.complain(`${what} have ${item.key} twice`);
       seen.add(item.key);
     }

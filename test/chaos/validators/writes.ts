@@ -1,4 +1,7 @@
-/** "Writes" of docs/internals/guarantees.md: durable once acknowledged, applied at most once, atomic, in one order that respects time. */
+/**
+ * Validates "Writes" in docs/internals/guarantees.md: durable once acknowledged, applied at most once, atomic, and
+ * ordered consistently with real time.
+ */
 import type { Call, Change, History, Version } from '../history.js';
 import { checkConditions } from './conditions.js';
 import { checkDocuments } from './document-histories.js';
@@ -14,7 +17,7 @@ export function validateWrites(history: History): Finding {
   const writes = history.calls.flatMap((call): Write[] => {
     const { request } = call;
     if (request.kind === 'put' || request.kind === 'delete') return [{ call, changes: [request] }];
-    // To be recognized by its mark; its value is looked at apart.
+    // A rollback is identified by its marker. Its value is validated separately.
     if (request.kind === 'rollback') return [{ call, changes: [{ ...request, value: request.mark }] }];
     return request.kind === 'publish' ? [{ call, changes: request.changes }] : [];
   });
@@ -34,7 +37,7 @@ interface Write {
   readonly changes: readonly Change[];
 }
 
-/** Versions of a document count from one without a gap, their revisions grow. */
+/** Checks that a document's versions count from 1 without gaps, at increasing revisions. */
 function checkVersions(timeline: Timeline, violations: string[]): void {
   for (const versions of timeline.ofKey.values()) {
     versions.forEach((version, i) => {
@@ -45,7 +48,7 @@ function checkVersions(timeline: Timeline, violations: string[]): void {
   }
 }
 
-/** What was acknowledged is there, as it was acknowledged. */
+/** Checks that every acknowledged write is present with its acknowledged version, revision and value. */
 function checkAcknowledged(writes: readonly Write[], timeline: Timeline, violations: string[]): void {
   for (const { call, changes } of writes) {
     if (call.outcome !== 'ok') continue;
@@ -64,7 +67,7 @@ function checkAcknowledged(writes: readonly Write[], timeline: Timeline, violati
   }
 }
 
-/** Every version comes from one call that may have made it, and no call made two of one document. */
+/** Checks that every version comes from a call that could have made it, and that no call was applied twice. */
 function checkOrigins(writes: readonly Write[], timeline: Timeline, violations: string[]): void {
   const called = new Set<string>();
   const refused = new Set<string>();
@@ -80,8 +83,8 @@ function checkOrigins(writes: readonly Write[], timeline: Timeline, violations: 
     if (versions.length > 1) violations.push(`applied more than once: ${versions.map(nameOf).join(', ')}`);
     for (const version of versions) {
       const origin = `${version.key} ${value}`;
-      if (refused.has(origin)) violations.push(`${nameOf(version)} is there although the call was refused`);
-      else if (!called.has(origin)) violations.push(`${nameOf(version)} was never written by anybody`);
+      if (refused.has(origin)) violations.push(`${nameOf(version)} exists although the call was rejected`);
+      else if (!called.has(origin)) violations.push(`${nameOf(version)} was never written by any call`);
     }
   }
   for (const [key, versions] of timeline.ofKey) {
@@ -91,7 +94,10 @@ function checkOrigins(writes: readonly Write[], timeline: Timeline, violations: 
   }
 }
 
-/** All changes of a publication have one revision or none is there; a revision has the changes of one call. */
+/**
+ * Checks that a publication is applied in one revision or not at all, and that a revision has the changes of only one
+ * call.
+ */
 function checkAtomic(writes: readonly Write[], timeline: Timeline, violations: string[]): void {
   const makers = new Map<string, Write>();
   for (const write of writes) {
@@ -125,7 +131,10 @@ function checkAtomic(writes: readonly Write[], timeline: Timeline, violations: s
   }
 }
 
-/** A write that began after another was acknowledged has the later revision. Holds for registrations too: there is one key space. */
+/**
+ * Checks that a write sent after another was acknowledged has a higher revision. This includes registrations, which
+ * share the key space.
+ */
 function checkOrder(calls: readonly Call[], violations: string[]): void {
   const acknowledged = calls.flatMap(({ begin, end, outcome, answer, caller, request }) => {
     const revision = answer?.revision;

@@ -7,7 +7,7 @@ import { connect as connectTls } from 'node:tls';
 import type { Random } from '../../../../src/base/random.js';
 import type { TestCluster } from '../../../support/cluster.js';
 
-/** A paused member never answers. */
+/** A paused member never responds. */
 const silenceMs = 3_000;
 
 export class Dialer {
@@ -21,7 +21,7 @@ export class Dialer {
     const [host, port] = (endpoints[Math.floor(this.random() * endpoints.length)] ?? '').split(':');
     const to = { host, port: Number(port) };
     const socket = tls?.ca ? connectTls({ ...to, ca: Buffer.from(tls.ca) }) : connect(to);
-    return socket.setTimeout(silenceMs, () => socket.destroy(new Error('the member is silent')));
+    return socket.setTimeout(silenceMs, () => socket.destroy(new Error('the member did not respond')));
   }
 
   /** Returns the body, or undefined for 404. Rejects for any other failure. */

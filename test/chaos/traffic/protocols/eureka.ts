@@ -2,7 +2,7 @@ import type { Dialer } from './dialer.js';
 import type { Register, Workload } from './workload.js';
 
 export function eurekaWorkload(dialer: Dialer): Workload {
-  // Eureka ignores a registration that is older than the one it has, so these follow the order in which the writes begin.
+  // Eureka ignores a registration older than its current one, so timestamps follow the order in which writes start.
   let lastDirtyTimestamp = Date.now();
   const instance = (app: string, readPath: string): Register => ({
     name: `instance of ${app}`,

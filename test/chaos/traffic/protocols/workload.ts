@@ -1,4 +1,4 @@
-/** What the traffic of each protocol consists of. Every method rejects when the outcome is unknown. */
+/** The interface of each protocol's workload. Every method rejects if the outcome is unknown. */
 import type { Protocol } from '../../protocol-history.js';
 
 export interface Register {
