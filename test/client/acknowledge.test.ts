@@ -21,9 +21,9 @@ interface Asked {
 
 let cluster: FakeCluster;
 let streams: Asked[];
-/** What the members heard, as 'member: revision', or 'member: leaving'. */
+/** The acknowledgments that the members received, as 'member: revision' or 'member: leaving'. */
 let heard: string[];
-/** Subscribers that a member does not know yet. */
+/** The number of upcoming acknowledgments that a member reports as from an unknown subscriber. */
 let unknown: number;
 
 beforeEach(async () => {
@@ -53,7 +53,7 @@ const draining = (revision: number): WatchRegistryResponseIn => ({
 const client = (acknowledgeMs: number) => cluster.client({}, { acknowledgeMs });
 
 describe('a view', () => {
-  test('acknowledges at once what somebody may wait for, when its listeners have been called', async () => {
+  test('acknowledges a draining instance immediately after calling its listeners', async () => {
     const view = client(60_000).registry.view('prod', 'compute');
     await view.ready();
     expect(streams[0]?.request.subscriber).toMatch(/^[A-Za-z0-9._:-]{1,128}$/);
@@ -64,12 +64,12 @@ describe('a view', () => {
     });
     streams[0]?.stream.send({ header: { revision: 6 }, changes: { updated: [instance('c', 6)] } });
     streams[0]?.stream.send(draining(7));
-    await until('the member has heard', () => heard.length > 0);
+    await until('the member has the acknowledgment', () => heard.length > 0);
     expect(acted).toBe(7);
     expect(heard).toEqual(['0: 7']);
   });
 
-  test('acknowledges everything else in its time', async () => {
+  test('acknowledges other changes after the batching delay', async () => {
     const view = client(5).registry.view('prod', 'compute');
     await view.ready();
     await until('the snapshot is acknowledged', () => heard.includes('0: 5'));
@@ -77,7 +77,7 @@ describe('a view', () => {
     await until('the change is acknowledged', () => heard.includes('0: 6'));
   });
 
-  test('tells again where it is not known yet', async () => {
+  test('repeats the acknowledgment until the member knows the subscriber', async () => {
     unknown = 2;
     const view = client(5).registry.view('prod', 'compute');
     await view.ready();
@@ -85,7 +85,7 @@ describe('a view', () => {
     expect(heard).toEqual(['0: 5', '0: 5', '0: 5']);
   });
 
-  test('tells the next member what it acts by, without an event', async () => {
+  test('acknowledges its revision to the next member without waiting for an event', async () => {
     const view = client(5).registry.view('prod', 'compute');
     await view.ready();
     await until('the first has heard', () => heard.length === 1);
@@ -95,7 +95,7 @@ describe('a view', () => {
     expect(streams[1]?.request).toMatchObject({ subscriber: streams[0]?.request.subscriber, afterRevision: 5 });
   });
 
-  test('is not held up by a member that does not answer when another one serves it', async () => {
+  test('does not wait for an unresponsive member after moving to another one', async () => {
     let asked = 0;
     cluster.member(0).onUnary(acknowledge, () => asked++);
     const view = client(5).registry.view('prod', 'compute');
@@ -108,23 +108,23 @@ describe('a view', () => {
     await until('the next has heard more', () => heard.includes('1: 6'));
   });
 
-  test('says when it leaves', async () => {
+  test('notifies the member when it is closed', async () => {
     const view = client(60_000).registry.view('prod', 'compute', { subscriber: 'me' });
     await view.ready();
     view.close();
-    await until('the member has heard', () => heard.length === 1);
+    await until('the member has the acknowledgment', () => heard.length === 1);
     expect(heard).toEqual(['0: leaving']);
     expect(streams[0]?.request.subscriber).toBe('me');
   });
 
-  test('says so also when its client is closed', async () => {
+  test('notifies the member when its client is closed', async () => {
     const quorate = client(60_000);
     await quorate.registry.view('prod', 'compute').ready();
     await quorate.close();
     expect(heard).toEqual(['0: leaving']);
   });
 
-  test('does not hold up the end of its client for long', async () => {
+  test('does not delay closing its client for long', async () => {
     for (const member of cluster.members) member.onUnary(acknowledge, () => {});
     const quorate = cluster.client({}, { closeMs: 50 });
     await quorate.registry.view('prod', 'compute').ready();
@@ -133,47 +133,47 @@ describe('a view', () => {
     expect(performance.now() - began).toBeLessThan(10_000);
   });
 
-  test('for which nobody is to wait says nothing', async () => {
+  test('with subscriber: false sends no acknowledgments', async () => {
     const view = client(1).registry.view('prod', 'compute', { subscriber: false });
     await view.ready();
     streams[0]?.stream.send(draining(6));
-    await until('the change is there', () => view.revision === 6);
+    await until('the change has arrived', () => view.revision === 6);
     view.close();
-    await until('the member hears of the end', () => streams[0]?.stream.cancelled);
+    await until('the stream is canceled', () => streams[0]?.stream.cancelled);
     expect(streams[0]?.request.subscriber).toBe('');
     expect(heard).toEqual([]);
   });
 
-  test('gets along with members that do not know acknowledgements', async () => {
+  test('works with members that do not implement acknowledgments', async () => {
     for (const member of cluster.members) member.onUnary(acknowledge, (_request, call) => call.fail(12, 'unknown'));
     const view = client(1).registry.view('prod', 'compute');
     await view.ready();
     streams[0]?.stream.send(draining(6));
-    await until('the change is there', () => view.revision === 6);
+    await until('the change has arrived', () => view.revision === 6);
   });
 });
 
-test('two views have different names', async () => {
+test('each view has a unique subscriber name', async () => {
   const { registry } = client(60_000);
   await Promise.all([registry.view('prod', 'compute').ready(), registry.view('prod', 'compute').ready()]);
   await client(60_000).registry.view('prod', 'compute').ready();
   expect(new Set(streams.map(({ request }) => request.subscriber)).size).toBe(3);
 });
 
-test('a watch has acted by an event when it is asked for the next', async () => {
+test('a watch acknowledges an event when the next one is requested', async () => {
   const events = client(60_000).registry.watch({ namespace: 'prod', subscriber: 'me' });
   await events.next();
   streams[0]?.stream.send(draining(6));
   expect((await events.next()).value).toMatchObject({ revision: 6 });
   expect(heard).toEqual([]);
   const next = events.next();
-  await until('the member has heard', () => heard.length === 1);
+  await until('the member has the acknowledgment', () => heard.length === 1);
   expect(heard).toEqual(['0: 6']);
   events.close();
   await next;
 });
 
-test('a watch says at once that it has acted by what somebody may wait for, also when more waits in its queue', async () => {
+test('a watch acknowledges a draining instance immediately, even with more events queued', async () => {
   const { registry } = client(60_000);
   const events = registry.watch({ namespace: 'prod', subscriber: 'me' });
   await events.next();
@@ -182,7 +182,7 @@ test('a watch says at once that it has acted by what somebody may wait for, also
     streams[0]?.stream.send({ header: { revision }, changes: { updated: [instance(id, revision)] } });
     streams[0]?.stream.send(draining(revision + 1));
   }
-  // Answered on the same connection, after the events.
+  // This response uses the same connection, so the events have arrived once it completes.
   cluster.member(0).onUnary(registryService.getService, (_request, call) => call.answer({}));
   await registry.getService('prod', 'compute');
   let acted = 5;
@@ -197,7 +197,7 @@ test('a watch says at once that it has acted by what somebody may wait for, also
   await next;
 });
 
-test('a watch without a name is none for which anybody waits', async () => {
+test('a watch without a name is not a subscriber', async () => {
   const events = client(1).registry.watch({ namespace: 'prod' });
   await events.next();
   expect(streams[0]?.request.subscriber).toBe('');

@@ -6,7 +6,7 @@ import type { BulkWriteRequest } from '../../src/wire/proto/gen/quorate.js';
 import { until } from '../support/until.js';
 import { type FakeBulk, FakeCluster, type FakeMember } from './fake-server.js';
 
-/** What a member does of bulk writes: numbers the operations of each stream, and keeps what it took in order. */
+/** The server side of bulk writes. It tracks each stream's sequence number and records the accepted keys in order. */
 class Taker {
   readonly requests: BulkWriteRequest[] = [];
   readonly keys: string[] = [];
@@ -15,7 +15,7 @@ class Taker {
   take(request: BulkWriteRequest, stream: FakeBulk, member: FakeMember): void {
     if (this.onRequest(request, stream, member)) this.answer(request, stream);
   }
-  /** False: it is not taken. */
+  /** Returns false to skip the default handling of a request. */
   onRequest: (request: BulkWriteRequest, stream: FakeBulk, member: FakeMember) => boolean = () => true;
 
   answer(request: BulkWriteRequest, call: FakeBulk): void {
@@ -51,7 +51,7 @@ describe('client.bulk()', () => {
 
   const names = (count: number, from = 0) => Array.from({ length: count }, (_, i) => `k${from + i}`);
 
-  test('packs what waits, in order, and says when all is done', async () => {
+  test('batches queued operations in order, and flush() waits for all of them', async () => {
     const acknowledged: BulkAcknowledged[] = [];
     const bulk = cluster.client().bulk({ author: 'ann', onAcknowledged: (upTo) => acknowledged.push(upTo) });
     for (const key of names(3_000)) await bulk.put(key, `value of ${key}`);
@@ -66,7 +66,7 @@ describe('client.bulk()', () => {
     expect(bulk.written).toBe(3_001);
   });
 
-  test('carries every kind of operation as it is meant', async () => {
+  test('encodes every kind of operation', async () => {
     const bulk = cluster.client().bulk();
     await bulk.put('käse', 'ü', { lease: 'a1' });
     await bulk.put(Buffer.from([0, 255]), new Uint8Array([1, 2]));
@@ -86,7 +86,7 @@ describe('client.bulk()', () => {
     await expect(bulk.publish('no slash', 'x')).rejects.toMatchObject({ reason: 'INVALID_KEY' });
   });
 
-  test('holds its caller up while the window is full', async () => {
+  test('applies backpressure while the window is full', async () => {
     const held: FakeBulk[] = [];
     const requests: BulkWriteRequest[] = [];
     taker.onRequest = (request, stream) => {
@@ -112,11 +112,11 @@ describe('client.bulk()', () => {
     expect(taker.keys).toEqual(names(250));
   });
 
-  test('sends what has no answer again, in the same packets, when the call breaks or its member dies', async () => {
+  test('resends unacknowledged packets unchanged when the stream breaks or the member dies', async () => {
     let seen = 0;
     taker.onRequest = (request, stream, member) => {
       seen++;
-      // The packet is taken, and the answer lost.
+      // The packet is applied, but its response is lost.
       if (seen === 3 || seen === 7) {
         taker.answer(request, { ...stream, answer: () => {} });
         stream.cut();
@@ -134,7 +134,7 @@ describe('client.bulk()', () => {
     expect(taker.keys).toEqual(names(6_000));
   });
 
-  test('a gap is filled by sending again', async () => {
+  test('retransmits after a sequence gap', async () => {
     let lost = false;
     taker.onRequest = ({ first }) => {
       if (lost || first !== 513) return true;
@@ -148,7 +148,7 @@ describe('client.bulk()', () => {
     expect(lost).toBe(true);
   });
 
-  test('a stream that members have forgotten goes on under another name, if nothing is in doubt', async () => {
+  test('continues an expired stream under a new name if no outcome is unknown', async () => {
     const bulk = cluster.client().bulk();
     await bulk.put('a', '1');
     await bulk.flush();
@@ -162,7 +162,7 @@ describe('client.bulk()', () => {
     expect(taker.requests.at(-1)).toMatchObject({ first: 2, acknowledged: 1 });
   });
 
-  test('if it is in doubt, it says so', async () => {
+  test('fails with OUTCOME_UNKNOWN if the stream expired with a packet in flight', async () => {
     const bulk = cluster.client().bulk();
     await bulk.put('a', '1');
     await bulk.flush();
@@ -179,7 +179,7 @@ describe('client.bulk()', () => {
     expect(taker.keys).toEqual(['a']);
   });
 
-  describe('refused operations', () => {
+  describe('rejected operations', () => {
     beforeEach(() => {
       taker.onRequest = (request, stream) => {
         const upTo = request.first + request.operations.length - 1;
@@ -193,7 +193,7 @@ describe('client.bulk()', () => {
       };
     });
 
-    test('are told one by one, with what they were about', async () => {
+    test('are reported individually with their key or document', async () => {
       const refusals: BulkRefusal[] = [];
       const bulk = cluster.client().bulk({ onRefused: (refusal) => refusals.push(refusal) });
       for (const key of ['a', 'bad1', 'b']) await bulk.put(key, 'v');
@@ -207,7 +207,7 @@ describe('client.bulk()', () => {
       expect(refusals[0]?.error).toBeInstanceOf(QuorateError);
     });
 
-    test('fail the next flush if nobody listens, and it alone', async () => {
+    test('fail only the next flush if there is no listener', async () => {
       const bulk = cluster.client().bulk();
       for (const key of ['a', 'bad1', 'bad2']) await bulk.put(key, 'v');
       await expect(bulk.flush()).rejects.toMatchObject({
@@ -220,7 +220,7 @@ describe('client.bulk()', () => {
     });
   });
 
-  test('a message that is wrong as a whole ends the writer', async () => {
+  test('an invalid request ends the writer', async () => {
     taker.onRequest = (_, stream) => {
       stream.refuse('INVALID_FIELD');
       return false;
@@ -230,7 +230,7 @@ describe('client.bulk()', () => {
     await expect(bulk.flush()).rejects.toMatchObject({ reason: 'INVALID_FIELD' });
   });
 
-  test('a value that cannot be sent is refused at once, and takes no number', async () => {
+  test('rejects an oversized value immediately without using an operation number', async () => {
     const bulk = cluster.client().bulk();
     await expect(bulk.put('a', Buffer.alloc(limits.commandBytes + 1))).rejects.toMatchObject({
       reason: 'REQUEST_TOO_LARGE',
@@ -241,7 +241,7 @@ describe('client.bulk()', () => {
     expect(taker.requests).toHaveLength(2);
   });
 
-  test('gives up after so long without an answer, with what it heard', async () => {
+  test('times out with the last error received', async () => {
     taker.onRequest = (_, stream) => {
       stream.refuse('NO_QUORUM');
       return false;
@@ -251,7 +251,7 @@ describe('client.bulk()', () => {
     await expect(bulk.flush()).rejects.toMatchObject({ reason: 'NO_QUORUM' });
   });
 
-  test('leaves a member that does not answer', async () => {
+  test('moves on from an unresponsive member', async () => {
     let asked = 0;
     taker.onRequest = () => asked++ > 0;
     const bulk = cluster.client({}, { hedgeAfterMs: 50 }).bulk();

@@ -20,7 +20,7 @@ import { FakeCluster, type FakeMember } from './fake-server.js';
 const header = { revision: 1 };
 const instance = { namespace: 'prod', service: 'web', id: 'w1', address: '10.0.0.5', port: 80 };
 
-/** As a program without types writes it. */
+/** Bypasses type checking, as a JavaScript caller would. */
 function untyped<T>(value: unknown): T {
   return value as T;
 }
@@ -55,14 +55,14 @@ describe('the value of a document', () => {
       })(),
       '{"limit":10}',
     ],
-  ])('%s becomes JSON, and its type says so', async (_what, value, json) => {
+  ])('%s is stored as JSON with a JSON content type', async (_what, value, json) => {
     await client.config.put('prod/a', value);
     expect([put?.value.toString(), put?.contentType]).toEqual([json, 'application/json']);
     await client.config.put('prod/a', value, { contentType: 'application/x' });
     expect([put?.value.toString(), put?.contentType]).toEqual([json, 'application/x']);
   });
 
-  test('bytes stay bytes, however they are held', async () => {
+  test('stays binary for any byte container', async () => {
     const bytes = new Uint8Array([9, 1, 255]);
     for (const value of [bytes, Buffer.from(bytes), bytes.buffer, new DataView(bytes.buffer), new Int8Array(bytes)]) {
       await client.config.put('prod/a', value);
@@ -81,7 +81,7 @@ describe('the value of a document', () => {
     new Map([[1, 2]]),
     Promise.resolve('x'),
     new Error('x'),
-  ])('%s is refused, and nothing is published', async (value) => {
+  ])('%s is rejected, and nothing is published', async (value) => {
     const refusal = { name: 'TypeError', message: expect.stringMatching(/^value must be /) };
     await expect(client.config.put('prod/a', untyped<string>(value))).rejects.toMatchObject(refusal);
     await expect(client.bulk().publish('prod/a', untyped<string>(value))).rejects.toMatchObject(refusal);
@@ -92,7 +92,7 @@ describe('the value of a document', () => {
     expect(put).toBeUndefined();
   });
 
-  test('a publication takes the same, and deletes only what is to be deleted', async () => {
+  test('is converted the same way by publish(), which requires delete to be true', async () => {
     const published: PublishRequest[] = [];
     member.onUnary(configService.publish, (request, call) => {
       published.push(request);
@@ -105,7 +105,7 @@ describe('the value of a document', () => {
     expect(published).toHaveLength(1);
   });
 
-  test('so do bulk writes', async () => {
+  test('is converted the same way by bulk writes', async () => {
     const operations: string[] = [];
     member.onBulk((request, stream) => {
       for (const { value, contentType } of request.operations) operations.push(`${contentType} ${value}`);
@@ -121,7 +121,7 @@ describe('the value of a document', () => {
   });
 });
 
-describe('numbers, texts and names', () => {
+describe('numbers, strings and names', () => {
   let registered: RegisterRequest['instance'] | undefined;
   beforeEach(() => {
     registered = undefined;
@@ -144,7 +144,7 @@ describe('numbers, texts and names', () => {
     [{ status: 'down' }, { status: 3 }],
     [{ checks: [{ kind: 'tcp', intervalMs: '5000' }] }, { checks: [{ intervalMs: 5_000 }] }],
     [{ checks: [{ kind: 'tcp', intervalMs: 1_000 / 3 }] }, { checks: [{ intervalMs: 333 }] }],
-  ])('%j means %j', async (given, taken) => {
+  ])('%j is converted to %j', async (given, taken) => {
     await register(given);
     expect(registered).toMatchObject(taken);
   });
@@ -164,18 +164,18 @@ describe('numbers, texts and names', () => {
     [{ status: 'dwn' }, 'status must be one of UP, DRAINING, DOWN, STARTING, not the string "dwn"'],
     [{ checks: [{ kind: 'https' }] }, 'the kind of a health check must be grpc, http or tcp, not the string "https"'],
     [{ checks: { kind: 'tcp' } }, 'checks must be an array, not an object (Object)'],
-  ])('%j is refused: %s', async (given, sentence) => {
+  ])('%j is rejected: %s', async (given, sentence) => {
     await expect(register(given)).rejects.toMatchObject({ name: 'TypeError', message: sentence });
     expect(registered).toBeUndefined();
   });
 
-  test('a registration forgets a change that was refused', async () => {
+  test('a registration discards a rejected update', async () => {
     const registration = await client.registry.register(instance);
     await expect(registration.update({ port: untyped<number>('80a') })).rejects.toThrow('instance.port');
     expect(registration.instance.port).toBe(80);
   });
 
-  test('one text is a list of one', async () => {
+  test('a single string is treated as a one-element list', async () => {
     const zones: string[][] = [];
     member.onUnary(registryService.listInstances, (request, call) => {
       zones.push(request.selector?.zones ?? []);
@@ -186,7 +186,7 @@ describe('numbers, texts and names', () => {
     expect(zones).toEqual([['eu-1'], ['eu-1', 'eu-2']]);
   });
 
-  test('conditions and limits are what they say, or refused', async () => {
+  test('conditions and flags are converted exactly or rejected', async () => {
     const seen: unknown[] = [];
     member.onUnary(configService.put, (request, call) => {
       seen.push(request.ifVersion);
@@ -210,8 +210,8 @@ describe('numbers, texts and names', () => {
   });
 });
 
-describe('options of this process', () => {
-  test('a time may be a text, and is refused when it is none: it would end the process', async () => {
+describe('client-side options', () => {
+  test('a timeout may be a numeric string, and a non-numeric one is rejected instead of crashing the process', async () => {
     member.onUnary(configService.get, (_request, call) => call.refuse('CONFIG_NOT_FOUND'));
     const timeouts = [untyped<number>('4000'), Number.POSITIVE_INFINITY, 4_000.5];
     for (const timeoutMs of timeouts) expect(await client.config.get('prod/a', { timeoutMs })).toBeUndefined();
@@ -220,12 +220,12 @@ describe('options of this process', () => {
     expect(() => cluster.client({ timeoutMs: Number.NaN })).toThrow('timeoutMs must be a number');
   });
 
-  test('a controller is no signal', async () => {
+  test('rejects an AbortController passed as a signal', async () => {
     const signal = untyped<AbortSignal>(new AbortController());
     await expect(client.config.get('prod/a', { signal })).rejects.toThrow('signal must be an AbortSignal');
   });
 
-  test('who makes a watch, a view or a binding hears of a wrong type at once', () => {
+  test('watch(), view() and bind() throw synchronously on a wrong type', () => {
     const { config, registry } = client;
     expect(() => config.watch({ namespace: untyped<string>(5) })).toThrow('namespace must be a string');
     expect(() => config.watch({ namespace: 'prod', afterRevision: Number.NaN })).toThrow('afterRevision');
@@ -239,7 +239,7 @@ describe('options of this process', () => {
     expect(() => config.bind('prod', untyped<string>(5), schema)).toThrow('prefix must be a string');
   });
 
-  test('a picker takes the registry and policies that there are', () => {
+  test('a picker validates its source and options', () => {
     const { registry } = client;
     expect(() => new ServicePicker(untyped(client), { namespace: 'prod' })).toThrow('source must be quorate.registry');
     const make = (options: object) => () => new ServicePicker(registry, { namespace: 'prod', ...options });
@@ -249,7 +249,7 @@ describe('options of this process', () => {
     expect(make({ loadFactor: '1.5', slowStartMs: '0', zone: null })).not.toThrow();
   });
 
-  test('bulk writes know what they wait for', () => {
+  test('bulk() validates its options', () => {
     expect(() => client.bulk({ window: Number.NaN })).toThrow('window');
     expect(() => client.bulk({ author: untyped<string>(5) })).toThrow('author must be a string');
   });

@@ -6,7 +6,7 @@ import { until } from '../support/until.js';
 import { FakeCluster } from './fake-server.js';
 
 describe('connect', () => {
-  test('takes a list or a string, and refuses what is no address', () => {
+  test('accepts a list or a string, and rejects invalid addresses', () => {
     for (const endpoints of [['a:1', 'b.example:65535'], 'a:1, b.example:65535', '[::1]:7101', 'http://a:1/'])
       expect(() => connect({ endpoints })).not.toThrow();
     for (const endpoints of ['', ' , ', [], 'localhost', 'a:0', 'a:65536', 'ftp://a:1', 'a b:1', ':1', 'a:1/x'])
@@ -24,7 +24,7 @@ describe('a client', () => {
   });
   afterEach(() => cluster.stop());
 
-  test('spreads: the random number decides with which member it begins', async () => {
+  test('starts with a random member', async () => {
     const asked: number[] = [];
     for (const [position, member] of cluster.members.entries())
       member.onUnary(configService.get, (_request, call) => {
@@ -35,7 +35,7 @@ describe('a client', () => {
     expect(asked).toEqual([0, 0, 1, 1]);
   });
 
-  test('leaves nothing behind that keeps a process alive', async () => {
+  test('leaves no sockets or timers that keep the process alive', async () => {
     for (const member of cluster.members) {
       member.onStream(configService.watch, (request, stream) => {
         if (request.afterRevision === undefined) stream.send({ header: { revision: 5 }, snapshot: { documents: [] } });
@@ -68,7 +68,7 @@ describe('a client', () => {
     await until('sockets and timers are gone', () => count(/TCPSocket/) === 0 && count(/Timeout/) === 0);
   });
 
-  test('asks one member for its status when told to, and only once', async () => {
+  test('requests the status of a specific member without retrying', async () => {
     cluster.member(1).onUnary(clusterService.status, (_request, call) =>
       call.answer({
         header: { clusterId: 7, memberId: 8, term: 9, revision: 10 },
@@ -97,7 +97,7 @@ describe('a client', () => {
     });
   });
 
-  test('names members and the leader, hands leadership over, compacts', async () => {
+  test('lists members, transfers leadership and compacts', async () => {
     const member = cluster.member(0);
     const n1 = { id: 1, name: 'n1', clientAddress: 'a:1', peerAddress: 'a:2' };
     member.onUnary(clusterService.listMembers, (_request, call) => call.answer({ members: [n1], leaderId: 1 }));
@@ -114,7 +114,7 @@ describe('a client', () => {
     expect(await quorate.cluster.compact(8)).toEqual({ compactedRevision: 8 });
   });
 
-  test('calls a member that was never started by its id, and no program is sent there', async () => {
+  test('identifies an unstarted member by ID and does not use it as an endpoint', async () => {
     const member = cluster.member(0);
     const unstarted = { id: 0xabc, name: '', clientAddress: '', peerAddress: 'a:2', learner: true };
     const { address } = member;
@@ -136,7 +136,7 @@ describe('a client', () => {
     await expect(quorate.cluster.status({ endpoint: '' })).rejects.toMatchObject({ reason: 'INVALID_FIELD' });
   });
 
-  test('streams an image with its hash; a broken one fails', async () => {
+  test('streams a backup with its hash, and fails on a truncated stream', async () => {
     const member = cluster.member(0);
     member.onStream(clusterService.snapshot, (_request, stream) => {
       stream.send({ chunk: Buffer.from('ab') });

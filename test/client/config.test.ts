@@ -92,7 +92,7 @@ describe('config calls', () => {
     expect(await cluster.client({ consumer: { name: 'canary' } }).config.get('prod/db/url', options)).toBeDefined();
   });
 
-  test('get passes on how to read', async () => {
+  test('get sends the read options', async () => {
     member.onUnary(configService.get, (request, call) => {
       expect(request.read).toMatchObject({ consistency: 1, minRevision: 9 });
       call.answer({ header, document: { namespace: 'prod', key: 'empty' } });
@@ -105,7 +105,7 @@ describe('config calls', () => {
     expect(found?.text()).toBe('');
   });
 
-  test('get returns undefined for what is not there, and fails for all else', async () => {
+  test('get returns undefined for a missing document or version, and rejects on other errors', async () => {
     member.onUnary(configService.get, (request, call) =>
       call.refuse(request.version > 0 ? 'VERSION_NOT_FOUND' : request.key === 'a' ? 'CONFIG_NOT_FOUND' : 'INVALID_KEY'),
     );
@@ -114,12 +114,12 @@ describe('config calls', () => {
     await expect(config.get('prod/?')).rejects.toMatchObject({ reason: 'INVALID_KEY' });
   });
 
-  test('a name without a slash is refused with a sentence, by a rejection', async () => {
+  test('a name without a slash rejects the promise with a clear message', async () => {
     for (const call of [config.get('prod'), config.put('prod', 'x'), config.publish([{ name: 'prod', delete: true }])])
       await expect(call).rejects.toMatchObject({ reason: 'INVALID_NAME', message: expect.stringContaining("'prod'") });
   });
 
-  test('putJson stores JSON text and says so', async () => {
+  test('putJson stores JSON with a JSON content type', async () => {
     member.onUnary(configService.put, (request, call) => {
       expect(request).toMatchObject({ contentType: 'application/json', author: 'me' });
       expect(request.value.toString()).toBe('{"a":[1,2]}');
@@ -129,7 +129,7 @@ describe('config calls', () => {
     await expect(config.putJson('prod/a', undefined)).rejects.toMatchObject({ reason: 'INVALID_FIELD' });
   });
 
-  test('delete and rollback pass on their condition', async () => {
+  test('delete and rollback send their condition', async () => {
     member.onUnary(configService.delete, (request, call) => {
       expect(request).toMatchObject({ key: 'a', ifVersion: 0, comment: 'c' });
       call.answer({ header, version: 2 });
@@ -142,7 +142,7 @@ describe('config calls', () => {
     expect(await config.rollback('prod/a', 1, { ifVersion: 2 })).toEqual({ version: 3, revision: 12 });
   });
 
-  test('publish sends changes and preconditions as one', async () => {
+  test('publish sends changes and preconditions in one request', async () => {
     const seen: PublishRequest[] = [];
     member.onUnary(configService.publish, (request, call) => {
       seen.push(request);
@@ -167,7 +167,7 @@ describe('config calls', () => {
     expect(seen[0]?.requestId).not.toBe('');
   });
 
-  test('list goes through all pages, and no further than it is read', async () => {
+  test('list fetches all pages lazily', async () => {
     const seen: ListConfigRequest[] = [];
     member.onUnary(configService.list, (request, call) => {
       seen.push(request);

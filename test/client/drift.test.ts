@@ -14,7 +14,7 @@ const instance = (id: string, revision: number) =>
   ({ namespace: 'prod', service: 'compute', id, status: 1, revision }) as const;
 const ref = (id: string) => ({ namespace: 'prod', service: 'compute', id });
 
-/** By the words of ListInstancesResponse.checksum. */
+/** Computes the checksum as documented for ListInstancesResponse.checksum. */
 function checksum(...instances: readonly { id: string; revision: number }[]): number {
   let sum = 0n;
   for (const { id, revision } of instances) {
@@ -51,10 +51,10 @@ function events(afterRevision?: number) {
   return async (): Promise<RegistryEvent | undefined> => (await watch.next()).value;
 }
 
-test('a watch whose checksums are right is left alone', async () => {
+test('a watch with matching checksums is not restarted', async () => {
   const next = events();
   const first = next();
-  await until('it has begun', () => streams.length === 1);
+  await until('the watch has started', () => streams.length === 1);
   const [a, b, c] = [instance('a', 3), instance('b', 4), instance('a', 6)];
   snapshot(5, [a, b], checksum(a, b));
   await first;
@@ -69,10 +69,10 @@ test('a watch whose checksums are right is left alone', async () => {
 test.each<[string, (missed: number) => WatchRegistryResponseIn]>([
   ['a change', (sum) => ({ header: { revision: 7 }, changes: { updated: [instance('c', 7)] }, checksum: sum })],
   ['progress', (sum) => ({ header: { revision: 7 }, progress: {}, checksum: sum })],
-])('one that has missed something begins anew when %s shows it', async (_what, response) => {
+])('a watch that missed a change resyncs when %s reveals the mismatch', async (_what, response) => {
   const next = events();
   const first = next();
-  await until('it has begun', () => streams.length === 1);
+  await until('the watch has started', () => streams.length === 1);
   const [a, b, c] = [instance('a', 3), instance('b', 6), instance('c', 7)];
   snapshot(5, [a], checksum(a));
   await first;
@@ -85,10 +85,10 @@ test.each<[string, (missed: number) => WatchRegistryResponseIn]>([
   expect(complaints).toEqual(['a watch has diverged from the store; restarting it with a snapshot']);
 });
 
-test('a snapshot that contradicts itself is told of and passed on: there is nothing better', async () => {
+test('a snapshot with a wrong checksum is logged and still delivered', async () => {
   const next = events();
   const first = next();
-  await until('it has begun', () => streams.length === 1);
+  await until('the watch has started', () => streams.length === 1);
   snapshot(5, [instance('a', 3)], 1);
   expect(await first).toMatchObject({ kind: 'snapshot', revision: 5 });
   send({ header: { revision: 6 }, changes: { updated: [instance('b', 6)] }, checksum: 2 });
@@ -96,18 +96,18 @@ test('a snapshot that contradicts itself is told of and passed on: there is noth
   expect([requests.length, complaints]).toEqual([1, ['a watch snapshot does not match its checksum']]);
 });
 
-test('a watch that was resumed by its caller has nothing to compare', async () => {
+test('a watch resumed by its caller skips the checksum comparison', async () => {
   const next = events(4);
   const first = next();
-  await until('it has begun', () => streams.length === 1);
+  await until('the watch has started', () => streams.length === 1);
   send({ header: { revision: 6 }, changes: { updated: [instance('b', 6)] }, checksum: 12 });
   expect(await first).toMatchObject({ kind: 'changes', revision: 6 });
   expect(complaints).toEqual([]);
 });
 
-test('a view counts how often it was put right', async () => {
+test('a view counts its resyncs after a checksum mismatch', async () => {
   const view = cluster.client().registry.view('prod', 'compute');
-  await until('it has begun', () => streams.length === 1);
+  await until('the watch has started', () => streams.length === 1);
   const a = instance('a', 3);
   snapshot(5, [a], checksum(a));
   await view.ready();
@@ -115,6 +115,6 @@ test('a view counts how often it was put right', async () => {
   send({ header: { revision: 6 }, changes: { updated: [instance('b', 6)] }, checksum: checksum(a) });
   await until('restarting it with a snapshot', () => streams.length === 2);
   snapshot(6, [a], checksum(a));
-  await until('it is put right', () => view.revision === 6);
+  await until('the view has resynced', () => view.revision === 6);
   expect([view.drifts, [...view.current.keys()]]).toEqual([1, ['a']]);
 });

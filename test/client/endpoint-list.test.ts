@@ -11,7 +11,7 @@ test.each<[string | string[], string[]]>([
     ['https://n1:7101/', 'HTTPS://n2:7101'],
     ['n1:7101', 'n2:7101'],
   ],
-])('%j means %j', (given, addresses) => {
+])('parses %j as %j', (given, addresses) => {
   expect(parseEndpoints(given)).toEqual(addresses);
 });
 
@@ -23,6 +23,6 @@ test.each([
   ['n1:71010', "endpoint 'n1:71010' is not host:port"],
   ['https://ann:secret@n1:7101', "endpoint 'https://…@n1:7101' is not host:port"],
   ['', 'endpoints is empty'],
-])('%j is refused', (endpoints, message) => {
+])('rejects %j', (endpoints, message) => {
   expect(() => connect({ endpoints })).toThrow(expect.objectContaining({ reason: 'INVALID_FIELD', message }));
 });

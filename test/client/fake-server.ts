@@ -1,4 +1,4 @@
-/** Members that do what a test says: answer, refuse, hang, cut a stream in the middle, die and come back on the same port. */
+/** Scriptable fake members that can respond, reject, hang, break a stream, and restart on the same port. */
 import {
   Metadata,
   Server,
@@ -22,32 +22,32 @@ import {
 import { ErrorInfo, RetryInfo, Status } from '../../src/wire/proto/gen/rpc.js';
 import type { Method } from '../../src/wire/proto/schema.js';
 
-/** One unary call that a fake member got. */
+/** A unary call received by a fake member. */
 export interface FakeCall<Res extends object> {
   answer(response: Res): void;
   refuse(reason: Reason | string, code?: Code, metadata?: Record<string, string>): void;
-  /** Fails like a transport does: a code without details. */
+  /** Fails like a transport error, with a status code but no error details. */
   fail(code: number, text: string): void;
   readonly cancelled: boolean;
-  /** Time that the caller gives, milliseconds. */
+  /** The time until the caller's deadline, in milliseconds. */
   readonly timeLeftMs: number;
 }
 
-/** One server stream that a fake member serves. */
+/** A server stream of a fake member. */
 export interface FakeStream<Res extends object> {
   send(response: Res): void;
-  /** The caller reads fast enough. */
+  /** False while the client applies backpressure. */
   readonly ready: boolean;
   end(): void;
   refuse(reason: Reason | string): void;
-  /** Breaks off as a lost connection does. */
+  /** Aborts the stream as a lost connection would. */
   cut(): void;
   readonly cancelled: boolean;
 }
 
 export type FakeKeepAlive = ServerDuplexStream<KeepAliveRequest, KeepAliveResponseIn>;
 
-/** The answering half of a call of bulk writes. */
+/** The response side of a bulk write stream. */
 export interface FakeBulk {
   answer(response: BulkWriteResponseIn): void;
   refuse(reason: Reason): void;
@@ -58,7 +58,7 @@ export class FakeMember {
   private server: Server | undefined;
   private port = 0;
   private readonly registrations: ((server: Server) => void)[] = [];
-  /** Handlers by path; the newest counts. */
+  /** Handlers by RPC path. A new handler replaces the previous one. */
   private readonly handlers = new Map<string, unknown>();
 
   static async start(): Promise<FakeMember> {
@@ -71,7 +71,7 @@ export class FakeMember {
     return `127.0.0.1:${this.port}`;
   }
 
-  /** (Re)starts on the port it had. */
+  /** Starts the server, or restarts it on the same port. */
   async listen(): Promise<void> {
     const server = new Server();
     for (const register of this.registrations) register(server);
@@ -174,7 +174,7 @@ export class FakeMember {
         (stream: ServerDuplexStream<BulkWriteRequest, BulkWriteResponseIn>) => {
           stream.on('error', () => {});
           stream.on('end', () => stream.end());
-          // What still comes after the status is sent is not for anybody.
+          // Ignore requests that arrive after the status was sent.
           let over = false;
           const fail = (error: object): void => {
             over = true;
@@ -219,7 +219,10 @@ function refusal(reason: string, code = reasons[reason as Reason] as number, met
   return { code, details: `refused: ${reason}`, metadata: trailer };
 }
 
-/** Short pauses. What is done when nobody answers is off: a slow machine must not look like a hung member. */
+/**
+ * Short delays for tests. Hedging and silence timeouts are effectively off, so that a slow host does not look like a
+ * hung member.
+ */
 export const fastTuning: Partial<Tuning> = {
   hedgeAfterMs: 60_000,
   sweepMs: 5,
@@ -234,7 +237,7 @@ export const fastTuning: Partial<Tuning> = {
   reconnectCapMs: 20,
 };
 
-/** Some fake members and clients of them; stop() ends all of it. */
+/** A set of fake members and their clients. stop() shuts down all of them. */
 export class FakeCluster {
   readonly members: FakeMember[] = [];
   private readonly clients: QuorateClient[] = [];
@@ -251,7 +254,7 @@ export class FakeCluster {
     return member;
   }
 
-  /** A client that begins with member 0. */
+  /** Creates a client that starts with member 0. */
   client(options: Partial<ConnectOptions> = {}, tuning: Partial<Tuning> = {}): QuorateClient {
     const endpoints = this.members.map((member) => member.address);
     const client = connectWith({ endpoints, random: beginFirst(), ...options }, { ...fastTuning, ...tuning });
@@ -265,7 +268,7 @@ export class FakeCluster {
   }
 }
 
-/** Begins with member 0; pauses are half of their ceiling. */
+/** Returns a fake random source that selects member 0 and then makes each backoff half of its maximum. */
 function beginFirst(): () => number {
   let begun = false;
   return () => {

@@ -17,7 +17,7 @@ it('a check in a response is a Required<HealthCheck>, which needs none of the la
   ]);
 });
 
-it('a HealthCheck takes the options of its kind only', () => {
+it('a HealthCheck accepts only the options of its kind', () => {
   const http: HealthCheck = { kind: 'http', method: 'POST', tls: true, verifyTls: true };
   // @ts-expect-error A gRPC check has no method.
   const grpc: HealthCheck = { kind: 'grpc', method: 'POST' };

@@ -12,7 +12,7 @@ const page = (ids: readonly string[], next?: string, paged = true): InstancePage
   );
 const idsOf = (instances: readonly Instance[]) => instances.map(({ id }) => id);
 
-/** Answers one after the other; what was asked for is kept. */
+/** A fake member that returns the given responses in order and records the requested page tokens. */
 function member(...answers: (InstancePage | QuorateError)[]) {
   const tokens: string[] = [];
   const ask = async ({ pageToken }: { pageToken: string }): Promise<InstancePage> => {
@@ -25,19 +25,19 @@ function member(...answers: (InstancePage | QuorateError)[]) {
 }
 const compacted = () => new QuorateError('REVISION_COMPACTED', 'gone');
 
-it('fetches one page after the other', async () => {
+it('fetches all pages in order', async () => {
   const { ask, tokens } = member(page(['a', 'b'], 't1'), page(['c'], 't2'), page([]));
   expect(idsOf(await allInstances(ask))).toEqual(['a', 'b', 'c']);
   expect(tokens).toEqual(['', 't1', 't2']);
 });
 
-it('takes all from a member that knows no pages, whichever page it was asked for', async () => {
+it('uses the complete list from a member without pagination, on any page', async () => {
   expect(idsOf(await allInstances(member(page(['a', 'b'], undefined, false)).ask))).toEqual(['a', 'b']);
   const { ask } = member(page(['a'], 't1'), page(['a', 'b', 'c'], undefined, false));
   expect(idsOf(await allInstances(ask))).toEqual(['a', 'b', 'c']);
 });
 
-it('begins anew when the revision is gone, but not for ever', async () => {
+it('restarts a limited number of times when the revision is compacted', async () => {
   const { ask, tokens } = member(page(['a'], 't1'), compacted(), page(['b']));
   expect(idsOf(await allInstances(ask))).toEqual(['b']);
   expect(tokens).toEqual(['', 't1', '']);

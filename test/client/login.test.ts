@@ -1,4 +1,4 @@
-/** The client where users are on. */
+/** Tests the client with authentication enabled. */
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -66,7 +66,7 @@ afterEach(async () => {
 });
 
 describe('a password', () => {
-  it('costs one login for all calls, and one more when the session has ended', async () => {
+  it('needs one login for all requests, and another after the session ends', async () => {
     const logins = vi.spyOn(Authenticator.prototype, 'login');
     const own = client(ann);
     for (const count of [1, 2]) {
@@ -76,7 +76,7 @@ describe('a password', () => {
     }
   });
 
-  it('that is wrong is not tried again, until its file holds another', async () => {
+  it('that is wrong is not retried until its file changes', async () => {
     const logins = vi.spyOn(Authenticator.prototype, 'login');
     const own = client({ user: 'ann', passwordFile: saved('wrong') });
     expect([await put(own), await put(own)]).toEqual(['LOGIN_FAILED', 'LOGIN_FAILED']);
@@ -89,20 +89,20 @@ describe('a password', () => {
     expect(await put(own)).toBe('ok');
   });
 
-  it('may have blank lines around it in its file, but spaces count', async () => {
+  it('may be surrounded by blank lines in its file, but spaces are significant', async () => {
     expect(await put(client({ user: 'ann', passwordFile: saved(`\n${ann.password}\n \t\n`) }))).toBe('ok');
     await expect(client({ user: 'ann', passwordFile: saved(`${ann.password} \n`) }).auth.whoAmI()).rejects.toThrow(
       'leading or trailing whitespace',
     );
   });
 
-  it('is left aside where members know no users', async () => {
+  it('is ignored if the members do not support authentication', async () => {
     await root.auth.disable();
     vi.spyOn(Authenticator.prototype, 'login').mockRejectedValue(new QuorateError('UNIMPLEMENTED', 'no such method'));
     expect(await put(client(ann))).toBe('ok');
   });
 
-  it('gives a new session each day, also while nothing is denied', async () => {
+  it('renews its session daily, even if no request is denied', async () => {
     await root.auth.disable();
     const own = client(ann);
     await put(own);
@@ -111,7 +111,7 @@ describe('a password', () => {
     expect(await own.auth.whoAmI()).toMatchObject({ user: 'ann' });
   });
 
-  it('waits unused until users are on', async () => {
+  it('is unused until authentication is enabled', async () => {
     await root.auth.disable();
     const own = client({ user: 'bob', password: 'later' });
     expect(await put(own)).toBe('ok');
@@ -120,7 +120,7 @@ describe('a password', () => {
     expect(await own.auth.whoAmI()).toMatchObject({ user: 'bob', by: 'password' });
   });
 
-  it('keeps watches, registrations and bulk writes going from session to session', async () => {
+  it('keeps watches, registrations and bulk writes running across sessions', async () => {
     const own = client(ann);
     const view = own.registry.view('prod', 'web');
     const bulk = own.bulk();
@@ -143,7 +143,7 @@ describe('a password', () => {
 });
 
 describe('a token', () => {
-  it('is read again from its file when it is refused', async () => {
+  it('is reread from its file when it is rejected', async () => {
     vi.stubEnv('QUORATE_TOKEN_FILE', saved(users.token('ann', 'old')));
     const own = client();
     const view = own.registry.view('prod', 'web');
@@ -155,7 +155,7 @@ describe('a token', () => {
     expect(await put(client({ anonymous: true }))).toBe('LOGIN_REQUIRED');
   });
 
-  it('that is taken back holds up views and registrations until there is another', async () => {
+  it('that is revoked suspends views and registrations until it is replaced', async () => {
     const own = client({ tokenFile: saved(users.token('ann', 'old')) });
     const view = own.registry.view('prod', 'web');
     const registration = await own.registry.register(instance, { ttlMs: 1_000 });
@@ -168,7 +168,7 @@ describe('a token', () => {
 });
 
 describe('a denial', () => {
-  it('after an attempt that may have been applied leaves the outcome open', async () => {
+  it('after an attempt that may have been applied is reported as OUTCOME_UNKNOWN', async () => {
     vi.spyOn(api.replica, 'submit').mockImplementationOnce(() => {
       users.revoke('web', 'config write prod/*');
       throw new QuorateError('NO_QUORUM', 'no majority');
@@ -179,14 +179,14 @@ describe('a denial', () => {
     });
   });
 
-  it('after a member that could not be reached is certain', async () => {
+  it('after an unreachable member is reported as a definite failure', async () => {
     const gone = await startApi();
     const endpoints = [gone, api].map(({ server }) => `127.0.0.1:${server.port}`);
     await gone.stop();
     expect(await put(client({ endpoints, random: () => 0 }))).toBe('LOGIN_REQUIRED');
   });
 
-  it('of a bulk writer from its start is certain', async () => {
+  it('of the first bulk write is reported as a definite failure', async () => {
     for (const [reason, options] of Object.entries({ LOGIN_REQUIRED: {}, INVALID_TOKEN: { token: 'unknown' } })) {
       const bulk = client(options).bulk();
       await bulk.publish('prod/a', '1');
@@ -195,7 +195,7 @@ describe('a denial', () => {
     expect(await root.config.get('prod/a')).toBeUndefined();
   });
 
-  it('ends a watch, while a binding goes on when the file has the new password', async () => {
+  it('ends a watch, but a binding resumes once the file has the new password', async () => {
     await put(root);
     const own = client({ user: 'ann', passwordFile: saved(ann.password) });
     const schema = z.object({ a: z.string() });
@@ -211,7 +211,7 @@ describe('a denial', () => {
     await soon(() => [binding.error, binding.current.a]).toEqual([undefined, '2']);
   });
 
-  it('leaves a grpc-js channel its instances, and it follows again when the grant is back', async () => {
+  it('leaves a grpc-js channel its last instances, and updates resume when the permission is restored', async () => {
     const same = (bytes: Buffer) => bytes;
     const serve = async (name: string) => {
       const server = new Server();
@@ -246,7 +246,7 @@ describe('a denial', () => {
     expect(await caller('db')()).toContain('lacks the grant "service read prod/db"');
   });
 
-  it('leaves open what became of bulk writes under way', async () => {
+  it('during bulk writes is reported as OUTCOME_UNKNOWN', async () => {
     const bulk = client({ token: users.token('ann', 't') }).bulk();
     await bulk.put('a', '1');
     await bulk.flush();
@@ -258,7 +258,7 @@ describe('a denial', () => {
 });
 
 describe('credentials', () => {
-  it('of the environment add only what the options lack', () => {
+  it('from the environment only fill in missing options', () => {
     const environment = { QUORATE_USER: 'u', QUORATE_PASSWORD: 'p', QUORATE_TOKEN: 't' };
     expect(chooseCredentials({ user: 'ann' }, environment)).toEqual({ user: 'ann', password: 'p' });
     expect(chooseCredentials({ passwordFile: 'f' }, environment)).toEqual({ user: 'u', passwordFile: 'f' });
@@ -266,7 +266,7 @@ describe('credentials', () => {
     expect(() => chooseCredentials({}, environment)).toThrow('QUORATE_USER or QUORATE_TOKEN, not both');
   });
 
-  it('that cannot be used are refused at once, and not shown', () => {
+  it('that are invalid are rejected immediately and not shown in the error', () => {
     expect(() => client({ user: 'ann' })).toThrow('requires a password');
     expect(() => client({ password: 'p' })).toThrow('requires a user');
     expect(() => client(JSON.parse('{"user":"ann","password":1234}'))).toThrow(/^password must be a string$/);

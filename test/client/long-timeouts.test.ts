@@ -26,9 +26,9 @@ afterEach(() => {
   return cluster.stop();
 });
 
-// Each mock replies only after a short timeout has expired beside the long one.
+// Each mock replies only after a concurrent short timeout has expired.
 describe.each([hours720, Number.MAX_SAFE_INTEGER, Number.MAX_VALUE, Infinity])('a timeout of %d ms', (timeoutMs) => {
-  test('lets a call wait, as an option of the call or of the client', async () => {
+  test('lets a request wait, whether set on the request or on the client', async () => {
     const replies: (() => void)[] = [];
     cluster.member(0).onUnary(configService.put, (_request, call) => {
       replies.push(() => call.answer({ header, version: 1 }));
@@ -68,7 +68,7 @@ describe.each([hours720, Number.MAX_SAFE_INTEGER, Number.MAX_VALUE, Infinity])('
   });
 });
 
-test('a call with a timeout of 720 hours fails when they have passed', async () => {
+test('a request with a timeout of 720 hours fails after that time', async () => {
   let isAsked = false;
   cluster.member(0).onUnary(configService.get, () => {
     isAsked = true;

@@ -10,7 +10,7 @@ const ttlMs = 450;
 
 describe('a registration', () => {
   let cluster: FakeCluster;
-  /** Leases and when they run out, over all members, as if they were replicated. */
+  /** Lease expiry times, shared by all fake members as if replicated. */
   let leases: Map<string, number>;
   let granted: RegisterRequest[];
   let deregistered: DeregisterRequest[];
@@ -55,7 +55,7 @@ describe('a registration', () => {
     });
   }
 
-  test('sends what the owner said, and keeps the lease alive three times in its life', async () => {
+  test('sends the instance data and renews its lease three times per TTL', async () => {
     const { registry } = cluster.client();
     const registration = await registry.register(
       { ...instance, zone: 'z1', metadata: { a: 'b' }, status: 'DRAINING' },
@@ -68,7 +68,7 @@ describe('a registration', () => {
     expect(registration.state).toBe('registered');
     const begun = performance.now();
     await until('some renewals', () => renewals.length >= 4);
-    // Four thirds of the TTL, less what they may come early.
+    // Four renewals take 4/3 of the TTL, minus the amount by which they may be early.
     expect(performance.now() - begun).toBeGreaterThan(ttlMs);
     expect(new Set(renewals.map(({ lease }) => lease))).toEqual(new Set([registration.lease]));
     expect(registration.state).toBe('registered');
@@ -84,7 +84,7 @@ describe('a registration', () => {
     expect(streams.size).toBe(1);
   });
 
-  test('is kept alive through the death of a member and through one that hangs', async () => {
+  test('stays alive when one member dies and another hangs', async () => {
     const { registry } = cluster.client();
     const registration = await registry.register(instance, { ttlMs });
     await until('the first member renews', () => renewals.some(({ position }) => position === 0));
@@ -96,7 +96,7 @@ describe('a registration', () => {
     expect(granted).toHaveLength(1);
   });
 
-  test('is made anew with the same data when its lease is gone', async () => {
+  test('re-registers with the same data when its lease is lost', async () => {
     const states: RegistrationState[] = [];
     const { registry } = cluster.client();
     const registration = await registry.register(
@@ -105,7 +105,7 @@ describe('a registration', () => {
     );
     const first = registration.lease;
     leases.delete(first);
-    await until('it is registered anew', () => registration.state === 'reregistered');
+    await until('it has re-registered', () => registration.state === 'reregistered');
     expect(states).toEqual(['registered', 'lost', 'reregistered']);
     expect(registration.lease).not.toBe(first);
     expect(granted).toHaveLength(2);
@@ -118,7 +118,7 @@ describe('a registration', () => {
     expect(deregistered[0]?.lease).toBe(registration.lease);
   });
 
-  test('keeps trying when registering anew is refused', async () => {
+  test('keeps retrying if re-registration is rejected', async () => {
     const { registry } = cluster.client();
     const registration = await registry.register(instance, { ttlMs });
     let refusals = 0;
@@ -129,11 +129,11 @@ describe('a registration', () => {
     });
     leases.clear();
     leases.set('bb', Number.POSITIVE_INFINITY);
-    await until('it is registered anew', () => registration.state === 'reregistered');
+    await until('it has re-registered', () => registration.state === 'reregistered');
     expect(registration.lease).toBe('bb');
   });
 
-  test('is removed on close, with its lease as condition; keep-alives end', async () => {
+  test('deregisters on close, conditional on its lease, and stops its keep-alives', async () => {
     const { registry } = cluster.client();
     const registration = await registry.register(instance, { ttlMs });
     await until('it is renewed', () => renewals.length > 0);
@@ -153,7 +153,7 @@ describe('a registration', () => {
     await expect(registration.setStatus('DOWN')).rejects.toMatchObject({ reason: 'CANCELLED' });
   });
 
-  test('close never fails: neither when a successor has the name nor when no member answers', async () => {
+  test('closes without an error if it was replaced or no member responds', async () => {
     const { registry } = cluster.client();
     const [replaced, cutOff] = await Promise.all([
       registry.register(instance, { ttlMs }),
@@ -166,7 +166,7 @@ describe('a registration', () => {
     expect(cutOff.state).toBe('closed');
   });
 
-  test('is left to its lease on close when the owner wants so', async () => {
+  test('is left to expire on close with deregisterOnClose: false', async () => {
     const { registry } = cluster.client();
     const registration = await registry.register(instance, { ttlMs, deregisterOnClose: false });
     await registration.close();
@@ -181,7 +181,7 @@ describe('a registration', () => {
     expect(deregistered).toHaveLength(1);
   });
 
-  test('changes its status and its data on its lease, and takes both along when made anew', async () => {
+  test('updates its status and data on its lease, and keeps both when it re-registers', async () => {
     const statuses: number[] = [];
     for (const member of cluster.members)
       member.onUnary(registryService.setStatus, (request, call) => {
@@ -196,11 +196,11 @@ describe('a registration', () => {
     await registration.update({ weight: 50 });
     expect(granted[1]).toMatchObject({ lease: registration.lease, instance: { weight: 50, status: 2, port: 5000 } });
     leases.clear();
-    await until('it is registered anew', () => registration.state === 'reregistered');
+    await until('it has re-registered', () => registration.state === 'reregistered');
     expect(granted[2]).toMatchObject({ lease: '', instance: { weight: 50, status: 2, port: 5000 } });
   });
 
-  test('ends when a newer registration has the instance, and does not take it back', async () => {
+  test('closes when a newer registration takes over the instance, and does not reclaim it', async () => {
     const { registry } = cluster.client();
     const states: RegistrationState[] = [];
     let told = 0;
@@ -226,7 +226,7 @@ describe('a registration', () => {
     expect(deregistered).toEqual([]);
   });
 
-  test('ends with a call that finds a newer registration', async () => {
+  test('closes when a request reveals a newer registration', async () => {
     const { registry } = cluster.client();
     const calls = [
       (registration: Registration) => registration.update({ weight: 5 }),
@@ -245,7 +245,7 @@ describe('a registration', () => {
     }
   });
 
-  test('an update that finds the lease gone registers anew and waits for that', async () => {
+  test('re-registers before completing an update that finds the lease gone', async () => {
     const { registry } = cluster.client();
     const registration = await registry.register(instance, { ttlMs: 60_000 });
     leases.clear();
@@ -254,7 +254,7 @@ describe('a registration', () => {
     expect(granted.at(-1)).toMatchObject({ lease: '', instance: { weight: 7 } });
   });
 
-  test('data that change while it is made anew are sent after it, on the new lease', async () => {
+  test('sends an update made during re-registration afterward, on the new lease', async () => {
     const { registry } = cluster.client();
     const registration = await registry.register(instance, { ttlMs });
     const sent: RegisterRequest[] = [];
@@ -266,7 +266,7 @@ describe('a registration', () => {
     });
     leases.clear();
     leases.set('dd', Number.POSITIVE_INFINITY);
-    await until('it is being made anew', () => answer);
+    await until('re-registration has started', () => answer);
     const update = registration.update({ weight: 8 });
     answer?.();
     await update;
@@ -274,7 +274,7 @@ describe('a registration', () => {
     expect(registration.state).toBe('reregistered');
   });
 
-  describe('data that the store does not take', () => {
+  describe('rejected instance data', () => {
     let answerLater: boolean;
     let later: (() => void) | undefined;
     beforeEach(() => {
@@ -298,22 +298,22 @@ describe('a registration', () => {
         });
     });
 
-    test('are forgotten: later changes go through, and so does a registration anew', async () => {
+    test('is discarded, so that later updates and re-registration succeed', async () => {
       const registration = await cluster.client().registry.register(instance, { ttlMs });
       await expect(registration.update({ zone: 'wrong' })).rejects.toMatchObject({ reason: 'INVALID_FIELD' });
       expect(registration.instance).toEqual(instance);
       await registration.update({ weight: 9 });
       leases.clear();
-      await until('it is registered anew', () => registration.state === 'reregistered');
+      await until('it has re-registered', () => registration.state === 'reregistered');
       expect(granted.at(-1)).toMatchObject({ lease: '', instance: { weight: 9, zone: '' } });
     });
 
-    test('are refused also while it is made anew, and do not keep it from that', async () => {
+    test('is also rejected during re-registration, without blocking it', async () => {
       const registration = await cluster.client().registry.register(instance, { ttlMs: 60_000 });
       leases.clear();
       answerLater = true;
       const good = registration.update({ weight: 9 });
-      await until('it is made anew', () => later);
+      await until('re-registration has started', () => later);
       const bad = registration.update({ zone: 'wrong' });
       answerLater = false;
       later?.();
@@ -326,7 +326,7 @@ describe('a registration', () => {
     });
   });
 
-  test('closing while it is made anew removes what that has made', async () => {
+  test('closed during re-registration deregisters the new lease', async () => {
     const { registry } = cluster.client();
     const registration = await registry.register(instance, { ttlMs });
     let answer: (() => void) | undefined;
@@ -334,14 +334,14 @@ describe('a registration', () => {
       answer = () => call.answer({ lease: 'cc', ttlMs });
     });
     leases.clear();
-    await until('it is being made anew', () => answer);
+    await until('re-registration has started', () => answer);
     const closing = registration.close();
     answer?.();
     await closing;
     expect(deregistered.map(({ lease }) => lease)).toEqual(['cc']);
   });
 
-  test('a failing listener does not stop it', async () => {
+  test('survives a listener that throws', async () => {
     const { registry } = cluster.client();
     const registration = await registry.register(instance, {
       ttlMs,
@@ -350,6 +350,6 @@ describe('a registration', () => {
       },
     });
     leases.clear();
-    await until('it is registered anew', () => registration.state === 'reregistered');
+    await until('it has re-registered', () => registration.state === 'reregistered');
   });
 });

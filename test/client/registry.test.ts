@@ -1,4 +1,4 @@
-/** Settings of services, as they go to a member and as they come back. */
+/** Tests how the client sends and decodes service settings. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import {
   type GetServiceRequest,
@@ -27,7 +27,7 @@ describe('putService', () => {
       });
   });
 
-  test('sends all settings, and gives the version and the revision', async () => {
+  test('sends all settings and returns the version and revision', async () => {
     const { registry } = cluster.client();
     const put = await registry.putService('prod', 'compute', {
       guard: { off: false, percent: 60, atLeast: 4, windowMs: 10_000, holdMs: 20_000 },
@@ -52,13 +52,13 @@ describe('putService', () => {
     });
   });
 
-  test('what is left out is left to the member', async () => {
+  test('leaves omitted settings to the member', async () => {
     await cluster.client().registry.putService('prod', 'compute', {});
     expect(asked[0]).toMatchObject({ settings: { guard: null, policy: '', checks: [] } });
     expect(asked[0]).not.toHaveProperty('ifVersion', 0);
   });
 
-  test('each call has an id of its own, which its retries share', async () => {
+  test('uses a unique request ID per call, shared by its retries', async () => {
     const { registry } = cluster.client();
     cluster.member(0).onUnary<PutServiceRequest, PutServiceResponseIn>(registryService.putService, (request, call) => {
       asked.push(request);
@@ -74,7 +74,7 @@ describe('putService', () => {
     expect(ids('a')).not.toEqual(ids('b'));
   });
 
-  test('a condition on the version goes along, 0 too, and its refusal comes back', async () => {
+  test('sends ifVersion, including 0, and reports a mismatch', async () => {
     const { registry } = cluster.client();
     await registry.putService('prod', 'compute', {}, { ifVersion: 0 });
     expect(asked[0]).toMatchObject({ ifVersion: 0 });
@@ -97,7 +97,7 @@ describe('getService', () => {
       });
   });
 
-  test('gives settings, counts and the guard', async () => {
+  test('returns the settings, instance counts and self-preservation state', async () => {
     const guard = { off: false, percent: 50, atLeast: 3, windowMs: 30_000, holdMs: 600_000 };
     const pace = { port: 0, intervalMs: 10_000, timeoutMs: 2_000, rise: 2, fall: 3 };
     answer = {
@@ -106,7 +106,7 @@ describe('getService', () => {
         name: 'compute',
         guard,
         policy: 'a policy of a newer version',
-        // The last is of a kind that this client does not know.
+        // The last check has a kind that this client does not know.
         checks: [{ ...pace, http: { path: '/ready' } }, { ...pace, grpc: { service: '' } }, { ...pace }],
         version: 4,
       },
@@ -133,7 +133,7 @@ describe('getService', () => {
     expect(asked[0]).toMatchObject({ namespace: 'prod', name: 'compute' });
   });
 
-  test('a guard that holds nothing has no time, and the caller says how new the answer must be', async () => {
+  test('has no timestamp while self-preservation is inactive, and sends the read options', async () => {
     answer = { settings: { namespace: 'prod', name: 'compute' } };
     const info = await cluster
       .client()

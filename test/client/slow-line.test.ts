@@ -3,7 +3,7 @@ import { configService } from '../../src/wire/proto/gen/quorate.js';
 import { Link } from '../chaos/link.js';
 import { FakeCluster } from './fake-server.js';
 
-test('a call gets across a line on which pings are answered too late', async () => {
+test('a request succeeds on a slow link even if pings time out', async () => {
   const cluster = await FakeCluster.start(1);
   onTestFinished(() => cluster.stop());
   const member = cluster.member(0);

@@ -36,7 +36,7 @@ function ask(options: ConnectOptions): Promise<number> {
   return client.cluster.status({ endpoint: String(options.endpoints) }).then(({ memberId }) => memberId);
 }
 
-test('asks members that its CA has signed', async () => {
+test('connects only to members signed by its CA', async () => {
   const address = await serve();
   expect(await ask({ endpoints: address, tls: { ca: ca.cert } })).toBeGreaterThan(0);
   const { cert } = await authority();
@@ -44,14 +44,14 @@ test('asks members that its CA has signed', async () => {
   await expect(ask({ endpoints: address })).rejects.toThrow(/does not use TLS.*use https/);
 });
 
-test('shows its own certificate where members ask for one', async () => {
+test('presents a client certificate if the member requires one', async () => {
   const address = await serve('required');
   const { cert, key } = await clientTexts(ca);
   expect(await ask({ endpoints: address, tls: { ca: ca.cert, cert, key } })).toBeGreaterThan(0);
   await expect(ask({ endpoints: address, tls: { ca: ca.cert } })).rejects.toThrow(/presented no certificate/);
 });
 
-test('finds the CA of https:// endpoints in the environment', async () => {
+test('reads the CA for https:// endpoints from the environment', async () => {
   const address = await serve();
   const file = path.join(directory, 'ca.crt');
   await writeFile(file, ca.cert);
@@ -63,7 +63,7 @@ test('finds the CA of https:// endpoints in the environment', async () => {
   );
 });
 
-test('says at once what is wrong with its certificates', async () => {
+test('rejects invalid certificate options immediately', async () => {
   const endpoints = await serve();
   const { cert, key } = await clientTexts(ca);
   expect(() => connect({ endpoints, tls: { cert } })).toThrow('tls needs both cert and key, or neither');

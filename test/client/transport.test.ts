@@ -1,4 +1,4 @@
-/** Both transports against Node's own HTTP/2, which shares no code with ours. */
+/** Tests both transports against Node's HTTP/2 server, which shares no code with ours. */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import {
@@ -98,14 +98,14 @@ describe.each([
     });
   });
 
-  it('carries more calls than the server takes at once, and messages larger than any window', async () => {
+  it("handles more calls than the server's stream limit, and messages larger than any window", async () => {
     const transport = open(await serve(echo, createServer({ settings: { maxConcurrentStreams: 2 } })));
     const requests = [0, 1, 3_000_000, 16_379, 16_380, 70_000, 5].map((size) => randomBytes(size));
     const same = await Promise.all(requests.map(async (request) => (await call(transport, request))?.equals(request)));
     expect(same).toEqual(requests.map(() => true));
   });
 
-  it('holds up a stream that is not read, and no other', async () => {
+  it('applies backpressure to a paused stream without blocking others', async () => {
     const transport = open(await serve(echo));
     const stream = transport.duplexStream(method, {});
     const got: unknown[] = [];
@@ -120,7 +120,7 @@ describe.each([
     expect(got).toEqual(numbers);
   });
 
-  it('gives a status with its text and details', async () => {
+  it('returns the status with its message and metadata', async () => {
     const status = { 'grpc-status': '5', 'grpc-message': 'gr%C3%BCn', 'x-bin': 'aGVsbG8' };
     const { code, details, metadata } = await failing(
       call(open(await serve((stream) => stream.respond(status, { endStream: true })))),
@@ -131,12 +131,12 @@ describe.each([
   it.each<[string, Handler, number]>([
     ['a refused stream', (stream) => stream.close(constants.NGHTTP2_REFUSED_STREAM), Code.UNAVAILABLE],
     ["a proxy's 503", (stream) => stream.respond({ ':status': 503 }, { endStream: true }), Code.UNAVAILABLE],
-    ['too long an answer', (stream) => accept(stream).write(Buffer.of(0, 1, 0, 0, 0)), Code.RESOURCE_EXHAUSTED],
-  ])('has a code for %s', async (_what, handler, code) => {
+    ['an oversized response', (stream) => accept(stream).write(Buffer.of(0, 1, 0, 0, 0)), Code.RESOURCE_EXHAUSTED],
+  ])('maps %s to a status code', async (_what, handler, code) => {
     await expect(call(open(await serve(handler)))).rejects.toMatchObject({ code });
   });
 
-  it('ends a call at its deadline, and tells the server of one that is cancelled', async () => {
+  it('ends a call at its deadline, and resets a canceled stream', async () => {
     await expect(call(open(await serve(() => {})), hello, 20)).rejects.toMatchObject({ code: Code.DEADLINE_EXCEEDED });
     let served: ServerHttp2Stream | undefined;
     const stream = open(await serve((each) => (served = each))).serverStream(method, hello, {});
@@ -147,7 +147,7 @@ describe.each([
     await until('it is reset', () => served?.rstCode === constants.NGHTTP2_CANCEL || undefined);
   });
 
-  it('finishes a call after GOAWAY, and connects anew for the next', async () => {
+  it('finishes a call after GOAWAY and reconnects for the next', async () => {
     const transport = open(
       await serve((stream, headers) => {
         stream.session?.close();
@@ -157,7 +157,7 @@ describe.each([
     expect([await call(transport), await call(transport)]).toEqual([hello, hello]);
   });
 
-  it('tells a call that was never sent from one that was lost, and finds a server that comes later', async () => {
+  it('distinguishes an unsent call from a lost one, and connects to a server that starts later', async () => {
     const inDoubt = async (transport: Transport) =>
       mayHaveBeenApplied(failureOf(await failing(call(transport)), '').error);
     const [port] = await freePorts(1);
@@ -168,7 +168,7 @@ describe.each([
     expect(await inDoubt(open(await serve((stream) => stream.session?.destroy())))).toBe(true);
   });
 
-  it('gives up a server that has fallen silent', async () => {
+  it('times out a server that stops responding', async () => {
     const emptySettings = Buffer.of(0, 0, 0, 4, 0, 0, 0, 0, 0);
     const server = createServer().removeAllListeners('connection');
     server.on('connection', (socket) =>
@@ -181,7 +181,7 @@ describe.each([
     await expect(call(transport)).rejects.toMatchObject({ code: Code.UNAVAILABLE });
   });
 
-  it("shows its certificate, and checks the server's signer and address", async () => {
+  it("presents its certificate and verifies the server's issuer and address", async () => {
     const [ca, other] = await Promise.all([authority(), authority()]);
     const { cert, key } = await clientTexts(ca);
     const own = { ca: ca.cert, cert, key };

@@ -16,7 +16,7 @@ const name = 'prod/db/url';
 
 describe('a unary call', () => {
   let cluster: FakeCluster;
-  /** What each member was asked to put. */
+  /** The put requests that each member received. */
   let puts: PutConfigRequest[][];
 
   beforeEach(async () => {
@@ -45,12 +45,12 @@ describe('a unary call', () => {
     throw error;
   };
 
-  test('is answered by the first member', async () => {
+  test('is served by the first member', async () => {
     expect(await cluster.client().config.put(name, 'x')).toEqual({ version: 3, revision: 7 });
     expect(asked()).toEqual([1, 0, 0]);
   });
 
-  test('goes to members that joined since, which it learns of from the first answer that has other members in it', async () => {
+  test('discovers new members when the members hash in a response changes', async () => {
     const [first, second] = [cluster.member(0), cluster.member(1)];
     let membersHash = 1;
     let asked = 0;
@@ -75,7 +75,7 @@ describe('a unary call', () => {
     expect(asked).toBe(2);
   });
 
-  test('goes on to the next member at once when one cannot serve, with the same request id', async () => {
+  test('fails over to the next member immediately, with the same request ID', async () => {
     onPut(0, (call) => call.refuse('MEMBER_STOPPING'));
     onPut(1, (call) => call.fail(status.UNAVAILABLE, 'gone'));
     expect(await cluster.client({}, { backoffStartMs: 60_000 }).config.put(name, 'x')).toMatchObject({ version: 3 });
@@ -84,7 +84,7 @@ describe('a unary call', () => {
     expect(requestIds()[0]).toMatch(/^.{8,128}$/);
   });
 
-  test('does not begin again with a member that could not serve', async () => {
+  test('does not start with a member that recently failed', async () => {
     onPut(0, (call) => call.refuse('MEMBER_STOPPING'));
     const { config } = cluster.client();
     await config.put(name, 'x');
@@ -101,7 +101,7 @@ describe('a unary call', () => {
     expect(new Set(requestIds()).size).toBe(4);
   });
 
-  test('finds the living members when the first is dead, and later calls begin with one of them', async () => {
+  test('skips a dead member, and later calls start with a live one', async () => {
     cluster.member(0).kill();
     const { config } = cluster.client();
     await config.put(name, 'x');
@@ -109,26 +109,26 @@ describe('a unary call', () => {
     expect(asked()).toEqual([0, 2, 0]);
   });
 
-  test('learns the one true outcome from another member when one has lost sight of it', async () => {
+  test('resolves OUTCOME_UNKNOWN by retrying on another member', async () => {
     onPut(0, (call) => call.refuse('OUTCOME_UNKNOWN'));
     expect(await cluster.client().config.put(name, 'x')).toMatchObject({ version: 3 });
     expect(new Set(requestIds()).size).toBe(1);
     expect(asked()).toEqual([1, 1, 0]);
   });
 
-  test('goes on when a newer member cannot serve for a reason of its own', async () => {
+  test('fails over on UNAVAILABLE with an unknown reason', async () => {
     onPut(0, (call) => call.refuse('MEMBER_RESTING', Code.UNAVAILABLE));
     expect(await cluster.client().config.put(name, 'x')).toMatchObject({ version: 3 });
     expect(asked()).toEqual([1, 1, 0]);
   });
 
-  test('survives a member that dies with the call in its hands', async () => {
+  test('survives a member that dies during the call', async () => {
     onPut(0, () => cluster.member(0).kill());
     expect(await cluster.client().config.put(name, 'x')).toMatchObject({ version: 3 });
     expect(new Set(requestIds()).size).toBe(1);
   });
 
-  test('is tried again in rounds when no member can serve, until one can', async () => {
+  test('is retried in rounds until a member can serve it', async () => {
     cluster.member(0).kill();
     onPut(1, (call) => call.refuse('MEMBER_STARTING'));
     onPut(2, (call, nth) => (nth < 4 ? call.refuse('NO_QUORUM') : call.answer(published)));
@@ -136,20 +136,20 @@ describe('a unary call', () => {
     expect(new Set(requestIds()).size).toBe(1);
   });
 
-  test('waits a little before it asks again when a member is overloaded', async () => {
+  test('backs off before retrying an overloaded member', async () => {
     onPut(0, (call, nth) => (nth === 1 ? call.refuse('OVERLOADED') : call.answer(published)));
     expect(await cluster.client().config.put(name, 'x')).toMatchObject({ version: 3 });
     expect(asked()).toEqual([2, 0, 0]);
   });
 
-  test('leaves an overloaded member alone for as long as it asks for, and a little longer by chance', async () => {
+  test('waits for the retry delay of an overloaded member, plus jitter', async () => {
     const times: number[] = [];
     onPut(0, (call, nth) => {
       times.push(performance.now());
       if (nth === 1) call.refuse('OVERLOADED', undefined, { retryAfterMs: '200' });
       else call.answer(published);
     });
-    // The first endpoint, and then all of the jitter.
+    // The first random value selects the first endpoint. Later values give the maximum jitter.
     const randoms = [0];
     const client = cluster.client({ random: () => randoms.shift() ?? 0.99 });
     expect(await client.config.put(name, 'x')).toMatchObject({ version: 3 });
@@ -157,20 +157,20 @@ describe('a unary call', () => {
     expect(asked()).toEqual([2, 0, 0]);
   });
 
-  test('fails at once when an overloaded member asks for more time than there is', async () => {
+  test('fails immediately if the retry delay exceeds its deadline', async () => {
     onPut(0, (call) => call.refuse('OVERLOADED', undefined, { retryAfterMs: '5000' }));
     const error = await failed(cluster.client({ timeoutMs: 4_000 }).config.put(name, 'x'));
     expect(error).toMatchObject({ reason: 'OVERLOADED', metadata: { retryAfterMs: '5000' } });
     expect(asked()).toEqual([1, 0, 0]);
   });
 
-  test("is not tried again when the message is over gRPC's size limit", async () => {
+  test('is not retried if the message exceeds the gRPC size limit', async () => {
     onPut(0, (call) => call.fail(8, 'Received message larger than max (6000000 vs 4194304)'));
     await expect(cluster.client().config.put(name, 'x')).rejects.toMatchObject({ reason: 'REQUEST_TOO_LARGE' });
     expect(asked()).toEqual([1, 0, 0]);
   });
 
-  test('is sent to a second member when the first hangs; the first answer counts and the other attempt is cancelled', async () => {
+  test('is hedged to a second member if the first hangs, and the slower attempt is canceled', async () => {
     let hung: FakeCall<PutConfigResponseIn> | undefined;
     onPut(0, (call) => {
       hung = call;
@@ -180,12 +180,12 @@ describe('a unary call', () => {
     expect(asked()).toEqual([1, 1, 0]);
     expect(new Set(requestIds()).size).toBe(1);
     await until('the hung attempt is cancelled', () => hung?.cancelled);
-    // The next call does not run into the hung member again.
+    // The next call avoids the hung member.
     await config.put(name, 'y');
     expect(asked()).toEqual([1, 2, 0]);
   });
 
-  test('is sent to a second member later when it is large', async () => {
+  test('is hedged later if it is large', async () => {
     const hung: FakeCall<PutConfigResponseIn>[] = [];
     onPut(0, (call) => void hung.push(call));
     const { config } = cluster.client({}, { hedgeAfterMs: 40 });
@@ -196,7 +196,7 @@ describe('a unary call', () => {
     expect(await large).toMatchObject({ version: 8 });
   });
 
-  test('takes a late answer of the first member while a second is asked', async () => {
+  test('accepts a late response from the first member while hedging', async () => {
     let hung: FakeCall<PutConfigResponseIn> | undefined;
     onPut(0, (call) => {
       hung = call;
@@ -206,7 +206,7 @@ describe('a unary call', () => {
     expect(asked()).toEqual([1, 1, 0]);
   });
 
-  test('ends with DEADLINE_EXCEEDED when nobody answers, after asking everyone', async () => {
+  test('fails with DEADLINE_EXCEEDED after trying all members without a response', async () => {
     for (const position of puts.keys()) onPut(position, () => {});
     const error = await failed(cluster.client({}, { hedgeAfterMs: 40 }).config.put(name, 'x', { timeoutMs: 2_000 }));
     expect(error).toMatchObject({ reason: 'DEADLINE_EXCEEDED', code: Code.DEADLINE_EXCEEDED });
@@ -224,7 +224,7 @@ describe('a unary call', () => {
     expect(timeLeftMs).toBeLessThanOrEqual(4_000);
   });
 
-  test('ends with NO_QUORUM when members said so, also if others were silent', async () => {
+  test('fails with NO_QUORUM if any member reported it, even if others did not respond', async () => {
     onPut(0, (call, nth) => call.refuse(nth === 1 ? 'NO_QUORUM' : 'MEMBER_STARTING'));
     onPut(1, () => {});
     onPut(2, (call) => call.refuse('MEMBER_STARTING'));
@@ -236,7 +236,7 @@ describe('a unary call', () => {
     });
   });
 
-  test('ends with UNREACHABLE when no member can be connected', async () => {
+  test('fails with UNREACHABLE if no member accepts a connection', async () => {
     for (const member of cluster.members) member.kill();
     expect(await failed(cluster.client().config.put(name, 'x', { timeoutMs: 2_000 }))).toMatchObject({
       reason: 'UNREACHABLE',
@@ -251,7 +251,7 @@ describe('a unary call', () => {
     expect(await call).toMatchObject({ version: 3 });
   });
 
-  test('does not ask another member after a final answer, and carries its reason, code, text and facts', async () => {
+  test('is not retried after a definitive error, and reports its reason, code, message and metadata', async () => {
     onPut(0, (call) => call.refuse('VERSION_MISMATCH', undefined, { version: '5' }));
     const error = await failed(cluster.client().config.put(name, 'x', { ifVersion: 4 }));
     expect(error).toMatchObject({
@@ -264,7 +264,7 @@ describe('a unary call', () => {
     expect(puts[0]?.[0]?.ifVersion).toBe(4);
   });
 
-  test('tells a reason of a newer server by its code', async () => {
+  test('reports an unknown reason as UNKNOWN with the original reason and code', async () => {
     onPut(0, (call) => call.refuse('QUOTA_EXCEEDED', Code.PERMISSION_DENIED));
     expect(await failed(cluster.client().config.put(name, 'x'))).toMatchObject({
       reason: 'UNKNOWN',
@@ -272,7 +272,7 @@ describe('a unary call', () => {
     });
   });
 
-  test('asks every member once when the transport fails in a way that nobody understands', async () => {
+  test('tries every member once after an unrecognized transport error', async () => {
     for (const position of puts.keys()) onPut(position, (call) => call.fail(status.INTERNAL, 'what?'));
     expect(await failed(cluster.client().config.put(name, 'x'))).toMatchObject({
       reason: 'UNKNOWN',
@@ -281,13 +281,13 @@ describe('a unary call', () => {
     expect(asked()).toEqual([1, 1, 1]);
   });
 
-  test('refuses a message that no member would accept, before sending it', async () => {
+  test('rejects an oversized message before sending it', async () => {
     const value = Buffer.alloc(limits.clientMessageBytes);
     expect(await failed(cluster.client().config.put(name, value))).toMatchObject({ reason: 'REQUEST_TOO_LARGE' });
     expect(asked()).toEqual([0, 0, 0]);
   });
 
-  test('ends when it is aborted: before, while it waits for an answer, and between attempts', async () => {
+  test('can be aborted before it starts, during an attempt and between attempts', async () => {
     const { config } = cluster.client({}, { backoffStartMs: 60_000, backoffCapMs: 60_000 });
     expect(await failed(config.put(name, 'x', { signal: AbortSignal.abort() }))).toMatchObject({ reason: 'CANCELLED' });
     expect(asked()).toEqual([0, 0, 0]);
@@ -311,7 +311,7 @@ describe('a unary call', () => {
     expect(await second).toMatchObject({ reason: 'CANCELLED' });
   });
 
-  test('ends when the client is closed; later calls are refused', async () => {
+  test('is canceled when the client is closed, as are later calls', async () => {
     onPut(0, () => {});
     const client = cluster.client();
     const call = failed(client.config.put(name, 'x'));
@@ -321,7 +321,7 @@ describe('a unary call', () => {
     expect(await failed(client.config.put(name, 'x'))).toMatchObject({ reason: 'CANCELLED' });
   });
 
-  test('two hundred at a time all end well while the member that has them dies', async () => {
+  test('succeeds among 200 concurrent calls whose member dies', async () => {
     onPut(0, (call, nth) => {
       if (nth === 100) cluster.member(0).kill();
       else if (nth < 50) call.answer(published);

@@ -40,7 +40,7 @@ describe('a view', () => {
       header: { revision: 6 },
       changes: { updated: [instance('c', 6)], removed: [removed('a'), removed('never-seen')] },
     });
-    await until('the change is there', () => view.revision === 6);
+    await until('the change has arrived', () => view.revision === 6);
     expect([...view.current.keys()]).toEqual(['b', 'c']);
     expect(changes).toHaveLength(1);
     expect(changes[0]).toMatchObject({ revision: 6, updated: [{ id: 'c' }], removed: [{ id: 'a' }] });
@@ -49,11 +49,11 @@ describe('a view', () => {
     await until('the next change is there', () => view.current.has('d'));
     expect(changes).toHaveLength(1);
     view.close();
-    await until('the member hears of the end', () => streams[0]?.cancelled);
+    await until('the stream is canceled', () => streams[0]?.cancelled);
     expect(view.current.size).toBe(3);
   });
 
-  test('tells after a resync only what differs', async () => {
+  test('reports only the differences after a resync', async () => {
     const view = cluster.client().registry.view('prod', 'compute');
     await view.ready();
     const changes: ViewChange<Instance>[] = [];
@@ -67,14 +67,14 @@ describe('a view', () => {
     expect(changes).toMatchObject([{ revision: 50, updated: [{ id: 'c' }], removed: [{ id: 'a' }] }]);
   });
 
-  test('keeps its state while its member dies, and goes on with another', async () => {
+  test('keeps its state when its member dies, and continues with another', async () => {
     const view = cluster.client().registry.view('prod', 'compute');
     await view.ready();
     cluster.member(0).kill();
     await until('the other member is asked', () => streams.length === 2);
     expect(view.current.size).toBe(2);
     streams[1]?.send({ header: { revision: 6 }, changes: { removed: [removed('a')] } });
-    await until('the change is there', () => view.revision === 6);
+    await until('the change has arrived', () => view.revision === 6);
     expect([...view.current.keys()]).toEqual(['b']);
   });
 
@@ -92,7 +92,7 @@ describe('a view', () => {
     expect(errors).toEqual(['of the listener']);
   });
 
-  test('that is refused says why', async () => {
+  test('reports the reason if its watch is rejected', async () => {
     for (const member of cluster.members)
       member.onStream(configService.watch, (_request, stream) => stream.refuse('INVALID_NAME'));
     const view = cluster.client().config.view({ namespace: '-' });
@@ -101,7 +101,7 @@ describe('a view', () => {
     await expect(view.ready()).rejects.toMatchObject({ reason: 'INVALID_NAME' });
   });
 
-  test('that ends before it is ready says so, whoever ended it', async () => {
+  test('rejects ready() if it is closed or aborted first', async () => {
     for (const member of cluster.members) member.onStream(configService.watch, () => {});
     const client = cluster.client();
     const abort = new AbortController();
@@ -118,7 +118,7 @@ describe('a view', () => {
     await expect(client.config.view({ namespace: 'prod' }).ready()).rejects.toMatchObject({ reason: 'CANCELLED' });
   });
 
-  test('of documents is a map by key without the deleted ones', async () => {
+  test('of documents maps keys to documents and omits deleted ones', async () => {
     cluster.member(0).onStream(configService.watch, (_request, stream) => {
       const document = { namespace: 'prod', version: 1 };
       stream.send({
@@ -136,7 +136,7 @@ describe('a view', () => {
       });
     });
     const view = cluster.client().config.view({ namespace: 'prod' });
-    await until('the change is there', () => view.revision === 6);
+    await until('the change has arrived', () => view.revision === 6);
     expect([...view.current.keys()]).toEqual(['b']);
     expect(view.current.get('b')?.json()).toEqual({ n: 2 });
   });

@@ -26,7 +26,7 @@ const progress = (revision: number, leaderContactAgeMs = 0) => ({
   progress: { leaderContactAgeMs },
 });
 
-/** An event in one short line. */
+/** Formats an event as one short line. */
 function line(event: ConfigEvent): string {
   if (event.kind === 'progress') return `progress ${event.revision}`;
   const keys = event.items.map((item) => item.key).join(' ');
@@ -36,7 +36,7 @@ function line(event: ConfigEvent): string {
 
 describe('a config watch', () => {
   let cluster: FakeCluster;
-  /** What was asked for, by member and in all. */
+  /** All watch requests in order, with the member that received each. */
   let requests: { position: number; afterRevision: number | undefined }[];
 
   beforeEach(async () => {
@@ -45,7 +45,9 @@ describe('a config watch', () => {
   });
   afterEach(() => cluster.stop());
 
-  /** Scripts the streams of a member, one function for the first stream, one for the second, the last for all further. */
+  /**
+   * Scripts a member's streams. The nth function handles the nth stream, and the last one handles all further streams.
+   */
   function onWatch(position: number, ...scripts: ((stream: Stream, request: WatchConfigRequest) => void)[]): void {
     let nth = 0;
     cluster.member(position).onStream(configService.watch, (request, stream: Stream) => {
@@ -55,7 +57,7 @@ describe('a config watch', () => {
     });
   }
 
-  /** Reads until so many events came, then breaks off. */
+  /** Reads `count` events and then ends the watch. */
   async function read(count: number, watch: AsyncIterable<ConfigEvent>): Promise<string[]> {
     const lines: string[] = [];
     for await (const event of watch) {
@@ -67,7 +69,7 @@ describe('a config watch', () => {
 
   const watchAll = () => cluster.client().config.watch({ namespace: 'prod' });
 
-  test('yields the snapshot and then the changes; break ends it at the member', async () => {
+  test('yields the snapshot and then the changes, and break cancels the stream', async () => {
     let served: Stream | undefined;
     onWatch(0, (stream) => {
       served = stream;
@@ -76,7 +78,7 @@ describe('a config watch', () => {
       stream.send({ header: at(9), changes: { documents: documents('b'), conflated: true } });
     });
     expect(await read(3, watchAll())).toEqual(['snapshot 5: a b', 'changes 6: a', 'conflated 9: b']);
-    await until('the member hears of the end', () => served?.cancelled);
+    await until('the stream is canceled', () => served?.cancelled);
     expect(requests).toEqual([{ position: 0, afterRevision: undefined }]);
   });
 
@@ -90,7 +92,7 @@ describe('a config watch', () => {
     expect(await idle.next()).toEqual({ done: true, value: undefined });
   });
 
-  test('says what it watches: a key, a prefix, or all after a revision', async () => {
+  test('sends the key, prefix or start revision', async () => {
     const seen: WatchConfigRequest[] = [];
     onWatch(0, (stream, request) => {
       seen.push(request);
@@ -104,7 +106,7 @@ describe('a config watch', () => {
     expect(seen.map((request) => request.selection)).toEqual(['key', 'prefix', undefined]);
   });
 
-  test('goes on after the last revision on another member when a stream breaks', async () => {
+  test('resumes after the last revision on another member when a stream breaks', async () => {
     const first: { stream?: Stream } = {};
     onWatch(0, (stream) => {
       first.stream = stream;
@@ -140,7 +142,7 @@ describe('a config watch', () => {
     watch.close();
   });
 
-  test('passes on nothing twice when a member repeats what came before', async () => {
+  test('drops events that a member repeats', async () => {
     onWatch(0, (stream) => {
       stream.send(snapshot(5, ['a']));
       stream.send(changes(5, 'a'));
@@ -152,7 +154,7 @@ describe('a config watch', () => {
     expect(await read(3, watchAll())).toEqual(['snapshot 5: a', 'changes 6: b', 'changes 7: c']);
   });
 
-  test('puts the parts of a snapshot together', async () => {
+  test('assembles a multipart snapshot', async () => {
     onWatch(0, (stream) => {
       stream.send(snapshot(5, ['a'], { more: true }));
       stream.send(snapshot(5, ['b', 'c'], { more: true }));
@@ -161,7 +163,7 @@ describe('a config watch', () => {
     expect(await read(1, watchAll())).toEqual(['snapshot 5: a b c d']);
   });
 
-  test('drops the parts of a snapshot that the server began anew at another revision', async () => {
+  test('drops a partial snapshot if the server restarts it at another revision', async () => {
     onWatch(0, (stream) => {
       stream.send(snapshot(5, ['a', 'gone'], { more: true }));
       stream.send(snapshot(9, ['a'], { more: true }));
@@ -170,7 +172,7 @@ describe('a config watch', () => {
     expect(await read(1, watchAll())).toEqual(['snapshot 9: a b']);
   });
 
-  test('throws half a snapshot away and asks for a whole one', async () => {
+  test('discards an interrupted snapshot and requests a new one', async () => {
     const half: { stream?: Stream } = {};
     onWatch(0, (stream) => {
       half.stream = stream;
@@ -187,7 +189,7 @@ describe('a config watch', () => {
     expect(requests[1]).toEqual({ position: 1, afterRevision: undefined });
   });
 
-  test('goes on after the old revision when a resync breaks off half way', async () => {
+  test('resumes after the old revision if a resync is interrupted', async () => {
     const first: { stream?: Stream } = {};
     onWatch(0, (stream) => {
       first.stream = stream;
@@ -203,7 +205,7 @@ describe('a config watch', () => {
     expect(requests[1]).toEqual({ position: 1, afterRevision: 5 });
   });
 
-  test('marks a snapshot that replaces changes', async () => {
+  test('marks a snapshot that replaces changes as a resync', async () => {
     onWatch(0, (stream) => {
       stream.send(snapshot(5, ['a']));
       stream.end();
@@ -212,7 +214,7 @@ describe('a config watch', () => {
     expect(await read(2, watchAll())).toEqual(['snapshot 5: a', 'resync 50: b']);
   });
 
-  test('progress moves the revision to resume after, and is yielded on request only', async () => {
+  test('advances the resume revision on progress, and yields progress only on request', async () => {
     onWatch(0, (stream) => {
       stream.send(snapshot(5, ['a']));
       stream.send(progress(40));
@@ -227,7 +229,7 @@ describe('a config watch', () => {
     expect(await read(2, withProgress)).toEqual(['snapshot 5: a', 'progress 40']);
   });
 
-  test('progress of a member that lags does not go back', async () => {
+  test('never moves its revision backward on progress from a lagging member', async () => {
     onWatch(0, (stream) => {
       stream.send(snapshot(5, ['a']));
       stream.send(progress(3));
@@ -237,7 +239,7 @@ describe('a config watch', () => {
     expect(await read(3, watch)).toEqual(['snapshot 5: a', 'progress 5', 'progress 6']);
   });
 
-  test('progress amid a snapshot does not count as having the state', async () => {
+  test('does not treat progress during a snapshot as a resume point', async () => {
     const half: { stream?: Stream } = {};
     onWatch(0, (stream) => {
       half.stream = stream;
@@ -263,14 +265,14 @@ describe('a config watch', () => {
     expect(requests[1]).toEqual({ position: 1, afterRevision: 5 });
   });
 
-  test('does not run in circles when every member has lost its leader', async () => {
+  test('stops switching when every member has lost its leader', async () => {
     const stale = (stream: Stream) => {
       stream.send(snapshot(5, ['a']));
       stream.send(progress(5, 10_000));
     };
     for (const position of [0, 1, 2]) onWatch(position, stale);
     const watch = cluster.client().config.watch({ namespace: 'prod', progress: true });
-    // The third member is the last to be tried; its progress is passed on.
+    // The third member is the last one tried, so its progress is delivered.
     expect(await read(4, watch)).toEqual(['snapshot 5: a', 'resync 5: a', 'resync 5: a', 'progress 5']);
     expect(requests.map(({ position }) => position)).toEqual([0, 1, 2]);
   });
@@ -297,7 +299,7 @@ describe('a config watch', () => {
     expect(requests.map(({ afterRevision }) => afterRevision)).toEqual([undefined, 5, 5]);
   });
 
-  test('does not let a resync of a lagging member take it back in time', async () => {
+  test('ignores an older resync from a lagging member', async () => {
     onWatch(0, (stream) => {
       stream.send(snapshot(5, ['a']));
       stream.end();
@@ -307,7 +309,7 @@ describe('a config watch', () => {
     expect(await read(2, watchAll())).toEqual(['snapshot 5: a', 'changes 6: b']);
   });
 
-  test('begins anew when no member knows its revision any more', async () => {
+  test('resyncs if its revision is ahead of all members', async () => {
     onWatch(0, (stream) => {
       stream.send(snapshot(5, ['a']));
       stream.end();
@@ -324,7 +326,7 @@ describe('a config watch', () => {
     expect(await read(1, watch)).toEqual(['resync 2: new']);
   });
 
-  test('throws when the caller asks for a revision that no member knows, and what is wrong with the request', async () => {
+  test('throws for an explicit future revision or an invalid request', async () => {
     for (const position of [0, 1, 2]) onWatch(position, (stream) => stream.refuse('REVISION_IN_FUTURE'));
     const { config } = cluster.client();
     await expect(read(1, config.watch({ namespace: 'prod', afterRevision: 99 }))).rejects.toMatchObject({
@@ -338,7 +340,7 @@ describe('a config watch', () => {
     expect(await watch.next()).toEqual({ done: true, value: undefined });
   });
 
-  test('ends by close() and by the signal while it waits, and with the client', async () => {
+  test('ends on close(), on abort and when the client closes', async () => {
     for (const position of [0, 1, 2]) onWatch(position, (stream) => stream.send(snapshot(5, [])));
     const client = cluster.client();
     const abort = new AbortController();
@@ -362,7 +364,7 @@ describe('a config watch', () => {
     });
   });
 
-  test('a slow consumer stops the stream instead of filling the memory, and misses nothing', async () => {
+  test('applies backpressure for a slow consumer and loses no events', async () => {
     const sent: number[] = [];
     const value = Buffer.alloc(64 * 1024);
     onWatch(0, (stream) => {
@@ -378,7 +380,7 @@ describe('a config watch', () => {
       };
       push();
     });
-    // Silence that the client itself causes is no reason to leave the member.
+    // Silence caused by the client's own backpressure must not trigger a failover.
     const watch = cluster.client({}, { watchQuietMs: 400 }).config.watch({ namespace: 'prod' });
     await watch.next();
     let before = 0;

@@ -1,4 +1,4 @@
-/** Every policy against its definition, over 100,000 picks. */
+/** Checks each load balancing policy against its definition over 100,000 picks. */
 import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../../src/base/random.js';
 import { type Backend, Balancer, type BalancerOptions } from '../../../src/client/balancing/balancer.js';
@@ -15,7 +15,7 @@ function balancer(options: BalancerOptions, backends: readonly Backend<string>[]
   return made;
 }
 
-/** Part of the picks by name; every call ends before the next begins. */
+/** Returns each backend's share of the picks. Each request ends before the next starts. */
 function shares(from: Balancer<string>, keyOf: (i: number) => string | undefined = () => undefined) {
   const counts = new Map<string, number>();
   for (let i = 0; i < picks; i++) {
@@ -38,7 +38,7 @@ const five = ['a', 'b', 'c', 'd', 'e'].map((name) => backend(name));
 const fifth = { a: 0.2, b: 0.2, c: 0.2, d: 0.2, e: 0.2 };
 
 describe('pick_first', () => {
-  test('stays with one while it is there, and another consumer takes another', () => {
+  test('sticks to one available backend, and different consumers choose different backends', () => {
     const first = balancer({ policy: 'pick_first' }, five);
     const chosen = first.pick()?.name;
     expect([...shares(first).keys()]).toEqual([chosen]);
@@ -55,14 +55,14 @@ describe('pick_first', () => {
 });
 
 describe('round_robin', () => {
-  test('takes strict turns, whatever the weights', () => {
+  test('rotates strictly and ignores weights', () => {
     const turns = balancer({ policy: 'round_robin' }, weighted);
     const order = [turns.pick()?.name, turns.pick()?.name, turns.pick()?.name];
     expect([...order].sort()).toEqual(['a', 'b', 'c']);
     for (let i = 0; i < 3000; i++) expect(turns.pick()?.name).toBe(order[i % 3]);
   });
 
-  test('goes on where it was when the list changes, and owes nothing to one that comes back', () => {
+  test('keeps its position when the list changes, and does not favor a returning backend', () => {
     const turns = balancer({ policy: 'round_robin' }, five);
     for (let i = 0; i < 1000; i++) {
       turns.pick();
@@ -76,7 +76,7 @@ describe('round_robin', () => {
     expect(names.filter((name) => name === 'a').length).toBeLessThanOrEqual(2);
   });
 
-  test('a list that changes all the time does not spoil the shares', () => {
+  test('stays fair while the list changes constantly', () => {
     const turns = balancer({ policy: 'round_robin' }, five);
     const counts = new Map<string, number>();
     for (let i = 0; i < picks; i++) {
@@ -89,11 +89,11 @@ describe('round_robin', () => {
 });
 
 describe('weighted_round_robin', () => {
-  test('is what is done unless told, and keeps the weights', () => {
+  test('is the default and distributes by weight', () => {
     expectShares(shares(balancer({}, weighted)), { a: 0.1, b: 0.2, c: 0.7 }, 0.02);
   });
 
-  test('is smooth: a heavy one is spread between the others', () => {
+  test('interleaves a heavy backend with the others', () => {
     const turns = balancer({}, [backend('heavy', { weight: 200 }), backend('x'), backend('y')]);
     const names = Array.from({ length: 400 }, () => turns.pick()?.name);
     for (let i = 2; i < names.length; i++)
@@ -102,11 +102,11 @@ describe('weighted_round_robin', () => {
 });
 
 describe('least_request', () => {
-  test('spreads by weight while nobody is busy', () => {
+  test('distributes by weight when idle', () => {
     expectShares(shares(balancer({ policy: 'least_request' }, weighted)), { a: 0.1, b: 0.2, c: 0.7 }, 0.02);
   });
 
-  test('of two takes the one with fewer calls under way for its weight', () => {
+  test('picks the backend with fewer in-flight requests per weight', () => {
     const two = balancer({ policy: 'least_request' }, [backend('a'), backend('b', { weight: 300 })]);
     const [a, b] = ['b', 'a'].map((not) => two.pick(undefined, 0, (slot) => slot.name === not));
     if (!a || !b) throw new Error('not there');
@@ -117,7 +117,8 @@ describe('least_request', () => {
   });
 
   test.each([
-    // At any moment five calls are under way on the four others, then twenty: the slow one has as many as one of these.
+    // The four fast backends have about 5 requests in flight, or 20 in the second row. The slow backend gets as many as
+    // each of them.
     { perSecond: 1_000, share: 0.02, p98: 8, p99: 0.7 },
     { perSecond: 4_000, share: 0.01, p98: 8, p99: 0.03 },
   ])("nearly starves a slow instance at $perSecond calls a second, and beats round robin's p99", (expected) => {
@@ -129,7 +130,10 @@ describe('least_request', () => {
     expect(least.p99).toBeLessThan(expected.p99 * robin.p99);
   });
 
-  /** 100,000 calls, each 5 ms long, but 200 ms on one of five: how many that gets, and how long calls take. */
+  /**
+   * Simulates 100,000 requests that take 5 ms, or 200 ms on one of five backends. Returns the slow backend's share and
+   * the latency percentiles.
+   */
   function oneSlow(policy: 'least_request' | 'round_robin', perSecond: number) {
     const calls = balancer({ policy }, five);
     const random = seededRandom(3);
@@ -160,13 +164,13 @@ describe('consistent_hash', () => {
   const moved = (before: (string | undefined)[], after: (string | undefined)[]) =>
     before.filter((name, i) => name !== after[i]).length / picks;
 
-  test('spreads keys evenly or by weight, equally on every machine', () => {
+  test('distributes keys by weight, identically on every host', () => {
     expectShares(shares(balancer({ policy }, five), keyOf), fifth, 0.02);
     expectShares(shares(balancer({ policy }, weighted), keyOf), { a: 0.1, b: 0.2, c: 0.7 }, 0.02);
     expect(place(balancer({ policy }, five))).toEqual(place(balancer({ policy }, [...five].reverse(), 9)));
   });
 
-  test('spreads numbers and long common prefixes as evenly', () => {
+  test('distributes numeric keys and long common prefixes evenly', () => {
     expectShares(
       shares(balancer({ policy }, five), (i) => `${i}`),
       fifth,
@@ -179,11 +183,11 @@ describe('consistent_hash', () => {
     );
   });
 
-  test('without a key it is chance', () => {
+  test('picks randomly without a key', () => {
     expectShares(shares(balancer({ policy }, five)), fifth, 0.03);
   });
 
-  test('when an instance leaves only its keys move, at most 1/n, and to all others alike', () => {
+  test('moves only the keys of a removed instance, evenly to the others', () => {
     const before = place(balancer({ policy }, five));
     const after = place(balancer({ policy }, five.slice(1)));
     expect(moved(before, after)).toBe(before.filter((name) => name === 'a').length / picks);
@@ -197,7 +201,7 @@ describe('consistent_hash', () => {
     for (const count of heirs.values()) expect(Math.abs(count / (picks / 20) - 1)).toBeLessThan(0.05);
   });
 
-  test('when a weight grows keys move to that instance alone', () => {
+  test('moves keys only to the instance whose weight increased', () => {
     const before = place(balancer({ policy }, weighted));
     const after = place(balancer({ policy }, [backend('a', { weight: 150 }), ...weighted.slice(1)]));
     after.forEach((name, i) => {
@@ -206,7 +210,7 @@ describe('consistent_hash', () => {
     expect(moved(before, after)).toBeGreaterThan(0.1);
   });
 
-  test('bounds the load: one key alone cannot put more on an instance than 1.25 times its part', () => {
+  test("limits a hot key to 1.25 times an instance's fair share", () => {
     const calls = balancer({ policy }, five);
     const first = calls.pick('hot')?.name;
     const counts = new Map<string, number>();
@@ -220,8 +224,8 @@ describe('consistent_hash', () => {
     expect(counts.get(first ?? '')).toBe(250);
   });
 
-  test('under load an instance that leaves moves no more than its keys and what the bound moves', () => {
-    /** 100 calls under way at any time; where did each key go? */
+  test('under load, removing an instance moves only its keys and those displaced by the load bound', () => {
+    /** Keeps 100 requests in flight and returns the backend chosen for each request. */
     const busy = (backends: readonly Backend<string>[]) => {
       const calls = balancer({ policy }, backends);
       const running: (() => void)[] = [];
@@ -242,7 +246,7 @@ describe('consistent_hash', () => {
     expect(moved(before, after)).toBeLessThan(0.2 * 1.1 + 2 * bound);
   });
 
-  test('a retry goes to the next of its key, and so does who avoids the first', () => {
+  test("a retry, or avoiding the first choice, picks the key's next instance", () => {
     const calls = balancer({ policy }, five);
     for (let i = 0; i < 100; i++) {
       const order = [0, 1, 2, 3, 4].map((attempt) => calls.pick(keyOf(i), attempt)?.name);
@@ -263,11 +267,11 @@ describe('zones', () => {
 
   for (const policy of ['round_robin', 'weighted_round_robin', 'least_request', 'consistent_hash'] as const) {
     const keyOf = (i: number) => `key-${i}`;
-    test(`${policy} stays in the own zone while that can carry the load, and spills over in proportion`, () => {
+    test(`${policy} prefers the local zone while it has capacity, and spills over proportionally`, () => {
       expect(own(shares(balancer({ policy, zone: 'a' }, zones(3, 3)), keyOf))).toBeCloseTo(1);
-      // 5 of 14: exactly 1/1.4 of an equal part.
+      // 5 of 14 backends is exactly 1/1.4 of an equal share.
       expect(own(shares(balancer({ policy, zone: 'a' }, zones(5, 9)), keyOf))).toBeCloseTo(1);
-      // 1 of 6 of the capacity, 1/2 would be equal: 1.4 * 2/6.
+      // The local zone has 1/6 of the capacity instead of 1/2, so it keeps 1.4 * 2/6 of the traffic.
       expect(own(shares(balancer({ policy, zone: 'a' }, zones(1, 5)), keyOf))).toBeCloseTo(0.4667, 2);
       expect(own(shares(balancer({ policy, zone: 'a' }, zones(0, 5)), keyOf))).toBe(0);
       expect(own(shares(balancer({ policy, zone: 'a' }, zones(2, 0)), keyOf))).toBeCloseTo(1);
@@ -279,19 +283,19 @@ describe('zones', () => {
     });
   }
 
-  test('what spills over is shared by the others', () => {
+  test('spillover is shared evenly by the remote backends', () => {
     const counts = shares(balancer({ zone: 'a' }, zones(1, 5)));
     const spilled = (1 - 1.4 / 3) / 5;
     expectShares(counts, { a0: 1.4 / 3, b0: spilled, b1: spilled, b2: spilled, b3: spilled, b4: spilled }, 0.02);
   });
 
-  test('one that avoids all of its zone gets another', () => {
+  test('picks another zone if all local backends are avoided', () => {
     expect(balancer({ zone: 'a' }, zones(2, 2)).pick(undefined, 1, ({ zone }) => zone === 'a')?.zone).toBe('b');
   });
 });
 
 describe('slow start', () => {
-  test('a new instance begins with a tenth and has its full share at the end of the window', () => {
+  test('ramps a new instance from a tenth to its full share over the window', () => {
     let now = 1000;
     const turns = balancer({ now: () => now, slowStartMs: 10_000 }, five.slice(1));
     turns.update([backend('a', { sinceMs: now }), ...five.slice(1)]);
@@ -302,13 +306,13 @@ describe('slow start', () => {
     expectShares(shares(turns), fifth, 0.02);
   });
 
-  test('0 turns it off', () => {
+  test('is disabled by a window of 0', () => {
     const turns = balancer({ slowStartMs: 0 }, [backend('a', { sinceMs: 0 }), ...five.slice(1)]);
     expectShares(shares(turns), fifth, 0.02);
   });
 });
 
-test('nothing to pick from gives nothing', () => {
+test('picks undefined if no backend is available', () => {
   for (const policy of ['pick_first', 'round_robin', 'least_request', 'consistent_hash'] as const) {
     expect(balancer({ policy }, []).pick('key')).toBeUndefined();
     expect(balancer({ policy }, [backend('a', { available: false })]).pick()).toBeUndefined();

@@ -1,4 +1,4 @@
-/** Which instances are called: order of preference, panic, twins, new ones. */
+/** Tests which instances receive traffic: preference order, panic mode, duplicate addresses and new instances. */
 
 import { expect, test } from 'vitest';
 import { preferred } from '../../../src/base/preferred.js';
@@ -14,7 +14,7 @@ const blank = instanceOf(InstanceMessages.decode(Buffer.alloc(0)));
 const ids = (list: readonly Instance[]) => list.map(({ id }) => id).join('');
 const passing = (from: string) => [...from].map((id) => instance(id, 'UP', 'PASSING'));
 
-test('those that are up and pass', () => {
+test('prefers instances that are UP and PASSING', () => {
   const others = [
     instance('x', 'DRAINING', 'PASSING'),
     instance('y', 'STARTING', 'PASSING'),
@@ -28,7 +28,7 @@ test('those that are up and pass', () => {
   expect(panic).toBe(false);
 });
 
-test('all that are up when fewer than half of these pass', () => {
+test('uses all UP instances if fewer than half are passing (panic mode)', () => {
   const rest = [instance('f', 'UP', 'FAILING'), instance('s', 'UP', 'SUSPECT'), instance('x', 'DRAINING', 'PASSING')];
   expect(preferred([...passing('ab'), ...rest])).toMatchObject({ panic: false });
   const { chosen, panic } = preferred([...passing('a'), ...rest]);
@@ -38,7 +38,7 @@ test('all that are up when fewer than half of these pass', () => {
   expect(ids(preferred([instance('x', 'DRAINING', 'PASSING')]).chosen)).toBe('');
 });
 
-test('a list tells whether it has changed; newcomers have a time, the first ones have none', () => {
+test('update() reports changes and timestamps only instances added after the first list', () => {
   let now = 100;
   const roster = new Roster({ now: () => now });
   expect(roster.update([])).toBe(false);
@@ -55,7 +55,7 @@ test('a list tells whether it has changed; newcomers have a time, the first ones
   expect(roster.list.find(({ instance: { id } }) => id === 'b')?.sinceMs).toBe(300);
 });
 
-test('of two at one address the newer counts', () => {
+test('uses the newer of two instances at the same address', () => {
   const roster = new Roster();
   const at = { address: '10.0.0.9', port: 9 };
   const [old, young] = [
@@ -71,7 +71,7 @@ test('of two at one address the newer counts', () => {
   }
 });
 
-test('a named port is called instead of the main one; who has none is not', () => {
+test('uses a named port instead of the main port, and skips instances without it', () => {
   const roster = new Roster({ port: 'admin' });
   roster.update([
     instance('a', 'UP', 'PASSING', { address: '::1', ports: { admin: 9000 } }),

@@ -1,4 +1,4 @@
-/** pick(service, key) for callers that send their calls themselves. */
+/** Tests pick(service, key), for programs that send their own requests. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { ServicePicker, type ServicePickerOptions } from '../../../src/client/balancing/service-picker.js';
 import { type InstanceIn, registryService, type WatchRegistryResponseIn } from '../../../src/wire/proto/gen/quorate.js';
@@ -48,7 +48,7 @@ describe('a picker', () => {
     return made;
   }
 
-  test('gives an instance and its address, spread by the policy', async () => {
+  test('returns an instance and its address according to the policy', async () => {
     const web = picker({ policy: 'round_robin' });
     const picked = [await web.pick('web'), await web.pick('web'), await web.pick('web')];
     expect(picked.map(({ authority }) => authority).sort()).toEqual(['10.0.0.97:80', '10.0.0.98:80', '10.0.0.99:80']);
@@ -56,7 +56,7 @@ describe('a picker', () => {
     expect(streams).toHaveLength(1);
   });
 
-  test('a key stays with its instance, and what it tried already is not given again', async () => {
+  test('maps a key to the same instance and skips instances already tried', async () => {
     const web = picker({ policy: 'consistent_hash' });
     const first = await web.pick('web', 'ann');
     first.done();
@@ -66,11 +66,11 @@ describe('a picker', () => {
     const second = await web.pick('web', 'ann', { tried: [first] });
     const third = await web.pick('web', 'ann', { tried: [first, second] });
     expect(new Set([first, second, third].map(({ authority }) => authority)).size).toBe(3);
-    // All were tried: better the first again than none.
+    // If all instances were tried, reusing one is better than failing.
     expect((await web.pick('web', 'ann', { tried: [first, second, third] })).authority).toBeDefined();
   });
 
-  test('counts what is under way', async () => {
+  test('counts in-flight requests', async () => {
     const web = picker({ policy: 'least_request' });
     const held = await web.pick('web');
     for (let i = 0; i < 30; i++) {
@@ -81,7 +81,7 @@ describe('a picker', () => {
     }
   });
 
-  test('leaves out for a while who did not answer', async () => {
+  test('ejects a failed instance temporarily, with backoff', async () => {
     const web = picker({ policy: 'round_robin' });
     const bad = await web.pick('web');
     const given = async (): Promise<boolean> => {
@@ -102,12 +102,12 @@ describe('a picker', () => {
     expect(await given()).toBe(false);
     now = 3000;
     expect(await given()).toBe(true);
-    // When nobody answered, all are tried.
+    // If every instance has failed, all of them are eligible again.
     for (let i = 0; i < 3; i++) (await web.pick('web')).done('failed');
     expect(await web.pick('web')).toBeDefined();
   });
 
-  test('many calls that fail at once are one failure, and an answer from before does not bring it back', async () => {
+  test('counts concurrent failures once, and does not readmit an instance on an earlier success', async () => {
     const web = picker({ policy: 'round_robin' });
     const calls: Awaited<ReturnType<ServicePicker['pick']>>[] = [];
     for (let i = 0; i < 30; i++) calls.push(await web.pick('web'));
@@ -128,7 +128,7 @@ describe('a picker', () => {
     const again = [await web.pick('web'), await web.pick('web'), await web.pick('web')];
     const second = again.find(({ authority }) => authority === bad?.authority);
     expect(second).toBeDefined();
-    // The second failure in a row, of a call that was begun after the first.
+    // A second consecutive failure, from a request that started after the first failure.
     second?.done('failed');
     now = 2999;
     expect(await given()).toBe(false);
@@ -136,7 +136,7 @@ describe('a picker', () => {
     expect(await given()).toBe(true);
   });
 
-  test('follows the list; with none it says so', async () => {
+  test('follows registry changes and fails with NO_INSTANCE if none is usable', async () => {
     const web = picker();
     await web.pick('web');
     const removed = ['a', 'b', 'c'].map((id) => ({ namespace: 'prod', service: 'web', id }));
@@ -149,7 +149,7 @@ describe('a picker', () => {
     });
   });
 
-  test('does not wait for ever for the first list, and ends when it is closed', async () => {
+  test('times out waiting for the first list, and stops when closed', async () => {
     listed = [];
     const web = picker();
     await expect(web.pick('web', undefined, { timeoutMs: 30 })).rejects.toMatchObject({ reason: 'DEADLINE_EXCEEDED' });
@@ -161,7 +161,7 @@ describe('a picker', () => {
     await until('the watch has ended', () => streams[0]?.cancelled);
   });
 
-  test('gives nothing old when the client is closed', async () => {
+  test('returns no cached instance after the client is closed', async () => {
     const client = cluster.client();
     const web = new ServicePicker(client.registry, { namespace: 'prod' });
     pickers.push(web);
@@ -170,7 +170,7 @@ describe('a picker', () => {
     await expect(web.pick('web')).rejects.toMatchObject({ reason: 'CANCELLED' });
   });
 
-  test('a name that breaks the grammar is refused', async () => {
+  test('rejects an invalid service name', async () => {
     cluster.member(0).onStream(registryService.watch, (_request, stream: FakeStream<WatchRegistryResponseIn>) => {
       stream.refuse('INVALID_NAME');
     });

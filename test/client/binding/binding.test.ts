@@ -20,7 +20,7 @@ interface Doc {
   readonly deleted?: boolean;
 }
 
-/** A document under prod/app/. */
+/** Builds a document under prod/app/. */
 function document(key: string, revision: number, { json, text = '', deleted = false }: Doc) {
   const value = Buffer.from(json === undefined ? text : JSON.stringify(json));
   return {
@@ -69,7 +69,7 @@ function publish(revision: number, ...documents: Documents): void {
   streams.at(-1)?.send({ header: { revision }, changes: { documents: [...documents] } });
 }
 
-/** Everything that a binding told, and conditions on it. */
+/** Records a binding's changes and problems, and provides helpers that wait for them. */
 function hearing<Value>(binding: {
   onChange(listener: (change: BindingChange<Value>) => void): unknown;
   onProblem(listener: (problem: BindingProblem | undefined) => void): unknown;
@@ -90,7 +90,7 @@ function hearing<Value>(binding: {
 const url1 = document('db/url', 3, { text: 'postgres://db-1' });
 
 describe('a bound prefix', () => {
-  test('is an object of the type that the schema makes, and follows what is published', async () => {
+  test("has the schema's output type and follows published changes", async () => {
     const binding = client.config.bind('prod', 'app', limits);
     const { changes, change } = hearing(binding);
     expect(() => binding.current).toThrow('await ready() first');
@@ -116,7 +116,7 @@ describe('a bound prefix', () => {
     expect(binding.origin).toBe('store');
   });
 
-  test('tells nothing when what the schema makes is equal', async () => {
+  test('emits no change if the validated value is unchanged', async () => {
     const binding = client.config.bind('prod', 'app', limits);
     const { changes, change } = hearing(binding);
     await snapshot(3, url1);
@@ -130,7 +130,7 @@ describe('a bound prefix', () => {
     expect(changes).toHaveLength(1);
   });
 
-  test('gives values that nobody can change by mistake', async () => {
+  test('returns deeply frozen values', async () => {
     const binding = client.config.bind('prod', 'app', z.object({ list: z.array(z.object({ a: z.number() })) }));
     await snapshot(3, document('list', 3, { json: [{ a: 1 }] }));
     const { list } = await binding.ready();
@@ -138,7 +138,7 @@ describe('a bound prefix', () => {
     expect(() => Object.assign(list[0] ?? {}, { a: 2 })).toThrow(TypeError);
   });
 
-  test('begins anew after a resync with what is there, and what is gone is gone', async () => {
+  test('replaces its entire state on a resync', async () => {
     const binding = client.config.bind('prod', 'app', limits);
     const { change } = hearing(binding);
     await snapshot(4, url1, document('feature', 4, { json: { dark: true } }));
@@ -147,8 +147,8 @@ describe('a bound prefix', () => {
     expect((await change(1)).current).toEqual({ db: { url: 'postgres://db-2', pool: 10 } });
   });
 
-  test('takes a parser, and any schema that speaks Standard Schema: a function, one that takes its time', async () => {
-    // As arktype's are: a function with the property.
+  test('accepts a custom parser and any Standard Schema, including callable and asynchronous ones', async () => {
+    // Like an arktype schema: a function with a `~standard` property.
     const schema: StandardSchema<unknown, { readonly sum: number }> = Object.assign(() => {}, {
       '~standard': {
         version: 1 as const,
@@ -166,14 +166,14 @@ describe('a bound prefix', () => {
     for (let revision = 10; revision < 20; revision++)
       publish(revision, document('a', revision, { text: String(revision) }));
     await until('the last one is in force', () => binding.current.sum === 21);
-    // In order, and none after the last.
+    // Changes must be delivered in order, with no stale value after the last one.
     const sums = changes.map(({ current }) => current.sum);
     expect(sums).toEqual([...sums].sort((a, b) => a - b));
   });
 });
 
 describe('a bound document', () => {
-  test('is its value; without it the schema decides', async () => {
+  test("has the document's value, or the schema's default if the document is missing", async () => {
     const binding = client.config.bind('prod', { key: 'app/one' }, z.object({ n: z.number() }).default({ n: 0 }));
     const { change } = hearing(binding);
     await snapshot(3);
@@ -186,8 +186,8 @@ describe('a bound document', () => {
   });
 });
 
-describe('what is invalid', () => {
-  test('never comes into force: the last good state stays, and a sentence says which document and where', async () => {
+describe('an invalid configuration', () => {
+  test('is rejected with the document and path in the error, and the last valid value stays', async () => {
     const binding = client.config.bind('prod', 'app', limits);
     const { problem, change } = hearing(binding);
     await snapshot(4, url1, document('feature', 4, { json: { dark: true } }));
@@ -209,17 +209,17 @@ describe('what is invalid', () => {
     expect(binding.problem).toBeUndefined();
   });
 
-  test('does not hold up other publications, but all that was published with it', async () => {
+  test('blocks the documents published with it, but not other changes', async () => {
     const binding = client.config.bind('prod', 'app', limits);
     const { problem, change, problems } = hearing(binding);
     await snapshot(3, url1);
     await binding.ready();
-    // Together: the pool of the new database must not be used with the old one.
+    // These are published together, so the new database's pool size must not be used with the old database.
     publish(5, document('db/url', 5, { text: 'no url' }), document('db/pool', 5, { text: '99' }));
     expect((await problem(1)).is?.heldBack).toEqual(['prod/app/db/pool', 'prod/app/db/url']);
     publish(6, document('feature', 6, { json: { dark: true } }));
     expect((await change(1)).current).toEqual({ db: { url: 'postgres://db-1', pool: 10 }, feature: { dark: true } });
-    // One of the two alone: still held back with the other.
+    // Updating only one of the two keeps both blocked.
     publish(7, document('db/pool', 7, { text: '98' }));
     await until('revision 7 is seen', () => binding.revision === 7);
     publish(8, document('db/url', 8, { text: 'postgres://db-2' }));
@@ -227,7 +227,7 @@ describe('what is invalid', () => {
     expect(problems).toEqual([expect.anything(), undefined]);
   });
 
-  test('at the start fails ready(), and a later correction makes it good', async () => {
+  test('at startup fails ready() until it is corrected', async () => {
     const binding = client.config.bind('prod', 'app', limits);
     const begun = binding.ready();
     await snapshot(3, document('db', 3, { json: '{' }), document('db/pool', 2, { text: '1' }));
@@ -242,7 +242,7 @@ describe('what is invalid', () => {
     expect(await binding.ready()).toEqual({ db: { url: 'postgres://x', pool: 10 } });
   });
 
-  test('is also JSON that is none, what is missing, and what the schema chokes on', async () => {
+  test('includes malformed JSON, missing documents and a schema that throws', async () => {
     const broken = client.config.bind('prod', 'app', limits);
     await snapshot(3, { ...document('db', 3, { text: '{"url":' }), contentType: 'application/json' });
     await expect(broken.ready()).rejects.toThrow(/prod\/app\/db: .*JSON/);
@@ -262,7 +262,7 @@ describe('what is invalid', () => {
 });
 
 describe('ready', () => {
-  test('waits no longer than it is told, and ends with the binding', async () => {
+  test('times out, and rejects when the binding is closed', async () => {
     const binding = client.config.bind('prod', 'app', limits);
     await expect(binding.ready({ timeoutMs: 20 })).rejects.toMatchObject({ reason: 'DEADLINE_EXCEEDED' });
     const waiting = binding.ready();
@@ -271,7 +271,7 @@ describe('ready', () => {
     await expect(binding.ready()).rejects.toMatchObject({ reason: 'CANCELLED' });
   });
 
-  test('tells what ended the binding', async () => {
+  test('rejects with the error that ended the binding', async () => {
     const binding = client.config.bind('.bad', '', limits);
     const begun = binding.ready();
     (await until('it watches', () => streams[0])).refuse('INVALID_NAME');
@@ -279,7 +279,7 @@ describe('ready', () => {
     expect(binding.error?.reason).toBe('INVALID_NAME');
   });
 
-  test('is over when the signal or the client ends it', async () => {
+  test('rejects when the signal is aborted or the client is closed', async () => {
     const ending = new AbortController();
     const one = client.config.bind('prod', 'app', limits, { signal: ending.signal });
     const other = client.config.bind('prod', 'app', limits);
@@ -292,10 +292,10 @@ describe('ready', () => {
   });
 });
 
-describe('a local file', () => {
+describe('the local cache file', () => {
   const file = () => path.join(directory, 'deep', 'app.json');
 
-  /** A binding has run and written its file. */
+  /** Runs a binding until it has written its cache file, and returns the file's contents. */
   async function remembered(...documents: Documents): Promise<string> {
     const binding = client.config.bind('prod', 'app', limits, { file: file() });
     await snapshot(5, ...documents);
@@ -305,7 +305,7 @@ describe('a local file', () => {
     return text;
   }
 
-  test('keeps the last good documents for their owner alone', async () => {
+  test('stores the last valid documents, readable only by the owner', async () => {
     const text = await remembered(url1);
     expect(JSON.parse(text)).toMatchObject({
       of: 'prod/app/',
@@ -314,7 +314,7 @@ describe('a local file', () => {
     expect((await stat(file())).mode & 0o777).toBe(0o600);
   });
 
-  test('lets a process start while no member can be reached, and gives way to the store', async () => {
+  test('lets a process start while no member is reachable, until the store responds', async () => {
     await remembered(url1);
     cluster.member(0).kill();
     const binding = client.config.bind('prod', 'app', limits, { file: file(), fileAfterMs: 30 });
@@ -332,7 +332,7 @@ describe('a local file', () => {
     await until('the file has the new state', async () => (await readFile(file(), 'utf8')).includes('db-2'));
   });
 
-  test('is what stays in force when the first state of the store is invalid', async () => {
+  test('stays in effect if the first state from the store is invalid', async () => {
     const before = await remembered(url1);
     const binding = client.config.bind('prod', 'app', limits, { file: file(), fileAfterMs: 60_000 });
     const { problem } = hearing(binding);
@@ -381,7 +381,7 @@ describe('a local file', () => {
       '{"format":"quorate-binding-1","of":"prod/app/","documents":[]}',
       /ignoring the local cache file: .*prod\/app\/ at db/,
     ],
-  ])('%s is said to be of no use, and the store is waited for', async (text, complaint) => {
+  ])('with the content %s is ignored with a warning', async (text, complaint) => {
     const name = path.join(directory, 'bad.json');
     await writeFile(name, text);
     const warnings: string[] = [];
@@ -392,14 +392,14 @@ describe('a local file', () => {
       warn: (_: object, message: string) => void warnings.push(message),
     };
     const binding = cluster.client({ log }).config.bind('prod', 'app', limits, { file: name, fileAfterMs: 1 });
-    await until('it is said', () => warnings.length > 0);
+    await until('a warning is logged', () => warnings.length > 0);
     expect(warnings[0]).toMatch(complaint);
     await snapshot(5, url1);
     expect((await binding.ready()).db.url).toBe('postgres://db-1');
     expect(binding.origin).toBe('store');
   });
 
-  test('that cannot be written is no failure of the binding', async () => {
+  test('that cannot be written does not fail the binding', async () => {
     const warnings: string[] = [];
     const log = {
       debug() {},
@@ -407,11 +407,11 @@ describe('a local file', () => {
       error() {},
       warn: (_: object, message: string) => void warnings.push(message),
     };
-    // A directory is in its place.
+    // The path is a directory.
     const binding = cluster.client({ log }).config.bind('prod', 'app', limits, { file: directory });
     await snapshot(5, url1);
     expect((await binding.ready()).db.url).toBe('postgres://db-1');
-    await until('it is said', () => warnings.some((each) => /cannot be written/.test(each)));
+    await until('a warning is logged', () => warnings.some((each) => /cannot be written/.test(each)));
     binding.close();
   });
 });

@@ -26,22 +26,22 @@ async function load(encoding: Encoding, text: string) {
   return { text: (await local.load())?.documents.get('app/name')?.text(), failures };
 }
 
-test.each(certain)('a file that a person saved in %s is read', async (encoding) => {
+test.each(certain)('reads a cache file saved as %s', async (encoding) => {
   expect(await load(encoding, content)).toEqual({ text: 'größe', failures: [] });
   expect(await load(encoding, content.replaceAll('\n', '\r\n'))).toEqual({ text: 'größe', failures: [] });
 });
 
-test('one in Windows-1252 is no help, and says why', async () => {
+test('rejects a cache file in Windows-1252 with an explanation', async () => {
   const { text, failures } = await load('Windows-1252', content);
   expect(text).toBeUndefined();
   expect(failures).toEqual([expect.stringContaining('it is not UTF-8 but seems to be Windows-1252: save it as UTF-8')]);
 });
 
-test('its path may begin at the home directory, and has no variables', async () => {
+test('expands ~ but not variables in the path', async () => {
   const failures: string[] = [];
   const make = (file: string) =>
     new LocalFile(file, { namespace: 'prod', key: 'a' }, (failure) => failures.push(failure));
-  // A folder cannot be read as a file: the message tells which one it was.
+  // Reading the home directory as a file fails, and the error shows the expanded path.
   await make('~/').load();
   expect(failures).toEqual([expect.stringContaining(`the local file ${homedir()} cannot be used`)]);
   expect(() => make('$HOME/app.json')).toThrow('$HOME is not expanded');

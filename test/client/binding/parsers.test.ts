@@ -51,7 +51,7 @@ describe('numbers', () => {
     ['a.json', `{"id": ${id}, "rate": 0.1234567890123456789, "n": 1}`, parseByFormat],
     ['a.yaml', `id: ${id}\nrate: 0.1234567890123456789\nn: 1`, parseByFormat],
     ['a.toml', `id = ${id}\nrate = 0.1234567890123456789\nn = 1`, parseByFormat],
-  ])('in %s reach a binding exactly, or are rejected with the reason', async (key, text, parse) => {
+  ])('in %s reach a binding without rounding, or are rejected with the reason', async (key, text, parse) => {
     await published(key, text, key === 'a.json' ? json : {});
     const bound = (schema: z.ZodType) => client().config.bind('prod', { key }, schema, { parse }).ready();
     expect(await bound(z.unknown())).toEqual({ id, rate: '0.1234567890123456789', n: 1 });

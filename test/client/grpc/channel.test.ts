@@ -1,4 +1,4 @@
-/** A grpc-js channel to `quorate:///service` against real providers and a fake registry. */
+/** Tests a grpc-js channel to `quorate:///service` with real providers and a fake registry. */
 import { createRequire } from 'node:module';
 import { status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -29,7 +29,7 @@ beforeEach(async () => {
 });
 afterEach(() => service.stop());
 
-/** All of them are connected. */
+/** Waits until the channel has reached all the named providers. */
 async function reaches(client: Parameters<typeof call>[0], names: readonly string[]): Promise<void> {
   const seen = new Set<string>();
   await until(`${names.join()} answer`, async () => {
@@ -51,7 +51,7 @@ describe('a channel', () => {
     expect(answers.b).toBeGreaterThanOrEqual(49);
   });
 
-  test('follows the list: new ones get calls, and those that drain, start, are down or gone get none', async () => {
+  test('sends calls to new instances but not to draining, starting, down or removed ones', async () => {
     const [a, b, c, d] = await service.provide(['a', 'b', 'c', 'd']);
     if (!a || !b || !c || !d) throw new Error('not started');
     const client = service.channel('&policy=round_robin&slow_start_ms=0');
@@ -66,7 +66,7 @@ describe('a channel', () => {
     await until('e is alone', async () => Object.keys(await callMany(client, 4)).join() === 'e');
   });
 
-  test('leaves out the unhealthy, unless most are', async () => {
+  test('skips unhealthy instances unless most are unhealthy', async () => {
     const [a, b, c] = await service.provide(['a', 'b', 'c']);
     if (!a || !b || !c) throw new Error('not started');
     const client = service.channel('&policy=round_robin');
@@ -77,7 +77,7 @@ describe('a channel', () => {
     await reaches(client, ['a', 'b', 'c']);
   });
 
-  test('lets a running call finish on an instance that leaves, which then stops without a failed call', async () => {
+  test('lets an in-flight call finish on a draining instance, which then stops without failed calls', async () => {
     const [a, b] = await service.provide(['a', 'b']);
     if (!a || !b) throw new Error('not started');
     const client = service.channel('&policy=round_robin');
@@ -100,7 +100,7 @@ describe('a channel', () => {
     await stopped;
   });
 
-  test('loses no call when an instance dies, with retries; and only those under way without', async () => {
+  test('loses no calls when an instance dies with retries enabled, and only in-flight calls otherwise', async () => {
     const [a] = await service.provide(['a', 'b', 'c']);
     if (!a) throw new Error('not started');
     const client = service.channel('', { 'grpc.service_config': retries });
@@ -108,7 +108,7 @@ describe('a channel', () => {
     await reaches(client, ['a', 'b', 'c']);
     await reaches(plain, ['a', 'b', 'c']);
     const before = a.calls;
-    // It takes calls and does not answer any more.
+    // The provider accepts calls but no longer responds.
     a.instead = () => {};
     const outcomes: PromiseSettledResult<string>[] = [];
     const many = (on: typeof client, count: number) =>
@@ -152,7 +152,7 @@ describe('a channel', () => {
     await reaches(client, ['a', 'b', 'c']);
   });
 
-  test('waits for the first list, says when there is no instance, and goes on when there is one', async () => {
+  test('waits for the first list, fails while there is no instance, and recovers when one appears', async () => {
     const client = service.channel();
     const failed = await call(client).catch((error: unknown) => error);
     expect(failed).toMatchObject({ code: status.UNAVAILABLE });
@@ -161,7 +161,7 @@ describe('a channel', () => {
     await until('a answers', async () => (await call(client).catch(() => '')) === 'a');
   });
 
-  test('tries again when its watch was refused', async () => {
+  test('retries a rejected watch', async () => {
     const refused: unknown[] = [];
     service.cluster.member(0).onStream(registryService.watch, (_request, stream) => {
       refused.push(stream);
@@ -175,7 +175,7 @@ describe('a channel', () => {
     await until('a answers', async () => (await call(client).catch(() => '')) === 'a');
   });
 
-  test('two instances at one address are one: the newer', async () => {
+  test('treats two instances at the same address as one, the newer', async () => {
     const [a] = await service.provide(['a', 'b']);
     if (!a) throw new Error('not started');
     const client = service.channel('&policy=round_robin');
@@ -186,7 +186,7 @@ describe('a channel', () => {
     expect(answers.a).toBeLessThanOrEqual(11);
   });
 
-  test('closing it ends the watch', async () => {
+  test('ends the shared watch when the last channel closes', async () => {
     await service.provide(['a']);
     const [one, two] = [service.channel(), service.channel()];
     await reaches(one, ['a']);
@@ -201,7 +201,7 @@ describe('a channel', () => {
 });
 
 describe('policies', () => {
-  test('consistent_hash goes by a metadata key, and a retry takes the next', async () => {
+  test('consistent_hash routes by a metadata key, and a retry uses the next instance', async () => {
     await service.provide(['a', 'b', 'c']);
     const client = service.channel('&policy=consistent_hash&hash_key=user', { 'grpc.service_config': retries });
     await reaches(client, ['a', 'b', 'c']);
@@ -218,7 +218,7 @@ describe('policies', () => {
     }
   });
 
-  test('least_request leaves alone who is busy', async () => {
+  test('least_request avoids a busy instance', async () => {
     const [a] = await service.provide(['a', 'b', 'c']);
     if (!a) throw new Error('not started');
     const client = service.channel('&policy=least_request');
@@ -236,7 +236,7 @@ describe('policies', () => {
       await new Promise((resolve) => setImmediate(resolve));
       return waiting.length > 0;
     });
-    // Who is as busy as a may lose the draw to it.
+    // A provider that is as busy as `a` could lose the draw to it.
     await until('the others are not', () => answered === slow.length - waiting.length);
     const before = a.calls;
     for (let i = 0; i < 50; i++) expect(await call(client)).not.toBe('a');
@@ -247,7 +247,7 @@ describe('policies', () => {
     await reaches(client, ['a', 'b', 'c']);
   });
 
-  test('pick_first stays with one, of the own zone', async () => {
+  test('pick_first sticks to one instance in the local zone', async () => {
     await service.provide(['a', 'b', 'c'], { zone: 'far' });
     await service.provide(['d'], { zone: 'near' });
     const client = service.channel('&policy=pick_first&zone=near');
@@ -258,7 +258,7 @@ describe('policies', () => {
     expect(Object.keys(await callMany(client, 10))).toHaveLength(1);
   });
 
-  test('zones: stays in the own one while that can carry the load', async () => {
+  test('prefers the local zone while it has capacity', async () => {
     await service.provide(['a', 'b'], { zone: 'far' });
     await service.provide(['c', 'd'], { zone: 'near' });
     const client = service.channel('&zone=near');
@@ -268,7 +268,7 @@ describe('policies', () => {
     await reaches(client, ['a', 'b']);
   });
 
-  test("the channel's own load balancing counts, also with grpc-js's round_robin and outlier_detection", async () => {
+  test("respects the channel's own load balancing config, including grpc-js round_robin and outlier_detection", async () => {
     await service.provide(['a', 'b', 'c', 'd']);
     const own = (config: object) => ({ 'grpc.service_config': JSON.stringify({ loadBalancingConfig: [config] }) });
     const robin = service.channel('', own({ round_robin: {} }));
@@ -299,7 +299,7 @@ describe('policies', () => {
   });
 });
 
-test('follows the policy of the settings while calls flow, and keeps it when they cannot be read', async () => {
+test('follows policy changes in the service settings under traffic, and keeps the policy if they cannot be read', async () => {
   service.policy = 'round_robin';
   const [a] = await service.provide(['a', 'b', 'c']);
   if (!a) throw new Error('not started');
@@ -315,7 +315,7 @@ test('follows the policy of the settings while calls flow, and keeps it when the
       a.instead = undefined;
       finish = () => done(null, Buffer.from('late'));
     };
-    // Under way through all changes.
+    // These calls stay in flight across all policy changes.
     const held = Promise.all([1, 2, 3].map(() => call(client, {}, 60_000)));
     await until('a has one of them', () => finish);
     const flow = (async () => {
@@ -338,7 +338,7 @@ test('follows the policy of the settings while calls flow, and keeps it when the
     await until('one is called again', async () => Object.keys(await callMany(client, 10)).length === 1);
     service.policy = undefined;
     for (let i = 0; i < 5; i++) expect(Object.keys(await callMany(client, 10))).toHaveLength(1);
-    // The target's own counts more.
+    // A policy in the target overrides the service settings.
     const strict = service.channel('&policy=round_robin', {}, '');
     await reaches(strict, ['a', 'b', 'c']);
     expect(await callMany(strict, 30)).toEqual({ a: 10, b: 10, c: 10 });
@@ -362,7 +362,7 @@ describe('targets', () => {
     ['quorate:///echo?namespace=prod&load_factor=0.5', "'load_factor' must be 1 to 100"],
     ['quorate:///echo?namespace=prod&slow_start_ms=soon', "'slow_start_ms' must be 0 to 3600000"],
     ['quorate://nowhere/echo?namespace=prod', "endpoint 'nowhere' is not host:port"],
-  ])('%s is refused when the channel is made', async (target, text) => {
+  ])('rejects %s when the channel is created', async (target, text) => {
     const { Client, credentials } = await import('@grpc/grpc-js');
     useClient(service.cluster.client());
     try {
@@ -372,7 +372,7 @@ describe('targets', () => {
     }
   });
 
-  test('a target without members asks the client that was given, or says what is missing', async () => {
+  test('a target without endpoints uses the client from useClient(), or explains that it is missing', async () => {
     const { Client, credentials } = await import('@grpc/grpc-js');
     expect(() => new Client('quorate:///prod/echo', credentials.createInsecure())).toThrow('call useClient()');
     await service.provide(['a']);
@@ -386,7 +386,7 @@ describe('targets', () => {
     }
   });
 
-  test('when the client that was given is taken away, a channel that begins anew fails, and does not throw', () => {
+  test('a resolver reports an error instead of throwing after the shared client is removed', () => {
     useClient(service.cluster.client());
     const told: unknown[] = [];
     const listener = (list: unknown) => {
@@ -400,7 +400,7 @@ describe('targets', () => {
     expect(told).toMatchObject([{ ok: false, error: { code: status.UNAVAILABLE } }]);
   });
 
-  test('another copy of grpc-js can be taught', async () => {
+  test('the resolver can be registered with another copy of grpc-js', async () => {
     await service.provide(['a', 'b']);
     const require = createRequire(import.meta.url);
     const mine = Object.keys(require.cache).filter((file) => file.includes('@grpc/grpc-js/'));
@@ -427,7 +427,7 @@ describe('targets', () => {
   });
 });
 
-test('instances may be named by host', async () => {
+test('an instance address may be a host name', async () => {
   const provider = await Provider.start('a');
   service.providers.push(provider);
   service.list(provider, { address: 'localhost' });

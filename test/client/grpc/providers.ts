@@ -1,4 +1,4 @@
-/** Providers of a service and calls to them, for tests of channels that find them. */
+/** Service providers and call helpers for the gRPC channel tests. */
 import { once } from 'node:events';
 import { createServer, type Server as Listener, type Socket } from 'node:net';
 import {
@@ -25,7 +25,7 @@ const asIs = (bytes: Buffer): Buffer => bytes;
 /** A gRPC server that answers every call with its own name. */
 export class Provider {
   calls = 0;
-  /** What it does with a call instead of answering. */
+  /** If set, handles calls instead of the default response. */
   instead: ((done: sendUnaryData<Buffer>) => void) | undefined;
   private server = new Server();
   private listener: Listener | undefined;
@@ -40,7 +40,7 @@ export class Provider {
     return provider;
   }
 
-  /** (Re)starts on the port it had. */
+  /** Starts the server, or restarts it on the same port. */
   async listen(): Promise<void> {
     this.server = new Server();
     this.server.register<Buffer, Buffer>(
@@ -67,14 +67,14 @@ export class Provider {
     this.port = typeof address === 'object' && address ? address.port : 0;
   }
 
-  /** Its connections break without a word, as when its process is killed. */
+  /** Drops all connections abruptly, as if the process were killed. */
   kill(): void {
     this.listener?.close();
     for (const socket of this.sockets) socket.destroy();
     this.server.forceShutdown();
   }
 
-  /** Lets running calls finish. */
+  /** Shuts down gracefully after in-flight calls finish. */
   stop(): Promise<void> {
     this.listener?.close();
     return new Promise((resolve) => this.server.tryShutdown(() => resolve()));
@@ -86,7 +86,7 @@ export class FakeService {
   readonly providers: Provider[] = [];
   readonly streams: FakeStream<WatchRegistryResponseIn>[] = [];
   readonly instances = new Map<string, InstanceIn>();
-  /** That of its settings; undefined: the member has none to tell. */
+  /** The load balancing policy in the service settings. If undefined, reading the settings fails. */
   policy: string | undefined;
   private revision = 10;
   private readonly channels: Client[] = [];
@@ -110,7 +110,7 @@ export class FakeService {
     });
   }
 
-  /** Starts providers and lists them. */
+  /** Starts providers and adds them to the registry. */
   async provide(names: readonly string[], more: InstanceIn = {}): Promise<Provider[]> {
     const started = await Promise.all(names.map((name) => Provider.start(name)));
     this.providers.push(...started);
@@ -118,7 +118,7 @@ export class FakeService {
     return started;
   }
 
-  /** Lists a provider, or changes what is listed. */
+  /** Adds a provider to the registry or updates its entry. */
   list(provider: Provider, more: InstanceIn = {}): void {
     this.revision++;
     const instance: InstanceIn = {
@@ -148,7 +148,10 @@ export class FakeService {
     for (const stream of this.streams) stream.send({ header: { revision: this.revision }, changes });
   }
 
-  /** A channel to the service. @param members empty: those of the client that was given to useClient() */
+  /**
+   * Opens a channel to the service.
+   * @param members the endpoints; if empty, the client passed to useClient() is used
+   */
   channel(query = '', options: Record<string, unknown> = {}, members: string = this.cluster.member(0).address): Client {
     const target = `quorate://${members}/echo?namespace=prod${query}`;
     const client = new Client(target, credentials.createInsecure(), {
@@ -168,7 +171,7 @@ export class FakeService {
   }
 }
 
-/** One call; gives the name of the provider that answered. */
+/** Makes one call and returns the name of the provider that responded. */
 export function call(
   client: Client,
   headers: Record<string, string> = {},
@@ -186,7 +189,7 @@ export function call(
   });
 }
 
-/** Many calls, one after the other: how many each provider answered. */
+/** Makes sequential calls and returns the number handled by each provider. */
 export async function callMany(client: Client, count: number): Promise<Record<string, number>> {
   const answers: Record<string, number> = {};
   for (let i = 0; i < count; i++) {

@@ -47,7 +47,7 @@ const comeTimes = async (count: number): Promise<Came[]> => {
   return all;
 };
 
-/** One that has rested for so long; undefined: it works. */
+/** Builds a connection that has been idle for the given time, or is busy if the time is undefined. */
 const active = ({ socket }: Came, restedMs: number | undefined): ActiveConnection => ({
   idleSince: () => (restedMs === undefined ? undefined : performance.now() - restedMs),
   evict: () => socket.end(),
@@ -55,7 +55,7 @@ const active = ({ socket }: Came, restedMs: number | undefined): ActiveConnectio
 
 const long = limits.connectionIdleMs * 2;
 
-it('closes the first of those that say nothing, and none that works', async () => {
+it('closes the oldest connections that never sent a request, and no active ones', async () => {
   const working = await comeTimes(4);
   for (const each of working) expect(each.slot.activate(active(each, undefined))).toBe(true);
   const resting = await come();
@@ -70,7 +70,7 @@ it('closes the first of those that say nothing, and none that works', async () =
   expect(log.lines[0]).toMatch(/limit of 8 connections.*ulimit -n/);
 });
 
-it('gives the place of the one that has rested longest to one that asks for something', async () => {
+it('evicts the longest idle connection for one that sends a request', async () => {
   const [busy, rested, longest, between, ...others] = (await comeTimes(6)) as [Came, Came, Came, Came, ...Came[]];
   busy.slot.activate(active(busy, undefined));
   rested.slot.activate(active(rested, long));
@@ -86,7 +86,7 @@ it('gives the place of the one that has rested longest to one that asks for some
   expect(connections.closed).toEqual({ silent: 0, resting: 1, refused: 0 });
 });
 
-it('refuses one that asks when all others work, unless files are kept for it', async () => {
+it('rejects a new connection if all others are busy, unless it has reserved descriptors', async () => {
   for (const each of await comeTimes(6)) each.slot.activate(active(each, undefined));
   const newcomer = await come();
   expect(newcomer.slot.activate(active(newcomer, undefined))).toBe(false);
@@ -96,7 +96,7 @@ it('refuses one that asks when all others work, unless files are kept for it', a
   expect(slot.activate(active(member, undefined))).toBe(true);
 });
 
-it('forgets those that are closed', async () => {
+it('removes closed connections', async () => {
   const [silent, asking] = (await comeTimes(2)) as [Came, Came];
   asking.slot.activate(active(asking, undefined));
   expect(connections.size).toBe(2);
@@ -104,14 +104,14 @@ it('forgets those that are closed', async () => {
   await until('both are gone', () => connections.size === 0);
 });
 
-it('keeps files for the member itself, however few there are', () => {
+it('reserves file descriptors for the member itself under any limit', () => {
   expect(sharesOf(Number.POSITIVE_INFINITY)).toEqual({ connections: Number.POSITIVE_INFINITY, probes: 256 });
   expect(sharesOf(1_024)).toEqual({ connections: 768, probes: 128 });
   expect(sharesOf(256)).toEqual({ connections: 96, probes: 32 });
   expect(sharesOf(64)).toEqual({ connections: 16, probes: 8 });
 });
 
-it('gives one address only its share, and closes its idle connections first', async () => {
+it("limits connections per address and evicts that address's idle connections first", async () => {
   connections = new Connections({ capacity: room, perAddress: 2, log });
   const [working, resting] = [await come(), await come()];
   expect([working.slot.activate(active(working, undefined)), resting.slot.activate(active(resting, long))]).toEqual([

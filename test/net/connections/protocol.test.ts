@@ -36,7 +36,7 @@ describe.each([
   ['http1', 'P\r\n\r\n'],
   ['tls', '\x16\x03\x01\x02\x00\x01\x00'],
 ] as const)('a connection that speaks %s with %j', (protocol, text) => {
-  test.each([[text.length], [5], [1]])('is told in pieces of %i bytes, and none is lost', async (size) => {
+  test.each([[text.length], [5], [1]])('is detected from pieces of %i bytes without losing data', async (size) => {
     const told: Protocol[] = [];
     let read = '';
     detectProtocol(served, (what) => {
@@ -48,7 +48,7 @@ describe.each([
     const bytes = Buffer.from(text, 'latin1');
     for (let at = 0; at < bytes.length; at += size) {
       client.write(bytes.subarray(at, at + size));
-      await until('the piece has come', () => served.bytesRead >= Math.min(at + size, bytes.length));
+      await until('the piece has arrived', () => served.bytesRead >= Math.min(at + size, bytes.length));
     }
     await until('all of it is read', () => read === text);
     expect(told).toEqual([protocol]);
@@ -61,28 +61,28 @@ describe('a connection', () => {
     throw new Error('it said nothing that tells');
   };
 
-  test.each(['', 'PRI * HTTP/'])('that goes no further than %j is dropped in time', async (text) => {
+  test.each(['', 'PRI * HTTP/'])('that stalls after %j is closed at the timeout', async (text) => {
     detectProtocol(served, never, 50);
     client.write(text);
     await once(client.resume(), 'close');
     expect(served.destroyed).toBe(true);
   });
 
-  test('that ends before it has begun is dropped at once', async () => {
+  test('that ends before its protocol is known is closed immediately', async () => {
     detectProtocol(served, never, 60_000);
     client.end('PR');
     await once(client.resume(), 'close');
     expect(served.destroyed).toBe(true);
   });
 
-  test('that has begun in time may be quiet', async () => {
+  test('may stay idle once its protocol is detected', async () => {
     const told = new Promise<Protocol>((resolve) => detectProtocol(served, resolve, 50));
     client.write('GET');
     await told;
     const accepted = once(server, 'connection') as Promise<[Socket]>;
     const other = connect((server.address() as AddressInfo).port, '127.0.0.1').resume();
     const [quiet] = await accepted;
-    // Its time is over after that of the first would have been.
+    // This timeout expires after the first connection's timeout would have.
     detectProtocol(quiet, never, 100);
     await once(other, 'close');
     expect(served.destroyed).toBe(false);

@@ -1,4 +1,4 @@
-/** The client's one call, against servers that others have written, our own, and ones that misbehave. */
+/** Tests the client stream against third-party servers, our own server and misbehaving servers. */
 
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -22,7 +22,7 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
 });
 
-/** A call, and what it was told. */
+/** Starts a call and records its events. */
 async function call(
   port: number,
   options: Partial<ClientStreamOptions> = {},
@@ -59,7 +59,7 @@ async function call(
   return { socket, stream, told, ended };
 }
 
-/** A call to a server that says only what a test tells it to. */
+/** Starts a call to a raw server that sends only the frames that the test provides. */
 async function rawCall(
   options: Partial<ClientStreamOptions> = {},
   first = settings(),
@@ -78,11 +78,11 @@ const headers = (fields: Readonly<Record<string, string>>, flags = 0) =>
   frame(FrameType.HEADERS, Flag.END_HEADERS | flags, 1, block(fields));
 const accepted = headers({ ':status': '200', 'content-type': 'application/grpc', 'an-answer': 'yes' });
 const ok = headers({ 'grpc-status': '0' }, Flag.END_STREAM);
-/** Sizes at which something changes: frames, copies, windows. */
+/** Boundary sizes for frames, buffer copies and flow control windows. */
 const sizes = [0, 1, 4_096, 4_097, 16_379, 16_380, 65_535, 3_000_000, 7, 300_000];
 const messages = sizes.map((size, n) => Buffer.alloc(size, n + 1));
 
-describe('a server of grpc-js', () => {
+describe('a grpc-js server', () => {
   const same = (bytes: Buffer) => bytes;
   async function serve(collect: (call: ServerReadableStream<Buffer, Buffer>, answer: sendUnaryData<Buffer>) => void) {
     const server = new Server({ 'grpc.max_receive_message_length': 16 << 20 });
@@ -100,7 +100,7 @@ describe('a server of grpc-js', () => {
     });
   }
 
-  test('gets every message, through windows that are smaller than they are', async () => {
+  test('receives every message, including those larger than its windows', async () => {
     const heard: Buffer[] = [];
     let word: unknown;
     const port = await serve((incoming, answer) => {
@@ -122,7 +122,7 @@ describe('a server of grpc-js', () => {
     expect(told.sent).toBeGreaterThan(0);
   });
 
-  test('refuses with a status, words and metadata', async () => {
+  test('can fail the call with a status, message and metadata', async () => {
     const metadata = new Metadata();
     metadata.set('a-reason', 'none');
     const port = await serve((_call, answer) => answer({ code: 9, details: 'K\u00f6ln, 100 %', metadata }));
@@ -133,7 +133,7 @@ describe('a server of grpc-js', () => {
   });
 });
 
-test('round trips are timed every five seconds, one at a time, by a ping of their own', async () => {
+test('measures the round-trip time every five seconds with one dedicated ping at a time', async () => {
   const clock = vi.spyOn(performance, 'now').mockReturnValue(1_000);
   cleanups.push(() => clock.mockRestore());
   const trips: number[] = [];
@@ -157,7 +157,7 @@ test('round trips are timed every five seconds, one at a time, by a ping of thei
   expect(trips).toEqual([30, 7_000]);
 });
 
-test('our own server hears everything, also what was written just before the call was given up', async () => {
+test('our own server receives all messages written before the call was canceled', async () => {
   const server = await TestGrpcServer.start();
   cleanups.push(() => server.stop());
   const heard: number[] = [];
@@ -175,7 +175,7 @@ test('our own server hears everything, also what was written just before the cal
     },
   });
   const { stream, told } = await call(server.port);
-  await until('it is taken', () => told.accepted.length === 1);
+  await until('the call is accepted', () => told.accepted.length === 1);
   for (let size = 0; size < 100; size++) stream.write(Buffer.alloc(size));
   stream.cancel();
   stream.write(Buffer.alloc(1));
@@ -185,11 +185,11 @@ test('our own server hears everything, also what was written just before the cal
 });
 
 describe('a server that', () => {
-  test('opens its windows by a little gets no byte more than it takes', async () => {
+  test('opens its window gradually never receives more than it allows', async () => {
     const { server, stream, told } = await rawCall({}, settings([Setting.INITIAL_WINDOW_SIZE, 10]));
     await server.settled();
     server.send(accepted);
-    await until('it is taken', () => told.accepted.length === 1);
+    await until('the call is accepted', () => told.accepted.length === 1);
     stream.write(Buffer.alloc(100, 1));
     stream.write(Buffer.alloc(50, 2));
     const came = () => server.of(1, FrameType.DATA).reduce((sum, { payload }) => sum + payload.length, 0);
@@ -206,7 +206,7 @@ describe('a server that', () => {
     expect(server.messages(1)).toEqual([Buffer.alloc(100, 1), Buffer.alloc(50, 2)]);
   });
 
-  test('takes a window back gets nothing until it has opened it again', async () => {
+  test('shrinks its window receives nothing until it reopens it', async () => {
     const { server, stream } = await rawCall();
     stream.write(Buffer.alloc(1_000));
     await server.settled();
@@ -220,7 +220,7 @@ describe('a server that', () => {
     expect(server.messages(1)).toHaveLength(2);
   });
 
-  test('speaks in single bytes is understood', async () => {
+  test('sends one byte at a time is parsed correctly', async () => {
     const { server, told, ended } = await rawCall();
     const trailers = headers({ 'grpc-status': '10', 'grpc-message': 'no%20more' }, Flag.END_STREAM);
     for (const byte of Buffer.concat([accepted, data(1, Buffer.alloc(5)), trailers])) {
@@ -231,7 +231,7 @@ describe('a server that', () => {
     expect(told.accepted).toEqual(['yes']);
   });
 
-  test('says goodbye still ends a call that it has taken', async () => {
+  test('sends GOAWAY can still complete an accepted call', async () => {
     const { server, told, ended } = await rawCall();
     server.send(accepted, frame(FrameType.GOAWAY, 0, 0, Buffer.concat([word(1), word(0)])));
     await server.settled();
@@ -242,30 +242,30 @@ describe('a server that', () => {
 
   const half = accepted.subarray(0, 20);
   test.each<[string, readonly Buffer[], number, RegExp]>([
-    ['goes away at once', [frame(FrameType.GOAWAY, 0, 0, Buffer.alloc(8))], UNAVAILABLE, /not accepting new calls/],
+    [
+      'sends GOAWAY immediately',
+      [frame(FrameType.GOAWAY, 0, 0, Buffer.alloc(8))],
+      UNAVAILABLE,
+      /not accepting new calls/,
+    ],
     ['refuses the stream', [frame(FrameType.RST_STREAM, 0, 1, word(ErrorCode.REFUSED_STREAM))], UNAVAILABLE, /code 7/],
     ['resets the stream', [accepted, frame(FrameType.RST_STREAM, 0, 1, word(ErrorCode.CANCEL))], INTERNAL, /code 8/],
-    ['speaks of pages', [headers({ ':status': '404' }, Flag.END_STREAM)], UNKNOWN, /HTTP status 404/],
-    ['forgets its status', [accepted, data(1, Buffer.alloc(5), Flag.END_STREAM)], INTERNAL, /without a status/],
-    ['has a status that is none', [headers({ 'grpc-status': 'x' }, Flag.END_STREAM)], UNKNOWN, /^$/],
+    ['returns an HTTP error', [headers({ ':status': '404' }, Flag.END_STREAM)], UNKNOWN, /HTTP status 404/],
+    ['omits the status', [accepted, data(1, Buffer.alloc(5), Flag.END_STREAM)], INTERNAL, /without a status/],
+    ['sends an invalid status', [headers({ 'grpc-status': 'x' }, Flag.END_STREAM)], UNKNOWN, /^$/],
     [
-      'answers without end',
+      'sends an endless response',
       [accepted, ...Array(70).fill(data(1, Buffer.alloc(16_000)))],
       INTERNAL,
       /response is too large/,
     ],
-    ['accepts twice', [accepted, accepted], UNAVAILABLE, /in the middle of a response/],
+    ['sends response headers twice', [accepted, accepted], UNAVAILABLE, /in the middle of a response/],
     ['opens another stream', [frame(FrameType.HEADERS, 4, 3, block({ ':status': '200' }))], UNAVAILABLE, /not open/],
     ['pushes', [frame(FrameType.PUSH_PROMISE, 4, 1, Buffer.alloc(4))], UNAVAILABLE, /push/],
-    [
-      'opens a window too far',
-      [frame(FrameType.WINDOW_UPDATE, 0, 1, word(0x7fff_ffff))],
-      UNAVAILABLE,
-      /window overflow/,
-    ],
-    ['sends headers that are none', [frame(FrameType.HEADERS, 4, 1, Buffer.of(0xff, 0xff))], UNAVAILABLE, /header/],
+    ['overflows a window', [frame(FrameType.WINDOW_UPDATE, 0, 1, word(0x7fff_ffff))], UNAVAILABLE, /window overflow/],
+    ['sends malformed headers', [frame(FrameType.HEADERS, 4, 1, Buffer.of(0xff, 0xff))], UNAVAILABLE, /header/],
     ['sends noise', [Buffer.alloc(5_000, 0xff)], UNAVAILABLE, /frame too large/],
-  ])('%s ends the call, once', async (_what, bytes, code, details) => {
+  ])('%s ends the call exactly once', async (_what, bytes, code, details) => {
     const { server, told, ended } = await rawCall();
     server.send(...bytes, ok);
     expect(await ended()).toMatchObject({ code, details: expect.stringMatching(details) });
@@ -276,20 +276,20 @@ describe('a server that', () => {
   test.each<[string, (server: RawClient) => void]>([
     ['ends the connection in the middle of a frame', (server) => void server.socket.end(half)],
     ['breaks the connection', (server) => void server.socket.resetAndDestroy()],
-  ])('%s ends the call, once', async (_what, leave) => {
+  ])('%s ends the call exactly once', async (_what, leave) => {
     const { server, told, ended } = await rawCall();
     leave(server);
     expect(await ended()).toMatchObject({ code: UNAVAILABLE });
     expect(told.ends).toHaveLength(1);
   });
 
-  test('is no HTTP/2 at all ends the call', async () => {
+  test('does not speak HTTP/2 ends the call', async () => {
     const { server, ended } = await rawCall({}, Buffer.from('HTTP/1.1 400 Bad Request\r\n\r\n'));
     expect(await ended()).toMatchObject({ code: UNAVAILABLE });
     await server.closed();
   });
 
-  test('reads nothing is given up, and is not written to without end', async () => {
+  test('stops reading times out, and the socket buffer stays bounded', async () => {
     const { server, socket, stream, ended } = await rawCall({ keepaliveTimeMs: 100, keepaliveTimeoutMs: 200 });
     const window = word(0x7000_0000);
     server.send(frame(FrameType.WINDOW_UPDATE, 0, 0, window), frame(FrameType.WINDOW_UPDATE, 0, 1, window));
@@ -303,7 +303,7 @@ describe('a server that', () => {
     expect(stream.queuedBytes).toBeLessThan(1 << 20);
   });
 
-  test('answers pings is not given up, however little it says', async () => {
+  test('responds only to pings does not time out', async () => {
     const { server, told } = await rawCall({ keepaliveTimeMs: 20, keepaliveTimeoutMs: 5_000 });
     const asked = () => server.of(0, FrameType.PING);
     for (let round = 1; round <= 3; round++) {

@@ -1,4 +1,4 @@
-/** What RFC 9113 asks of a server, in the order of its sections; most cases are those of h2spec. */
+/** The server requirements of RFC 9113, in section order. Most cases come from h2spec. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { ErrorCode, Flag, FrameType, preface, Setting } from '../../../src/net/grpc/frames.js';
 import { TestGrpcServer } from '../../support/grpc-server.js';
@@ -23,7 +23,7 @@ afterEach(() => {
 
 const hello = Buffer.from('hello');
 
-/** The connection still serves. */
+/** Checks that the connection still serves requests. */
 async function serves(stream = 101): Promise<void> {
   client.send(request(stream, '/test/Echo', hello));
   expect(await client.trailers(stream)).toMatchObject({ status: '0' });
@@ -43,28 +43,28 @@ async function resets(code: number, stream: number, ...frames: readonly Buffer[]
   await serves();
 }
 
-describe('the begin (§3.4)', () => {
-  test('is answered with settings and a window', async () => {
+describe('the connection preface (§3.4)', () => {
+  test('is answered with SETTINGS and WINDOW_UPDATE', async () => {
     await client.settled();
     expect(client.frames[0]).toMatchObject({ type: FrameType.SETTINGS, flags: 0, stream: 0 });
     expect(client.of(0, FrameType.WINDOW_UPDATE)).toHaveLength(1);
-    // The answer to the client's own.
+    // The acknowledgment of the client's SETTINGS.
     expect(client.of(0, FrameType.SETTINGS)[1]).toMatchObject({ flags: Flag.ACK, payload: Buffer.alloc(0) });
   });
 
   test.each([
-    ['another frame than settings', frame(FrameType.PING, 0, 0, Buffer.alloc(8))],
-    ['an answer to settings', frame(FrameType.SETTINGS, Flag.ACK, 0)],
+    ['a PING', frame(FrameType.PING, 0, 0, Buffer.alloc(8))],
+    ['a SETTINGS ACK', frame(FrameType.SETTINGS, Flag.ACK, 0)],
     ['a request', headers(1, '/test/Echo')],
     ['an unknown frame', frame(99, 0, 0)],
-  ])('with %s is none', async (_what, bytes) => {
+  ])('followed by %s is a PROTOCOL_ERROR', async (_what, bytes) => {
     const other = await RawClient.open(server.port, Buffer.concat([preface, bytes]));
     expect(await other.goAway()).toBe(ErrorCode.PROTOCOL_ERROR);
     other.socket.end();
     await other.closed();
   });
 
-  test('as HTTP/1.1 does ends the connection', async () => {
+  test('replaced by an HTTP/1.1 request ends the connection', async () => {
     const other = await RawClient.open(server.port, Buffer.from('GET / HTTP/1.1\r\n\r\n'));
     expect(await other.goAway()).toBe(ErrorCode.PROTOCOL_ERROR);
     other.close();
@@ -72,7 +72,7 @@ describe('the begin (§3.4)', () => {
 });
 
 describe('frames (§4)', () => {
-  test('of an unknown type, with unknown flags and the reserved bit are passed over (§4.1, §5.5)', async () => {
+  test('with an unknown type, unknown flags or the reserved bit are tolerated (§4.1, §5.5)', async () => {
     const reserved = frame(FrameType.PING, 0, 0, Buffer.alloc(8, 1));
     reserved[5] = 0x80;
     client.send(
@@ -88,15 +88,15 @@ describe('frames (§4)', () => {
   test('that are too long are a FRAME_SIZE_ERROR (§4.2)', () =>
     ends(ErrorCode.FRAME_SIZE_ERROR, headers(1, '/test/Echo'), data(1, Buffer.alloc(16_385))));
 
-  test('of headers that cannot be read are a COMPRESSION_ERROR (§4.3)', () =>
+  test('with an undecodable header block are a COMPRESSION_ERROR (§4.3)', () =>
     ends(ErrorCode.COMPRESSION_ERROR, frame(FrameType.HEADERS, Flag.END_HEADERS, 1, indexed(70))));
 
   test.each([
-    ['another kind', frame(FrameType.PRIORITY, 0, 1, Buffer.alloc(5))],
+    ['another type', frame(FrameType.PRIORITY, 0, 1, Buffer.alloc(5))],
     ['another stream', frame(FrameType.CONTINUATION, Flag.END_HEADERS, 3, Buffer.alloc(0))],
-    ['an unknown kind', frame(99, 0, 1)],
-    ['other headers', headers(3, '/test/Echo')],
-  ])('within a header block are not of %s (§4.3, §6.2)', (_what, other) =>
+    ['an unknown type', frame(99, 0, 1)],
+    ['another header block', headers(3, '/test/Echo')],
+  ])('of %s inside a header block are a PROTOCOL_ERROR (§4.3, §6.2)', (_what, other) =>
     ends(ErrorCode.PROTOCOL_ERROR, frame(FrameType.HEADERS, 0, 1, requestBlock('/test/Echo')), other),
   );
 });
@@ -104,24 +104,24 @@ describe('frames (§4)', () => {
 describe('streams (§5.1)', () => {
   test.each([
     ['data', data(5, message(hello))],
-    ['a reset', frame(FrameType.RST_STREAM, 0, 5, word(8))],
-    ['a window', frame(FrameType.WINDOW_UPDATE, 0, 5, word(1))],
-    ['a header block that goes on', frame(FrameType.CONTINUATION, Flag.END_HEADERS, 5)],
-    ["a reset of one of the server's", frame(FrameType.RST_STREAM, 0, 2, word(8))],
-    ["data for one of the server's", data(2, hello)],
-  ])('that were never opened get no %s', (_what, bytes) =>
+    ['RST_STREAM', frame(FrameType.RST_STREAM, 0, 5, word(8))],
+    ['WINDOW_UPDATE', frame(FrameType.WINDOW_UPDATE, 0, 5, word(1))],
+    ['CONTINUATION', frame(FrameType.CONTINUATION, Flag.END_HEADERS, 5)],
+    ["RST_STREAM with a server's stream ID", frame(FrameType.RST_STREAM, 0, 2, word(8))],
+    ["DATA with a server's stream ID", data(2, hello)],
+  ])('that are idle must not receive %s', (_what, bytes) =>
     ends(ErrorCode.PROTOCOL_ERROR, request(3, '/test/Echo', hello), bytes),
   );
 
-  test('that were never opened may have a priority', async () => {
+  test('that are idle may receive PRIORITY', async () => {
     client.send(frame(FrameType.PRIORITY, 0, 5, Buffer.alloc(5)));
     await serves();
   });
 
-  test('on which the caller has ended take no more data', () =>
+  test('that are half-closed reject DATA', () =>
     resets(ErrorCode.STREAM_CLOSED, 1, request(1, '/test/Wait', hello), data(1, hello)));
 
-  test('on which the caller has ended take no trailers', () =>
+  test('that are half-closed reject trailers', () =>
     resets(
       ErrorCode.STREAM_CLOSED,
       1,
@@ -129,14 +129,14 @@ describe('streams (§5.1)', () => {
       frame(FrameType.HEADERS, Flag.END_HEADERS | Flag.END_STREAM, 1, plain('a', 'b')),
     ));
 
-  test('on which the caller has ended take windows, resets and priorities', async () => {
+  test('that are half-closed accept WINDOW_UPDATE, RST_STREAM and PRIORITY', async () => {
     client.send(request(1, '/test/Wait', hello), frame(FrameType.WINDOW_UPDATE, 0, 1, word(1)));
     client.send(frame(FrameType.PRIORITY, 0, 1, Buffer.alloc(5)), frame(FrameType.RST_STREAM, 0, 1, word(8)));
     await serves();
     expect(methods.over).toBe(1);
   });
 
-  test('that are over may be sent to by who does not know yet', async () => {
+  test('that are closed ignore late frames', async () => {
     client.send(request(1, '/test/Echo', hello));
     await client.trailers(1);
     client.send(data(1, hello), frame(FrameType.WINDOW_UPDATE, 0, 1, word(1)));
@@ -145,19 +145,19 @@ describe('streams (§5.1)', () => {
     await serves();
   });
 
-  test('have odd numbers (§5.1.1)', () => ends(ErrorCode.PROTOCOL_ERROR, headers(2, '/test/Echo')));
-  test('have a number (§5.1.1)', () => ends(ErrorCode.PROTOCOL_ERROR, headers(0, '/test/Echo')));
+  test('must have odd IDs (§5.1.1)', () => ends(ErrorCode.PROTOCOL_ERROR, headers(2, '/test/Echo')));
+  test('must have a nonzero ID (§5.1.1)', () => ends(ErrorCode.PROTOCOL_ERROR, headers(0, '/test/Echo')));
 
-  test('have growing numbers (§5.1.1)', () =>
+  test('must have increasing IDs (§5.1.1)', () =>
     ends(ErrorCode.PROTOCOL_ERROR, request(5, '/test/Echo', hello), request(3, '/test/Echo', hello)));
 
-  test('are not used again (§5.1.1)', async () => {
+  test('must not reuse an ID (§5.1.1)', async () => {
     client.send(request(1, '/test/Echo', hello));
     await client.trailers(1);
     await ends(ErrorCode.PROTOCOL_ERROR, request(1, '/test/Echo', hello));
   });
 
-  test('of more than the server allows at once are refused (§5.1.2), and may be tried again', async () => {
+  test('over the concurrency limit get the retryable REFUSED_STREAM (§5.1.2)', async () => {
     server.stop();
     server = await TestGrpcServer.start({ streams: 2 });
     methods = new TestMethods(server.server);
@@ -174,7 +174,7 @@ describe('streams (§5.1)', () => {
 });
 
 describe('DATA (§6.1)', () => {
-  test('is of a stream', () => ends(ErrorCode.PROTOCOL_ERROR, data(0, hello)));
+  test('requires a stream ID', () => ends(ErrorCode.PROTOCOL_ERROR, data(0, hello)));
 
   test('may be padded', async () => {
     const content = message(hello);
@@ -190,7 +190,7 @@ describe('DATA (§6.1)', () => {
     expect(client.messages(1)).toEqual([hello]);
   });
 
-  test('has no more padding than it is long', () =>
+  test('must not have more padding than payload', () =>
     ends(
       ErrorCode.PROTOCOL_ERROR,
       headers(1, '/test/Echo'),
@@ -201,7 +201,7 @@ describe('DATA (§6.1)', () => {
 describe('HEADERS (§6.2)', () => {
   const block = requestBlock('/test/Echo');
 
-  test('may be padded and have a priority, which says nothing', async () => {
+  test('may have padding and a priority, which is ignored', async () => {
     const flags = Flag.PADDED | Flag.PRIORITY | Flag.END_HEADERS;
     client.send(
       frame(FrameType.HEADERS, flags, 1, Buffer.concat([Buffer.of(3, 0, 0, 0, 1, 9), block, Buffer.alloc(3)])),
@@ -210,10 +210,10 @@ describe('HEADERS (§6.2)', () => {
     expect(await client.trailers(1)).toMatchObject({ status: '0' });
   });
 
-  test('have no more padding than they are long', () =>
+  test('must not have more padding than payload', () =>
     ends(ErrorCode.PROTOCOL_ERROR, frame(FrameType.HEADERS, Flag.PADDED | Flag.END_HEADERS, 1, Buffer.of(9, 0x82))));
 
-  test('may come in any number of frames (§6.10)', async () => {
+  test('may span multiple CONTINUATION frames (§6.10)', async () => {
     client.send(frame(FrameType.HEADERS, 0, 1, block.subarray(0, 1)));
     for (let at = 1; at + 4 < block.length; at += 4)
       client.send(frame(FrameType.CONTINUATION, 0, 1, block.subarray(at, at + 4)));
@@ -223,16 +223,16 @@ describe('HEADERS (§6.2)', () => {
     expect(await client.trailers(1)).toMatchObject({ status: '0' });
   });
 
-  test('that have ended do not go on (§6.10)', () =>
+  test('must not be continued after END_HEADERS (§6.10)', () =>
     ends(ErrorCode.PROTOCOL_ERROR, headers(1, '/test/Echo'), frame(FrameType.CONTINUATION, Flag.END_HEADERS, 1)));
 
-  test('that never end are given up (CVE-2024-27316)', async () => {
+  test('with endless CONTINUATION frames end the connection (CVE-2024-27316)', async () => {
     client.send(frame(FrameType.HEADERS, 0, 1, block));
     const pieces = Array.from({ length: 100 }, () => frame(FrameType.CONTINUATION, 0, 1, plain('a', 'b')));
     await ends(ErrorCode.ENHANCE_YOUR_CALM, ...pieces);
   });
 
-  test('of more than the server takes are given up (§10.5.1)', () =>
+  test('over the header list limit end the connection (§10.5.1)', () =>
     ends(
       ErrorCode.ENHANCE_YOUR_CALM,
       headers(1, '/test/Echo', { a: 'x'.repeat(4_000) }),
@@ -247,18 +247,18 @@ describe('HEADERS (§6.2)', () => {
 
 describe('PRIORITY, RST_STREAM, PUSH_PROMISE, PING, GOAWAY (§6.3 to §6.8)', () => {
   test.each([
-    ['a priority of no stream', ErrorCode.PROTOCOL_ERROR, frame(FrameType.PRIORITY, 0, 0, Buffer.alloc(5))],
-    ['a priority of the wrong size', ErrorCode.FRAME_SIZE_ERROR, frame(FrameType.PRIORITY, 0, 1, Buffer.alloc(4))],
-    ['a reset of no stream', ErrorCode.PROTOCOL_ERROR, frame(FrameType.RST_STREAM, 0, 0, word(8))],
-    ['a reset of the wrong size', ErrorCode.FRAME_SIZE_ERROR, frame(FrameType.RST_STREAM, 0, 1, Buffer.alloc(3))],
-    ['a push', ErrorCode.PROTOCOL_ERROR, frame(FrameType.PUSH_PROMISE, Flag.END_HEADERS, 1, Buffer.alloc(4))],
-    ['a ping of a stream', ErrorCode.PROTOCOL_ERROR, frame(FrameType.PING, 0, 1, Buffer.alloc(8))],
-    ['a ping of the wrong size', ErrorCode.FRAME_SIZE_ERROR, frame(FrameType.PING, 0, 0, Buffer.alloc(6))],
-    ['a goodbye of a stream', ErrorCode.PROTOCOL_ERROR, frame(FrameType.GOAWAY, 0, 1, Buffer.alloc(8))],
-    ['a goodbye of the wrong size', ErrorCode.FRAME_SIZE_ERROR, frame(FrameType.GOAWAY, 0, 0, Buffer.alloc(7))],
+    ['PRIORITY on stream 0', ErrorCode.PROTOCOL_ERROR, frame(FrameType.PRIORITY, 0, 0, Buffer.alloc(5))],
+    ['PRIORITY of the wrong size', ErrorCode.FRAME_SIZE_ERROR, frame(FrameType.PRIORITY, 0, 1, Buffer.alloc(4))],
+    ['RST_STREAM on stream 0', ErrorCode.PROTOCOL_ERROR, frame(FrameType.RST_STREAM, 0, 0, word(8))],
+    ['RST_STREAM of the wrong size', ErrorCode.FRAME_SIZE_ERROR, frame(FrameType.RST_STREAM, 0, 1, Buffer.alloc(3))],
+    ['PUSH_PROMISE', ErrorCode.PROTOCOL_ERROR, frame(FrameType.PUSH_PROMISE, Flag.END_HEADERS, 1, Buffer.alloc(4))],
+    ['PING on a stream', ErrorCode.PROTOCOL_ERROR, frame(FrameType.PING, 0, 1, Buffer.alloc(8))],
+    ['PING of the wrong size', ErrorCode.FRAME_SIZE_ERROR, frame(FrameType.PING, 0, 0, Buffer.alloc(6))],
+    ['GOAWAY on a stream', ErrorCode.PROTOCOL_ERROR, frame(FrameType.GOAWAY, 0, 1, Buffer.alloc(8))],
+    ['GOAWAY of the wrong size', ErrorCode.FRAME_SIZE_ERROR, frame(FrameType.GOAWAY, 0, 0, Buffer.alloc(7))],
   ])('%s ends the connection', (_what, code, bytes) => ends(code, headers(1, '/test/Echo'), bytes));
 
-  test('a ping is answered with what it holds, an answer to one is not', async () => {
+  test('a PING is echoed, but a PING ACK is not', async () => {
     client.send(
       frame(FrameType.PING, Flag.ACK, 0, Buffer.from('not this')),
       frame(FrameType.PING, 0, 0, Buffer.from('but this')),
@@ -267,9 +267,9 @@ describe('PRIORITY, RST_STREAM, PUSH_PROMISE, PING, GOAWAY (§6.3 to §6.8)', ()
     expect(client.of(0, FrameType.PING)).toMatchObject([{ flags: Flag.ACK, payload: Buffer.from('but this') }]);
   });
 
-  test('calls under way are answered after the goodbye of the client', async () => {
+  test('in-flight calls complete after the client sends GOAWAY', async () => {
     client.send(request(1, '/test/Wait', hello), frame(FrameType.GOAWAY, 0, 0, Buffer.alloc(8)));
-    await until('the call is there', () => methods.waiting.length === 1);
+    await until('the call has arrived', () => methods.waiting.length === 1);
     methods.waiting[0]?.call.respond(null, Buffer.from('late'));
     expect(await client.trailers(1)).toMatchObject({ status: '0' });
     expect(methods.over).toBe(0);
@@ -278,20 +278,16 @@ describe('PRIORITY, RST_STREAM, PUSH_PROMISE, PING, GOAWAY (§6.3 to §6.8)', ()
 
 describe('SETTINGS (§6.5)', () => {
   test.each([
-    [
-      'that answer and say something',
-      ErrorCode.FRAME_SIZE_ERROR,
-      frame(FrameType.SETTINGS, Flag.ACK, 0, Buffer.alloc(6)),
-    ],
-    ['of a stream', ErrorCode.PROTOCOL_ERROR, frame(FrameType.SETTINGS, 0, 1)],
+    ['with ACK and a payload', ErrorCode.FRAME_SIZE_ERROR, frame(FrameType.SETTINGS, Flag.ACK, 0, Buffer.alloc(6))],
+    ['on a stream', ErrorCode.PROTOCOL_ERROR, frame(FrameType.SETTINGS, 0, 1)],
     ['of the wrong size', ErrorCode.FRAME_SIZE_ERROR, frame(FrameType.SETTINGS, 0, 0, Buffer.alloc(5))],
-    ['with half a push', ErrorCode.PROTOCOL_ERROR, settings([Setting.ENABLE_PUSH, 2])],
+    ['with an invalid ENABLE_PUSH', ErrorCode.PROTOCOL_ERROR, settings([Setting.ENABLE_PUSH, 2])],
     ['with a window over 2^31-1', ErrorCode.FLOW_CONTROL_ERROR, settings([Setting.INITIAL_WINDOW_SIZE, 2 ** 31])],
     ['with frames under 2^14', ErrorCode.PROTOCOL_ERROR, settings([Setting.MAX_FRAME_SIZE, 16_383])],
     ['with frames over 2^24-1', ErrorCode.PROTOCOL_ERROR, settings([Setting.MAX_FRAME_SIZE, 2 ** 24])],
   ])('%s end the connection', (_what, code, bytes) => ends(code, bytes));
 
-  test('that are unknown are passed over, and each frame is answered', async () => {
+  test('with unknown IDs are ignored, and each frame is acknowledged', async () => {
     client.send(settings([0xff, 1], [Setting.ENABLE_PUSH, 0], [Setting.MAX_FRAME_SIZE, 2 ** 24 - 1]));
     await serves();
     const answers = client.of(0, FrameType.SETTINGS).filter(({ flags }) => flags === Flag.ACK);
@@ -303,15 +299,15 @@ describe('WINDOW_UPDATE (§6.9)', () => {
   const update = (stream: number, bytes: number): Buffer => frame(FrameType.WINDOW_UPDATE, 0, stream, word(bytes));
 
   test.each([
-    ['nothing for the connection', ErrorCode.PROTOCOL_ERROR, update(0, 0)],
+    ['0 for the connection', ErrorCode.PROTOCOL_ERROR, update(0, 0)],
     ['more than 2^31-1 for the connection', ErrorCode.FLOW_CONTROL_ERROR, update(0, 2 ** 31 - 1)],
     ['the wrong size', ErrorCode.FRAME_SIZE_ERROR, frame(FrameType.WINDOW_UPDATE, 0, 0, Buffer.alloc(3))],
   ])('of %s ends the connection', (_what, code, bytes) => ends(code, bytes));
 
-  test('of nothing for a stream resets it', () =>
+  test('of 0 for a stream resets the stream', () =>
     resets(ErrorCode.PROTOCOL_ERROR, 1, request(1, '/test/Wait', hello), update(1, 0)));
 
-  test('of more than 2^31-1 for a stream resets it', () =>
+  test('of more than 2^31-1 for a stream resets the stream', () =>
     resets(ErrorCode.FLOW_CONTROL_ERROR, 1, request(1, '/test/Wait', hello), update(1, 2 ** 31 - 1)));
 });
 
@@ -321,12 +317,12 @@ describe('requests (§8)', () => {
   const good = { ':method': 'POST', ':scheme': 'http', ':path': '/test/Echo' };
 
   test.each([
-    ['a name in capitals', { ...good, 'X-Test': 'a' }],
-    ['a pseudo header that is none', { ...good, ':test': 'a' }],
-    ['a pseudo header of answers', { ...good, ':status': '200' }],
-    ['a pseudo header behind others', { ':method': 'POST', ':scheme': 'http', a: 'b', ':path': '/test/Echo' }],
-    ['a header of connections', { ...good, connection: 'keep-alive' }],
-    ['another te than trailers', { ...good, te: 'trailers, deflate' }],
+    ['an uppercase header name', { ...good, 'X-Test': 'a' }],
+    ['an unknown pseudo-header', { ...good, ':test': 'a' }],
+    ['a response pseudo-header', { ...good, ':status': '200' }],
+    ['a pseudo-header after regular headers', { ':method': 'POST', ':scheme': 'http', a: 'b', ':path': '/test/Echo' }],
+    ['a connection-specific header', { ...good, connection: 'keep-alive' }],
+    ['a te other than trailers', { ...good, te: 'trailers, deflate' }],
     ['an empty path', { ...good, ':path': '' }],
     ['no method', { ':scheme': 'http', ':path': '/test/Echo' }],
     ['no scheme', { ':method': 'POST', ':path': '/test/Echo' }],
@@ -354,17 +350,17 @@ describe('requests (§8)', () => {
     ),
   );
 
-  test('end with trailers as well as with data', async () => {
+  test('may end with trailers instead of DATA', async () => {
     client.send(headers(1, '/test/Echo'), data(1, message(hello)));
     client.send(frame(FrameType.HEADERS, Flag.END_HEADERS | Flag.END_STREAM, 1, plain('a', 'b')));
     expect(await client.trailers(1)).toMatchObject({ status: '0' });
     expect(client.messages(1)).toEqual([hello]);
   });
 
-  test('have no second headers that do not end them', () =>
+  test('must not have a second HEADERS frame without END_STREAM', () =>
     ends(ErrorCode.PROTOCOL_ERROR, headers(1, '/test/Echo'), headers(1, '/test/Echo')));
 
-  test('have no pseudo headers in trailers', () =>
+  test('must not have pseudo-headers in trailers', () =>
     resets(
       ErrorCode.PROTOCOL_ERROR,
       1,
@@ -373,9 +369,9 @@ describe('requests (§8)', () => {
     ));
 });
 
-describe('heads that are known by their bytes', () => {
-  test('mean something else when the table has changed', async () => {
-    // 62 is the path that was kept last.
+describe('cached header blocks', () => {
+  test('are invalidated when the dynamic table changes', async () => {
+    // Index 62 is the most recently indexed path.
     const rest = { ':method': 'POST', ':scheme': 'http', 'content-type': 'application/grpc' };
     const fields = Object.entries(rest).map(([name, value]) => plain(name, value));
     const by62 = Buffer.concat([indexed(62), ...fields]);
@@ -392,14 +388,14 @@ describe('heads that are known by their bytes', () => {
     for (const stream of [1, 3, 5]) expect(await client.trailers(stream)).toMatchObject({ status: '0' });
   });
 
-  test('mean something else when trailers have changed the table', async () => {
+  test('are invalidated when trailers change the dynamic table', async () => {
     const fields = [plain(':method', 'POST'), plain(':scheme', 'http'), plain('content-type', 'application/grpc')];
     const by62 = Buffer.concat([indexed(62), ...fields]);
     client.send(frame(FrameType.HEADERS, Flag.END_HEADERS, 1, Buffer.concat([kept(':path', '/test/Echo'), ...fields])));
     client.send(data(1, message(hello)));
     client.send(frame(FrameType.HEADERS, Flag.END_HEADERS, 3, by62), data(3, message(hello), Flag.END_STREAM));
     client.send(frame(FrameType.HEADERS, Flag.END_HEADERS | Flag.END_STREAM, 1, kept('a', 'b')));
-    // Now 62 is `a: b`, and this is no request.
+    // Index 62 is now `a: b`, so this request is malformed.
     client.send(frame(FrameType.HEADERS, Flag.END_HEADERS, 5, by62), data(5, message(hello), Flag.END_STREAM));
     expect(await client.reset(5)).toBe(ErrorCode.PROTOCOL_ERROR);
     await serves();

@@ -1,4 +1,4 @@
-/** Flow control both ways (RFC 9113 §5.2, §6.9), and what a slow peer costs. */
+/** Flow control in both directions (RFC 9113 §5.2, §6.9), and the memory cost of a slow peer. */
 
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { BufferBudget } from '../../../src/base/buffer-budget.js';
@@ -35,8 +35,8 @@ const open = async (initialWindow: number): Promise<void> => {
 };
 const asks = (stream: number, bytes: number): Buffer => request(stream, '/test/Bytes', Buffer.from(String(bytes)));
 
-describe('answers', () => {
-  test('go as far as the window of their stream, byte by byte', async () => {
+describe('responses', () => {
+  test('respect the stream window to the byte', async () => {
     await open(1);
     client.send(asks(1, 3));
     await client.settled();
@@ -50,12 +50,12 @@ describe('answers', () => {
     expect(client.messages(1)).toEqual([Buffer.alloc(3, 1)]);
   });
 
-  test('follow the window of the settings, also below zero (§6.9.2)', async () => {
+  test('follow changes to the initial window size, including a negative window (§6.9.2)', async () => {
     await open(100);
     client.send(asks(1, 500));
     await client.settled();
     expect(bytesOf(1)).toBe(100);
-    // 100 sent of 40: the window is -60.
+    // 100 bytes were sent and the window size is now 40, so the window is -60.
     client.send(window(40), update(1, 60));
     await client.settled();
     expect(bytesOf(1)).toBe(100);
@@ -65,13 +65,13 @@ describe('answers', () => {
     client.send(window(50));
     await client.settled();
     expect(bytesOf(1)).toBe(111);
-    // Of several values in one frame the last one counts (§6.5.3).
+    // If a frame repeats a setting, the last value wins (§6.5.3).
     client.send(settings([Setting.INITIAL_WINDOW_SIZE, 0], [Setting.INITIAL_WINDOW_SIZE, 1_000]));
     expect(await client.trailers(1)).toMatchObject({ status: '0' });
     expect(bytesOf(1)).toBe(505);
   });
 
-  test('that settings make a window of over 2^31-1 are given up', async () => {
+  test('are reset if SETTINGS overflow the stream window', async () => {
     await open(0);
     client.send(request(1, '/test/Wait', Buffer.alloc(0)), update(1, 2 ** 31 - 1), window(1));
     expect(await client.reset(1)).toBe(ErrorCode.FLOW_CONTROL_ERROR);
@@ -82,7 +82,7 @@ describe('answers', () => {
     const streams = [1, 3, 5, 7];
     client.send(...streams.map((stream) => asks(stream, 4 << 20)));
     await client.settled();
-    // The first 65,535 bytes may all be of the first one, which was alone then.
+    // The first 65,535 bytes may all belong to the first stream, which had no competition yet.
     const before = new Map(streams.map((stream) => [stream, bytesOf(stream)]));
     for (let n = 1; n <= 16; n++) {
       client.send(update(0, 16_384));
@@ -98,17 +98,17 @@ describe('answers', () => {
     }
   });
 
-  test('of a stream without a window do not hold up others', async () => {
+  test('on a blocked stream do not delay other streams', async () => {
     await open(0);
     client.send(asks(1, 1 << 20), asks(3, 1_000), update(3, 2_000));
     expect(await client.trailers(3)).toMatchObject({ status: '0' });
     expect(bytesOf(1)).toBe(0);
   });
 
-  test('of one turn come in order, small and large', async () => {
+  test('of mixed sizes sent in one turn arrive in order', async () => {
     await open(1 << 20);
     client.send(request(1, '/test/Open', Buffer.alloc(0)), update(0, 1 << 24));
-    const call = await until('the call is there', () => methods.streams[0]);
+    const call = await until('the call has arrived', () => methods.streams[0]);
     const sent = [10, 5_000, 0, 20_000, 3, 4_096, 4_097, 100_000, 1].map((size, n) => Buffer.alloc(size, n));
     for (const each of sent) call.send(each);
     call.end(ok);
@@ -117,35 +117,35 @@ describe('answers', () => {
     expect(client.messages(1).map(({ length }) => length)).toEqual(sent.map(({ length }) => length));
   });
 
-  test('of a stream that is given more each time that some has gone do not stand still', async () => {
+  test('do not stall on a stream that is refilled from onSent', async () => {
     await open(1 << 30);
     client.send(request(1, '/test/Open', Buffer.alloc(0)));
-    const call = await until('the call is there', () => methods.streams[0]);
+    const call = await until('the call has arrived', () => methods.streams[0]);
     let left = 400;
-    // As a queue that is filled up when it runs empty: with the last byte that goes there is more to go.
+    // Refill the queue as it drains, so that sending the last byte always adds more data.
     call.onSent(() => {
       for (; call.queuedBytes < 10_000 && left > 0; left--) call.send(Buffer.alloc(10_000));
       if (left === 0) call.end(ok);
     });
     for (let n = 0; n < 10; n++) call.send(Buffer.alloc(10_000));
     await client.settled();
-    // One update of the connection is all that the peer owes.
+    // The peer only needs to send one connection-level WINDOW_UPDATE.
     client.send(update(0, 2 ** 30));
     expect(await client.trailers(1)).toMatchObject({ status: '0' });
     expect(client.messages(1)).toHaveLength(410);
   });
 
-  test('that are cancelled while they wait leave their turn to others', async () => {
+  test('that are canceled while queued do not block other streams', async () => {
     await open(1 << 20);
     client.send(asks(1, 300_000), asks(3, 300_000), frame(FrameType.RST_STREAM, 0, 1, word(8)), update(0, 1 << 20));
     expect(await client.trailers(3)).toMatchObject({ status: '0' });
     expect(client.of(1, FrameType.HEADERS)).toHaveLength(1);
   });
 
-  test('a long queue of small ones goes in little time', async () => {
+  test('in a long queue of small messages are sent quickly', async () => {
     await open(0);
     client.send(request(1, '/test/Open', Buffer.alloc(0)), update(0, 1 << 30));
-    const call = await until('the call is there', () => methods.streams[0]);
+    const call = await until('the call has arrived', () => methods.streams[0]);
     const count = 100_000;
     for (let n = 0; n < count; n++) call.send(Buffer.of(n));
     expect(call.queuedBytes).toBe(6 * count);
@@ -160,14 +160,14 @@ describe('answers', () => {
 });
 
 describe('a peer that does not read', () => {
-  test('is not written to without end, by whatever stream', async () => {
+  test('causes only bounded buffering across all streams', async () => {
     await open(1 << 30);
     client.send(update(0, 1 << 30));
     await client.settled();
     client.socket.pause();
     client.send(...Array.from({ length: 40 }, (_, n) => asks(2 * n + 1, 2 << 20)));
     await until('answers wait', () => waitingIn(server) > 0);
-    // What a socket takes by itself aside: no more than a frame over a quarter of a MiB of each connection.
+    // Apart from kernel buffers, each connection may buffer at most 256 KiB plus one frame.
     await until('it stands still', stands());
     expect(writable(server)).toBeLessThan(400 * 1024);
     client.socket.resume();
@@ -176,8 +176,8 @@ describe('a peer that does not read', () => {
 
   test.each([
     ['pings', () => frame(FrameType.PING, 0, 0, Buffer.alloc(8))],
-    ['calls of what there is not', (n: number) => request(2 * n + 1, '/test/None', Buffer.alloc(0))],
-  ])('is not read either when it floods with %s', async (_what, flood) => {
+    ['calls to an unknown method', (n: number) => request(2 * n + 1, '/test/None', Buffer.alloc(0))],
+  ])('is no longer read from when it floods the server with %s', async (_what, flood) => {
     await open(1 << 20);
     await client.settled();
     client.socket.pause();
@@ -194,7 +194,7 @@ describe('a peer that does not read', () => {
   });
 });
 
-/** Bytes that the sockets of the server hold. */
+/** Returns the bytes buffered in the server's sockets. */
 function writable(of: TestGrpcServer): number {
   return of.sockets.reduce((sum, { writableLength }) => sum + writableLength, 0);
 }
@@ -203,7 +203,7 @@ function waitingIn(of: TestGrpcServer): number {
   return writable(of);
 }
 
-/** Nothing more goes: twice the same. */
+/** Returns a condition that holds once the buffered bytes stop changing. */
 function stands(): () => boolean {
   let last = -1;
   let same = 0;
@@ -223,7 +223,7 @@ describe('requests', () => {
     return frames;
   };
 
-  test('of any number of bytes get new windows', async () => {
+  test('larger than the window receive window updates', async () => {
     await open(65_535);
     const whole = message(Buffer.alloc(3 << 20, 2));
     client.send(headers(1, '/test/Echo'));
@@ -244,10 +244,10 @@ describe('requests', () => {
     expect(client.messages(1)[0]?.length).toBe(3 << 20);
   });
 
-  test('beyond the window of a stream are a FLOW_CONTROL_ERROR of it', async () => {
+  test('that exceed the stream window are a stream FLOW_CONTROL_ERROR', async () => {
     await open(65_535);
     client.send(headers(1, '/test/Stream'));
-    const call = await until('the call is there', () => methods.streams[0]);
+    const call = await until('the call has arrived', () => methods.streams[0]);
     call.pause();
     client.send(
       ...large(3, (1 << 20) + 20_000, '/test/Stream')
@@ -258,10 +258,10 @@ describe('requests', () => {
     expect(methods.over).toBe(1);
   });
 
-  test('that never become whole are bounded on all connections together, and what is whole passes', async () => {
+  test('that are incomplete share one memory limit across connections, while complete ones succeed', async () => {
     server.stop();
     const budgets = new Budgets(callerLimits());
-    // Its clock stands still, so no message counts as stalled.
+    // The budget's clock is frozen, so no message counts as stalled.
     const requests = new BufferBudget(3_000_000, { stalledMs: 1 }, () => 0);
     server = await TestGrpcServer.start({
       memoryOf: (socket) => ({
@@ -277,12 +277,12 @@ describe('requests', () => {
     other.send(...partly(1, '/test/Echo'));
     await client.settled();
     await other.settled();
-    // One that is whole but for its end counts, too.
+    // A complete message that still waits for END_STREAM also counts.
     other.send(...large(3, 1_000_000, '/test/Echo'));
     expect(await other.trailers(3)).toMatchObject({ status: '8' });
     other.send(request(5, '/test/Echo', Buffer.from('x')));
     expect(await other.trailers(5)).toMatchObject({ status: '0' });
-    // With the ends of the others there is room again.
+    // Resetting another request frees memory.
     client.send(frame(FrameType.RST_STREAM, 0, 3, word(8)));
     await client.settled();
     other.send(...large(7, 1_000_000, '/test/Fail'), data(7, Buffer.alloc(0), Flag.END_STREAM));
@@ -292,11 +292,11 @@ describe('requests', () => {
     await until('all is let go', () => requests.bytes === 0 && budgets.calls.bytes === 0);
   });
 
-  test('that are held up do not hold up others: the window of the connection is given back', async () => {
+  test('that are paused do not block others, because the connection window is replenished', async () => {
     await open(65_535);
-    // Each stream may send a MiB, and twenty are more than the connection's window.
+    // Each stream may send 1 MiB, and twenty streams exceed the connection window.
     for (let n = 0; n < 20; n++) client.send(headers(2 * n + 1, '/test/Stream'));
-    await until('the calls are there', () => methods.streams.length === 20);
+    await until('the calls have arrived', () => methods.streams.length === 20);
     for (const call of methods.streams) call.pause();
     for (let n = 0; n < 20; n++)
       client.send(
@@ -314,7 +314,7 @@ describe('requests', () => {
     expect(client.of(1, FrameType.WINDOW_UPDATE)).toHaveLength(1);
   });
 
-  test('that a handler takes one at a time come in order, however it pauses', async () => {
+  test('are delivered in order however the handler pauses and resumes', async () => {
     await open(65_535);
     const heard: string[] = [];
     server.server.register('/test/Slow', {
@@ -324,7 +324,7 @@ describe('requests', () => {
           heard.push(`begin ${bytes.toString()}`);
           call.pause();
           const n = Number(bytes.toString());
-          // Now and then at once.
+          // Sometimes resume synchronously.
           if (n % 3 === 0) call.resume();
           else setImmediate(() => call.resume());
           heard.push(`end ${n}`);
@@ -343,7 +343,7 @@ describe('requests', () => {
   });
 });
 
-/** The same frame for another stream. */
+/** Copies a frame with a different stream ID. */
 function retarget(bytes: Buffer, stream: number): Buffer {
   const copy = Buffer.from(bytes);
   copy.writeUInt32BE(stream, 5);

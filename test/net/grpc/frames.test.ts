@@ -27,7 +27,7 @@ const sent: readonly Frame[] = [
 const bytes = Buffer.concat([preface, ...sent.map((each) => frame(each.type, each.flags, each.stream, each.payload))]);
 
 describe('frames', () => {
-  test('are the same wherever their bytes are cut', () => {
+  test('parse the same wherever the input is split', () => {
     for (let cut = 0; cut <= bytes.length; cut++) {
       const { read, frames } = reader();
       read.push(bytes.subarray(0, cut));
@@ -36,13 +36,13 @@ describe('frames', () => {
     }
   });
 
-  test.each([1, 2, 8, 9, 10, 100])('are the same in pieces of %i bytes', (size) => {
+  test.each([1, 2, 8, 9, 10, 100])('parse the same in pieces of %i bytes', (size) => {
     const { read, frames } = reader();
     for (let at = 0; at < bytes.length; at += size) read.push(bytes.subarray(at, at + size));
     expect(frames).toEqual(sent);
   });
 
-  test('have a reserved bit that says nothing (RFC 9113 §4.1)', () => {
+  test('have a reserved bit that is ignored (RFC 9113 §4.1)', () => {
     const { read, frames } = reader();
     const reserved = frame(0, 0, 1);
     reserved[5] = 0x80;
@@ -50,7 +50,7 @@ describe('frames', () => {
     expect(frames).toEqual([{ type: 0, flags: 0, stream: 1, payload: Buffer.alloc(0) }]);
   });
 
-  test('of 16,384 bytes are taken, longer ones are refused by their head alone (§4.2)', () => {
+  test('may have 16,384 bytes, and larger ones are rejected from the frame header alone (§4.2)', () => {
     const { read, frames } = reader();
     read.push(Buffer.concat([preface, frame(0, 0, 1, Buffer.alloc(16_384))]));
     expect(frames[0]?.payload.length).toBe(16_384);
@@ -58,7 +58,7 @@ describe('frames', () => {
     expect(codeOf(() => read.push(head))).toBe(ErrorCode.FRAME_SIZE_ERROR);
   });
 
-  test('follow the preface, of which the first wrong byte is enough', () => {
+  test('must follow the preface, which fails at the first wrong byte', () => {
     for (let at = 0; at < preface.length; at++) {
       const wrong = Buffer.from(preface.subarray(0, at + 1));
       wrong[at] = 0;
@@ -67,7 +67,7 @@ describe('frames', () => {
   });
 });
 
-describe('what a frame holds', () => {
+describe('frame content', () => {
   const payload = Buffer.from([2, 1, 2, 3, 4, 5, 6, 7, 0, 0]);
 
   test.each([
@@ -75,13 +75,13 @@ describe('what a frame holds', () => {
     [Flag.PADDED, false, Buffer.from([1, 2, 3, 4, 5, 6, 7])],
     [Flag.PRIORITY, true, Buffer.from([5, 6, 7, 0, 0])],
     [Flag.PRIORITY | Flag.PADDED, true, Buffer.from([6, 7])],
-    // Data has no such flag.
+    // DATA frames have no PRIORITY flag.
     [Flag.PRIORITY, false, payload],
-  ])('with flags %i', (flags, mayHavePriority, content) => {
+  ])('is extracted with flags %i', (flags, mayHavePriority, content) => {
     expect(contentOf(flags, payload, mayHavePriority)).toEqual(content);
   });
 
-  test('may be nothing but padding, and no more (RFC 9113 §6.1)', () => {
+  test('may be empty, but padding must not exceed the payload (RFC 9113 §6.1)', () => {
     expect(contentOf(Flag.PADDED, Buffer.from([3, 0, 0, 0]), false)).toHaveLength(0);
     for (const [flags, wrong] of [
       [Flag.PADDED, [4, 0, 0, 0]],

@@ -3,8 +3,8 @@ import { parseHead } from '../../../src/net/grpc/head.js';
 
 const base = [':method', 'POST', ':scheme', 'http', ':path', '/a.B/C', 'content-type', 'application/grpc'];
 
-describe('the head of a request', () => {
-  test('says what is called', () => {
+describe('parseHead', () => {
+  test('returns the path, timeout and encoding', () => {
     expect(parseHead(base)).toMatchObject({
       path: '/a.B/C',
       timeoutMs: Number.POSITIVE_INFINITY,
@@ -14,7 +14,7 @@ describe('the head of a request', () => {
     expect(parseHead([...base, 'grpc-encoding', 'gzip', 'te', 'trailers'])).toMatchObject({ encoding: 'gzip' });
   });
 
-  test('needs no authority, and takes any', () => {
+  test('accepts any authority or none', () => {
     for (const authority of ['', 'localhost', 'http://127.0.0.1:2379', '#initially=[x]'])
       expect(parseHead([':authority', authority, ...base])).toBeDefined();
   });
@@ -28,18 +28,18 @@ describe('the head of a request', () => {
     ['6n', 0.000_006],
     ['0m', 0],
     ['99999999S', 99_999_999_000],
-  ])('with a timeout of %s gives %d ms', (text, ms) => {
+  ])('parses the timeout %s as %d ms', (text, ms) => {
     expect(parseHead([...base, 'grpc-timeout', text])?.timeoutMs).toBeCloseTo(ms, 9);
   });
 
   test.each(['', '1', 'S', '123456789S', '-1S', '1.5S', '1s', ' 1S', '1S ', '0x1S', '1e3S'])(
-    'with a timeout of "%s" has none',
+    'ignores the invalid timeout "%s"',
     (text) => {
       expect(parseHead([...base, 'grpc-timeout', text])?.timeoutMs).toBe(Number.POSITIVE_INFINITY);
     },
   );
 
-  test('has metadata: text, and bytes with or without padding, of which one header may hold several', () => {
+  test('parses text metadata and padded, unpadded or comma-separated binary metadata', () => {
     const metadata = parseHead([
       ...base,
       'a',
@@ -70,7 +70,7 @@ describe('the head of a request', () => {
     ['', 'x'],
     ['upgrade', 'h2c'],
     ['transfer-encoding', 'chunked'],
-  ])('with %j: %j is none', (name, value) => {
+  ])('rejects the header %j: %j', (name, value) => {
     expect(parseHead([...base, name, value])).toBeUndefined();
   });
 });

@@ -1,4 +1,4 @@
-/** Writes header blocks (RFC 7541) for tests, without the Huffman code. */
+/** A minimal HPACK encoder (RFC 7541) for tests, without Huffman coding. */
 
 /** RFC 7541 §5.1. */
 export function integer(value: number, first: number, mask: number): Buffer {
@@ -14,17 +14,17 @@ export function text(value: string): Buffer {
   return Buffer.concat([integer(bytes.length, 0, 0x7f), bytes]);
 }
 
-/** A field that is not kept. */
+/** Encodes a literal field without indexing. */
 export function plain(name: string, value: string): Buffer {
   return Buffer.concat([Buffer.of(0), text(name), text(value)]);
 }
 
-/** A field that both sides keep in their tables. */
+/** Encodes a literal field with incremental indexing. */
 export function kept(name: string, value: string): Buffer {
   return Buffer.concat([Buffer.of(0x40), text(name), text(value)]);
 }
 
-/** A field of the table. */
+/** Encodes an indexed field. */
 export function indexed(index: number): Buffer {
   return integer(index, 0x80, 0x7f);
 }

@@ -50,7 +50,7 @@ describe('the examples of RFC 7541', () => {
     }
   });
 
-  test('C.6: three answers, with a table of 256 bytes that evicts', () => {
+  test('C.6: three responses, with evictions from a 256-byte table', () => {
     const one = decoder();
     one.decode(tableSize(256));
     const date = 'Mon, 21 Oct 2013 20:13:21 GMT';
@@ -76,7 +76,7 @@ describe('the examples of RFC 7541', () => {
       ...['location', location, 'content-encoding', 'gzip'],
       ...['set-cookie', 'foo=ASDJKHQKBZXOQWEOPIUAXQWEOIU; max-age=3600; version=1'],
     ]);
-    // 215 bytes are in the table: content-encoding, set-cookie and the date.
+    // The table now holds 215 bytes: content-encoding, set-cookie and date.
     expect(one.decode(Buffer.concat([indexed(62), indexed(63), indexed(64)])).filter((_, n) => n % 2 === 0)).toEqual([
       'set-cookie',
       'content-encoding',
@@ -86,12 +86,12 @@ describe('the examples of RFC 7541', () => {
   });
 });
 
-describe('the table', () => {
-  test('evicts the oldest when its size shrinks, and stays small', () => {
+describe('the dynamic table', () => {
+  test('evicts the oldest entries when it shrinks', () => {
     const one = decoder();
     one.decode(Buffer.concat([kept('a', '1'), kept('b', '2'), kept('c', '3')]));
     expect(one.decode(Buffer.concat([indexed(62), indexed(64)]))).toEqual(['c', '3', 'a', '1']);
-    // Each takes 34 bytes (§4.1).
+    // Each entry takes 34 bytes (§4.1).
     expect(one.decode(Buffer.concat([tableSize(2 * 34), indexed(62), indexed(63)]))).toEqual(['c', '3', 'b', '2']);
     expect(failure(() => one.decode(indexed(64)))).toBe(ErrorCode.COMPRESSION_ERROR);
     const other = decoder();
@@ -99,14 +99,14 @@ describe('the table', () => {
     expect(other.decode(indexed(62))).toEqual(['a', '1']);
   });
 
-  test('is empty after a field that is larger than it (§4.4)', () => {
+  test('is emptied by a field larger than its capacity (§4.4)', () => {
     const one = decoder();
     one.decode(kept('a', '1'));
     expect(one.decode(kept('big', 'x'.repeat(5_000)))).toEqual(['big', 'x'.repeat(5_000)]);
     expect(failure(() => one.decode(indexed(62)))).toBe(ErrorCode.COMPRESSION_ERROR);
   });
 
-  test('counts its changes, and only those', () => {
+  test('increments its change counter only when it changes', () => {
     const one = decoder();
     one.decode(Buffer.concat([kept('a', '1'), kept('b', '2')]));
     const { changes } = one;
@@ -120,17 +120,17 @@ describe('the table', () => {
   });
 });
 
-describe('a bad block', () => {
+describe('a malformed block', () => {
   test.each([
     ['index 0 (§6.1)', Buffer.of(0x80)],
-    ['an index that is not there', indexed(62)],
-    ['a name that is not there', Buffer.concat([integer(62, 0x40, 0x3f), text('x')])],
-    ['a table of more than is allowed (§6.3)', tableSize(4_097)],
+    ['an unknown index', indexed(62)],
+    ['an unknown name index', Buffer.concat([integer(62, 0x40, 0x3f), text('x')])],
+    ['a table size over the limit (§6.3)', tableSize(4_097)],
     ['a change of the size after a field (§4.2)', Buffer.concat([indexed(2), tableSize(100)])],
-    ['the end within a name', Buffer.of(0, 5, 97)],
-    ['the end before a value', Buffer.concat([Buffer.of(0), text('a')])],
-    ['the end within a number', Buffer.of(0xff, 0x80)],
-    ['a number that does not end', Buffer.from([0xff, ...Array(20).fill(0xff)])],
+    ['a truncated name', Buffer.of(0, 5, 97)],
+    ['a missing value', Buffer.concat([Buffer.of(0), text('a')])],
+    ['a truncated integer', Buffer.of(0xff, 0x80)],
+    ['an endless integer', Buffer.from([0xff, ...Array(20).fill(0xff)])],
     ['a number of 2^40', Buffer.of(0xff, 0x80, 0x80, 0x80, 0x80, 0x80, 0x20)],
     ['a string of 2^28 bytes', Buffer.from([0, 0x7f, 0x80, 0xff, 0xff, 0x7f, 97])],
     ['a Huffman code that is padded with zeros', Buffer.from([0, 1, 97, 0x81, 0x00])],
@@ -138,7 +138,7 @@ describe('a bad block', () => {
     expect(failure(() => decoder().decode(bytes))).toBe(ErrorCode.COMPRESSION_ERROR);
   });
 
-  test('cut anywhere is either a shorter list or a COMPRESSION_ERROR', () => {
+  test('that is truncated yields a shorter list or a COMPRESSION_ERROR', () => {
     const whole = Buffer.concat([indexed(3), kept('some-name', 'some value'), plain('x'.repeat(200), 'y'.repeat(300))]);
     for (let length = 0; length < whole.length; length++) {
       const code = failure(() => decoder().decode(whole.subarray(0, length)));
@@ -146,7 +146,7 @@ describe('a bad block', () => {
     }
   });
 
-  test('of random bytes never is anything else than a list or a ConnectionError', () => {
+  test('of random bytes yields only a list or a ConnectionError', () => {
     let state = 12_345;
     const next = (): number => {
       state = (Math.imul(state, 1_103_515_245) + 12_345) & 0x7fff_ffff;
@@ -161,13 +161,13 @@ describe('a bad block', () => {
   });
 });
 
-test('a number may have zeros in front of it', () => {
+test('accepts an integer with redundant zero bytes', () => {
   expect(
     decoder().decode(Buffer.concat([Buffer.of(0x00, 0x7f, 0x81, 0x80, 0x00), Buffer.alloc(128, 97), text('1')])),
   ).toEqual(['a'.repeat(128), '1']);
 });
 
-test('a list that is too long is refused as it grows: a few bytes may stand for many', () => {
+test('rejects an oversized header list while decoding, because a few bytes can expand to many', () => {
   const one = decoder(10_000);
   one.decode(kept('a', 'x'.repeat(4_000)));
   expect(failure(() => one.decode(Buffer.alloc(3, 0xbe)))).toBe(ErrorCode.ENHANCE_YOUR_CALM);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { decodeHuffman } from '../../../src/net/grpc/huffman.js';
 
-/** Codes as RFC 7541 appendix B writes them, of every length that there is. */
+/** Sample codes from RFC 7541 appendix B, covering every code length. */
 const listed: readonly (readonly [symbol: number, code: number, bits: number])[] = [
   [48, 0x0, 5],
   [116, 0x9, 5],
@@ -42,7 +42,7 @@ const listed: readonly (readonly [symbol: number, code: number, bits: number])[]
   [22, 0x3ffffffe, 30],
 ];
 
-/** Bits to bytes, padded with ones. */
+/** Packs a bit string into bytes, padded with ones. */
 function packed(bits: string): Buffer {
   const whole = bits.padEnd(Math.ceil(bits.length / 8) * 8, '1');
   return Buffer.from((whole.match(/.{8}/g) ?? []).map((byte) => Number.parseInt(byte, 2)));
@@ -50,7 +50,9 @@ function packed(bits: string): Buffer {
 
 const bitsOf = (code: number, bits: number): string => code.toString(2).padStart(bits, '0');
 
-/** The code of each byte. Bits that are a code stand for one byte each time when they are repeated eight times, and other bits of this length never do. */
+/**
+ * Discovers the code of each byte. A bit string is a code exactly if eight repetitions decode to eight identical bytes.
+ */
 function codes(): Map<number, string> {
   const found = new Map<number, string>();
   const walk = (prefix: string): void => {
@@ -70,7 +72,7 @@ function codes(): Map<number, string> {
 describe('the Huffman code', () => {
   test.each(listed)('of byte %i is %i in %i bits', (symbol, code, bits) => {
     expect(decodeHuffman(packed(bitsOf(code, bits)))).toBe(String.fromCharCode(symbol));
-    // Eight in a row are whole bytes.
+    // Eight repetitions fill whole bytes, so no padding is needed.
     expect(decodeHuffman(packed(bitsOf(code, bits).repeat(8)))).toBe(String.fromCharCode(symbol).repeat(8));
   });
 
@@ -78,13 +80,13 @@ describe('the Huffman code', () => {
   const encode = (text: string): Buffer =>
     packed(Array.from(text, (character) => all.get(character.charCodeAt(0)) ?? '').join(''));
 
-  test('has one for every byte, and together with the end of a string they are all that there are', () => {
+  test('covers every byte, and is complete together with EOS', () => {
     expect([...all.keys()].sort((a, b) => a - b)).toEqual(Array.from({ length: 256 }, (_, byte) => byte));
     const taken = [...all.values()].reduce((sum, code) => sum + 2 ** (30 - code.length), 0);
     expect(taken).toBe(2 ** 30 - 1);
   });
 
-  test('gives back every pair of bytes', () => {
+  test('round-trips every pair of bytes', () => {
     for (let one = 0; one < 256; one++) {
       const text = Array.from({ length: 256 }, (_, other) => String.fromCharCode(one, other)).join('');
       expect(decodeHuffman(encode(text))).toBe(text);
@@ -92,24 +94,24 @@ describe('the Huffman code', () => {
     expect(decodeHuffman(Buffer.alloc(0))).toBe('');
   });
 
-  test('is padded with ones, fewer than eight (RFC 7541 §5.2)', () => {
+  test('must be padded with fewer than eight ones (RFC 7541 §5.2)', () => {
     const code = all.get('0'.charCodeAt(0)) ?? '';
     expect(decodeHuffman(packed(`${code}111`))).toBe('0');
     for (const padding of ['000', '110', '011', '101']) expect(decodeHuffman(packed(code + padding))).toBeUndefined();
-    // As many ones as a whole byte, and more.
+    // Eight or more bits of padding are invalid.
     expect(decodeHuffman(packed(`${code}11111111111`))).toBeUndefined();
     expect(decodeHuffman(Buffer.of(0xff))).toBeUndefined();
     expect(decodeHuffman(Buffer.alloc(3, 0xff))).toBeUndefined();
   });
 
-  test('must not hold the end of a string', () => {
+  test('must not contain the EOS symbol', () => {
     const code = all.get('0'.charCodeAt(0)) ?? '';
     expect(decodeHuffman(packed('1'.repeat(30)))).toBeUndefined();
     expect(decodeHuffman(packed(code + '1'.repeat(30) + code))).toBeUndefined();
     expect(decodeHuffman(Buffer.alloc(4, 0xff))).toBeUndefined();
   });
 
-  test('cut short is padded wrongly, or shorter', () => {
+  test('decodes truncated input to a prefix or rejects it', () => {
     const whole = encode('some value with \u00ff and \n');
     for (let length = 0; length < whole.length; length++) {
       const text = decodeHuffman(whole.subarray(0, length));

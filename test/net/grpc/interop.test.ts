@@ -1,4 +1,4 @@
-/** Clients that others have written. */
+/** Tests the server with third-party clients. */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -44,7 +44,7 @@ describe('grpc-js', () => {
       });
     });
 
-  test('calls, with messages of all sizes, many at once', async () => {
+  test('makes many concurrent calls with messages of all sizes', async () => {
     open();
     const sizes = [0, 1, 16_379, 16_380, 65_535, 300_000, 4 << 20];
     const calls = Array.from({ length: 200 }, (_, n) => Buffer.alloc(n % 20 === 0 ? (sizes[n / 20] ?? 5) : n, n));
@@ -61,7 +61,7 @@ describe('grpc-js', () => {
     expect((await unary('/test/Echo', text)).equals(text)).toBe(true);
   });
 
-  test('understands what a failure says', async () => {
+  test('decodes an error status and message', async () => {
     open();
     const failure = (await unary('/test/Fail', Buffer.from('K\u00f6ln, 100 %\n')).catch(
       (error) => error,
@@ -69,7 +69,7 @@ describe('grpc-js', () => {
     expect([failure.code, failure.details]).toEqual([9, 'K\u00f6ln, 100 %\n']);
   });
 
-  test('sends metadata with every byte that a header may have', async () => {
+  test('sends metadata with every allowed byte', async () => {
     open();
     let seen: Sent | undefined;
     server.server.register('/test/See', {
@@ -88,7 +88,7 @@ describe('grpc-js', () => {
     expect(seen?.get('some-bin')).toEqual([Buffer.from(Array.from({ length: 256 }, (_, n) => n))]);
   });
 
-  test('talks both ways', async () => {
+  test('streams in both directions', async () => {
     open();
     const call = client.makeBidiStreamRequest('/test/Mirror', bytes, bytes, new Metadata());
     const heard: number[] = [];
@@ -101,7 +101,7 @@ describe('grpc-js', () => {
   });
 });
 
-test("Node's HTTP/2, whose headers are in the Huffman code, with every byte that they may have", async () => {
+test("decodes Huffman-coded headers from Node's HTTP/2 client with every allowed byte", async () => {
   const session = connect(`http://127.0.0.1:${server.port}`);
   let seen: Sent | undefined;
   server.server.register('/test/See', {
@@ -113,7 +113,7 @@ test("Node's HTTP/2, whose headers are in the Huffman code, with every byte that
   });
   try {
     const codes = [...Array.from({ length: 95 }, (_, n) => 32 + n), ...Array.from({ length: 128 }, (_, n) => 128 + n)];
-    // Each among many that are short in the code, so that the code is worth while.
+    // Surround each byte with characters that have short codes, so that the encoder chooses Huffman coding.
     const sent = codes.map((code) => `${'0'.repeat(60)}${String.fromCharCode(code)}0`);
     for (let at = 0; at < sent.length; at += 20) {
       const call = session.request({
@@ -132,7 +132,7 @@ test("Node's HTTP/2, whose headers are in the Huffman code, with every byte that
   }
 });
 
-test('h2load, where it is installed', async ({ skip }) => {
+test('serves h2load, if it is installed', async ({ skip }) => {
   const run = promisify(execFile);
   const there = await run('h2load', ['--version']).catch(() => undefined);
   if (!there) skip('h2load is not installed');

@@ -1,4 +1,4 @@
-/** How calls and connections begin and end: statuses, cancels, deadlines, drains, silence, slips of handlers. */
+/** The lifecycle of calls and connections: statuses, cancellation, deadlines, draining, keepalive and handler bugs. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { ErrorCode, Flag, FrameType, preface, Setting } from '../../../src/net/grpc/frames.js';
 import { INTERNAL, OK, UNIMPLEMENTED } from '../../../src/net/grpc/status.js';
@@ -36,7 +36,7 @@ describe('a status', () => {
     ['K\u00f6ln \u2192 \u{1f600}', 'K%C3%B6ln %E2%86%92 %F0%9F%98%80'],
     ['two\nlines', 'two%0Alines'],
     ['', undefined],
-  ])('says %j in ASCII, in one block of headers', async (details, encoded) => {
+  ])('percent-encodes %j in a trailers-only response', async (details, encoded) => {
     server.server.register('/test/Say', {
       kind: 'unary',
       onCall: (_request, call) => call.respond({ code: 9, details }),
@@ -52,7 +52,7 @@ describe('a status', () => {
     expect(client.of(1, FrameType.HEADERS)).toHaveLength(1);
   });
 
-  test('has bytes beside it', async () => {
+  test('can carry binary metadata', async () => {
     const metadata = { 'a-bin': Buffer.of(0, 255, 128) };
     server.server.register('/test/Say', {
       kind: 'unary',
@@ -62,7 +62,7 @@ describe('a status', () => {
     expect((await client.trailers(1)).headers.get('a-bin')).toBe('AP+A');
   });
 
-  test('that is long comes in frames that everybody takes, and its words are cut', async () => {
+  test('that is large is split into default-size frames, and its message is truncated', async () => {
     const metadata = { 'a-bin': Buffer.alloc(20_000, 1) };
     server.server.register('/test/Say', {
       kind: 'unary',
@@ -79,7 +79,7 @@ describe('a status', () => {
     await serves();
   });
 
-  test('is UNIMPLEMENTED for a path that nobody serves, whatever is sent to it', async () => {
+  test('is UNIMPLEMENTED for an unknown path, with any request body', async () => {
     client.send(request(1, '/test/None', hello), headers(3, '/test/None', {}, Flag.END_STREAM));
     client.send(headers(5, '/test/None'));
     for (const stream of [1, 3, 5])
@@ -113,7 +113,7 @@ describe('a status', () => {
     ['POST', 'application/json', '415'],
     ['POST', 'application/grpc-web', '415'],
     ['POST', '', '415'],
-  ])('of HTTP answers %s of "%s"', async (method, type, status) => {
+  ])('is an HTTP error for %s with content type "%s"', async (method, type, status) => {
     const path = '/test/Echo';
     client.send(headers(1, path, { ':method': method, 'content-type': type }, Flag.END_STREAM));
     expect((await client.trailers(1)).headers.get(':status')).toBe(status);
@@ -123,16 +123,19 @@ describe('a status', () => {
     await serves();
   });
 
-  test.each(['application/grpc+proto', 'application/grpc;charset=utf-8'])('of %s is that of gRPC', async (type) => {
-    client.send(request(1, '/test/Echo', hello, { 'content-type': type }));
-    expect(await client.trailers(1)).toMatchObject({ status: '0' });
-  });
+  test.each(['application/grpc+proto', 'application/grpc;charset=utf-8'])(
+    'is a gRPC status for content type %s',
+    async (type) => {
+      client.send(request(1, '/test/Echo', hello, { 'content-type': type }));
+      expect(await client.trailers(1)).toMatchObject({ status: '0' });
+    },
+  );
 });
 
-describe('a cancel', () => {
-  test('tells the handler once, and its answer is dropped', async () => {
+describe('cancellation', () => {
+  test('notifies the handler once and drops its response', async () => {
     client.send(request(1, '/test/Wait', hello), request(3, '/test/Open', hello), headers(5, '/test/Stream'));
-    await until('the calls are there', () => methods.waiting.length === 1 && methods.streams.length === 2);
+    await until('the calls have arrived', () => methods.waiting.length === 1 && methods.streams.length === 2);
     client.send(cancel(1), cancel(1), cancel(3), cancel(5));
     await client.settled();
     expect(methods.over).toBe(3);
@@ -149,9 +152,9 @@ describe('a cancel', () => {
     expect(methods.over).toBe(3);
   });
 
-  test('is what the end of the connection is, also with an answer on its way', async () => {
+  test('results from a closed connection, even with a response pending', async () => {
     client.send(request(1, '/test/Wait', hello), headers(3, '/test/Stream'));
-    await until('the calls are there', () => methods.waiting.length === 1 && methods.streams.length === 1);
+    await until('the calls have arrived', () => methods.waiting.length === 1 && methods.streams.length === 1);
     client.close();
     await until('both are told', () => methods.over === 2);
     methods.waiting[0]?.call.respond(null, Buffer.alloc(1 << 20));
@@ -160,7 +163,7 @@ describe('a cancel', () => {
     expect(server.bugs).toEqual([]);
   });
 
-  test('is what the end of one half of the connection is, after what was answered', async () => {
+  test('results from a half-closed connection, after completed responses are sent', async () => {
     client.send(request(1, '/test/Wait', hello), request(3, '/test/Echo', hello));
     client.socket.end();
     expect(await client.trailers(3)).toMatchObject({ status: '0' });
@@ -172,7 +175,7 @@ describe('a cancel', () => {
 
   test.each([
     ['resets', (n: number) => Buffer.concat([headers(2 * n + 1, '/test/Wait'), cancel(2 * n + 1)])],
-    // The server is made to reset them (CVE-2025-8671).
+    // These frames make the server reset the streams (CVE-2025-8671).
     [
       'broken calls',
       (n: number) =>
@@ -187,7 +190,7 @@ describe('a cancel', () => {
 });
 
 describe('a deadline', () => {
-  test('ends a stream, and its handler is told', async () => {
+  test('ends a stream and notifies its handler', async () => {
     client.send(headers(1, '/test/Stream', { 'grpc-timeout': '50m' }));
     expect(await client.trailers(1)).toMatchObject({ status: '4' });
     expect(methods.over).toBe(1);
@@ -199,16 +202,16 @@ describe('a deadline', () => {
       settings([Setting.INITIAL_WINDOW_SIZE, 0]),
       request(1, '/test/Open', hello, { 'grpc-timeout': '100m' }),
     );
-    const call = await until('the call is there', () => methods.streams[0]);
+    const call = await until('the call has arrived', () => methods.streams[0]);
     call.send(hello);
     await until('the handler is told', () => methods.over === 1);
     expect(await client.reset(1)).toBe(ErrorCode.CANCEL);
     expect(call.queuedBytes).toBe(0);
   });
 
-  test('is told to handlers in milliseconds of the clock', async () => {
+  test('is passed to handlers as a wall-clock time in milliseconds', async () => {
     client.send(request(1, '/test/Wait', hello, { 'grpc-timeout': '2M' }), request(3, '/test/Wait', hello));
-    await until('the calls are there', () => methods.waiting.length === 2);
+    await until('the calls have arrived', () => methods.waiting.length === 2);
     const [first, second] = methods.waiting.map(({ call }) => call.deadline);
     expect(Math.abs((first ?? 0) - Date.now() - 120_000)).toBeLessThan(10_000);
     expect(second).toBe(Number.POSITIVE_INFINITY);
@@ -216,11 +219,11 @@ describe('a deadline', () => {
 });
 
 describe('a drain', () => {
-  test('lets calls finish, refuses new ones with all that they send, and ends the connection', async () => {
+  test('lets calls finish, refuses new streams and ignores their frames, then closes the connection', async () => {
     client.send(request(1, '/test/Wait', hello));
-    await until('the call is there', () => methods.waiting.length === 1);
+    await until('the call has arrived', () => methods.waiting.length === 1);
     server.server.drain();
-    // The client did not know yet.
+    // The client has not seen the GOAWAY yet.
     client.send(request(3, '/test/Echo', hello), headers(5, '/test/Echo'), data(5, message(hello)), cancel(5));
     expect(await client.reset(3)).toBe(ErrorCode.REFUSED_STREAM);
     await client.settled();
@@ -232,7 +235,7 @@ describe('a drain', () => {
     expect(methods.over).toBe(0);
   });
 
-  test('of a connection without calls ends it at once, after the answers that are under way', async () => {
+  test('closes an idle connection as soon as queued responses are sent', async () => {
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 0, word(1 << 24)), request(1, '/test/Bytes', Buffer.from('60000')));
     await client.settled();
     server.server.drain();
@@ -241,7 +244,7 @@ describe('a drain', () => {
     expect(client.messages(1)[0]?.length).toBe(60_000);
   });
 
-  test('is told to connections that come later, too', async () => {
+  test('also applies to later connections', async () => {
     server.server.drain();
     const late = await RawClient.open(server.port);
     expect(await late.goAway()).toBe(ErrorCode.NO_ERROR);
@@ -249,8 +252,8 @@ describe('a drain', () => {
   });
 });
 
-describe('a peer that is silent', () => {
-  test('is asked, and dropped when it does not answer', async () => {
+describe('a silent peer', () => {
+  test('is pinged, and dropped if it does not respond', async () => {
     client.close();
     server.stop();
     await begin({ keepaliveTimeMs: 200, keepaliveTimeoutMs: 200 });
@@ -268,7 +271,7 @@ describe('a peer that is silent', () => {
     }
   });
 
-  test('and keeps its half open after an error is dropped, too', async () => {
+  test('that keeps a connection half-open after an error is dropped', async () => {
     client.close();
     server.stop();
     await begin({ keepaliveTimeMs: 200, keepaliveTimeoutMs: 200 });
@@ -281,7 +284,7 @@ describe('a peer that is silent', () => {
   });
 });
 
-test('a caller whose long message trickles in hears that it arrives, without asking', async () => {
+test('sends WINDOW_UPDATE while a large message trickles in, so that the client sees progress', async () => {
   await serves(1);
   const updates = () => client.of(0, FrameType.WINDOW_UPDATE).length;
   const before = updates();
@@ -298,7 +301,7 @@ describe('a handler that throws', () => {
     throw new Error('a slip');
   };
 
-  test('ends its call, whatever it was doing, and nobody else notices', async () => {
+  test('fails only its own call, in any callback', async () => {
     server.server.register('/test/ThrowStream', { kind: 'serverStream', onCall: slip });
     server.server.register('/test/ThrowBidi', { kind: 'bidi', onCall: slip });
     server.server.register('/test/ThrowMessage', { kind: 'bidi', onCall: () => ({ onMessage: slip, onEnd: slip }) });
@@ -316,9 +319,9 @@ describe('a handler that throws', () => {
     expect(await client.trailers(1)).toMatchObject({ status: '0' });
   });
 
-  test('when it is told of the end does not keep the others from being told', async () => {
+  test('in onClose does not keep other handlers from being notified', async () => {
     client.send(headers(1, '/test/Stream'), headers(3, '/test/Stream'), headers(5, '/test/Stream'));
-    await until('the calls are there', () => methods.streams.length === 3);
+    await until('the calls have arrived', () => methods.streams.length === 3);
     methods.streams[0]?.onClose({ onClose: slip });
     client.send(cancel(1));
     await client.settled();
@@ -329,9 +332,9 @@ describe('a handler that throws', () => {
     expect(server.bugs).toHaveLength(2);
   });
 
-  test('when it is told of room ends its call', async () => {
+  test('in onSent fails its call', async () => {
     client.send(settings([Setting.INITIAL_WINDOW_SIZE, 0]), request(1, '/test/Open', hello));
-    const call = await until('the call is there', () => methods.streams[0]);
+    const call = await until('the call has arrived', () => methods.streams[0]);
     call.onSent(slip);
     call.send(hello);
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 1, word(100)));
@@ -340,16 +343,16 @@ describe('a handler that throws', () => {
   });
 });
 
-test('a stream does not keep its request, and with it all that came in the same chunk', async () => {
+test('a stream does not retain its request, which would pin the entire read buffer', async () => {
   client.send(request(1, '/test/Open', hello), request(3, '/test/Echo', Buffer.alloc(10_000)));
-  const call = await until('the call is there', () => methods.streams[0]);
+  const call = await until('the call has arrived', () => methods.streams[0]);
   const kept = Object.values(call).filter((value) => Buffer.isBuffer(value));
   expect(kept).toEqual([]);
 });
 
-test('what is handed over when the status is set already is passed over', async () => {
+test('ignores messages that arrive after the status is set', async () => {
   client.send(settings([Setting.INITIAL_WINDOW_SIZE, 0]), headers(1, '/test/Stream'), data(1, message(hello)));
-  const call = await until('the call is there', () => methods.streams[0]);
+  const call = await until('the call has arrived', () => methods.streams[0]);
   await client.settled();
   call.send(hello);
   call.end({ code: OK, details: '' });

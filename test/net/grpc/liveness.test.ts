@@ -1,4 +1,4 @@
-/** When a connection is given up, by a clock that the test moves. */
+/** Tests dead connection detection with a clock that the test controls. */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { describe, expect, test } from 'vitest';
@@ -12,7 +12,10 @@ const MiB = 1024 * 1024;
 const client = { keepaliveTimeMs: 30_000, keepaliveTimeoutMs: 10_000, slowPeerMs: 300_000 };
 const member = { keepaliveTimeMs: 5_000, keepaliveTimeoutMs: 5_000, slowPeerMs: 0 };
 
-/** Seconds until the other side is given up, with `written` and `waiting` bytes at each; undefined: never within a day. */
+/**
+ * Returns the second at which the peer is declared dead, or undefined if that takes over a day. `at` gives the written
+ * and buffered bytes for each second.
+ */
 function givenUp(
   liveness: Liveness,
   at: (second: number) => readonly [written: number, waiting: number],
@@ -22,24 +25,24 @@ function givenUp(
   return undefined;
 }
 
-describe('a dead peer is given up', () => {
-  test('after a question, when nothing was sent to it', () => {
+describe('a dead peer is detected', () => {
+  test('after one ping if the connection is idle', () => {
     expect(givenUp(new Liveness(client), () => [100, 0])).toBe(40);
     expect(givenUp(new Liveness(member), () => [100, 0])).toBe(10);
   });
 
-  test('though the system goes on taking a little now and then, as of a watch', () => {
+  test('even if the kernel keeps accepting small writes, as for a watch', () => {
     expect(givenUp(new Liveness(client), (second) => [second * 50, 0])).toBe(40);
     expect(givenUp(new Liveness(member), (second) => [second * 5_000, 0])).toBe(10);
   });
 
-  test('later when much was on its way, but in time', () => {
+  test('later, but within a limit, if a lot of data is in flight', () => {
     expect(givenUp(new Liveness(client), () => [3 * MiB, MiB])).toBe(136);
     expect(givenUp(new Liveness(client), () => [5_000 * MiB, MiB])).toBe(340);
     expect(givenUp(new Liveness(member), () => [5_000 * MiB, MiB])).toBe(10);
   });
 
-  test('as soon as others, when what it was sent long ago has arrived', () => {
+  test('at the normal timeout once earlier data is known to have arrived', () => {
     const liveness = new Liveness(client);
     expect(liveness.check(0, 5_000 * MiB, 0)).toBe('ask');
     liveness.onData();
@@ -47,7 +50,7 @@ describe('a dead peer is given up', () => {
     expect(givenUp(liveness, () => [5_000 * MiB, 0])).toBe(40);
   });
 
-  test('after the end, also when it goes on sending', () => {
+  test('after the connection has ended, even if it keeps sending', () => {
     const liveness = new Liveness(client);
     liveness.check(0, 100, 0);
     const gone = [1, 5, 10, 11].map((second) => {
@@ -58,7 +61,7 @@ describe('a dead peer is given up', () => {
   });
 });
 
-test('whoever takes something of a full buffer is there', () => {
+test('a peer that slowly drains a full buffer counts as alive', () => {
   expect(givenUp(new Liveness(client), (second) => [20_000 * MiB, (20_000 - Math.floor(second / 25)) * MiB])).toBe(
     undefined,
   );
@@ -68,7 +71,7 @@ test('whoever takes something of a full buffer is there', () => {
 });
 
 describe('over a real connection', () => {
-  /** A connection with an answer of so many bytes on it, whose client has said that it takes everything at once. */
+  /** Opens a connection with a pending response of the given size. The client advertises very large windows. */
   async function answering(bytes: number): Promise<{ connection: Connection; server: Socket; reader: Socket }> {
     const listener = createServer();
     listener.listen(0, '127.0.0.1');
@@ -94,7 +97,7 @@ describe('over a real connection', () => {
     return { connection, server, reader };
   }
 
-  test('an answer of 60 MB that takes two minutes comes whole, to a client that says nothing but its answers to pings', async () => {
+  test('a 60 MB response that takes two minutes reaches a client that only responds to pings', async () => {
     const total = 60_000_000;
     const { connection, server, reader } = await answering(total);
     let read = 0;
@@ -121,7 +124,7 @@ describe('over a real connection', () => {
     reader.destroy();
   });
 
-  test('a client that takes nothing more of it is given up within six minutes', async () => {
+  test('a client that stops reading is dropped within six minutes', async () => {
     const { connection, server, reader } = await answering(60_000_000);
     let second = 0;
     while (!server.destroyed && second < 1_000) connection.checkAlive(++second * 1_000);

@@ -10,7 +10,7 @@ function all(reader: MessageReader): Buffer[] {
   return found;
 }
 
-/** Compared as such, which is quick. */
+/** Converts buffers to strings, which compare much faster. */
 const texts = (buffers: readonly Buffer[]): string[] => buffers.map((each) => each.toString('latin1'));
 
 function codeOf(step: () => unknown): unknown {
@@ -26,7 +26,7 @@ const sent = [Buffer.from('one'), Buffer.alloc(0), Buffer.alloc(1_500, 7), Buffe
 const bytes = Buffer.concat(sent.map((each) => message(each)));
 
 describe('messages', () => {
-  test('are the same wherever their bytes are cut', () => {
+  test('parse the same wherever the input is split', () => {
     for (let cut = 0; cut <= bytes.length; cut++) {
       const reader = new MessageReader(10_000, 'identity');
       const found: Buffer[] = [];
@@ -40,7 +40,7 @@ describe('messages', () => {
   });
 
   test.each([1, 2, 4, 5, 6, 63, 1_023, 1_024, 1_025])(
-    'are the same in pieces of %i bytes, read at once or late',
+    'parse the same in pieces of %i bytes, read eagerly or at the end',
     (size) => {
       for (const late of [false, true]) {
         const reader = new MessageReader(10_000, 'identity');
@@ -54,7 +54,7 @@ describe('messages', () => {
     },
   );
 
-  test('are the same in pieces of any sizes', () => {
+  test('parse the same in pieces of random sizes', () => {
     let state = 7;
     const random = (most: number): number => {
       state = (Math.imul(state, 1_103_515_245) + 12_345) & 0x7fff_ffff;
@@ -69,7 +69,7 @@ describe('messages', () => {
       const found: Buffer[] = [];
       for (let at = 0; at < whole.length; ) {
         const size = 1 + random(round % 3 ? 30 : 3_000);
-        // Pieces are views on something larger, as from a socket.
+        // The pieces are views of a larger buffer, as with a socket.
         reader.push(whole.subarray(at, at + size));
         at += size;
         if (random(3) > 0) found.push(...all(reader));
@@ -79,7 +79,7 @@ describe('messages', () => {
     }
   });
 
-  test('that are too long are refused by their prefix', () => {
+  test('that are too large are rejected from their length prefix', () => {
     const reader = new MessageReader(100, 'identity');
     reader.push(message(Buffer.alloc(100)));
     expect(reader.next()).toHaveLength(100);
@@ -91,8 +91,8 @@ describe('messages', () => {
   });
 });
 
-describe('a message that waits for its end', () => {
-  test('in single bytes costs about what it has', () => {
+describe('an incomplete message', () => {
+  test('that arrives byte by byte uses memory proportional to its size', () => {
     const reader = new MessageReader(4 << 20, 'identity');
     const whole = message(Buffer.alloc(1 << 20, 3));
     const chunk = Buffer.allocUnsafeSlow(64 * 1024);
@@ -103,14 +103,14 @@ describe('a message that waits for its end', () => {
       if (at % 7 === 0 && reader.next()) throw new Error('a message came before its end');
     }
     const after = process.memoryUsage();
-    // A view takes a hundred bytes at least, of each of which there were a million.
+    // Each view costs at least 100 bytes, so the reader must not keep all one million.
     expect(parts(reader)).toBeLessThan(200);
     expect(after.arrayBuffers - before.arrayBuffers).toBeLessThan(16 << 20);
     reader.push(whole.subarray(-1));
     expect(reader.next()?.equals(whole.subarray(5))).toBe(true);
   });
 
-  test('does not keep alive the chunk that its begin came with', () => {
+  test('does not pin the chunk that contained its start', () => {
     const chunk = Buffer.allocUnsafeSlow(64 * 1024);
     message(Buffer.alloc(100)).copy(chunk);
     for (const begin of [3, 5, 60]) {
@@ -122,7 +122,7 @@ describe('a message that waits for its end', () => {
   });
 });
 
-/** What a reader holds, looked at from outside. */
+/** Returns the buffers that a reader holds internally. */
 function views(reader: MessageReader): readonly Buffer[] {
   const held: unknown = Reflect.get(reader, 'parts');
   return Array.isArray(held) ? held.filter((each) => Buffer.isBuffer(each)) : [];
@@ -137,7 +137,7 @@ describe('compressed messages', () => {
   test.each([
     ['gzip', gzipSync(content)],
     ['deflate', deflateSync(content)],
-  ])('of %s are expanded, and plain ones between them stay', (encoding, compressed) => {
+  ])('with %s are decompressed, and may be mixed with uncompressed ones', (encoding, compressed) => {
     const reader = new MessageReader(1_000, encoding);
     reader.push(Buffer.concat([message(compressed, 1), message(content), message(compressed, 1)]));
     expect(all(reader)).toEqual([content, content, content]);
@@ -146,20 +146,20 @@ describe('compressed messages', () => {
   test.each([
     ['gzip', gzipSync(Buffer.alloc(1 << 20))],
     ['deflate', deflateSync(Buffer.alloc(1 << 20))],
-  ])('of %s that grow too long are refused', (encoding, bomb) => {
+  ])('with %s are rejected if they expand beyond the limit', (encoding, bomb) => {
     const reader = new MessageReader(4_096, encoding);
     reader.push(message(bomb, 1));
     expect(codeOf(() => reader.next())).toBe(RESOURCE_EXHAUSTED);
   });
 
   test.each([
-    ['that are none', 'gzip', Buffer.from('nothing of the kind'), 1, INTERNAL],
-    ['that are cut', 'gzip', gzipSync(content).subarray(0, -9), 1, INTERNAL],
+    ['that are corrupt', 'gzip', Buffer.from('nothing of the kind'), 1, INTERNAL],
+    ['that are truncated', 'gzip', gzipSync(content).subarray(0, -9), 1, INTERNAL],
     ['that are empty', 'deflate', Buffer.alloc(0), 1, INTERNAL],
-    ['in an unknown way', 'snappy', content, 1, UNIMPLEMENTED],
-    ['without a word how', 'identity', content, 1, UNIMPLEMENTED],
-    ['with a flag that means nothing', 'gzip', gzipSync(content), 2, INTERNAL],
-  ])('%s are refused', (_what, encoding, compressed, flag, code) => {
+    ['with an unknown encoding', 'snappy', content, 1, UNIMPLEMENTED],
+    ['without an encoding', 'identity', content, 1, UNIMPLEMENTED],
+    ['with an invalid flag', 'gzip', gzipSync(content), 2, INTERNAL],
+  ])('%s are rejected', (_what, encoding, compressed, flag, code) => {
     const reader = new MessageReader(10_000, encoding);
     reader.push(message(compressed, flag));
     expect(codeOf(() => reader.next())).toBe(code);

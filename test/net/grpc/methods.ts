@@ -1,22 +1,22 @@
-/** Methods that tests call, and what the server has seen of them. */
+/** The test service's methods, and a record of the calls they received. */
 import type { SingleCall, StreamCall } from '../../../src/net/grpc/call.js';
 import type { GrpcServer } from '../../../src/net/grpc/server.js';
 import { OK } from '../../../src/net/grpc/status.js';
 
 export class TestMethods {
-  /** Calls of /test/Wait, which a test answers. */
+  /** Pending calls of /test/Wait, which the test responds to. */
   readonly waiting: { readonly request: Buffer; readonly call: SingleCall }[] = [];
-  /** Calls of /test/Open and /test/Stream, which a test serves. */
+  /** Calls of /test/Open and /test/Stream, which the test drives. */
   readonly streams: StreamCall[] = [];
-  /** What calls of /test/Stream were told, in order. */
+  /** The messages that /test/Stream received, in order. */
   readonly heard: string[] = [];
-  /** How often a call was told that it is over. */
+  /** The number of onClose notifications. */
   over = 0;
 
   constructor(server: GrpcServer) {
-    // Answers with the request.
+    // Echoes the request.
     server.register('/test/Echo', { kind: 'unary', onCall: (request, call) => call.respond(null, request) });
-    // Answers with so many bytes as the request says.
+    // Responds with the number of bytes given in the request.
     server.register('/test/Bytes', {
       kind: 'unary',
       onCall: (request, call) => call.respond(null, Buffer.alloc(Number(request.toString()), 1)),
@@ -56,7 +56,7 @@ export class TestMethods {
         };
       },
     });
-    // Sends back what comes, and ends with the caller.
+    // Echoes each message and ends when the client does.
     server.register('/test/Mirror', {
       kind: 'bidi',
       onCall: (call) => ({

@@ -5,7 +5,7 @@ import { Output } from '../../../src/net/grpc/output.js';
 import { until } from '../../support/until.js';
 import { frame, word } from './raw-client.js';
 
-/** Connected sockets, and what came out at their other ends. */
+/** Connected socket pairs that record the bytes received at the server end. */
 class Pairs {
   private readonly server: Server = createServer((socket) => this.accept(socket));
   private readonly clients: Socket[] = [];
@@ -55,8 +55,8 @@ function randomOf(seed: number): (most: number) => number {
   };
 }
 
-describe('what connections send', () => {
-  test.each([1, 2, 3])('is never mixed up, whatever they send at once (seed %i)', async (seed) => {
+describe('connection output', () => {
+  test.each([1, 2, 3])('is never mixed up between concurrent connections (seed %i)', async (seed) => {
     const random = randomOf(seed);
     const outputs = (await pairs.open(5)).map((socket) => new Output(socket));
     const expected = outputs.map((): Buffer[] => []);
@@ -87,12 +87,12 @@ describe('what connections send', () => {
     }
     for (const [n, parts] of expected.entries()) {
       const whole = Buffer.concat(parts);
-      await until('all has come', () => pairs.bytes(n).length === whole.length);
+      await until('all has arrived', () => pairs.bytes(n).length === whole.length);
       expect(pairs.bytes(n).equals(whole)).toBe(true);
     }
   });
 
-  test('leaves with one write for each turn', async () => {
+  test('uses one socket write per event loop turn', async () => {
     const [socket] = await pairs.open(1);
     if (!socket) throw new Error('no socket');
     const write = vi.spyOn(socket, 'write');
@@ -101,7 +101,7 @@ describe('what connections send', () => {
     expect(write).not.toHaveBeenCalled();
     expect(output.waiting).toBe(100 * 54);
     await new Promise((resolve) => setImmediate(resolve));
-    // The first turn does not know yet how much it will be.
+    // In the first turn, the output has no size estimate yet.
     expect(write.mock.calls.length).toBeLessThan(15);
     write.mockClear();
     for (let n = 0; n < 100; n++) output.message(0, 1, Buffer.alloc(40));
@@ -109,7 +109,7 @@ describe('what connections send', () => {
     expect(write).toHaveBeenCalledTimes(1);
   });
 
-  test('a block of headers that is longer than a frame goes on in others', async () => {
+  test('splits a large header block into CONTINUATION frames', async () => {
     const [socket] = await pairs.open(1);
     if (!socket) throw new Error('no socket');
     const output = new Output(socket);
@@ -122,11 +122,11 @@ describe('what connections send', () => {
       frame(FrameType.CONTINUATION, 4, 3, block.subarray(32_768)),
       frame(FrameType.HEADERS, 5, 5, block.subarray(0, 16_384)),
     ]);
-    await until('all has come', () => pairs.bytes(0).length === expected.length);
+    await until('all has arrived', () => pairs.bytes(0).length === expected.length);
     expect(pairs.bytes(0).equals(expected)).toBe(true);
   });
 
-  test('is nothing any more once the socket has ended', async () => {
+  test('is discarded after the socket has ended', async () => {
     const [socket] = await pairs.open(1);
     if (!socket) throw new Error('no socket');
     const failures: unknown[] = [];
@@ -145,8 +145,8 @@ describe('what connections send', () => {
   });
 });
 
-test('a connection that has nothing to send holds no memory to send from', async () => {
-  // Each is last heard of while another piece of the shared memory is in use.
+test('an idle connection holds no send buffer', async () => {
+  // Each connection last writes while a different shared buffer is current.
   const outputs = Array.from({ length: 60 }, () => new Output(sink()));
   const busy = new Output(sink());
   const before = process.memoryUsage().arrayBuffers;
@@ -158,7 +158,7 @@ test('a connection that has nothing to send holds no memory to send from', async
       busy.flush();
     }
   }
-  // Without it sixty pieces of a quarter of a MiB stay, however often memory is looked for.
+  // If idle connections pinned their buffers, sixty 256 KiB buffers would survive every GC.
   await until('the memory is given back', () => {
     new Array(1_000_000).fill({}).map(() => ({}));
     return process.memoryUsage().arrayBuffers - before < 8 << 20;
@@ -166,7 +166,7 @@ test('a connection that has nothing to send holds no memory to send from', async
   expect(outputs.every(({ waiting }) => waiting === 0)).toBe(true);
 });
 
-/** A socket that takes everything and goes nowhere. */
+/** Returns a socket that discards all writes. */
 function sink(): Socket {
   const socket = new Socket();
   socket.write = () => true;

@@ -1,4 +1,6 @@
-/** A client of HTTP/2 that says what it is told to say, also what no client may; and a server of that kind. */
+/**
+ * A raw HTTP/2 endpoint for tests that sends arbitrary frames, including invalid ones. It can act as client or server.
+ */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { Flag, FrameType, preface } from '../../../src/net/grpc/frames.js';
@@ -13,7 +15,7 @@ export interface Frame {
   readonly payload: Buffer;
 }
 
-/** The end of a call, as its trailers say. */
+/** The result of a call, parsed from its trailers. */
 export interface Ended {
   readonly status: string | undefined;
   readonly message: string | undefined;
@@ -44,7 +46,7 @@ export function settings(...values: readonly (readonly [number, number])[]): Buf
   );
 }
 
-/** A message with its prefix. */
+/** Builds a length-prefixed gRPC message. */
 export function message(bytes: Uint8Array, compressed = 0): Buffer {
   return Buffer.concat([Buffer.of(compressed), word(bytes.length), bytes]);
 }
@@ -69,7 +71,7 @@ export function data(stream: number, bytes: Uint8Array, flags = 0): Buffer {
   return frame(FrameType.DATA, flags, stream, bytes);
 }
 
-/** A whole call with one message. */
+/** Builds a complete request with one message. */
 export function request(stream: number, path: string, bytes: Uint8Array, more: Readonly<Record<string, string>> = {}) {
   return Buffer.concat([headers(stream, path, more), data(stream, message(bytes), Flag.END_STREAM)]);
 }
@@ -78,13 +80,13 @@ export class RawClient {
   private pings = 0;
   readonly frames: Frame[] = [];
   ended = false;
-  /** Its own, by which a server tells it from others. */
+  /** The local port, by which the server identifies this client. */
   readonly port: number | undefined;
   private rest: Buffer = Buffer.alloc(0);
   private readonly decoder = new HeaderDecoder(1 << 20);
   private readonly blocks = new Map<Frame, ReadonlyMap<string, string>>();
 
-  /** @param unread bytes that come before the first frame */
+  /** @param unread the number of bytes to skip before the first frame */
   private constructor(
     readonly socket: Socket,
     private unread = 0,
@@ -97,7 +99,7 @@ export class RawClient {
     });
   }
 
-  /** @param first the preface and settings, by default */
+  /** @param first the initial bytes; defaults to the preface and an empty SETTINGS frame */
   static async open(port: number, first: Buffer = Buffer.concat([preface, settings()])): Promise<RawClient> {
     const socket = connect({ port, host: '127.0.0.1', noDelay: true });
     await once(socket, 'connect');
@@ -106,7 +108,7 @@ export class RawClient {
     return client;
   }
 
-  /** Takes one connection, as a server that has said nothing yet. `port` is told where to call. */
+  /** Accepts one connection as a server without sending anything. The `port` callback receives the listening port. */
   static async accept(port: (port: number) => void): Promise<RawClient> {
     const server = createServer({ noDelay: true });
     server.listen(0, '127.0.0.1', () => port((server.address() as AddressInfo).port));
@@ -128,17 +130,15 @@ export class RawClient {
     return this.frames.filter((each) => each.stream === stream && (type === undefined || each.type === type));
   }
 
-  /** The code of a reset of a stream. */
+  /** Waits for RST_STREAM and returns its error code. */
   async reset(stream: number): Promise<number> {
     const found = await until(`stream ${stream} is reset`, () => this.of(stream, FrameType.RST_STREAM)[0]);
     return found.payload.readUInt32BE(0);
   }
 
-  /** The code with which the connection was ended, and its end. */
+  /** Waits for GOAWAY and returns its error code. */
   async goAway(): Promise<number> {
-    const found = await until('the connection ends with a word', () =>
-      this.frames.find(({ type }) => type === FrameType.GOAWAY),
-    );
+    const found = await until('GOAWAY is received', () => this.frames.find(({ type }) => type === FrameType.GOAWAY));
     return found.payload.readUInt32BE(4);
   }
 
@@ -154,7 +154,7 @@ export class RawClient {
     return { status: read.get('grpc-status'), message: read.get('grpc-message'), headers: read };
   }
 
-  /** The messages of a call so far. */
+  /** Returns the complete messages received on a stream so far. */
   messages(stream: number): Buffer[] {
     const bytes = Buffer.concat(this.of(stream, FrameType.DATA).map(({ payload }) => payload));
     const found: Buffer[] = [];
@@ -167,7 +167,7 @@ export class RawClient {
     return found;
   }
 
-  /** Waits until everything that was sent before has been looked at. */
+  /** Waits until the peer has processed all frames sent so far. */
   async settled(): Promise<void> {
     const token = Buffer.from(String(++this.pings).padStart(16, '0'), 'hex');
     this.send(frame(FrameType.PING, 0, 0, token));

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { SendQueue } from '../../../src/net/grpc/send-queue.js';
 import { message } from './raw-client.js';
 
-test('a long queue keeps the bytes of small and large messages in order, while it is being emptied', () => {
+test('a long queue keeps small and large messages in order while it drains', () => {
   const messages = Array.from({ length: 3_000 }, (_, i) => Buffer.alloc(i % 500 === 499 ? 9_000 : i % 90, i));
   const queue = new SendQueue();
   const sent: Buffer[] = [];

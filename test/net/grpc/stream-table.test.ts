@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { seededRandom } from '../../../src/base/random.js';
 import { StreamTable } from '../../../src/net/grpc/stream-table.js';
 
-/** Does the same to a Map: whoever is asked gives the same answers. */
-test('finds each stream that is open and no other, whatever opens and ends in which order', () => {
+/** Compares the table with a Map that receives the same operations. */
+test('finds exactly the open streams for any order of opening and closing', () => {
   const random = seededRandom(1);
   const below = (bound: number) => Math.floor(random() * bound);
   for (const most of [1, 5, 300]) {
@@ -11,7 +11,7 @@ test('finds each stream that is open and no other, whatever opens and ends in wh
     const known = new Map<number, { readonly id: number }>();
     const ids: number[] = [];
     for (let id = 1; id < 3_000; id += 2) {
-      // The first one lasts as a watch does.
+      // The first stream stays open throughout, like a watch.
       while (known.size > most) {
         const [ended = 0] = ids.splice(1 + below(ids.length - 1), 1);
         expect(table.delete(ended)).toBe(known.get(ended));

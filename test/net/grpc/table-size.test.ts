@@ -1,4 +1,4 @@
-/** What a client hears when it changes the room for the table of headers (RFC 7541 §4.2). */
+/** Tests dynamic table size updates after a client changes SETTINGS_HEADER_TABLE_SIZE (RFC 7541 §4.2). */
 import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -26,7 +26,7 @@ afterEach(() => {
 const hello = Buffer.from('hello');
 const sized = (bytes: number) => settings([Setting.HEADER_TABLE_SIZE, bytes]);
 
-/** What the first header block of an answer begins with, before its status. */
+/** Returns the bytes before the status in a response's first header block. */
 async function updatesOf(stream: number): Promise<Buffer | undefined> {
   await client.trailers(stream);
   const block = client.of(stream, FrameType.HEADERS)[0]?.payload;
@@ -35,23 +35,23 @@ async function updatesOf(stream: number): Promise<Buffer | undefined> {
 
 test.each<[what: string, changes: Buffer, told: readonly number[]]>([
   ['nothing without a change', Buffer.alloc(0), []],
-  ['nothing of more room', sized(65_536), []],
+  ['nothing for a larger size', sized(65_536), []],
   ['the new size when it is smaller', sized(1_024), [1_024]],
-  ['no room at all', sized(0), [0]],
+  ['a size of 0', sized(0), [0]],
   ['the smallest and the last of several', Buffer.concat([sized(2_048), sized(100), sized(3_000)]), [100, 3_000]],
   [
-    'the same of several in one frame',
+    'the smallest and the last of several in one frame',
     settings([Setting.HEADER_TABLE_SIZE, 0], [Setting.HEADER_TABLE_SIZE, 4_096]),
     [0, 4_096],
   ],
   ['one size when the last is the smallest', Buffer.concat([sized(2_048), sized(100)]), [100]],
-])('the next header block tells %s', async (_what, changes, told) => {
+])('the next header block signals %s', async (_what, changes, told) => {
   client.send(changes, request(1, '/test/Echo', hello), request(3, '/test/Echo', hello));
   expect(await updatesOf(1)).toEqual(Buffer.concat(told.map(tableSize)));
   expect(await updatesOf(3)).toEqual(Buffer.alloc(0));
 });
 
-test('changes count from what was told last', async () => {
+test('compares a new size with the last size signaled', async () => {
   client.send(sized(1_024), request(1, '/test/Echo', hello), sized(2_048), request(3, '/test/Echo', hello));
   expect(await updatesOf(1)).toEqual(tableSize(1_024));
   expect(await updatesOf(3)).toEqual(Buffer.alloc(0));
@@ -59,9 +59,9 @@ test('changes count from what was told last', async () => {
   expect(await updatesOf(5)).toEqual(tableSize(512));
 });
 
-test('trailers, failures and refusals tell it, too', async () => {
+test('signals the size in trailers, errors and HTTP rejections too', async () => {
   client.send(headers(1, '/test/Stream'));
-  const call = await until('the call is there', () => methods.streams[0]);
+  const call = await until('the call has arrived', () => methods.streams[0]);
   call.send(hello);
   client.send(sized(3_000));
   await client.settled();
@@ -75,7 +75,7 @@ test('trailers, failures and refusals tell it, too', async () => {
   expect(client.of(5, FrameType.HEADERS)[0]?.payload.subarray(0, 3)).toEqual(tableSize(1_000));
 });
 
-test('a client that insists on it (nghttp2) goes on', async () => {
+test('works with a client that requires the update (nghttp2)', async () => {
   const session = connect(`http://127.0.0.1:${server.port}`);
   const call = async (): Promise<number | undefined> => {
     const stream = session.request({ ':method': 'POST', ':path': '/test/Echo', 'content-type': 'application/grpc' });

@@ -10,15 +10,15 @@ test.each([
   ['URI:spiffe://other/member/n1', []],
   ['URI:spiffe://shop/member/n1/more', []],
   ['DNS:spiffe://shop/member/n1', []],
-  // Node.js puts in quotes what could be taken for several names.
+  // Node.js quotes any value that could be mistaken for several names.
   ['URI:"https://a/, URI:spiffe://shop/member/n1, x"', []],
   ['DNS:"a\\", URI:spiffe://shop/member/n1"', []],
   [undefined, []],
-])('%s is for %j', (altNames, members) => {
+])('%s identifies the members %j', (altNames, members) => {
   expect(ours.in(altNames)).toEqual(members);
 });
 
-test('a DNS name may stand for a member', () => {
+test('a DNS name may identify a member', () => {
   const names = new MemberNames('shop', '{member}.quorate.svc');
   expect(names.in('DNS:n1.quorate.svc, DNS:localhost')).toEqual(['n1']);
   expect(names.in('DNS:*.quorate.svc')).toEqual([]);

@@ -1,4 +1,4 @@
-/** Who comes in at a port, and what the others hear. */
+/** Tests which connections a port accepts, and the errors that rejected clients receive. */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls, type SecureVersion } from 'node:tls';
@@ -21,7 +21,7 @@ beforeEach(async () => {
 });
 afterEach(() => server.close());
 
-/** A port that answers "served" to whoever comes in. */
+/** Opens a port that responds with "served" to every accepted connection. */
 async function open(tls: Partial<PortTls> | undefined): Promise<number> {
   const credentials = credentialsOf(await memberTexts(ca, 'n1'), log);
   const usual: PortTls = { credentials, minVersion: 'TLSv1.2', certificates: 'none', allowsPlaintext: isLoopback };
@@ -51,14 +51,14 @@ function secure(port: number, own: Partial<CredentialTexts> = {}, options: Conne
 }
 
 describe('a port with TLS', () => {
-  test('serves callers with and without it', async () => {
+  test('serves both TLS and plain text clients', async () => {
     const port = await open({});
     expect(await secure(port)).toBe('served');
     expect(await answer(connect(port, '127.0.0.1'))).toBe('served');
     expect(log.lines).toEqual([]);
   });
 
-  test('says to callers without it what to do, where it takes none', async () => {
+  test('tells plain text clients to use TLS if plain text is not allowed', async () => {
     const port = await open({ allowsPlaintext: () => false });
     const text = await answer(connect(port, '127.0.0.1'));
     expect(text).toMatch(/^HTTP\/1.1 403 .*does not use TLS.*use https:\/\/\n$/s);
@@ -71,7 +71,7 @@ describe('a port with TLS', () => {
   test.each<['optional' | 'required', string, RegExp]>([
     ['optional', 'served', /./],
     ['required', '', /presented no certificate, but this port requires one/],
-  ])('with %s certificates answers one without %j', async (certificates, served, words) => {
+  ])('with %s client certificates responds to a client without one with %j', async (certificates, served, words) => {
     const port = await open({ certificates });
     const text = await secure(port);
     if (served) expect(text).toBe(served);
@@ -79,15 +79,18 @@ describe('a port with TLS', () => {
     expect(await secure(port, await clientTexts(ca))).toBe('served');
   });
 
-  test.each(['optional', 'required'] as const)('refuses a bad certificate where they are %s', async (certificates) => {
-    const port = await open({ certificates });
-    expect(await secure(port, { ...(await clientTexts(ca, 'old', -1)), ca: ca.cert })).toMatch(/has expired \(on/);
-    expect(await secure(port, { ...(await clientTexts(await authority())), ca: ca.cert })).toMatch(
-      /not signed by a CA/,
-    );
-  });
+  test.each(['optional', 'required'] as const)(
+    'rejects an invalid client certificate if certificates are %s',
+    async (certificates) => {
+      const port = await open({ certificates });
+      expect(await secure(port, { ...(await clientTexts(ca, 'old', -1)), ca: ca.cert })).toMatch(/has expired \(on/);
+      expect(await secure(port, { ...(await clientTexts(await authority())), ca: ca.cert })).toMatch(
+        /not signed by a CA/,
+      );
+    },
+  );
 
-  test('refuses old versions of TLS, and tells', async () => {
+  test('rejects and logs old TLS versions', async () => {
     const port = await open({});
     const old = { minVersion: 'TLSv1.1', maxVersion: 'TLSv1.1', ciphers: 'DEFAULT@SECLEVEL=0' } as const;
     expect(await secure(port, {}, old)).toBe('');
@@ -96,7 +99,7 @@ describe('a port with TLS', () => {
     expect(log.lines).toEqual([expect.stringMatching(/127.0.0.1:\d+ uses a TLS version that is too old/)]);
   });
 
-  test('ends handshakes that go no further', async () => {
+  test('closes stalled handshakes', async () => {
     const port = await open({});
     const socket = connect(port, '127.0.0.1');
     socket.on('error', () => undefined).write(Buffer.of(0x16, 3, 1));
@@ -104,7 +107,7 @@ describe('a port with TLS', () => {
     expect(log.lines).toEqual([expect.stringMatching(/127.0.0.1:\d+ did not complete the TLS handshake in time/)]);
   });
 
-  test('takes a new certificate for new connections', async () => {
+  test('uses a reloaded certificate for new connections', async () => {
     const texts = { ...(await memberTexts(ca, 'n1')) };
     const credentials = credentialsOf(texts, log);
     const port = await open({ credentials });
@@ -117,7 +120,7 @@ describe('a port with TLS', () => {
     };
     const before = await nameOf();
     const renewed = await memberTexts(ca, 'n1');
-    // The first half of a change: the files do not fit together.
+    // Halfway through the rotation, the certificate and key do not match.
     Object.assign(texts, { cert: renewed.cert });
     credentials.reload();
     expect(await nameOf()).toBe(before);
@@ -131,14 +134,14 @@ describe('a port with TLS', () => {
   });
 });
 
-test('a port without TLS says so to who speaks it', async () => {
+test('a port without TLS logs a warning for a TLS client', async () => {
   const port = await open(undefined);
   expect(await secure(port)).toBe('');
   expect(await answer(connect(port, '127.0.0.1'))).toBe('served');
   expect(log.lines).toEqual([expect.stringMatching(/uses TLS, but this member has no certificate: see tls in/)]);
 });
 
-test('a certificate that ends soon is told at once', async () => {
+test('warns at startup about an expiring or expired certificate', async () => {
   credentialsOf(await memberTexts(ca, 'n1', 20), log);
   credentialsOf(await memberTexts(ca, 'n1', -1), log);
   server = createServer();
