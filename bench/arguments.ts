@@ -1,18 +1,18 @@
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 
-/** Another checkout to compare this one with. */
+/** Options for comparing this checkout with another. */
 export interface Against {
   readonly checkout: string;
-  /** When no further round begins. */
+  /** No new round starts after this many minutes. */
   readonly minutes: number;
-  /** Percent by which a row may be worse. */
+  /** The tolerated regression of a row, in percent. */
   readonly worst: number;
-  /** The members of this checkout have users. */
+  /** Enables authentication on this checkout's members. */
   readonly users?: boolean;
-  /** Slices of each row that are not measured. */
+  /** The number of unmeasured warm-up slices per row. */
   readonly warmUps?: number | undefined;
-  /** Where all samples are written. */
+  /** The file that all samples are written to. */
   readonly file: string | undefined;
 }
 
@@ -23,44 +23,41 @@ export interface BenchOptions {
   readonly runs: number;
   /** How long each load is measured. */
   readonly seconds: number;
-  /** Names of rows; empty: all, or those of a quick run. */
+  /** The rows to run. If empty, all rows, or those of a quick run. */
   readonly only: readonly string[];
-  /** Where data directories are made. */
+  /** The parent of the data directories. */
   readonly directory: string | undefined;
-  /** Only one of the stores. */
+  /** If set, only this store is measured. */
   readonly store: 'etcd' | 'quorate' | undefined;
   readonly help: boolean;
-  /** Members and load speak TLS; with `against`, those of this checkout. */
+  /** Enables TLS for members and load. With `against`, only for this checkout. */
   readonly tls: boolean;
-  /** Without this, Quorate is compared with etcd. */
+  /** If undefined, Quorate is compared with etcd. */
   readonly against: Against | undefined;
 }
 
 export const usageText = `npm run bench -- [options]
-
-  --quick            the most telling rows with short loads, within three minutes
-  --only row,row     these rows alone; a name may end in * (put-*)
+  --quick            run the main rows with short loads, in about three minutes
+  --only row,row     run only these rows; a name may end in * (put-*)
   --runs N           alternating runs of each store (default 5; quick 1)
   --seconds S        how long each load is measured (default 5; quick 1.5)
-  --store NAME       etcd or quorate alone
-  --tls              with certificates on both ports; with --against only for this checkout, so that --against . --tls tells what TLS costs
-  --directory DIR    where data directories are made: on the disk that is to be measured (default: the system's for temporary files)
-  --list             names of all rows
+  --store NAME       measure only etcd or only quorate
+  --tls              use TLS on both ports; with --against only for this checkout, so --against . --tls measures TLS
+  --directory DIR    create data directories here, on the disk to measure (default: the temporary directory)
+  --list             list all rows
 
 npm run bench -- --against DIR [options]
-
-  compares this checkout with another one that lies built in DIR, by the processor time that members take for the same calls;
-  exit code 1 when a row is clearly worse than it may be
-
-  --only row,row     these rows alone, as above; --list tells them
-  --minutes M        no round begins later (default 10); six are needed for a verdict
-  --worst P          how many percent a row may be worse (default 3)
-  --users            this checkout with users and the audit on, so that --against . --users tells what they cost
-  --warm-up N        slices of each row before it is measured (default 1); with few, compiling the code is part of the cost
-  --json FILE        where all samples are written
+  Compares this checkout with the built checkout in DIR, by the members' CPU time for the same requests.
+  Exits with 1 if a row has no verdict or is significantly worse than --worst allows.
+  --only row,row     run only these rows; see --list
+  --minutes M        start no round after this time (default 10); a verdict needs six rounds
+  --worst P          tolerated regression of a row, in percent (default 3)
+  --users            enable authentication and the audit log for this checkout, so --against . --users measures them
+  --warm-up N        unmeasured slices per row (default 1); with few, JIT compilation is part of the cost
+  --json FILE        write all samples to this file
   --directory DIR    as above`;
 
-/** @throws Error that says what is wrong with the arguments */
+/** @throws Error if the arguments are invalid */
 export function parseBenchArguments(args: readonly string[]): BenchOptions {
   const { values } = parseArgs({
     args: [...args],
@@ -84,7 +81,7 @@ export function parseBenchArguments(args: readonly string[]): BenchOptions {
   });
   const { quick, list, help, tls, directory, store } = values;
   if (store !== undefined && store !== 'etcd' && store !== 'quorate')
-    throw new Error(`--store is etcd or quorate, not ${store}`);
+    throw new Error(`--store must be etcd or quorate, not ${store}`);
   const runs = whole('runs', values.runs) ?? (quick ? 1 : 5);
   return {
     ...{ quick, list, help, tls, directory, store, runs, against: againstOf(values) },
@@ -116,17 +113,17 @@ function againstOf(values: Values): Against | undefined {
 function positive(name: string, text: string | boolean | undefined): number | undefined {
   if (text === undefined) return undefined;
   const value = Number(text);
-  if (!(value > 0)) throw new Error(`--${name} is a number above 0, not ${text}`);
+  if (!(value > 0)) throw new Error(`--${name} must be a positive number, not ${text}`);
   return value;
 }
 
 export function whole(name: string, text: string | boolean | undefined): number | undefined {
   const value = positive(name, text);
-  if (value !== undefined && !Number.isInteger(value)) throw new Error(`--${name} is a whole number`);
+  if (value !== undefined && !Number.isInteger(value)) throw new Error(`--${name} must be a whole number`);
   return value;
 }
 
-/** Whether a row is wanted by one of the names, which may end in a star. */
+/** Whether a row matches one of the names, which may end in `*`. */
 export function isNamed(row: string, names: readonly string[]): boolean {
   return names.some((name) => (name.endsWith('*') ? row.startsWith(name.slice(0, -1)) : row === name));
 }

@@ -1,8 +1,8 @@
 /**
- * A member is stopped while many writes pass and the log is trimmed; then it comes back while writes go on. Prints how long it took until its state
- * was equal to the others', and fails when it never is.
+ * Kills a member, writes until the log has been trimmed, and restarts the member under load. Prints how long it took to
+ * install a snapshot, and fails if its final state differs from the others'.
  *
- *   npm run bench -- catch-up [--writes 200000]
+ *    npm run bench -- catch-up [--writes 200000]
  */
 import { parseArgs } from 'node:util';
 import { TestCluster } from '../test/support/cluster.js';
@@ -25,18 +25,18 @@ try {
       written++;
     }
   });
-  await until(`${writes} writes passed`, () => written >= writes, 600_000);
+  await until(`${writes} writes are acknowledged`, () => written >= writes, 600_000);
   const { firstIndex } = (await clients[0]?.cluster.status()) ?? { firstIndex: 0 };
-  console.log(`${written} writes passed without ${away}; the log begins at index ${firstIndex}`);
+  console.log(`${written} writes while ${away} was down; the log starts at index ${firstIndex}`);
   const start = performance.now();
   cluster.boot(away);
-  await until('the image is installed', () => cluster.output(away).includes('installed a Raft snapshot'), 120_000);
-  console.log(`image installed after ${Math.round(performance.now() - start)} ms, ${written} writes so far`);
+  await until('the snapshot is installed', () => cluster.output(away).includes('installed a Raft snapshot'), 120_000);
+  console.log(`snapshot installed after ${Math.round(performance.now() - start)} ms, ${written} writes so far`);
   writing = false;
   await Promise.all(callers);
   const all = cluster.members.map(({ name }) => cluster.client(name));
   const hashes = await until(
-    'all members have applied the same',
+    'all members have the same applied index',
     async () => {
       const states = await Promise.all(
         all.map((one) => one.cluster.status({ withStateHash: true, timeoutMs: 60_000 })),

@@ -1,4 +1,7 @@
-/** Processor time of a command beside that of `node -e 0`. They take turns, so that a machine's moods fall on all alike. */
+/**
+ * Compares the CPU time of CLI commands with that of `node -e 0`. Runs are interleaved, so that host noise affects all
+ * alike.
+ */
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { parseArgs } from 'node:util';
@@ -9,7 +12,10 @@ import { TestCluster } from '../test/support/cluster.js';
 const { values } = parseArgs({ options: { runs: { type: 'string', default: '41' } } });
 const mostTimes = 2.5;
 
-/** User and system time of all threads, as the shell is told it. Without this process's variables: NODE_EXTRA_CA_CERTS alone would make the baseline much longer. */
+/**
+ * Returns the user and system time of all threads, as reported by the shell. Clears the environment, because
+ * NODE_EXTRA_CA_CERTS alone would inflate the baseline.
+ */
 function cpuMs(line: readonly string[], cwd: string): number {
   const script = 'TIMEFORMAT=" %3U %3S"; { time "$@" 2>&4; } 4>&2 2>&1';
   const printed = execFileSync('bash', ['--norc', '-c', script, 'bash', process.execPath, ...line], {
@@ -30,9 +36,9 @@ try {
   const get = ['config', 'get', 'prod/db/url'];
   const rows = [
     { name: 'node -e 0', line: ['-e', '0'] },
-    { name: 'config get, by ./cluster.yml', line: [quorate, ...get], isBound: true },
+    { name: 'config get, with ./cluster.yml', line: [quorate, ...get], isBound: true },
     {
-      name: 'config get, by --endpoints',
+      name: 'config get, with --endpoints',
       line: [quorate, ...get, '--endpoints', cluster.endpoints.join()],
       isBound: true,
     },
@@ -41,7 +47,7 @@ try {
     { name: 'status', line: [quorate, 'status'] },
   ].map((row) => ({ ...row, taken: [] as number[] }));
   rmSync(packageFile('dist/.cache'), { recursive: true, force: true });
-  const first = { name: 'config get, the first time', taken: [cpuMs([quorate, ...get], cluster.directory)] };
+  const first = { name: 'config get, with a cold cache', taken: [cpuMs([quorate, ...get], cluster.directory)] };
   for (let run = 0; run < Number(values.runs); run++)
     for (const { line, taken } of rows) taken.push(cpuMs(line, cluster.directory));
   const times = (taken: readonly number[]) => median(taken) / median(rows[0]?.taken ?? []);
@@ -53,7 +59,7 @@ try {
   );
   const isMet = rows.every(({ isBound, taken }) => !isBound || times(taken) <= mostTimes);
   console.log(
-    `quorate config get takes ${isMet ? 'at most' : 'MORE than'} ${mostTimes} times the processor time of node -e 0`,
+    `quorate config get takes ${isMet ? 'at most' : 'MORE than'} ${mostTimes} times the CPU time of node -e 0`,
   );
   process.exitCode = isMet ? 0 : 1;
 } finally {

@@ -1,8 +1,8 @@
 /**
- * A gRPC provider for the discovery bench: registers itself with a gRPC health check; `unhealthy` and `healthy` as messages change what that is told;
- * on SIGTERM it drains, deregisters, finishes what runs, and ends.
+ * A gRPC provider for the discovery benchmark. It registers with a gRPC health check, whose status the IPC messages
+ * `unhealthy` and `healthy` change. On SIGTERM it drains, deregisters, finishes its requests and exits.
  *
- *   npx tsx bench/discovery-provider.ts ID ENDPOINTS
+ *    npx tsx bench/discovery-provider.ts ID ENDPOINTS
  */
 import { Server, ServerCredentials, type sendUnaryData } from '@grpc/grpc-js';
 import { HealthImplementation } from 'grpc-health-check';

@@ -1,9 +1,11 @@
 /**
- * The story of a consumer: 1,000 calls a second through `quorate:///echo` to five providers while one is killed with -9, one is drained and stopped,
- * one is added, one turns unhealthy, the store's leader is killed, and the whole store is stopped for 30 s. Prints the failed calls of each part, once
- * without and once with a retry policy. Fails when a call fails that should not: without retries only a killed provider may cost calls.
+ * Sends 1,000 requests per second through `quorate:///echo` to five providers. Meanwhile one is killed, one is drained
+ * and stopped, one is added, one turns unhealthy, Quorate's leader is killed, and the whole cluster stops for 30 s.
+ * Prints the failed requests of each part, without and with a retry policy. Fails on any failed request, except for the
+ * killed provider without retries.
  *
- *   npm run bench -- discovery [--rate 1000] [--away 30] [--policy round_robin] [--retry] [--plain] [--parts kill,drain,…]
+ *    npm run bench -- discovery [--rate 1000] [--away 30] [--policy round_robin] [--retry] [--plain]
+ *      [--parts kill,drain,…]
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -50,7 +52,9 @@ class ProviderProcess {
   }
 
   async ready(): Promise<void> {
-    const ended = once(this.child, 'exit').then(() => Promise.reject(new Error(`provider ${this.id} ended by itself`)));
+    const ended = once(this.child, 'exit').then(() =>
+      Promise.reject(new Error(`provider ${this.id} exited unexpectedly`)),
+    );
     await Promise.race([once(this.child, 'message'), ended]);
     ended.catch(() => {});
   }
@@ -63,7 +67,7 @@ class ProviderProcess {
   }
 }
 
-/** Calls at a steady pace, whether or not the ones before have ended. */
+/** An open-loop load: sends requests at a constant rate, regardless of earlier ones. */
 class Calls {
   readonly failures: string[] = [];
   readonly answers = new Map<string, number>();
@@ -78,7 +82,7 @@ class Calls {
 
   private send(): void {
     const due = ((performance.now() - this.begun) * rate) / 1000;
-    // A stalled machine is not to be answered with a burst.
+    // Do not catch up with a burst after the host has stalled.
     if (due - this.sent > rate / 4) this.begun += ((due - this.sent) * 1000) / rate;
     for (let i = this.sent; i < due && i < this.sent + rate / 4; i++) this.one();
   }
@@ -104,7 +108,7 @@ const request = Buffer.from('hello');
 
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** The leader's name; waits for one also where the machine is busy with other things. */
+/** Returns the leader's name, with a timeout long enough for a busy host. */
 const leads = (cluster: TestCluster) =>
   until('the store has a leader', () => cluster.leader().catch(() => undefined), 120_000);
 
@@ -136,7 +140,7 @@ async function story(withRetries: boolean): Promise<number> {
     await Promise.all(['p1', 'p2', 'p3', 'p4', 'p5'].map(add));
     const load = new Calls(client);
     calls = load;
-    await until('all five answer', () => load.answers.size === 5, 60_000);
+    await until('all five providers respond', () => load.answers.size === 5, 60_000);
 
     const part = async (key: string, name: string, mayFail: boolean, act: () => Promise<unknown>) => {
       if (!parts.has(key)) return;
@@ -169,13 +173,13 @@ async function story(withRetries: boolean): Promise<number> {
     if (parts.has('drain')) console.log(`    ${JSON.stringify(provider('p2').drained)}`);
     await part('add', 'p6 added', false, async () => {
       await add('p6');
-      await until('p6 answers', () => load.answers.has('p6'), 60_000);
+      await until('p6 responds', () => load.answers.has('p6'), 60_000);
       await sleep(5_000);
     });
     await part('unhealthy', 'p3 turns unhealthy', false, async () => {
       provider('p3').child.send('unhealthy');
       await until(
-        'p3 is left alone',
+        'p3 gets no more requests',
         async () => {
           const before = load.answers.get('p3') ?? 0;
           await sleep(500);
@@ -192,7 +196,7 @@ async function story(withRetries: boolean): Promise<number> {
       cluster.boot(leader);
       await leads(cluster);
     });
-    await part('store', `store away for ${values.away} s`, false, async () => {
+    await part('store', `cluster down for ${values.away} s`, false, async () => {
       await Promise.all(cluster.members.map(({ name }) => cluster.signal(name, 'SIGTERM')));
       await sleep(Number(values.away) * 1000);
       for (const { name } of cluster.members) cluster.boot(name);
@@ -201,7 +205,7 @@ async function story(withRetries: boolean): Promise<number> {
     });
     await part('healthy', 'p3 healthy again', false, async () => {
       provider('p3').child.send('healthy');
-      await until('p3 answers', () => load.answers.has('p3'), 60_000);
+      await until('p3 responds', () => load.answers.has('p3'), 60_000);
     });
     await load.stop();
   } finally {
@@ -216,5 +220,5 @@ async function story(withRetries: boolean): Promise<number> {
 let unexpected = 0;
 if (!values.retry) unexpected += await story(false);
 if (!values.plain) unexpected += await story(true);
-console.log(unexpected === 0 ? '\nno call failed that should not' : `\n${unexpected} calls failed that should not`);
+console.log(unexpected === 0 ? '\nno unexpected failures' : `\n${unexpected} calls failed unexpectedly`);
 process.exitCode = unexpected === 0 ? 0 : 1;

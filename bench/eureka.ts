@@ -1,8 +1,8 @@
 /**
- * What Eureka's clients cost the members of a cluster of three: heartbeats every 30 s, spread over the members and all at one, and then with a poll for the delta
- * beside each.
+ * Measures the CPU cost of Eureka clients on three members: heartbeats every 30 s, spread over the members or all sent
+ * to the leader, and then with a delta poll for each heartbeat.
  *
- *   npm run bench -- eureka [--instances 5000] [--seconds 20]
+ *    npm run bench -- eureka [--instances 5000] [--seconds 20]
  */
 import { parseArgs } from 'node:util';
 import { Rest } from '../test/protocols/eureka/rest.js';
@@ -16,12 +16,12 @@ const { values } = parseArgs({
 const [count, seconds] = [Number(values.instances), Number(values.seconds)];
 const everyMs = 30_000;
 const atOnce = 50;
-/** On a busy machine the first would expire before the heartbeats begin. */
+/** A long lease, because on a busy host the first instances would expire before the heartbeats start. */
 const leaseInfo = { durationInSecs: 600 };
 const appOf = (at: number) => `APP-${at % 250}`;
 const idOf = (at: number) => `host-${at}:app:8080`;
 
-// Or the deltas would have all the registrations for longer than this runs.
+// Shorten the delta window, or the deltas would contain all registrations for the whole run.
 const cluster = await TestCluster.start({ timers: 'default', limits: { eurekaDeltaMs: 1_000 } });
 try {
   const leader = await cluster.leader();

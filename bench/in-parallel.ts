@@ -1,4 +1,4 @@
-/** Runs the task for 0 to count - 1, so many at once. */
+/** Runs the task for 0 to count - 1, with limited concurrency. */
 export async function inParallel(count: number, atOnce: number, task: (n: number) => Promise<void>): Promise<void> {
   let next = 0;
   const work = async (): Promise<void> => {

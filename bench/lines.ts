@@ -1,8 +1,8 @@
 /**
- * What puts, reads and elections take when the three members of docs/operations/deploy.md are far apart. One caller, close to the member that it calls.
- * Needs what `npm run verify -- deploy` needs.
+ * Measures puts, reads and elections when the three members of docs/operations/deploy.md are connected by slow links.
+ * There is one caller, close to its member. Has the same prerequisites as `npm run verify -- deploy`.
  *
- *   npm run bench -- links [--seconds 2] [--rounds 1] [--election 1s] [--only '5 % loss']
+ *    npm run bench -- links [--seconds 2] [--rounds 1] [--election 1s] [--only '5 % loss']
  */
 import { randomBytes } from 'node:crypto';
 import { parseArgs } from 'node:util';
@@ -32,7 +32,7 @@ const all = hosts(1, 2, 3);
 const patient = { timeoutMs: 60_000 };
 const site = new Site();
 
-/** Milliseconds; infinite when it fails. */
+/** Returns the call's duration in milliseconds, or Infinity if it fails. */
 async function timed(call: () => Promise<unknown>): Promise<number> {
   const begun = performance.now();
   try {
@@ -70,7 +70,7 @@ async function calls(members: Members): Promise<string[]> {
   ];
 }
 
-/** How long a put takes that begins when the leader falls silent. */
+/** Measures the latency of a put that starts when the leader is partitioned. */
 async function failovers(members: Members): Promise<string> {
   const times: number[] = [];
   while (times.length < Number(values.rounds)) {
@@ -86,7 +86,7 @@ async function failovers(members: Members): Promise<string> {
 
 const rows = [
   [
-    'line',
+    'link',
     'put, leader',
     'put, follower',
     'get, follower',
@@ -108,6 +108,6 @@ try {
     await site.heal();
   }
 } finally {
-  console.log(`milliseconds: median (longest)\n${aligned(rows)}`);
+  console.log(`milliseconds: median (maximum)\n${aligned(rows)}`);
   await site.remove();
 }

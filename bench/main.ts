@@ -1,6 +1,6 @@
 /**
- * Quorate beside etcd: both on this machine, three members each, through the same API with the same calls. `npm run bench -- --help` tells the options,
- * docs/internals/performance.md what the rows mean.
+ * Compares Quorate with etcd on this host: three members each, with the same API and requests. See `npm run bench --
+ * --help` for the options, and docs/internals/performance.md for the rows.
  */
 import { parseBenchArguments, usageText } from './arguments.js';
 import { etcdWith } from './cluster/etcd.js';
@@ -25,7 +25,7 @@ async function main(): Promise<number> {
   }
   if (against) return compareWith(against, options);
   if (!stages.some((stage) => wantedRows(stage, options).length > 0)) {
-    console.error('no row has such a name; --list tells all');
+    console.error('no row matches; list the rows with --list');
     return 2;
   }
   const stores = [etcdWith(options.tls), quorateWith({ encrypts: options.tls })].filter(
@@ -43,7 +43,7 @@ async function main(): Promise<number> {
   const costs = rows.filter(({ isCost }) => isCost);
   if (rows.length > costs.length) console.log(`\n${tableOf(rows.filter(({ isCost }) => !isCost))}`);
   if (costs.length > 0) console.log(`\n${tableOf(costs, 'etcd / Quorate')}`);
-  if (failures.length > 0) console.log(`\nNot a result, because of failures:\n${failures.join('\n')}`);
+  if (failures.length > 0) console.log(`\nThe run is invalid because of these failures:\n${failures.join('\n')}`);
   results.save(options, stores);
   return failures.length > 0 ? 1 : 0;
 }

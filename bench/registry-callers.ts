@@ -1,4 +1,4 @@
-/** Owners of instances and watchers of services, as bare calls: what they cost is the members' cost and little else. */
+/** Instance owners and service watchers that use raw gRPC calls, so that the client adds little cost. */
 import { Client, type ClientDuplexStream, credentials, Metadata } from '@grpc/grpc-js';
 import {
   type InstanceIn,
@@ -9,7 +9,7 @@ import {
 } from '../src/wire/proto/gen/quorate.js';
 import type { Method } from '../src/wire/proto/schema.js';
 
-/** Connections to the members, taken in turn. */
+/** Connections to the members, used round-robin. */
 export class Connections {
   private readonly clients: Client[];
   private next = 0;
@@ -31,10 +31,10 @@ export class Connections {
   }
 }
 
-/** Calls that ended without an answer, as on a machine that does too much else, and were made again. */
+/** The number of calls that failed, for example on a busy host, and were retried. */
 export let repeated = 0;
 
-/** Registering the same instance and setting the same status twice does no harm. */
+/** Makes a call with retries. Registering an instance and setting a status are idempotent. */
 export async function call<Req extends object, Res extends object>(
   client: Client,
   method: Method<Req, object, object, Res>,
@@ -61,7 +61,7 @@ function callOnce<Req extends object, Res extends object>(
     const options = { deadline: Date.now() + 60_000 };
     client.makeUnaryRequest(method.path, encode, decode, request, new Metadata(), options, (error, response) => {
       if (response) resolve(response);
-      else reject(error ?? new Error('no answer'));
+      else reject(error ?? new Error('no response'));
     });
   });
 }
@@ -72,7 +72,9 @@ export interface HeartbeatCounts {
   lost: number;
 }
 
-/** One instance and its owner, which keeps it alive over a stream of its own as a process of its own would: three times in a TTL, from a moment of chance on. */
+/**
+ * One instance's owner. Like a separate process, it renews on its own stream, three times per TTL from a random offset.
+ */
 export class Owner {
   private timer: NodeJS.Timeout | undefined;
   private stream: ClientDuplexStream<KeepAliveRequestIn, KeepAliveResponse> | undefined;
@@ -114,7 +116,7 @@ export class Owner {
   }
 }
 
-/** A watch of one service; calls `onChange` with the id of every instance that it is told of after the beginning. */
+/** Watches one service, and calls `onChange` with the ID of every instance that changes after the snapshot. */
 export function watchService(
   client: Client,
   name: { namespace: string; service: string },

@@ -1,8 +1,10 @@
 /**
- * A registry of real size: 2,000 services of 10 instances, each kept alive by an owner of its own, and 500 watchers of 100 of the services. Measures how
- * long a change takes from the call to each watcher of its service, whether any other is woken, and what the members cost while nothing changes.
+ * A realistic registry: 2,000 services of 10 instances, each with its own owner, and 500 watchers on 100 of the
+ * services. Measures the latency from a change to its watchers, whether other watchers are woken, and the members' idle
+ * CPU cost.
  *
- *   npm run bench -- registry [--services 2000] [--instances 10] [--watchers 500] [--changes 300] [--ttl 30] [--seconds 40]
+ *    npm run bench -- registry [--services 2000] [--instances 10] [--watchers 500] [--changes 300] [--ttl 30]
+ *      [--seconds 40]
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -30,19 +32,19 @@ const watchers = Number(values.watchers);
 const changes = Number(values.changes);
 const ttlMs = Number(values.ttl) * 1_000;
 const seconds = Number(values.seconds);
-/** Watchers of one service. */
+/** Watchers per service. */
 const audience = 5;
 const namespace = 'bench';
 const serviceName = (n: number): string => `service-${n}`;
 
-/** A machine that does other things as well may need longer than a test waits. */
+/** Longer than the usual test timeout, to allow for a busy host. */
 const patienceMs = 120_000;
 
 const cluster = await TestCluster.prepare({ timers: 'default' });
 const connections = new Connections(cluster.endpoints, 20);
 const counts: HeartbeatCounts = { sent: 0, answered: 0, lost: 0 };
 const owners: Owner[] = [];
-/** When each watcher was told of the last change, and how many it was told of that were not of its service. */
+/** When each watcher received its last change. The counters track all events, and those for the wrong service. */
 const toldAt = new Float64Array(watchers);
 let told = 0;
 let toldWrongly = 0;
@@ -70,7 +72,7 @@ try {
       if (!instance.startsWith(`${service}-`)) toldWrongly++;
     });
   });
-  // Compilation, and what registering has left behind.
+  // Wait for JIT compilation and the background work left by the registrations.
   await delay(15_000);
   await measureCpu(leader);
   told = 0;
@@ -90,7 +92,7 @@ async function measureCpu(leader: string): Promise<void> {
   const after = await measure();
   const elapsed = (performance.now() - start) / 1_000;
   console.log(
-    `nothing changes, ${((counts.sent - sent) / elapsed).toFixed(0)} keep-alives a second (TTL ${values.ttl} s), ${watchers} watches, over ${elapsed.toFixed(0)} s:`,
+    `idle, ${((counts.sent - sent) / elapsed).toFixed(0)} keep-alives per second (TTL ${values.ttl} s), ${watchers} watches, over ${elapsed.toFixed(0)} s:`,
   );
   for (const [i, { name }] of cluster.members.entries()) {
     const share = (((after[i]?.cpuSeconds ?? 0) - (before[i]?.cpuSeconds ?? 0)) / elapsed) * 100;
@@ -102,7 +104,7 @@ async function measureCpu(leader: string): Promise<void> {
   console.log(`  leases lost: ${counts.lost}; leader at the end: ${await cluster.leader()}`);
 }
 
-/** Changes instances one after the other: two thirds of services that are watched, one third of others. */
+/** Changes instances one at a time: two thirds in watched services, one third in others. */
 async function measureChanges(): Promise<void> {
   const watched = Math.floor(watchers / audience);
   const latencies: number[] = [];
@@ -119,7 +121,7 @@ async function measureChanges(): Promise<void> {
     if (status === InstanceStatus.DRAINING) draining.add(id);
     await call(connections.take(), registryService.setStatus, { ...name, status });
     for (const watcher of concerned) {
-      await until('the watcher is told', () => (toldAt[watcher] ?? 0) > at);
+      await until('the watcher receives the change', () => (toldAt[watcher] ?? 0) > at);
       latencies.push((toldAt[watcher] ?? Number.NaN) - at);
     }
     expected += concerned.length;
@@ -133,9 +135,9 @@ function report(latencies: readonly number[], expected: number): void {
   const sorted = [...latencies].sort((a, b) => a - b);
   const at = (share: number): string => (sorted[Math.floor(share * (sorted.length - 1))] ?? Number.NaN).toFixed(1);
   console.log(
-    `${changes} changes, from the call to each of ${audience} watchers: p50 ${at(0.5)} ms, p99 ${at(0.99)} ms, longest ${at(1)} ms`,
+    `${changes} changes, from the request to each of ${audience} watchers: p50 ${at(0.5)} ms, p99 ${at(0.99)} ms, maximum ${at(1)} ms`,
   );
   console.log(
-    `  watchers were told ${told} times, which should be ${expected}; of another service than theirs ${toldWrongly} times`,
+    `  watchers received ${told} events (expected ${expected}), ${toldWrongly} of them for the wrong service`,
   );
 }

@@ -1,4 +1,4 @@
-/** All that was measured, as it grows, and the file that keeps it. */
+/** Collects all measurements and saves them to a file. */
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import os from 'node:os';
@@ -7,7 +7,7 @@ import type { StoreKind } from './cluster/cluster.js';
 import type { Measured, Row } from './rows/row.js';
 import { type RowResult, verdictOf } from './table.js';
 
-/** Those with TLS stand apart. */
+/** TLS results have their own file. */
 const fileOf = (tls: boolean) => fileURLToPath(new URL(tls ? 'results-tls.json' : 'results.json', import.meta.url));
 
 type StoreName = StoreKind['name'];
@@ -76,7 +76,7 @@ export class Results {
   }
 }
 
-/** Of this run, and a value at all. */
+/** Whether the entry belongs to this run and has a value. */
 function isOf(entry: Entry, run: number): boolean {
   return entry.run === run && !Number.isNaN(entry.value);
 }

@@ -1,4 +1,4 @@
-/** Runs the rows: etcd and Quorate in turn, each on fresh data, as often as asked. */
+/** Runs the benchmark rows, alternating between etcd and Quorate, each time with fresh data. */
 import { spawnSync } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import type { BenchOptions } from './arguments.js';
@@ -12,7 +12,7 @@ export function wantedRows(stage: Stage, { only, quick }: BenchOptions): Row[] {
   return stage.rows.filter((row) => (only.length > 0 ? isNamed(row.name, only) : !quick || row.quick === true));
 }
 
-/** `tell`: lines for people who wait. */
+/** Runs every stage on every store. `report` receives progress lines. */
 export async function runAll(
   stages: readonly Stage[],
   stores: readonly StoreKind[],
@@ -58,7 +58,7 @@ async function runStage(
     results.add(row, store.name, run, measured);
     tellMeasured(tell, row.name, quantity(measured.value, row.unit), measured);
   };
-  // What the one before left to be written is not to be paid by this one.
+  // Flush the previous stage's dirty pages, so that they do not slow this one.
   spawnSync('sync');
   let cluster: Cluster | undefined;
   try {
@@ -78,7 +78,7 @@ async function runStage(
   }
 }
 
-/** A long run does not end because a row did; it is no result either. */
+/** Records an error as a failed row, so that a long run can continue. */
 function failed(error: unknown): Measured {
   return { value: Number.NaN, failures: [error instanceof Error ? error.message : String(error)] };
 }

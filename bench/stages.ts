@@ -10,7 +10,7 @@ import type { Stage } from './rows/row.js';
 import { latencyAtHalf, overload } from './rows/steady.js';
 import { watches } from './rows/watches.js';
 
-/** Everything that can be measured, in this order. */
+/** All benchmark stages, in the order in which they run. */
 export const stages: readonly Stage[] = [
   {
     name: 'calls',

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { usage } from './usage.js';
 
-/** Which share of a core each process needs while calls come at this rate. */
+/** Measures the fraction of a core that each process uses at a constant request rate. */
 export async function steadyCost(
   pids: readonly number[],
   call: () => Promise<void>,
@@ -19,7 +19,7 @@ export async function steadyCost(
   return after.map(({ cpuSeconds }, i) => ((cpuSeconds - (before[i]?.cpuSeconds ?? 0)) * 1_000) / ms);
 }
 
-/** Calls at an even pace, whatever the answers take. */
+/** Sends requests at a constant rate, regardless of latency. */
 async function run(call: () => Promise<void>, perMs: number, ms: number): Promise<void> {
   const begun = performance.now();
   const open: Promise<void>[] = [];

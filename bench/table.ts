@@ -1,29 +1,29 @@
-/** The table that a run ends with. */
+/** The summary table printed at the end of a run. */
 import { median } from './loads/samples.js';
 import type { Unit } from './rows/row.js';
 
-/** The samples of a row, one for each run. */
+/** A row's samples, one per run. */
 export interface RowResult {
   readonly name: string;
   readonly about: string;
   readonly unit: Unit;
   readonly better: 'higher' | 'lower';
   readonly bar?: number;
-  /** The bar is for what Quorate shows, not for the ratio. */
+  /** Whether `bar` applies to Quorate's own value instead of the ratio. */
   readonly absolute?: boolean;
   readonly isCost?: boolean;
   readonly etcd: readonly number[];
   readonly quorate: readonly number[];
-  /** What went wrong in any run. */
+  /** The failures of all runs. */
   readonly failures: readonly string[];
 }
 
 export interface Verdict {
   readonly etcd: number | undefined;
   readonly quorate: number | undefined;
-  /** Quorate's median divided by etcd's; of a cost, etcd's divided by Quorate's. */
+  /** Quorate's median divided by etcd's, or the inverse for a cost. */
   readonly ratio: number | undefined;
-  /** Undefined where there is no bar, nothing to compare, or a failure. */
+  /** Whether the target was met. Undefined if there is no target, nothing to compare, or a failure. */
   readonly met: boolean | undefined;
 }
 
@@ -37,7 +37,7 @@ export function verdictOf({ etcd, quorate, better, bar, absolute, isCost, failur
   return { etcd: theirs, quorate: ours, ratio, met };
 }
 
-/** "12,345/s", "1.234 ms" */
+/** Formats a value with its unit, such as "12,345/s" or "1.23 ms". */
 export function quantity(value: number | undefined, unit: Unit): string {
   if (value === undefined) return '';
   const digits = Math.abs(value) >= 100 ? 0 : Math.abs(value) >= 10 ? 1 : 2;
@@ -45,7 +45,7 @@ export function quantity(value: number | undefined, unit: Unit): string {
   return unit === '/s' || unit === '%' ? `${text}${unit}` : `${text} ${unit}`;
 }
 
-/** Lines of text, one for each row. */
+/** Formats the results as a table with one line per row. */
 export function tableOf(rows: readonly RowResult[], ratioName = 'ratio'): string {
   const lines = rows.map((row) => {
     const { etcd, quorate, ratio, met } = verdictOf(row);
@@ -74,7 +74,7 @@ function verdictText(met: boolean | undefined): string {
   return met === undefined ? '' : met ? 'met' : 'NOT MET';
 }
 
-/** Cells in columns; all but the first and the last end at the same place. */
+/** Aligns cells in columns: the first and last to the left, the others to the right. */
 export function aligned(lines: readonly (readonly string[])[]): string {
   const columns = Math.max(...lines.map((cells) => cells.length));
   const widths = Array.from({ length: columns }, (_, column) =>

@@ -6,8 +6,8 @@ export interface Usage {
 }
 
 /**
- * CPU time by the scheduler's own count of each thread, in nanoseconds. The times in /proc/PID/stat are samples of the 100 Hz clock tick, and a process
- * that wakes by timers is awake at just those moments.
+ * Reads CPU time from the scheduler's per-thread nanosecond counters. The times in /proc/PID/stat are sampled at the
+ * 100 Hz tick, which is biased for a process that wakes on timers.
  */
 export async function usage(pid: number): Promise<Usage> {
   let nanoseconds = 0;
@@ -19,10 +19,13 @@ export async function usage(pid: number): Promise<Usage> {
   return { cpuSeconds: nanoseconds / 1e9, residentMiB: Number(/VmRSS:\s+(\d+)/.exec(status)?.[1]) / 1_024 };
 }
 
-/** The same with threads that have ended, but in steps of 10 ms: for a process from its beginning on. The kernel scales these two so that their sum is exact. */
+/**
+ * Returns a process's total CPU time, including exited threads, with a resolution of 10 ms. The kernel scales user and
+ * system time so that their sum is exact.
+ */
 export async function secondsSinceStart(pid: number): Promise<number> {
   const stat = await readFile(`/proc/${pid}/stat`, 'utf8');
-  // The name of the program, in parentheses, may hold spaces. User and system time are fields 14 and 15.
+  // The program name, in parentheses, may contain spaces. User and system time are fields 14 and 15.
   const [user, system] = stat
     .slice(stat.lastIndexOf(')') + 2)
     .split(' ')

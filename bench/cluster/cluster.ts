@@ -1,4 +1,4 @@
-/** Three member processes of one store with fresh data, whichever store it is. Stopped by pid, whatever happens. */
+/** A cluster of etcd or Quorate processes with fresh data. The processes are always killed on exit. */
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -29,17 +29,17 @@ export interface MemberPlan {
 /** One of the stores that are compared. */
 export interface StoreKind {
   readonly name: 'etcd' | 'quorate';
-  /** Why it cannot be started here, and what to do; undefined when it can. */
+  /** Returns why the store cannot be started here and how to fix that, or undefined if it can. */
   missing(): string | undefined;
-  /** What its files say of it. */
+  /** Returns the store's version. */
   version(): string;
-  /** Writes what the members need to find at their start. */
+  /** Writes the files that the members need at startup. */
   prepare(directory: string, members: readonly MemberPlan[]): Promise<void>;
-  /** How one of the members is started. */
+  /** Returns the command line that starts a member. */
   command(directory: string, members: readonly MemberPlan[], member: MemberPlan): readonly string[];
-  /** Its members are called over TLS, and call each other so; their certificates are in `certs`. */
+  /** Whether client and peer traffic use TLS. The certificates are in `certs`. */
   readonly encrypts?: boolean;
-  /** Users are on, and the load is one of them. */
+  /** Whether authentication is enabled, with the load running as a regular user. */
   readonly hasUsers?: boolean;
   /** Added to the environment of the members. */
   readonly environment?: Readonly<Record<string, string>>;
@@ -48,7 +48,7 @@ export interface StoreKind {
 /** Clusters that are not stopped yet. */
 const clusters = new Set<Cluster>();
 
-/** Members do not outlive this process, however it ends. */
+/** Kill all members when this process exits. */
 process.on('exit', () => {
   for (const cluster of clusters) cluster.abandon();
 });
@@ -64,7 +64,7 @@ export class Cluster {
     readonly members: readonly MemberPlan[],
   ) {}
 
-  /** Boots the members and waits until they agree on a leader. `parent`: where the directory with all data is made. */
+  /** Starts the members and waits until they agree on a leader. The cluster's directory is created in `parent`. */
   static async start(kind: StoreKind, parent: string, count = 3): Promise<Cluster> {
     const directory = await mkdtemp(path.join(parent, `bench-${kind.name}-`));
     const ports = await freePorts(2 * count);
@@ -85,12 +85,15 @@ export class Cluster {
     } catch (error) {
       const { output } = cluster;
       await cluster.stop();
-      throw new Error(`${kind.name} did not come up:\n${output}`, { cause: error });
+      throw new Error(`${kind.name} failed to start:\n${output}`, { cause: error });
     }
     return cluster;
   }
 
-  /** Members of another kind with a copy of the data, under the same addresses: only one of the two may run at a time. */
+  /**
+   * Returns a stopped cluster of another kind with a copy of the data. It has the same addresses, so only one of the
+   * two may run at a time.
+   */
   async copy(kind: StoreKind): Promise<Cluster> {
     const directory = await mkdtemp(path.join(path.dirname(this.directory), `bench-${kind.name}-`));
     const members = this.members.map((member) => ({
@@ -115,7 +118,7 @@ export class Cluster {
     return this.members.filter((one) => one !== member);
   }
 
-  /** Of all members that run, since they started. */
+  /** Returns the total CPU time of all running members since they started. */
   async cpuSeconds(): Promise<number> {
     const used = await Promise.all(this.running.map((member) => usage(this.pid(member))));
     return used.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0);
@@ -142,7 +145,7 @@ export class Cluster {
     this.processes.set(member.name, child);
   }
 
-  /** Sends a signal; `ended` waits for the end of the process. */
+  /** Sends a signal and, if `ended` is set, waits for the process to exit. */
   async signal(member: MemberPlan, signal: NodeJS.Signals, ended = true): Promise<void> {
     const child = this.processes.get(member.name);
     if (!child || !isRunning(child)) return;
@@ -170,14 +173,17 @@ export class Cluster {
     );
   }
 
-  /** Term and revision of the store. By a linearizable read: a leader's own status may be behind what others have acknowledged. */
+  /**
+   * Returns the term and revision from a linearizable read. The leader's own status may lag behind writes that other
+   * members have acknowledged.
+   */
   async state(): Promise<{ term: string; revision: number }> {
     const { client } = await this.leader();
     const { header } = await ask(client, kvService.range, { key: Buffer.from('none') });
     return { term: header?.raft_term ?? '', revision: Number(header?.revision) };
   }
 
-  /** Ends every process and removes the data. */
+  /** Kills every process and removes the data. */
   async stop(): Promise<void> {
     await Promise.all(this.members.map((member) => this.signal(member, 'SIGKILL')));
     await rm(this.directory, { recursive: true, force: true });
@@ -185,7 +191,7 @@ export class Cluster {
     clusters.delete(this);
   }
 
-  /** The same at once, when nothing can be waited for any more. */
+  /** A synchronous stop(), for use while this process is exiting. */
   abandon(): void {
     for (const child of this.processes.values()) child.kill('SIGKILL');
     rmSync(this.directory, { recursive: true, force: true });

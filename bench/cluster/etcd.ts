@@ -3,7 +3,7 @@ import path from 'node:path';
 import { buildEtcd, canBuildEtcd } from '../../test/support/etcd-programs.js';
 import type { StoreKind } from './cluster.js';
 
-/** etcd as it comes, on a quota that the loads of a long run do not fill. */
+/** etcd with default settings, except for a quota that a long run cannot fill. */
 export function etcdWith(encrypts: boolean): StoreKind {
   let built: string | undefined;
   const program = (): string => {
@@ -14,7 +14,7 @@ export function etcdWith(encrypts: boolean): StoreKind {
     name: 'etcd',
     encrypts,
     missing() {
-      if (!canBuildEtcd()) return 'there is no etcd to compare with: install Go, or let ETCD name the program';
+      if (!canBuildEtcd()) return 'etcd was not found: install Go to build it, or set ETCD to the binary';
       return spawnSync(program(), ['--version']).error && `${program()} cannot be started`;
     },
     version() {
@@ -39,7 +39,7 @@ export function etcdWith(encrypts: boolean): StoreKind {
   };
 }
 
-/** @param files without .crt and .key */
+/** @param files the path of the certificate and key, without .crt or .key */
 function tlsFlags(files: string, ca: string): string[] {
   const pair = (prefix: string) => [`--${prefix}cert-file`, `${files}.crt`, `--${prefix}key-file`, `${files}.key`];
   return [...pair(''), ...pair('peer-'), '--peer-client-cert-auth', '--peer-trusted-ca-file', ca];

@@ -5,24 +5,24 @@ import { fileURLToPath } from 'node:url';
 import { memberGcFlags } from '../../src/base/memory.js';
 import type { StoreKind } from './cluster.js';
 
-/** The checkout that this file is of. */
+/** The root of this checkout. */
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
 export interface QuorateOptions {
-  /** Where the project lies whose members are started; this one, if not given. */
+  /** The checkout whose members are started. Defaults to this one. */
   readonly checkout?: string;
-  /** The program as it was written, file by file, which profiles can tell apart. */
+  /** Runs the unbundled program, so that profiles show file names. */
   readonly inParts?: boolean;
   readonly encrypts?: boolean;
   readonly hasUsers?: boolean;
-  /** Further lines of the settings file. */
+  /** Additional lines for the settings file. */
   readonly settings?: string;
-  /** These go before the program of a member. */
+  /** Additional Node.js arguments for each member. */
   readonly nodeArguments?: readonly string[];
   readonly environment?: Readonly<Record<string, string>>;
 }
 
-/** Quorate, built before; without options as it comes. */
+/** Quorate from an already built checkout, with default settings unless overridden. */
 export function quorateWith({
   checkout = root,
   inParts = false,
@@ -40,7 +40,7 @@ export function quorateWith({
     environment,
     missing() {
       if (existsSync(main)) return undefined;
-      return `${checkout} is no built checkout of Quorate: there is no dist/cli/main.js. Clone the project there, then run npm ci and npm run build in it.`;
+      return `${checkout} is not a built checkout of Quorate: dist/cli/main.js is missing. Clone the project there, then run npm ci and npm run build in it.`;
     },
     version() {
       return /"version": "(.+)"/.exec(readFileSync(path.join(checkout, 'package.json'), 'utf8'))?.[1] ?? 'unknown';

@@ -4,14 +4,14 @@ import { sessions } from '../driver/connection.js';
 
 export const benchUser = { user: 'bench', password: 'of the bench' };
 
-/** An administrator's rights are not looked up at all, so the load is a user with grants as a team has them. */
+/** Permission checks are skipped for administrators, so the load runs as a user with a typical team's grants. */
 const grants = [
   'key readwrite *',
   'service register *',
   ...Array.from({ length: 20 }, (_, n) => `config write team${n}`),
 ];
 
-/** Turns users on, and the audit with them; from then on the load program is logged in at these members. */
+/** Enables authentication, and with it the audit log, then logs the load generator in to these members. */
 export async function enableUsers(addresses: readonly string[]): Promise<void> {
   const [address = ''] = addresses;
   const changes: readonly ChangeAuthRequestIn[] = [

@@ -1,15 +1,15 @@
-/** The samples of one row, and what they say. */
+/** The samples of one row, and their statistics. */
 import { type Estimate, estimate, fewestSamples } from './statistics.js';
 
 export interface Side {
-  /** Microseconds of processor time that all members took for a call. */
+  /** CPU time per request in microseconds, summed over all members. */
   readonly cost?: number;
   readonly perSecond?: number;
   readonly latencyMs?: number;
   readonly memoryMiB?: number;
 }
 
-/** Both sides under the same load at the same time, on members that no other sample has. */
+/** A paired measurement of both sides under the same load, on processes that no other sample shares. */
 export interface Sample {
   readonly old: Side;
   readonly new: Side;
@@ -18,12 +18,12 @@ export interface Sample {
 /** A ratio of the new side to the old one, and its 95 % interval. */
 export type Ratio = Estimate;
 
-/** What a row is judged by, and what is told beside it. */
+/** The name of a measured quantity. */
 export type Measure = keyof Side;
 
 export type Verdict = 'faster' | 'slower' | 'alike' | 'unknown';
 
-/** An interval that is no wider than this to either side answers what one asks of a change. */
+/** Sampling stops once the interval's half-width is at most this. */
 const narrow = 0.01;
 
 export class Comparison {
@@ -46,7 +46,7 @@ export class Comparison {
     return { middle: Math.exp(middle), low: Math.exp(low), high: Math.exp(high) };
   }
 
-  /** More samples would say little more. */
+  /** Whether the interval is narrow enough to stop sampling. */
   get isNarrow(): boolean {
     const ratio = this.ratio();
     return ratio !== undefined && ratio.high - ratio.low <= 2 * narrow;
@@ -63,7 +63,7 @@ export class Comparison {
     return ratio.high < 1 ? 'faster' : 'alike';
   }
 
-  /** The new side takes more than this much more, and that is no chance. */
+  /** Whether the entire interval lies above a regression of `percent`. */
   isWorseBy(percent: number): boolean {
     const ratio = this.ratio();
     return ratio !== undefined && ratio.low > 1 + percent / 100;

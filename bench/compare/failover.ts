@@ -1,4 +1,4 @@
-/** How long writes pause when the leader is killed: a cluster of either side, whose leaders are killed in turns. */
+/** Compares how long writes pause when the leader is killed, alternating between the two sides' clusters. */
 import { Cluster, type StoreKind } from '../cluster/cluster.js';
 import { failOver } from '../rows/failover.js';
 import type { Comparison, Side } from './comparison.js';
@@ -7,7 +7,7 @@ import { inTurns } from './turns.js';
 
 export const failoverRow = {
   name: 'failover',
-  about: 'from kill -9 of the leader to the first acknowledgement of a write that began after it: only if it is named',
+  about: 'time from kill -9 of the leader until a write sent after it is acknowledged (runs only if named)',
   onRequest: true,
 } as const;
 
@@ -15,7 +15,9 @@ async function pauseOf(cluster: Cluster): Promise<Side> {
   return { latencyMs: await failOver(cluster) };
 }
 
-/** Each kill replaces a process, so each pair of kills counts as a sample. `isOver` is asked after each. */
+/**
+ * Each kill replaces a process, so each pair of kills is an independent sample. `isOver` is called before each pair.
+ */
 export async function compareFailovers(
   [oldKind, newKind]: readonly [StoreKind, StoreKind],
   { samples }: Comparison,

@@ -1,4 +1,4 @@
-/** What two checkouts are compared by: the loads of the bench in short slices. */
+/** The loads for comparing two checkouts, run in short slices. */
 import { connectWith } from '../../src/client/client.js';
 import { registryService } from '../../src/wire/proto/gen/quorate.js';
 import type { Cluster } from '../cluster/cluster.js';
@@ -16,11 +16,11 @@ import { writeUntil } from '../rows/bulk.js';
 import { operations, type Target } from '../rows/calls.js';
 import { fanOuts } from '../rows/watches.js';
 
-/** How long one slice took; all of it is over when it is told. */
+/** The result of one completed slice. */
 export interface Slice {
-  /** Undefined where the rate is given. */
+  /** The slice's duration. Undefined for fixed-rate loads. */
   readonly seconds?: number;
-  /** Median. */
+  /** The median latency. */
   readonly latencyMs?: number;
   readonly failures: readonly string[];
 }
@@ -32,13 +32,13 @@ export interface Session {
 }
 
 /**
- * Slices are of equal work, not of equal time: whichever side is held up by the machine, both have done the same when they are compared, and V8 has compiled
- * as much of either.
+ * Slices have equal work rather than equal time, so that both sides have done the same work and had the same JIT
+ * warm-up, even if the host slows one down.
  */
 export interface Load {
   readonly name: string;
   readonly about: string;
-  /** Calls, writes or events of a slice: some tenths of a second on a machine that does nothing else. */
+  /** The requests, writes or events per slice, chosen to take a few tenths of a second on an idle host. */
   readonly count: number;
   open(cluster: Cluster): Promise<Session>;
 }
@@ -52,7 +52,7 @@ function sliceOf(record: Record): Slice {
   return { seconds: record.seconds, latencyMs, failures: record.complaints() };
 }
 
-/** The same requests in the same order for every cluster. */
+/** Returns a session that sends the same requests in the same order to every cluster. */
 function requestsInTurn(
   addresses: readonly string[],
   callers: number,
@@ -74,7 +74,7 @@ function requestsInTurn(
 
 function calls(operation: string, callers: number, target: Target, count: number): Load {
   const found = operations.find(({ name }) => name === operation);
-  if (!found) throw new Error(`there is no operation ${operation}`);
+  if (!found) throw new Error(`unknown operation ${operation}`);
   const many = callers === 1 ? 'one caller' : `${callers} callers`;
   return {
     name: `${operation}-${callers}-${target}`,
@@ -144,7 +144,7 @@ const instances = 640;
 const registered = 5_000;
 const leaseMs = 600_000;
 
-/** Leases are made once: thousands of them would run out under later loads. */
+/** All instances share one lease, because thousands of leases would expire during later loads. */
 const registrations: Load = {
   name: 'register',
   about: 'instances registered, 64 callers, spread over all members',
@@ -166,7 +166,7 @@ const registrations: Load = {
           writes: true,
           check(bytes, start, end) {
             const answer = response.decode(Buffer.from(bytes.subarray(start, end)));
-            if (answer.lease !== lease) throw new Error('an instance was registered on another lease than asked for');
+            if (answer.lease !== lease) throw new Error('an instance was registered on the wrong lease');
             return Number(answer.header?.revision);
           },
         }),
@@ -178,7 +178,7 @@ const registrations: Load = {
   },
 };
 
-/** How long changes are made at the rate of the row. */
+/** The duration of a watch slice, at the row's rate of changes. */
 const changesMs = 500;
 
 const watches = fanOuts.map((fanOut): Load => {

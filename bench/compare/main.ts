@@ -13,12 +13,12 @@ import { playRound, type Row } from './round.js';
 import { compareStarts, type StartRow, startRows } from './start.js';
 import { fewestSamples } from './statistics.js';
 
-/** A round in which members cannot be started, or lose each other, says nothing; so many in a row end the comparison. */
+/** A round is lost if members fail to start or lose contact. This many in a row end the comparison. */
 const mostLostRounds = 3;
-/** Pairs of starts, and the share of the time that they and kills may take from the other rows. */
+/** The maximum pairs of startups, and the fraction of the time that startup and failover rows may use. */
 const mostStarts = 12;
 const startShare = 1 / 3;
-/** Pairs of kills: single pauses differ by a half. */
+/** The maximum pairs of kills. Individual pauses vary by about 50%. */
 const mostKills = 40;
 
 export const comparedRows: readonly { readonly name: string; readonly about: string }[] = [
@@ -41,13 +41,13 @@ export async function compareWith(
     only.length === 0 ? !onRequest : isNamed(name, only);
   const starts = startRows.filter(isWanted);
   if (missing !== undefined || (rows.length + starts.length === 0 && !isWanted(failoverRow))) {
-    console.error(missing ?? 'no row has such a name; --against DIR --list tells all');
+    console.error(missing ?? 'no row matches; list the rows with --against DIR --list');
     return 2;
   }
   const [load = 0] = os.loadavg();
   if (load > 2 * os.cpus().length)
     console.error(
-      `this machine is busy (load ${load.toFixed(0)}, ${os.cpus().length} processors): rounds will take long, and intervals will be wide`,
+      `this host is busy (load ${load.toFixed(0)}, ${os.cpus().length} CPUs): rounds will be slow and intervals wide`,
     );
   const end = performance.now() + against.minutes * 60_000;
   const share = rows.length > 0 ? startShare : 1;
@@ -59,10 +59,10 @@ export async function compareWith(
   const all = [...rows.map(({ comparison }) => comparison), ...started];
   console.log(`\n${comparisonTable(all)}`);
   const failures = all.flatMap((one) => one.failures.map((sentence) => `${one.name}, ${sentence}`));
-  if (failures.length > 0) console.log(`\nRounds that do not count:\n${failures.join('\n')}`);
+  if (failures.length > 0) console.log(`\nDiscarded rounds:\n${failures.join('\n')}`);
   const worse = all.filter((one) => one.isWorseBy(against.worst));
   const unknown = all.filter(({ verdict }) => verdict === 'unknown');
-  for (const { name } of worse) console.log(`\n${name} is worse by clearly more than ${against.worst} %.`);
+  for (const { name } of worse) console.log(`\n${name} is significantly more than ${against.worst} % worse.`);
   if (against.file !== undefined) save(against.file, against, all);
   return worse.length + unknown.length > 0 ? 1 : 0;
 }
@@ -130,12 +130,12 @@ async function runRounds(
     const needed = fewestSamples * (performance.now() - began);
     if (round === 1 && began + needed > end)
       console.error(
-        `${fewestSamples} rounds will take ${Math.ceil(needed / 60_000)} minutes, and no verdict comes of fewer: give more --minutes, or name fewer rows with --only`,
+        `a verdict needs ${fewestSamples} rounds, which will take ${Math.ceil(needed / 60_000)} minutes: raise --minutes, or select fewer rows with --only`,
       );
   }
 }
 
-/** More samples would change little. */
+/** Whether more samples would change little. */
 function isSettled(comparison: Comparison): boolean {
   return comparison.hasEnough && comparison.isNarrow;
 }
@@ -144,7 +144,7 @@ function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** A line for people who wait: what the last sample said, and what all of them say. */
+/** Prints a progress line with the last sample's ratio and the verdict so far. */
 function tell(comparison: Comparison): void {
   const { name, samples, judgedBy } = comparison;
   const last = samples.at(-1);

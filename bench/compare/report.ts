@@ -1,4 +1,4 @@
-/** What a comparison says to people. */
+/** Formats the results of a comparison. */
 
 import { median } from '../loads/samples.js';
 import { aligned, quantity } from '../table.js';
@@ -7,7 +7,7 @@ import { fewestSamples } from './statistics.js';
 
 const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
 
-/** Of the processor time of all members for a call: µs, or ms where it is much. */
+/** Formats a value with its unit. CPU time is shown in µs, or in ms if it is large. */
 function shown(measure: Measure, value: number): string {
   if (measure === 'memoryMiB') return quantity(value, 'MiB');
   if (measure === 'latencyMs') return quantity(value, 'ms');

@@ -1,4 +1,4 @@
-/** One round: a fresh cluster of either checkout, and both under the same loads in turns. */
+/** One round: starts a fresh cluster from each checkout and alternates the same loads between them. */
 
 import { Cluster, type StoreKind } from '../cluster/cluster.js';
 import { runOnce } from '../loads/closed-loop.js';
@@ -7,9 +7,9 @@ import { puts } from '../rows/calls.js';
 import type { Comparison, Side } from './comparison.js';
 import type { Load, Session, Slice } from './loads.js';
 
-/** Whose turn it is: whatever changes steadily meanwhile, on the machine or in the members, strikes both alike. */
+/** The ABBA order makes any steady drift in the host or the members affect both sides equally. */
 const turns = [0, 1, 1, 0] as const;
-/** Where few rows are asked for, they are measured again until that took as long as getting ready, but not more often than this. */
+/** With few rows, the slices are repeated until they have taken as long as the setup, but at most this often. */
 const mostTimes = 8;
 
 export interface Row {
@@ -17,7 +17,7 @@ export interface Row {
   readonly comparison: Comparison;
 }
 
-/** One side under one load; all that it did in this round. */
+/** The measurements of one side under one load in this round. */
 class Player {
   private readonly slices: Slice[] = [];
   private cpuSeconds = 0;
@@ -40,7 +40,7 @@ class Player {
     this.slices.push(await this.session.run());
   }
 
-  /** Counts what the members use until the function that this returns is called. Work in the background counts, also that of after a slice. */
+  /** Measures the members' CPU time until the returned function is called, including background work between slices. */
   async meter(): Promise<() => Promise<void>> {
     const before = await this.cluster.cpuSeconds();
     return async () => {
@@ -48,7 +48,7 @@ class Player {
     };
   }
 
-  /** Forgets what was only to warm up. */
+  /** Discards the warm-up slices. */
   reset(): void {
     this.slices.length = 0;
   }
@@ -56,7 +56,7 @@ class Player {
   async failures(): Promise<string[]> {
     const { term } = await this.cluster.state();
     const found = this.slices.flatMap(({ failures }) => failures);
-    return term === this.term ? found : [...found, 'another leader was elected meanwhile'];
+    return term === this.term ? found : [...found, 'a new leader was elected during the measurement'];
   }
 
   get side(): Side {
@@ -75,13 +75,13 @@ class Player {
   }
 }
 
-/** Every key that the rows read is there. */
+/** Writes every key that the rows read. */
 export async function fill({ addresses }: Cluster): Promise<void> {
   const filled = await runOnce({ addresses, callers: 64 }, puts);
   if (filled.failed > 0) throw new Error(`the store could not be filled: ${filled.complaints().join('; ')}`);
 }
 
-/** Adds a sample to each row. `kinds`: the old side, then the new one; `tell` is called as each row is done. */
+/** Adds a sample to each row. `kinds` is the old side, then the new one. `report` is called after each row. */
 export async function playRound(
   kinds: readonly [StoreKind, StoreKind],
   rows: readonly Row[],

@@ -1,4 +1,7 @@
-/** How a member with many keys starts. Both sides start from the same bytes: one writes the data, and the other gets a copy. */
+/**
+ * Compares the startup of a member with many keys. One side writes the data and the other gets a copy, so both start
+ * from the same bytes.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { Cluster, type StoreKind } from '../cluster/cluster.js';
 import { fillWith, restartOf } from '../rows/million.js';
@@ -10,26 +13,26 @@ export interface StartRow {
   readonly name: string;
   readonly about: string;
   readonly keys: number;
-  /** Only if it is asked for. */
+  /** Whether the row runs only when named. */
   readonly onRequest: boolean;
 }
 
 export const startRows: readonly StartRow[] = [
   {
     name: 'start-100000-keys',
-    about: 'the start of a member with 100,000 keys, up to its first answer to a linearizable read',
+    about: 'startup of a member with 100,000 keys, until it serves a linearizable read',
     keys: 100_000,
     onRequest: false,
   },
   {
     name: 'start-million-keys',
-    about: 'the same with a million keys: only if it is named',
+    about: 'startup of a member with a million keys (runs only if named)',
     keys: 1_000_000,
     onRequest: true,
   },
 ];
 
-/** Until the engine has given back what only the start needed. */
+/** Time for V8 to release the memory that only the startup needed. */
 const calmMs = 1_000;
 
 async function startOf(cluster: Cluster, keys: number): Promise<Side> {
@@ -43,7 +46,7 @@ async function startOf(cluster: Cluster, keys: number): Promise<Side> {
   return { cost, latencyMs, memoryMiB };
 }
 
-/** Starts both in turns until `isOver`, which is asked after each pair. */
+/** Restarts both sides alternately until `isOver`, which is called before each pair. */
 export async function compareStarts(
   [old, now]: readonly [StoreKind, StoreKind],
   keys: number,
@@ -57,7 +60,7 @@ export async function compareStarts(
     await fillWith(keys, first);
     for (const member of first.members) await first.signal(member, 'SIGKILL');
     second = await first.copy(now);
-    // What a side makes of the data of the other one, and of the end of the log, belongs to the first start.
+    // Discard the first startup, which includes converting the other side's data and replaying the log's tail.
     for (const cluster of [first, second]) await startOf(cluster, keys);
     for await (const sample of inTurns(first, second, (cluster) => startOf(cluster, keys), isOver))
       for (const { samples } of comparisons) samples.push(sample);

@@ -1,16 +1,16 @@
 /**
- * What samples say of their middle, without trust in how they are spread: the median of all means of two (Hodges and Lehmann), and the interval that the
- * signed-rank test of Wilcoxon does not reject. One wild sample moves neither far, and differences of two sides that are alike are symmetric, which is all that
- * the test asks for.
+ * A nonparametric estimate of the samples' center: the Hodges-Lehmann estimator (the median of all pairwise means),
+ * with the confidence interval of Wilcoxon's signed-rank test. Both are robust to outliers. The test assumes only
+ * symmetry, which holds for differences between equivalent sides.
  */
 export interface Estimate {
   readonly middle: number;
-  /** The 95 % interval; infinite with fewer samples than `fewestSamples`. */
+  /** The bounds of the 95% confidence interval. Infinite with fewer than `minSamples` samples. */
   readonly low: number;
   readonly high: number;
 }
 
-/** With fewer no interval of 95 % exists. */
+/** The smallest sample size for which a 95% interval exists. */
 export const fewestSamples = 6;
 const tail = 0.025;
 
@@ -32,9 +32,12 @@ function leftOut(count: number): number {
   return found;
 }
 
-/** How many means lie outside of the interval at either end: the largest sum of ranks whose tail is no more than 2.5 %. -1: there is none. */
+/**
+ * Returns how many pairwise means lie outside the interval at each end: the largest rank sum whose tail is at most
+ * 2.5%, or -1 if there is none.
+ */
 function countLeftOut(count: number): number {
-  // ways[s]: how many of the 2^count choices of signs have the sum of ranks s.
+  // ways[s] is the number of the 2^count sign assignments with rank sum s.
   let ways = [1];
   for (let rank = 1; rank <= count; rank++) {
     const next = Array.from({ length: ways.length + rank }, (_, sum) => (ways[sum] ?? 0) + (ways[sum - rank] ?? 0));

@@ -1,7 +1,9 @@
-/** For what cannot run on both sides at once. Who goes first changes with each pair, so that a machine that drifts favours neither. */
+/**
+ * Measures two sides that cannot run at once. The order alternates with each pair, so that host drift favors neither.
+ */
 import type { Sample, Side } from './comparison.js';
 
-/** `isOver` is asked before each pair. */
+/** `isOver` is called before each pair. */
 export async function* inTurns<T>(
   old: T,
   now: T,

@@ -14,7 +14,7 @@ const tickMs = 2;
 export class Audience {
   private missing = 0;
   private waiter: { resolve(): void; reject(error: Error): void } | undefined;
-  /** Of the last news. */
+  /** The last change message received. */
   private last: WatchConfigResponse | undefined;
 
   private constructor(
@@ -23,7 +23,7 @@ export class Audience {
     private readonly size: number,
   ) {}
 
-  /** @param asConsumers they say who they are; older members ignore that */
+  /** @param asConsumers whether the watches identify themselves as consumers, which older members ignore */
   static async open(addresses: readonly string[], key: string, size: number, asConsumers: boolean): Promise<Audience> {
     const connections: Connection[] = [];
     while (connections.length < Math.min(size, mostConnections)) connections.push(...(await openAll(addresses)));
@@ -35,12 +35,15 @@ export class Audience {
     return audience;
   }
 
-  /** Resolves when all have it. */
+  /** Publishes a version, and resolves when all watches have received it. */
   async publish(): Promise<void> {
     await Promise.all([this.allHear(), this.put()]);
   }
 
-  /** All report the last change, evenly over the time that the members have asked for. Older members ask for no reports. */
+  /**
+   * Sends every watch's report of the last change, spread over the period that the members requested. Older members
+   * request no reports.
+   */
   async report(): Promise<void> {
     const { pace, header } = this.last ?? {};
     if (!pace) return;
@@ -76,7 +79,7 @@ export class Audience {
     const facts = asConsumer && { subscriber: name, reports: true, consumer: { name, labels: { tier: 'web' } } };
     this.connectionOf(n).call(path, prefixed(request.encode({ namespace, key: this.key, ...facts })), {
       onMessage: (bytes, start, end) => {
-        // What is shorter tells of progress.
+        // Shorter messages are progress notifications.
         if (end - start < value.length || --this.missing > 0) return;
         this.last = WatchConfigResponse.decode(Buffer.from(bytes.subarray(start, end)));
         this.waiter?.resolve();

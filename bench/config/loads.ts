@@ -1,4 +1,4 @@
-/** What is compared between two checkouts. */
+/** The document loads that are compared between two checkouts. */
 import { configService } from '../../src/wire/proto/gen/quorate.js';
 import { call } from '../driver/ask.js';
 import { Connection } from '../driver/connection.js';
@@ -7,17 +7,17 @@ import { Audience, namespace, value } from './audience.js';
 export interface Work {
   /** One operation, which is timed. */
   run(n: number): Promise<unknown>;
-  /** What follows from it: that costs processor time, but nobody waits for it. */
+  /** Follow-up work, which counts toward CPU time but not latency. */
   after?(): Promise<void>;
   close(): void;
 }
 
 export interface Load {
   readonly name: string;
-  /** Operations of one slice, and how many run at once. */
+  /** The number of operations per slice. `concurrency` of them run at once. */
   readonly count: number;
   readonly atOnce: number;
-  /** @param addresses the leader's first */
+  /** @param addresses the members' addresses, leader first */
   open(addresses: readonly string[]): Promise<Work>;
 }
 
@@ -38,7 +38,7 @@ export function loadsFor(subscribers: number): Load[] {
     publishing('put, to 3 watches', 60, 3, 'plain'),
     publishing(`put, to ${subscribers} watches`, 10, subscribers, 'plain'),
     publishing(`put, to ${subscribers} consumers`, 10, subscribers, 'consumers'),
-    publishing('the same, each put reported by all', 2, subscribers, 'reporting'),
+    publishing('the same, with reports from all', 2, subscribers, 'reporting'),
   ];
 }
 

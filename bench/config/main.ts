@@ -1,4 +1,7 @@
-/** `npm run bench -- config --against DIR`: what documents cost here and in another checkout. Both clusters run, and take short slices of each load in turns. */
+/**
+ * `npm run bench -- config --against DIR`: compares the cost of document operations with another checkout. Both
+ * clusters run, and alternate short slices of each load.
+ */
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
@@ -20,10 +23,10 @@ const reporters = whole('reporters', values.reporters) ?? 10_000;
 const rounds = whole('rounds', values.rounds) ?? 16;
 const warmUps = Math.ceil(rounds / 4);
 
-/** Of one operation, microseconds. */
+/** Microseconds per operation. */
 interface Slice {
   readonly latency: number;
-  /** Of all members. */
+  /** CPU time, summed over all members. */
   readonly cpu: number;
 }
 
@@ -71,7 +74,7 @@ async function compareWith(checkout: string): Promise<void> {
   const missing = other.missing();
   if (missing !== undefined) throw new Error(missing);
   const clusters = [await Cluster.start(other, tmpdir()), await Cluster.start(quorate, tmpdir())];
-  const lines = [['', 'latency there, µs', 'here', 'ratio (95 %)', 'processor there, µs', 'here', 'ratio (95 %)']];
+  const lines = [['', 'latency old, µs', 'new', 'ratio (95 %)', 'CPU old, µs', 'new', 'ratio (95 %)']];
   for (const load of loadsFor(subscribers)) lines.push(await compare(clusters, load));
   console.log(aligned(lines));
   for (const cluster of clusters) await cluster.stop();

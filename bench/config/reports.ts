@@ -1,4 +1,4 @@
-/** What the reports of many consumers do to the latency of other puts. */
+/** Measures how reports from many consumers affect the latency of other puts. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { configService } from '../../src/wire/proto/gen/quorate.js';
 import { call } from '../driver/ask.js';
@@ -7,12 +7,12 @@ import { Samples } from '../loads/samples.js';
 import { Audience, namespace, value } from './audience.js';
 
 const putEveryMs = 4;
-/** What clients wait after a change. */
+/** How long clients wait after a change before they report. */
 const gatherMs = 250;
-/** The members' rounds of progress messages take as long, so both kinds of period have one. */
+/** Equal to the interval of progress messages, so that every period includes one round of them. */
 const periodMs = 2_000;
 
-/** After each publication comes a period with reports or one without, in turns. */
+/** Alternates periods with and without reports, each after a publication. */
 export async function measureReports(addresses: readonly string[], consumers: number, rounds: number): Promise<string> {
   const audience = await Audience.open(addresses, 'crowd', consumers, true);
   const connection = await Connection.open(addresses[0] ?? '');

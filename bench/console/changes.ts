@@ -4,12 +4,12 @@ import { inParallel } from '../in-parallel.js';
 import { median } from '../loads/samples.js';
 import { callsAtOnce, type Figures, instanceOf, type World, whenPainted } from './world.js';
 
-/** A page changes once a second at most. */
+/** A page updates at most once per second. */
 const paceMs = 1000;
-/** After a flood a member tells the last changes later. */
+/** After a burst, a member delays its notification of the last changes. */
 const settleMs = 10_000;
 
-/** From the call that makes a change to the frame that shows it. */
+/** Measures the time from a request that makes a change to the frame that shows it. */
 export async function* changeDelay(world: World): Figures {
   for (const path of ['/services', '/services/bench/service-0']) {
     const page = await world.open(path);
@@ -31,7 +31,7 @@ export async function* changeDelay(world: World): Figures {
       value: Math.max(...times),
       limit: 1000,
       unit: 'ms',
-      note: `longest of ${times.length}; median ${median(times).toFixed(0)}`,
+      note: `maximum of ${times.length}; median ${median(times).toFixed(0)}`,
     };
     await world.closePages();
   }
@@ -40,7 +40,7 @@ export async function* changeDelay(world: World): Figures {
 export async function* heap(world: World, changes: number): Figures {
   const page = await world.open('/services');
   const heapAfter = async (count: number) => {
-    // In pairs, so that the page shows the same at both looks.
+    // Change the status in pairs, so that the page shows the same at both measurements.
     await inParallel(count / 2, callsAtOnce, async (n) => {
       for (const status of ['DRAINING', 'UP'] as const)
         await world.client.registry.setStatus(instanceOf(n), status, { timeoutMs: 60_000 });
@@ -52,11 +52,11 @@ export async function* heap(world: World, changes: number): Figures {
   const last = await heapAfter(changes - 1000);
   const span = (part: 'data' | 'code') => `${(first[part] / 1024).toFixed(0)} to ${(last[part] / 1024).toFixed(0)} KiB`;
   yield {
-    name: `growth of the heap from 1000 to ${changes} changes`,
+    name: `heap growth from 1000 to ${changes} changes`,
     value: (last.data / first.data - 1) * 100,
     limit: 5,
     unit: '%',
-    note: `${span('data')}; beside that compiled code, ${span('code')}`,
+    note: `${span('data')}; compiled code separately, ${span('code')}`,
   };
 }
 
@@ -65,7 +65,9 @@ interface HeapSnapshot {
   nodes: number[];
 }
 
-/** Bytes that are reachable, DOM included. Code is counted apart: V8 makes more of it for whatever runs often. */
+/**
+ * Returns the reachable bytes, including the DOM. Code is counted separately, because V8 keeps compiling hot functions.
+ */
 async function heapOf(page: Page): Promise<{ data: number; code: number }> {
   const session = await page.context().newCDPSession(page);
   const chunks: string[] = [];

@@ -10,8 +10,8 @@ const warmUpMs = 15_000;
 const agent = new Agent({ keepAlive: true });
 
 /**
- * What pages of a hundred people cost their member while nothing changes. A hundred browsers would not fit on a small machine: one is real, and each of the
- * others is a stream of its own and a copy of every request that the real one makes.
+ * Measures what 100 idle console pages cost their member. That many browsers would not fit on a small host, so one is
+ * real. Each of the others is an event stream plus a copy of every request that the real one makes.
  */
 export async function* idlePages(world: World, seconds: number): Figures {
   const share = async () => {
@@ -26,9 +26,9 @@ export async function* idlePages(world: World, seconds: number): Figures {
   const page = await world.open('/');
   const others = Array.from({ length: pages - 1 }, () => ask(new URL('/api/v1/events', page.url()).href));
   try {
-    // The member loads and compiles what serves them, and collects the garbage of that.
+    // Let the member load and compile the code that serves the pages, and collect the resulting garbage.
     await delay(warmUpMs);
-    // The view of an instance is the one that asks by itself, for its lease and checks.
+    // The instance page is the one that polls, for its lease and checks.
     for (const path of ['/', '/services/bench/service-0/i-0']) {
       await page.goto(path);
       await delay(settleMs);
@@ -39,7 +39,7 @@ export async function* idlePages(world: World, seconds: number): Figures {
       });
       const used = await share();
       page.removeAllListeners('request');
-      if (others.some(({ destroyed }) => destroyed)) throw new Error('the member has ended a stream');
+      if (others.some(({ destroyed }) => destroyed)) throw new Error('the member closed an event stream');
       const note = `${used.toFixed(1)} with them, ${without.toFixed(1)} without; ${requests} requests in ${seconds} s`;
       yield { name: `${pages} idle pages of ${path}`, value: used - without, limit: 2, unit: '% of a core', note };
     }

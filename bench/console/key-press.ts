@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { median } from '../loads/samples.js';
 import { type Figures, instanceOf, type World } from './world.js';
 
-/** Times are in microseconds; `tts` and `tdur` are by the thread's processor time. */
+/** Times are in microseconds. `tts` and `tdur` are thread CPU time. */
 interface TraceEvent {
   name: string;
   pid: number;
@@ -15,7 +15,7 @@ interface TraceEvent {
 }
 
 const twoFramesMs = 33.3;
-/** Each of them changes the rows in sight. */
+/** Each key press changes the visible rows. */
 const keys = ['197', '542', '863', '731'].flatMap((text) => [...text, 'Backspace', 'Backspace', 'Backspace']);
 
 export async function* keyPress(world: World): Figures {
@@ -44,11 +44,14 @@ async function* typeInto(world: World, path: string, what: string): Figures {
     value: Math.max(...times),
     limit: twoFramesMs,
     unit: 'ms',
-    note: `longest of ${keys.length}; median ${median(times).toFixed(1)}; processor time ${Math.max(...work).toFixed(1)} and ${median(work).toFixed(1)}`,
+    note: `maximum of ${keys.length}; median ${median(times).toFixed(1)}; CPU time: maximum ${Math.max(...work).toFixed(1)}, median ${median(work).toFixed(1)}`,
   };
 }
 
-/** From each keydown until the first frame after its input event is painted and handed to the compositor. The page renders within that event's task. */
+/**
+ * Measures from each keydown until the first frame after its input event is committed to the compositor. The page
+ * renders within that event's task.
+ */
 function pressesIn(trace: TraceEvent[]): { ms: number; workMs: number }[] {
   const events = trace.toSorted((a, b) => a.ts - b.ts);
   const dispatches = (type: string) => (event: TraceEvent) =>

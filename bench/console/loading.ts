@@ -11,13 +11,13 @@ export async function* size(): Figures {
   yield { name: 'size', value: bytes / 1000, limit: 150, unit: 'KB', note: `all ${names.length} files, gzip` };
 }
 
-/** From the start of the navigation to the frame that has the data. */
+/** Measures from the start of navigation to the first frame with data. */
 export async function* firstView(world: World): Figures {
   for (const path of ['/', '/services']) {
     const times: number[] = [];
     for (let load = 0; load < loads; load++) {
       const page = await world.newPage();
-      // The start of a window and its process is the browser's time, not the page's.
+      // Load another page first, so that starting the window and its process is not counted.
       await page.goto('/livez', { waitUntil: 'networkidle' });
       await page.addInitScript(
         `window.shown = ${whenPainted('document.querySelector("tbody a")', 'performance.now()')}`,
@@ -26,7 +26,7 @@ export async function* firstView(world: World): Figures {
       times.push(await page.evaluate<number>('shown'));
       await world.closePages();
     }
-    const note = `median of ${loads} with an empty cache; longest ${Math.max(...times).toFixed(0)}`;
+    const note = `median of ${loads} with an empty cache; maximum ${Math.max(...times).toFixed(0)}`;
     yield { name: `first view of ${path}`, value: median(times), limit: 300, unit: 'ms', note };
   }
 }

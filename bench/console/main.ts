@@ -1,7 +1,8 @@
 /**
- * The console in Chromium, on three members with 10,000 instances of 2,000 services. Ends with 1 if a figure is beyond its limit.
+ * Benchmarks the console in Chromium, on three members with 10,000 instances of 2,000 services. Exits with 1 if a
+ * figure exceeds its limit.
  *
- *   npm run bench -- console [--only size,idle,first-view,change,heap,key-press] [--changes 100000] [--seconds 16]
+ *    npm run bench -- console [--only size,idle,first-view,change,heap,key-press] [--changes 100000] [--seconds 16]
  */
 import { parseArgs } from 'node:util';
 import { launchBrowser } from '../../test/console/browser.js';
@@ -26,7 +27,7 @@ const measurements: Readonly<Record<string, (world: World) => Figures>> = {
   change: changeDelay,
   idle: (world) => idlePages(world, Number(values.seconds)),
   heap: (world) => heap(world, Number(values.changes)),
-  // Last, as it adds instances.
+  // Runs last, because it adds instances.
   'key-press': keyPress,
 };
 

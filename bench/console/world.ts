@@ -14,7 +14,7 @@ export function instanceOf(n: number): InstanceRef {
   return { namespace: 'bench', service: `service-${n % services}`, id: `i-${n % instances}` };
 }
 
-/** A full registry, and people who look at it through its first member. */
+/** A populated registry, and browser pages that view it through the first member. */
 export class World {
   readonly client: QuorateClient;
 
@@ -31,7 +31,7 @@ export class World {
     return world;
   }
 
-  /** On long leases, so that nothing happens unless a measurement wants it. */
+  /** Registers instances with long leases, so that nothing changes unless a measurement causes it. */
   register(nameOf: (n: number) => InstanceRef): Promise<void> {
     return inParallel(instances, callsAtOnce, async (n) => {
       const place = { address: `10.0.${n >> 8}.${n & 255}`, port: 8080, zone: 'abc'.charAt(n % 3) };
@@ -42,7 +42,7 @@ export class World {
     });
   }
 
-  /** With an empty cache. */
+  /** Opens a page with an empty cache. */
   async newPage(): Promise<Page> {
     return (await Visitor.of(this.browser, this.cluster.endpoints)).context.newPage();
   }
@@ -59,7 +59,10 @@ export class World {
   }
 }
 
-/** For the page: a promise of its `clock` once it has painted a frame in which `condition` holds. Both are JavaScript. */
+/**
+ * Returns page code for a promise that resolves to `clock` once a frame is painted in which `condition` holds. Both
+ * arguments are JavaScript expressions.
+ */
 export function whenPainted(condition: string, clock: string): string {
   return `new Promise((resolve) => new MutationObserver((_, observer) => {
     if (!(${condition})) return;

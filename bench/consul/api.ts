@@ -1,4 +1,4 @@
-/** Calls of Consul's API over connections that are kept, one for each call under way. */
+/** A client for Consul's API, with one keep-alive connection per request in flight. */
 import { Agent, request } from 'node:http';
 
 export interface Answer {

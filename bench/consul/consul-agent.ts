@@ -7,7 +7,7 @@ import { freePorts } from '../../test/support/ports.js';
 import { until } from '../../test/support/until.js';
 import { Api } from './api.js';
 
-/** A real Consul, one server that keeps its data on disk. */
+/** A real single-server Consul that keeps its data on disk. */
 export class ConsulAgent {
   private constructor(
     private readonly child: ChildProcess,

@@ -1,8 +1,11 @@
 /**
- * Consul's API under load. `waiting`: how long after a change blocked queries are answered while 1,000 wait, and how many wake for a change of another service.
- * `ttl`: what 10,000 services cost that report their checks every ten seconds; with `--consul BINARY` the same beside a real Consul, in turns.
+ * Benchmarks Consul's API.
+ * - `waiting`: the latency of 1,000 blocking queries after a change, and how many wake for another service's change.
+ * - `ttl`: the CPU cost of 10,000 services that update their TTL checks every ten seconds. With `--consul BINARY`,
+ * alternates with a real Consul.
  *
- *   npm run bench -- consul [--parts waiting,ttl] [--waiting 1000] [--ask-at-once] [--services 10000] [--seconds 20] [--rounds 3] [--consul /path/to/consul]
+ *    npm run bench -- consul [--parts waiting,ttl] [--waiting 1000] [--ask-at-once] [--services 10000]
+ *      [--seconds 20] [--rounds 3] [--consul /path/to/consul]
  */
 import { parseArgs } from 'node:util';
 import { TestCluster } from '../../test/support/cluster.js';
@@ -31,17 +34,15 @@ try {
   if (parts.includes('waiting')) {
     const own = await ownAnswerTimes(new Api(first), new Api(second), Number(values.waiting));
     console.log(
-      `${values.waiting} blocked queries, each for a service of its own: answered after ${own[own.length >> 1]?.toFixed(1)} ms (median), ${own.at(-1)?.toFixed(1)} ms (most)`,
+      `${values.waiting} blocking queries, each for its own service: median ${own[own.length >> 1]?.toFixed(1)} ms, maximum ${own.at(-1)?.toFixed(1)} ms`,
     );
     const count = Number(values.waiting);
-    // The callers' own code is compiled at another member, so that the first changes show a cold member and not cold callers.
+    // Warm up the client code on another member, so that the first changes measure a cold member and not cold clients.
     await answerTimes(new Api(third), new Api(second), count, false, 'rehearsal');
     const { changes, woken } = await answerTimes(new Api(first), new Api(second), count, values['ask-at-once']);
     const row = (place: number) => changes.map((times) => times.at(place)?.toFixed(0).padStart(4)).join('');
-    console.log(
-      `${count} blocked queries, all for the same one: ${woken} woke for another service; change by change, ms`,
-    );
-    console.log(`  first answer ${row(0)}\n  median       ${row(count >> 1)}\n  last answer  ${row(-1)}`);
+    console.log(`${count} blocking queries for one service: ${woken} woke for another service; latency per change, ms`);
+    console.log(`  first        ${row(0)}\n  median       ${row(count >> 1)}\n  last         ${row(-1)}`);
   }
   if (parts.includes('ttl')) {
     const load = { services: Number(values.services), everyMs: 10_000, seconds: Number(values.seconds) };

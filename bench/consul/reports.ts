@@ -3,7 +3,7 @@ import type { Api } from './api.js';
 
 export interface Load {
   readonly services: number;
-  /** Each reports so often. */
+  /** The interval between one service's check updates. */
   readonly everyMs: number;
   readonly seconds: number;
 }
@@ -11,7 +11,10 @@ export interface Load {
 const atOnce = 50;
 const registered = new WeakSet<Api>();
 
-/** Registers the services, once, and measures which share of a core each process needs while they report. */
+/**
+ * Registers the services on first use, and measures the fraction of a core that each process uses while they update
+ * their checks.
+ */
 export async function reportCost(
   api: Api,
   pids: readonly number[],

@@ -1,18 +1,18 @@
 import { connect, type Socket } from 'node:net';
 import type { Answer } from './api.js';
 
-/** All read into it, one after the other. */
+/** A read buffer shared by all connections. */
 const buffer = Buffer.alloc(64 * 1024);
 
 /**
- * A caller with one connection that costs little. A thousand of them share the processors with the members, where real ones have machines of their own: a whole
- * HTTP client for each would take longer than the member.
+ * A minimal single-connection HTTP client. A thousand of them share the CPUs with the members, and a full HTTP client
+ * for each would cost more than the member does.
  */
 export class Waiter {
   private readonly socket: Socket;
   private received = '';
 
-  /** @param onAnswer is called when the last byte of an answer is there */
+  /** @param onResponse called when a response is complete */
   constructor(
     private readonly address: string,
     private readonly path: string,
@@ -24,7 +24,7 @@ export class Waiter {
       return true;
     };
     this.socket = connect({ host, port: Number(port), onread: { buffer, callback } });
-    this.socket.on('end', () => this.socket.destroy(new Error(`${address} has closed a connection that waits`)));
+    this.socket.on('end', () => this.socket.destroy(new Error(`${address} closed the connection of a blocking query`)));
   }
 
   ask(index: number): void {

@@ -1,25 +1,28 @@
-/** Milliseconds from the start of a write at one member to the last byte of the answers that wait for it at another. */
+/**
+ * Milliseconds from the start of a write on one member to the last byte of each blocking query's response on another.
+ */
 import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
 import { until } from '../../test/support/until.js';
 import type { Answer, Api } from './api.js';
 import { Waiter } from './waiter.js';
 
 export interface Times {
-  /** For each change the times of all answers, sorted. */
+  /** The sorted response times for each change. */
   readonly changes: readonly (readonly number[])[];
-  /** Queries that were answered for a change of another service. */
+  /** The number of queries that returned because another service changed. */
   readonly woken: number;
 }
 
 const sharedChanges = 11;
 const ownChanges = 50;
-/** For all queries to arrive: nothing tells from outside when the last one waits. */
+/** Time for all queries to arrive. A client cannot observe when the last one has started to block. */
 const connectMs = 3_000;
 const askMs = 1_000;
 
 /**
- * All wait for one service.
- * @param asksAtOnce each asks again as soon as it has its answer, which holds up the reading of the others' in this one process; else when all have theirs
+ * Measures blocking queries that all wait for one service.
+ * @param asksAtOnce whether each query is repeated as soon as it returns, which delays reading the other responses in
+ * this process. Otherwise they are repeated after all have returned.
  */
 export async function answerTimes(
   member: Api,
@@ -59,13 +62,16 @@ export async function answerTimes(
   return { changes, woken };
 }
 
-/** Each waits for a service of its own, and some of these change, one after the other. Sorted. */
+/**
+ * Measures blocking queries that each wait for their own service, changing some services one by one. Returns sorted
+ * times.
+ */
 export async function ownAnswerTimes(member: Api, other: Api, count: number): Promise<readonly number[]> {
   const register = (i: number, Port: number) => other.put('agent/service/register', { Name: `own${i}`, Port });
   for (let i = 0; i < ownChanges; i++) await register(i, 1);
   const pathOf = (i: number) => `health/service/own${i}?passing`;
   await indexWhenKnown(member, pathOf(ownChanges - 1));
-  // That of a service which is not there is the present, so that those wait, too, who ask for such a one.
+  // A missing service returns the current index, which also makes the queries for missing services block.
   const { index } = await member.ask('GET', pathOf(ownChanges));
   const waiters: Waiter[] = [];
   const answers = Array.from(
@@ -93,12 +99,13 @@ function indexWhenKnown(member: Api, path: string): Promise<number> {
 }
 
 function mustTell({ status, text }: Answer, port: number): void {
-  if (status !== 200 || !text.includes(`"Port":${port},`)) throw new Error(`not the change: ${status} ${text}`);
+  if (status !== 200 || !text.includes(`"Port":${port},`))
+    throw new Error(`the response does not contain the change: ${status} ${text}`);
 }
 
 /**
- * Reads what has come once a millisecond. Over loopback the writer pays for waking a reader that sleeps on its sockets, and often loses its processor to it, for
- * each answer; callers on other machines do neither. An answer is seen later so, never earlier.
+ * Polls the sockets once per millisecond. Over loopback, the writer pays for waking a sleeping reader and often loses
+ * its CPU to it, which does not happen with remote clients. Polling can only overstate the latency.
  */
 async function pollUntil(isDone: () => boolean): Promise<void> {
   const never = new Int32Array(new SharedArrayBuffer(4));

@@ -1,9 +1,9 @@
-/** Single calls, where their cost does not matter: messages as objects. */
+/** Unary calls with decoded messages, for use where client cost does not matter. */
 import type { Method } from '../../src/wire/proto/schema.js';
 import { Connection } from './connection.js';
 import { prefixed } from './frames.js';
 
-/** A call was answered with a status other than OK. */
+/** A call ended with a status other than OK. */
 export class CallFailed extends Error {
   override readonly name = 'CallFailed';
   constructor(
@@ -14,7 +14,7 @@ export class CallFailed extends Error {
   }
 }
 
-/** @throws CallFailed; Error when it is not answered in time */
+/** @throws CallFailed on an error status, or Error on timeout */
 export function call<Req extends object, ReqOut extends object, Res extends object, ResOut extends object>(
   connection: Connection,
   { path, request, response }: Method<Req, ReqOut, Res, ResOut>,
@@ -22,7 +22,7 @@ export function call<Req extends object, ReqOut extends object, Res extends obje
   timeoutMs = 15_000,
 ): Promise<ResOut> {
   return new Promise((resolve, reject) => {
-    const late = setTimeout(() => reject(new Error(`${connection.address} did not answer ${path} in time`)), timeoutMs);
+    const late = setTimeout(() => reject(new Error(`${path} on ${connection.address} timed out`)), timeoutMs);
     let answer: ResOut | undefined;
     connection.call(path, prefixed(request.encode(message)), {
       onMessage: (bytes, start, end) => {
@@ -37,7 +37,7 @@ export function call<Req extends object, ReqOut extends object, Res extends obje
   });
 }
 
-/** The same on a connection of its own. */
+/** Like call(), on a new connection. */
 export async function ask<Req extends object, ReqOut extends object, Res extends object, ResOut extends object>(
   address: string,
   method: Method<Req, ReqOut, Res, ResOut>,

@@ -1,7 +1,7 @@
 /**
- * One HTTP/2 connection that carries gRPC calls, written for as little CPU per call as Node allows: on a small machine a client on grpc-js takes as much of
- * it as the server that it measures. Requests are bytes that were prepared before; frames are written to and read from the socket directly, many per
- * system call; answers are read where they lie. Flow control, settings, pings and header compression are kept as RFC 9113 and 7541 say.
+ * A minimal gRPC client connection, optimized for CPU time per call: on a small host, a grpc-js client uses as much as
+ * the server being measured. Requests are pre-encoded, frames are batched directly on the socket, and responses are
+ * parsed in place. Flow control, settings, pings and header compression follow RFC 9113 and RFC 7541.
  */
 import { connect, type OnReadOpts, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
@@ -14,17 +14,17 @@ import { Output } from './output.js';
 import type { Receiver } from './receiver.js';
 import { Status, statusOfReset } from './status.js';
 
-/** Addresses of members that are to be called over TLS. */
+/** The addresses of members that require TLS. */
 export const encrypted = new Set<string>();
-/** What is shown to the members that have users, by their addresses. */
+/** Session tokens by address, for members with authentication enabled. */
 export const sessions = new Map<string, string>();
 
 const readBytes = 256 * 1024;
-/** What the server may send before it has to wait for us; renewed long before it is used up. */
+/** Our receive window. It is replenished long before it is used up. */
 const connectionWindow = maxWindow;
 const renewWindowAt = connectionWindow / 2;
 const largestFrame = 2 ** 20;
-/** What every server must take in one frame. */
+/** The frame size that every server must accept. */
 const sentFrameBytes = 16_384;
 
 interface Waiting {
@@ -34,7 +34,7 @@ interface Waiting {
   readonly last: boolean;
 }
 
-/** Bytes of a header block that said the same before, while no entry of the table has changed since. */
+/** A cached header block. It is valid while the HPACK table's generation is unchanged. */
 interface KnownBlock {
   bytes: Buffer;
   generation: number;
@@ -54,7 +54,7 @@ export class Connection {
   private streamWindow = defaultWindow;
   private maxStreams = Number.POSITIVE_INFINITY;
   private waiting: Waiting[] = [];
-  /** Why nothing can be sent any more. */
+  /** Why the connection is unusable, or '' if it is usable. */
   private broken = '';
   private reading = false;
 
@@ -66,7 +66,7 @@ export class Connection {
     this.writer = new HeaderWriter(address, sessions.get(address));
   }
 
-  /** @throws Error when nobody accepts at host:port */
+  /** @throws Error if the connection to host:port fails */
   static open(address: string, timeoutMs = 5_000): Promise<Connection> {
     const colon = address.lastIndexOf(':');
     return new Promise((resolve, reject) => {
@@ -80,12 +80,12 @@ export class Connection {
           return true;
         },
       };
-      // Whose certificate it is does not matter: the members are ours.
+      // Skip certificate verification, because the benchmark started these members itself.
       const socket = isEncrypted
         ? connectTls({ ...to, ALPNProtocols: ['h2'], rejectUnauthorized: false })
         : connect({ ...to, onread });
       if (isEncrypted) socket.on('data', (bytes: Buffer) => opened?.onBytes(bytes, bytes.length));
-      const late = setTimeout(() => socket.destroy(new Error(`${address} did not accept in time`)), timeoutMs);
+      const late = setTimeout(() => socket.destroy(new Error(`connecting to ${address} timed out`)), timeoutMs);
       socket.on(isEncrypted ? 'secureConnect' : 'connect', () => {
         clearTimeout(late);
         opened = new Connection(socket, address);
@@ -105,7 +105,7 @@ export class Connection {
     });
   }
 
-  /** Calls that are not answered yet. */
+  /** The number of calls in flight. */
   get open(): number {
     return this.streams.size;
   }
@@ -114,12 +114,15 @@ export class Connection {
     return this.broken !== '';
   }
 
-  /** A call of one message; `message` has gRPC's prefix. The receiver is told at least once, never before this returns. */
+  /**
+   * Starts a call with one request message, which includes gRPC's length prefix. The receiver is always called, but
+   * never synchronously.
+   */
   call(path: string, message: Buffer, receiver: Receiver): void {
     this.start(path, message, receiver, true);
   }
 
-  /** A call whose requests go on after the first. */
+  /** Starts a client-streaming call with its first message. */
   stream(path: string, message: Buffer, receiver: Receiver): OpenStream {
     return this.start(path, message, receiver, false);
   }
@@ -128,13 +131,13 @@ export class Connection {
     this.break('closed by the caller');
   }
 
-  /** Another message of a stream; `last`: no more will come. For OpenStream. */
+  /** Sends another message on a stream. `last` half-closes it. Internal to OpenStream. */
   sendMore(stream: OpenStream, message: Buffer, last: boolean): void {
     if (this.broken !== '' || stream.ended) return;
     this.enqueue({ stream, path: undefined, message, last });
   }
 
-  /** For OpenStream. */
+  /** Sends RST_STREAM. Internal to OpenStream. */
   reset(stream: OpenStream, code: number): void {
     if (!this.streams.delete(stream.id)) return;
     const payload = Buffer.alloc(4);
@@ -155,13 +158,13 @@ export class Connection {
     this.flushSoon();
   }
 
-  /** False: the server allows no more now. */
+  /** Returns false if flow control or the stream limit does not allow sending now. */
   private send({ stream, path, message, last }: Waiting): boolean {
     const { length } = message;
     if (length > this.window || (path !== undefined && this.streams.size >= this.maxStreams)) return false;
     if (path !== undefined) {
       if (length > this.streamWindow)
-        throw new Error(`a first message of ${length} bytes is more than a stream may begin with`);
+        throw new Error(`a first message of ${length} bytes exceeds the initial stream window`);
       stream.id = this.nextId;
       this.nextId += 2;
       stream.window = this.streamWindow;
@@ -217,7 +220,7 @@ export class Connection {
     this.output.flush();
   }
 
-  /** What is written while an answer is read goes out with what the other answers of the same chunk bring about. */
+  /** Writes made while a chunk is being read are flushed together at the end of that chunk. */
   private flushSoon(): void {
     if (!this.reading) this.output.flushSoon();
   }
@@ -248,7 +251,7 @@ export class Connection {
     } finally {
       this.reading = false;
     }
-    // The buffer is read into again.
+    // Copy the remainder, because the read buffer is reused.
     this.rest = at < end ? Buffer.from(bytes.subarray(at, end)) : emptyBytes;
     this.sendWaiting();
     this.output.flush();
@@ -276,7 +279,7 @@ export class Connection {
           this.output.append(frame(FrameType.PING, Flag.ACK, 0, bytes.subarray(start, end)));
         break;
       case FrameType.GOAWAY:
-        this.break('the server says goodbye');
+        this.break('the server sent GOAWAY');
         break;
       case FrameType.WINDOW_UPDATE: {
         const more = bytes.readUInt32BE(start) & 0x7fffffff;
@@ -289,9 +292,9 @@ export class Connection {
       }
       case FrameType.CONTINUATION:
       case FrameType.PUSH_PROMISE:
-        throw new Error(`a frame of type ${type}, which no gRPC server sends here`);
+        throw new Error(`unsupported frame type ${type}`);
       default:
-      // Others may be ignored.
+      // Other frame types may be ignored.
     }
   }
 
@@ -307,7 +310,7 @@ export class Connection {
   }
 
   private onData(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
-    if ((flags & Flag.PADDED) !== 0) throw new Error('a padded frame, which no gRPC server sends here');
+    if ((flags & Flag.PADDED) !== 0) throw new Error('padded frames are not supported');
     this.received += end - start;
     if (this.received >= renewWindowAt) {
       this.output.append(windowUpdate(0, this.received));
@@ -315,14 +318,14 @@ export class Connection {
     }
     this.streams.get(id)?.onData(bytes, start, end);
     if ((flags & Flag.END_STREAM) !== 0)
-      this.streams.delete(id)?.end(Status.INTERNAL, 'the answer ended without a status');
+      this.streams.delete(id)?.end(Status.INTERNAL, 'the response ended without a status');
   }
 
   private onHeaders(flags: number, id: number, block: Buffer): void {
     if ((flags & (Flag.PADDED | Flag.PRIORITY)) !== 0 || (flags & Flag.END_HEADERS) === 0)
-      throw new Error(`headers with flags ${flags}, which no gRPC server sends here`);
+      throw new Error(`unsupported header flags ${flags}`);
     const last = (flags & Flag.END_STREAM) !== 0;
-    // Blocks of streams that are gone change the table all the same.
+    // Decode even for closed streams, because the block still updates the HPACK table.
     const headers = this.headersOf(block, last);
     if (!last) {
       const status = fieldOf(headers, ':status');
@@ -331,7 +334,7 @@ export class Connection {
     }
     const status = fieldOf(headers, 'grpc-status');
     if (status === '0') this.streams.delete(id)?.end(Status.OK, '');
-    else if (status === undefined) this.streams.delete(id)?.end(Status.UNKNOWN, 'the answer ended without a status');
+    else if (status === undefined) this.streams.delete(id)?.end(Status.UNKNOWN, 'the response ended without a status');
     else this.streams.delete(id)?.end(Number(status), decodeURIComponent(fieldOf(headers, 'grpc-message') ?? ''));
   }
 
@@ -372,7 +375,7 @@ function fieldOf(headers: readonly Header[], name: string): string | undefined {
   return undefined;
 }
 
-/** @throws Error when one of them cannot be opened; none is left open then */
+/** Opens a connection to each address. @throws Error if any fails, after closing the others */
 export async function openAll(addresses: readonly string[]): Promise<Connection[]> {
   const opened = await Promise.allSettled(addresses.map((address) => Connection.open(address)));
   const connections = opened.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));

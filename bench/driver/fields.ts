@@ -1,14 +1,16 @@
-/** Reads protobuf messages where they lie, field by field, without making objects. Used again and again: one for each depth of nesting. */
+/**
+ * Reads protobuf messages in place, field by field, without allocating. Instances are reused, one per nesting depth.
+ */
 export class Fields {
   private bytes: Buffer = Buffer.alloc(0);
   private at = 0;
   private limit = 0;
   private wire = 0;
-  /** Where the field's bytes begin and end, after enter(). */
+  /** The bounds of the current field's bytes, set by enter(). */
   start = 0;
   end = 0;
 
-  /** Begins with the message that lies there. */
+  /** Starts reading the message in the given byte range. */
   of(bytes: Buffer, start: number, end: number): this {
     this.bytes = bytes;
     this.at = start;
@@ -16,10 +18,13 @@ export class Fields {
     return this;
   }
 
-  /** The number of the next field, 0 at the end. It must be read by number(), enter() or skip(). @throws Error when the bytes are no message */
+  /**
+   * Returns the next field number, or 0 at the end. Consume the field with number(), enter() or skip().
+   * @throws Error if the message is malformed
+   */
   next(): number {
     if (this.at >= this.limit) {
-      if (this.at > this.limit) throw new Error('a message is longer than what holds it');
+      if (this.at > this.limit) throw new Error('a field extends beyond the end of its message');
       return 0;
     }
     const tag = this.number();
@@ -27,7 +32,7 @@ export class Fields {
     return tag >>> 3;
   }
 
-  /** A varint. Ids of 64 bits lose their last digits, which nobody looks at. */
+  /** Reads a varint. 64-bit IDs lose precision, but are never used. */
   number(): number {
     let byte = this.bytes[this.at++] ?? 0;
     if (byte < 0x80) return byte;
@@ -41,9 +46,9 @@ export class Fields {
     return value;
   }
 
-  /** A field of bytes: sets start and end. */
+  /** Reads a length-delimited field and sets `start` and `end`. */
   enter(): void {
-    if (this.wire !== 2) throw new Error('a field of a message is of an unexpected type');
+    if (this.wire !== 2) throw new Error('a field has an unexpected wire type');
     const length = this.number();
     this.start = this.at;
     this.end = this.at + length;
@@ -55,6 +60,6 @@ export class Fields {
     else if (this.wire === 2) this.enter();
     else if (this.wire === 1) this.at += 8;
     else if (this.wire === 5) this.at += 4;
-    else throw new Error('the bytes of an answer are no message');
+    else throw new Error('the response is not a valid protobuf message');
   }
 }

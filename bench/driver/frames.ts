@@ -1,11 +1,11 @@
-/** HTTP/2 frames as bytes (RFC 9113 §4, §6), as far as a gRPC client needs them. */
+/** The subset of HTTP/2 framing (RFC 9113 §4, §6) that a gRPC client needs. */
 
 import { FrameType, frameHeadBytes } from '../../src/net/grpc/frames.js';
 
-/** What either side may send on a connection, and on each stream, before it is told otherwise. */
+/** The initial flow-control window of a connection and of each stream. */
 export const defaultWindow = 65_535;
 
-/** Writes the head of a frame at `at` and returns the offset of its payload. */
+/** Writes a frame header at `at` and returns the offset of its payload. */
 export function writeHead(
   bytes: Buffer,
   at: number,
@@ -50,7 +50,7 @@ export function windowUpdate(stream: number, bytes: number): Buffer {
   return frame(FrameType.WINDOW_UPDATE, 0, stream, payload);
 }
 
-/** A message with the prefix that gRPC puts before it: not compressed, its length. */
+/** Adds gRPC's prefix to a message: the compression flag (off) and the length. */
 export function prefixed(message: Uint8Array): Buffer {
   const bytes = Buffer.allocUnsafe(5 + message.length);
   bytes.writeUInt8(0, 0);

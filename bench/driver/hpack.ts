@@ -1,4 +1,4 @@
-/** Header compression (RFC 7541): what answers carry is read in full; requests use the few forms that every real client uses. */
+/** HPACK (RFC 7541): a complete decoder for responses, and an encoder with the few forms that real clients use. */
 import { huffmanText } from './huffman.js';
 
 export type Header = readonly [name: string, value: string];
@@ -20,7 +20,7 @@ const staticTable: readonly Header[] = (
 const entryOverhead = 32;
 const defaultTableBytes = 4096;
 
-/** Reads the header blocks of one connection, in their order. */
+/** Decodes the header blocks of one connection, in order. */
 export class HeaderReader {
   /** Newest first. */
   private readonly table: Header[] = [];
@@ -28,10 +28,10 @@ export class HeaderReader {
   private capacity = defaultTableBytes;
   private block: Buffer = Buffer.alloc(0);
   private at = 0;
-  /** Grows with every change of the table: a block of indexes alone means the same as long as this stands. */
+  /** Incremented on every table change. While it is unchanged, a block of indexes decodes to the same headers. */
   generation = 0;
 
-  /** @throws Error when the block is not HPACK */
+  /** @throws Error if the block is not valid HPACK */
   read(block: Buffer): Header[] {
     this.block = block;
     this.at = 0;
@@ -57,7 +57,7 @@ export class HeaderReader {
 
   private entry(index: number): Header {
     const found = index <= staticTable.length ? staticTable[index - 1] : this.table[index - staticTable.length - 1];
-    if (!found) throw new Error(`a header has the index ${index}, which nothing has`);
+    if (!found) throw new Error(`header index ${index} is not in the table`);
     return found;
   }
 
@@ -95,7 +95,7 @@ export class HeaderReader {
     this.generation++;
     while (this.bytes > this.capacity) {
       const oldest = this.table.pop();
-      if (!oldest) throw new Error('a table of headers that is empty has a size');
+      if (!oldest) throw new Error('the header table is empty but has a nonzero size');
       this.bytes -= sizeOf(oldest);
     }
   }
@@ -106,8 +106,8 @@ function sizeOf([name, value]: Header): number {
 }
 
 /**
- * The header blocks of the calls of one connection. A header is sent as text once and as one byte ever after, as real clients do. Never enough of them to
- * push one out of the server's table.
+ * Encodes the request headers of one connection. Like real clients, it sends a header as a literal once and as a
+ * one-byte index afterward. There are too few headers to cause an eviction.
  */
 export class HeaderWriter {
   /** Position in the order of insertion, by header. */
@@ -119,13 +119,13 @@ export class HeaderWriter {
     private readonly token?: string,
   ) {}
 
-  /** Each block must be sent, and in this order: the server's table follows them. */
+  /** Returns the header block for a path. Every block must be sent, in order, to keep the server's table in sync. */
   block(path: string): Buffer {
     const known = this.blocks.get(path);
     if (known) return known;
     const before = this.inserted.size;
     const block = this.make(path);
-    // Indexes count from the newest header: blocks from before an insertion mean something else now.
+    // Indexes count from the newest header, so an insertion invalidates the cached blocks.
     if (this.inserted.size === before) this.blocks.set(path, block);
     else this.blocks.clear();
     return block;
@@ -160,6 +160,6 @@ export class HeaderWriter {
 
 function literalString(text: string): Buffer {
   const bytes = Buffer.from(text, 'latin1');
-  if (bytes.length >= 0x7f) throw new Error(`the header value ${text} is too long for one byte of length`);
+  if (bytes.length >= 0x7f) throw new Error(`the header value ${text} is too long for a one-byte length`);
   return Buffer.concat([Buffer.from([bytes.length]), bytes]);
 }

@@ -1,9 +1,9 @@
 /**
- * HPACK's Huffman code (RFC 7541 appendix B), for text of printable ASCII. The code is canonical: codes of one length are consecutive in the order of their
- * symbols, and each length goes on where the one before ended. So the lengths alone say all.
+ * Decodes HPACK's Huffman code (RFC 7541 appendix B) for printable ASCII. The code is canonical, so the code lengths
+ * alone define it.
  */
 
-/** Symbols by the length of their codes. Longer codes belong to bytes that no header here has. */
+/** Symbols by code length. Longer codes are for bytes that never occur in these headers. */
 const symbolsByLength: Readonly<Record<number, string>> = {
   5: '012aceiost',
   6: ' %-./3456789=A_bdfghlmnpru',
@@ -18,7 +18,7 @@ const symbolsByLength: Readonly<Record<number, string>> = {
 };
 const longest = 15;
 
-/** Of each length: the first code, and the symbols from it on. */
+/** By length: the first code, and the symbols with consecutive codes from there. */
 const codes: { readonly first: number; readonly symbols: string }[] = [];
 let next = 0;
 for (let length = 0; length <= longest; length++) {
@@ -28,7 +28,7 @@ for (let length = 0; length <= longest; length++) {
   next += symbols.length;
 }
 
-/** @throws Error when the bytes are not the code of such text */
+/** @throws Error if the bytes are not Huffman-coded printable ASCII */
 export function huffmanText(bytes: Uint8Array): string {
   let text = '';
   let code = 0;
@@ -45,7 +45,7 @@ export function huffmanText(bytes: Uint8Array): string {
         length = 0;
       }
     }
-  // What is left over is the beginning of the code that ends a string: all ones.
+  // The padding must be a prefix of the EOS code, which is all ones.
   if (length > 7 || code !== 2 ** length - 1) throw new Error('a header ends in the middle of a Huffman code');
   return text;
 }

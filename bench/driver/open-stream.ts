@@ -8,42 +8,42 @@ const empty = Buffer.alloc(0);
 
 /** A call on a connection, from its first byte to its status. */
 export class OpenStream {
-  /** 0 until it is sent. */
+  /** The HTTP/2 stream ID, or 0 until the stream is sent. */
   id = 0;
   ended = false;
-  /** The beginning of a message whose end has not come yet. */
+  /** The bytes of an incomplete message. */
   private partial: Buffer = empty;
 
   constructor(
     private readonly connection: Connection,
     private readonly receiver: Receiver,
-    /** Bytes that the server takes of this stream before it says more. */
+    /** The stream's remaining send window, in bytes. */
     public window: number,
   ) {}
 
-  /** Another message, without gRPC's prefix. */
+  /** Sends a message that has no gRPC prefix yet. */
   write(message: Uint8Array): void {
     this.connection.sendMore(this, prefixed(message), false);
   }
 
-  /** A message that has the prefix already. */
+  /** Sends a message that already has its prefix. */
   writePrefixed(message: Buffer): void {
     this.connection.sendMore(this, message, false);
   }
 
-  /** No more messages will come. */
+  /** Half-closes the stream. */
   finish(): void {
     this.connection.sendMore(this, empty, true);
   }
 
-  /** Nobody wants to hear of it any more; the receiver is not told. */
+  /** Cancels the call without notifying the receiver. */
   cancel(): void {
     if (this.ended) return;
     this.ended = true;
     this.connection.reset(this, cancelCode);
   }
 
-  /** For the connection. */
+  /** Called by the connection with a DATA frame's payload. */
   onData(bytes: Buffer, start: number, end: number): void {
     let from = start;
     let to = end;
@@ -54,7 +54,7 @@ export class OpenStream {
       to = all.length;
     }
     while (to - from >= prefixBytes && !this.ended) {
-      if (all.readUInt8(from) !== 0) throw new Error('a compressed message, which nobody asked for');
+      if (all.readUInt8(from) !== 0) throw new Error('received a compressed message, which is not supported');
       const next = from + prefixBytes + all.readUInt32BE(from + 1);
       if (next > to) break;
       this.receiver.onMessage(all, from + prefixBytes, next);
@@ -63,7 +63,7 @@ export class OpenStream {
     this.partial = from < to ? Buffer.from(all.subarray(from, to)) : empty;
   }
 
-  /** For the connection. */
+  /** Called by the connection when the call ends. */
   end(status: number, text: string): void {
     if (this.ended) return;
     this.ended = true;

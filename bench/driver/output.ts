@@ -1,20 +1,20 @@
 import type { Socket } from 'node:net';
 
 const bufferBytes = 64 * 1024;
-/** Buffers that the system has taken over and that may be filled again; shared by all connections. */
+/** A pool of buffers whose writes have completed, shared by all connections. */
 const free: Buffer[] = [];
 const keptFree = 64;
 
-/** Bytes on their way to a socket: collected in one buffer and handed over together, one system call for many frames. */
+/** Batches outgoing bytes in one buffer, so that many frames take one system call. */
 export class Output {
   bytes = free.pop() ?? Buffer.allocUnsafeSlow(bufferBytes);
-  /** Where the next byte goes. */
+  /** The write offset. */
   at = 0;
   private planned = false;
 
   constructor(private readonly socket: Socket) {}
 
-  /** Makes room for so many bytes at `at`. */
+  /** Ensures room for `bytes` more bytes at `at`. */
   reserve(bytes: number): void {
     if (this.at + bytes <= this.bytes.length) return;
     this.flush();
@@ -27,7 +27,7 @@ export class Output {
     this.at += bytes.length;
   }
 
-  /** After all that this turn of the event loop still adds. */
+  /** Flushes in a microtask, after the current callback has added its frames. */
   flushSoon(): void {
     if (this.planned) return;
     this.planned = true;

@@ -1,7 +1,7 @@
-/** Who made a call is told of its answer. */
+/** Callbacks for a call's response. */
 export interface Receiver {
-  /** One message of the answer, without gRPC's prefix; the bytes are valid during this call only. */
+  /** Called with each response message, without gRPC's prefix. The bytes are valid only during the callback. */
   onMessage(bytes: Buffer, start: number, end: number): void;
-  /** The call is over: gRPC's status code, and what the server says of it. Nothing comes after. */
+  /** Called last, with the gRPC status code and message. */
   onEnd(status: number, text: string): void;
 }

@@ -1,4 +1,4 @@
-/** The status codes of gRPC that the driver itself gives. */
+/** The gRPC status codes that the driver itself produces. */
 export const Status = {
   OK: 0,
   CANCELLED: 1,
@@ -8,7 +8,7 @@ export const Status = {
   UNAVAILABLE: 14,
 } as const;
 
-/** Codes of HTTP/2 errors and what gRPC makes of them (doc/http2-transport-mapping of gRPC). */
+/** Maps HTTP/2 error codes to gRPC status codes (gRPC's doc/http2-transport-mapping). */
 const ofReset: Readonly<Record<number, number>> = {
   7: Status.UNAVAILABLE,
   8: Status.CANCELLED,

@@ -1,17 +1,17 @@
 import { median } from '../loads/samples.js';
 
-/** What was seen in one interval. */
+/** The measurements of one interval. */
 export interface Sample {
   readonly perSecond: number;
   readonly p50: number;
   readonly p99: number;
-  /** Resident memory of the member that has most, MiB. */
+  /** The largest resident memory of any member, in MiB. */
   readonly memory: number;
   /** Size of the largest data directory, MiB. */
   readonly data: number;
 }
 
-/** How much more, or of the rate less, the last third of a run may show than the second third. */
+/** The allowed ratio of a run's last third to its second third: a minimum for throughput, a maximum for the rest. */
 const allowed: Readonly<Record<keyof Sample, number>> = {
   perSecond: 0.85,
   p50: 1.2,
@@ -22,16 +22,16 @@ const allowed: Readonly<Record<keyof Sample, number>> = {
 
 export interface Trend {
   readonly what: keyof Sample;
-  /** Medians of the second and of the last third; the first one belongs to the start. */
+  /** The medians of the second and the last third. The first third is warm-up. */
   readonly middle: number;
   readonly last: number;
   readonly flat: boolean;
 }
 
-/** @throws Error when there are too few samples to tell */
+/** @throws Error if there are too few samples */
 export function trendsOf(samples: readonly Sample[]): Trend[] {
   const third = Math.floor(samples.length / 3);
-  if (third < 2) throw new Error(`${samples.length} intervals are too few to tell a trend`);
+  if (third < 2) throw new Error(`${samples.length} intervals are too few to detect a trend`);
   const middle = samples.slice(third, 2 * third);
   const last = samples.slice(2 * third);
   return (['perSecond', 'p50', 'p99', 'memory', 'data'] as const).map((what) => {

@@ -1,8 +1,8 @@
 /**
- * A long run at full load: memory, latency and data directory must stay as they are once the store has settled. History is kept for a minute instead of an
- * hour, so that it has to settle within the run.
+ * A soak test at full load: memory, latency and data size must stay flat once the store has settled. History is kept
+ * for a minute instead of an hour, so that it settles within the run.
  *
- *   npm run bench -- endurance [--minutes 10] [--load put] [--callers 512] [--interval 10]
+ *    npm run bench -- endurance [--minutes 10] [--load put] [--callers 512] [--interval 10]
  */
 import { tmpdir } from 'node:os';
 import { parseArgs } from 'node:util';
@@ -48,7 +48,7 @@ function line(after: string, sample: Sample): string {
 
 async function main(): Promise<number> {
   const operation = operations.find(({ name }) => name === values.load);
-  if (!operation) throw new Error(`--load is one of ${operations.map(({ name }) => name).join(', ')}`);
+  if (!operation) throw new Error(`--load must be one of ${operations.map(({ name }) => name).join(', ')}`);
   const samples: Sample[] = [];
   const cluster = await Cluster.start(quorateWith({ settings }), values.directory);
   try {

@@ -1,4 +1,4 @@
-/** Reads the answers of etcd's API and says what is wrong with them. No objects are made of them: they are read where they lie. */
+/** Validates etcd API responses in place, without decoding them into objects. */
 import { Fields } from '../driver/fields.js';
 
 const outer = new Fields();
@@ -12,9 +12,12 @@ export interface Expected {
   readonly value: Buffer;
 }
 
-/** The revision of the header, which is the first field of every answer. @throws Error when it is less than it must be */
+/**
+ * Reads the revision from the header, which is the first field of every response.
+ * @throws Error if the revision is below `least`
+ */
 function header(fields: Fields, bytes: Buffer, least: number): number {
-  if (fields.next() !== 1) throw new Error('an answer begins without a header');
+  if (fields.next() !== 1) throw new Error('a response has no header');
   fields.enter();
   inner.of(bytes, fields.start, fields.end);
   let revision = 0;
@@ -22,24 +25,24 @@ function header(fields: Fields, bytes: Buffer, least: number): number {
     if (field === 3) revision = inner.number();
     else inner.skip();
   }
-  if (revision < least) throw new Error(`an answer has revision ${revision} and should have ${least} at least`);
+  if (revision < least) throw new Error(`a response has revision ${revision}, expected at least ${least}`);
   return revision;
 }
 
-/** An answer to Put. @returns its revision */
+/** Validates a Put response and returns its revision. */
 export function checkPut(bytes: Buffer, start: number, end: number, acknowledged: number): number {
   const fields = outer.of(bytes, start, end);
   const revision = header(fields, bytes, acknowledged + 1);
-  if (fields.next() !== 0) throw new Error('an answer to Put has more than a header');
+  if (fields.next() !== 0) throw new Error('a Put response has unexpected fields');
   return revision;
 }
 
-/** An answer to any write. @returns its revision */
+/** Validates the header of any write response and returns its revision. */
 export function checkWrite(bytes: Buffer, start: number, end: number, acknowledged: number): number {
   return header(outer.of(bytes, start, end), bytes, acknowledged + 1);
 }
 
-/** An answer to Range that should have these keys and values, in this order. @returns its revision */
+/** Validates that a Range response has exactly these keys and values, in order. Returns its revision. */
 export function checkRange(
   bytes: Buffer,
   start: number,
@@ -54,14 +57,14 @@ export function checkRange(
 }
 
 /**
- * Values of longer ranges are compared in full one at a time, another one in each answer: comparing all would cost more than all else that a call costs
- * the load. Of the others their length and beginning, which names the key.
+ * In longer ranges, only one value per response is compared in full, in rotation, because comparing all would dominate
+ * the client's cost. The others are checked by length and by their prefix, which identifies the key.
  */
 const comparedInFull = 4;
 const beginningBytes = 9;
 let turn = 0;
 
-/** The rest of an answer to Range after its header. */
+/** Validates the part of a Range response after its header. */
 function checkPairs(fields: Fields, bytes: Buffer, expected: readonly Expected[]): void {
   const all = expected.length <= comparedInFull;
   const chosen = all ? 0 : turn++ % expected.length;
@@ -71,14 +74,14 @@ function checkPairs(fields: Fields, bytes: Buffer, expected: readonly Expected[]
     if (field === 2) {
       fields.enter();
       const wanted = expected[found];
-      if (!wanted) throw new Error('an answer to Range has more keys than asked for');
+      if (!wanted) throw new Error('a Range response has more keys than expected');
       checkPair(bytes, fields.start, fields.end, wanted, all || found === chosen);
       found++;
     } else if (field === 4) count = fields.number();
     else fields.skip();
   }
   if (found !== expected.length || count !== expected.length)
-    throw new Error(`an answer to Range has ${found} keys and counts ${count}, not ${expected.length}`);
+    throw new Error(`a Range response has ${found} keys and count ${count}, expected ${expected.length}`);
 }
 
 function checkPair(bytes: Buffer, start: number, end: number, { key, value }: Expected, inFull: boolean): void {
@@ -95,16 +98,16 @@ function checkPair(bytes: Buffer, start: number, end: number, { key, value }: Ex
         right++;
     } else pair.skip();
   }
-  if (right !== 2) throw new Error(`an answer to Range has not the value that ${key.toString()} should have`);
+  if (right !== 2) throw new Error(`a Range response has the wrong key or value for ${key.toString()}`);
 }
 
-/** For few bytes: quicker than a call of compare(). */
+/** Faster than Buffer.compare() for a few bytes. */
 function isEqual(bytes: Buffer, start: number, wanted: Buffer, length: number): boolean {
   for (let i = 0; i < length; i++) if (bytes[start + i] !== wanted[i]) return false;
   return true;
 }
 
-/** An answer to a txn whose compare holds, of a put and a get of what it put. @returns its revision */
+/** Validates the response to a successful txn that puts a key and reads it. Returns its revision. */
 export function checkTxn(bytes: Buffer, start: number, end: number, acknowledged: number, expected: Expected): number {
   const fields = outer.of(bytes, start, end);
   const revision = header(fields, bytes, acknowledged + 1);
@@ -119,18 +122,18 @@ export function checkTxn(bytes: Buffer, start: number, end: number, acknowledged
       inner.enter();
       responses++;
       // First the put, as ResponseOp.response_put, then the get, as response_range.
-      if (kind !== (responses === 1 ? 2 : 1)) throw new Error('an answer to Txn has other responses than asked for');
+      if (kind !== (responses === 1 ? 2 : 1)) throw new Error('a Txn response contains other responses than requested');
       if (kind === 1) checkInnerRange(bytes, inner.start, inner.end, expected);
     } else fields.skip();
   }
   if (!succeeded || responses !== 2)
-    throw new Error(`an answer to Txn: succeeded ${succeeded}, ${responses} responses`);
+    throw new Error(`unexpected Txn response: succeeded ${succeeded}, ${responses} responses`);
   return revision;
 }
 
 function checkInnerRange(bytes: Buffer, start: number, end: number, expected: Expected): void {
   innermost.of(bytes, start, end);
-  if (innermost.next() !== 1) throw new Error('a response in a Txn begins without a header');
+  if (innermost.next() !== 1) throw new Error('a response inside a Txn has no header');
   innermost.enter();
   checkPairs(innermost, bytes, [expected]);
 }

@@ -4,12 +4,12 @@ import { Status } from '../driver/status.js';
 import type { Record } from './record.js';
 import type { Request } from './requests.js';
 
-/** After a failure, so that a store that is away is not flooded. */
+/** The backoff after a failure, so that an unavailable store is not flooded. */
 const pauseMs = 10;
 
-/** Calls again as soon as its last call has been answered, until it is stopped or has nothing more to ask. */
+/** A closed-loop caller: sends the next request when the previous one completes, until it is stopped or runs out. */
 export class Caller implements Receiver {
-  /** Resolved when it has stopped and its last call has ended. */
+  /** Resolves when the caller has stopped and its last request has completed. */
   readonly ended: Promise<void>;
   private onEnded: () => void = () => {};
   private request: Request | undefined;
@@ -20,7 +20,7 @@ export class Caller implements Receiver {
   private stopping = false;
 
   constructor(
-    /** Taken in turn, one for each call. */
+    /** Used round-robin, one per request. */
     private readonly connections: readonly Connection[],
     private readonly next: () => Request | undefined,
     private readonly record: Record,
@@ -37,7 +37,7 @@ export class Caller implements Receiver {
       return;
     }
     const connection = this.connections[this.turn++ % this.connections.length];
-    if (!connection) throw new Error('a caller has nobody to ask');
+    if (!connection) throw new Error('a caller has no connection');
     this.request = request;
     this.answered = false;
     this.acknowledged = this.record.acknowledged;
@@ -45,7 +45,7 @@ export class Caller implements Receiver {
     connection.call(request.path, request.message, this);
   }
 
-  /** After the call that is under way. */
+  /** Stops after the request in flight. */
   stop(): void {
     this.stopping = true;
   }
@@ -53,7 +53,7 @@ export class Caller implements Receiver {
   onMessage(bytes: Buffer, start: number, end: number): void {
     const { request, record } = this;
     if (this.answered || !request) {
-      record.fail('a call was answered twice');
+      record.fail('a request got two responses');
       return;
     }
     this.answered = true;
@@ -70,7 +70,7 @@ export class Caller implements Receiver {
     const ok = status === Status.OK && this.answered && this.request !== undefined;
     if (ok) this.record.done(performance.now() - this.sentAt);
     else if (status !== Status.OK) this.record.fail(`status ${status}: ${text}`);
-    else if (!this.answered) this.record.fail('a call was answered with nothing');
+    else if (!this.answered) this.record.fail('a request got no valid response');
     if (ok) this.start();
     else setTimeout(() => this.start(), pauseMs);
   }

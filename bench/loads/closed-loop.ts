@@ -1,4 +1,4 @@
-/** A fixed number of callers, each with one call under way. */
+/** A closed-loop load: a fixed number of callers, each with one request in flight. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Connection, openAll } from '../driver/connection.js';
 import { Caller } from './caller.js';
@@ -6,19 +6,19 @@ import { Dice } from './dice.js';
 import { Record } from './record.js';
 import type { Request } from './requests.js';
 
-/** As many share one connection, as in a program that calls from many places. */
+/** Callers share connections, as concurrent requests in one program do. */
 const callersPerConnection = 64;
-/** A call that has no answer by then has got lost. */
+/** A request without a response after this time counts as lost. */
 const patienceMs = 30_000;
 
 export interface Callers {
-  /** host:port of the members that are called; callers are dealt out to them, and one that is alone takes them in turn. */
+  /** The members' host:port addresses. Callers are spread over them; a single caller uses them round-robin. */
   readonly addresses: readonly string[];
   readonly callers: number;
 }
 
 export interface ClosedLoop extends Callers {
-  /** One is drawn for each call. */
+  /** Each call picks one at random. */
   readonly requests: readonly Request[];
   readonly warmUpMs: number;
   readonly ms: number;
@@ -27,7 +27,7 @@ export interface ClosedLoop extends Callers {
   readonly onEnd?: () => void | Promise<void>;
 }
 
-/** Runs the load; every call has ended when it resolves. */
+/** Runs the load. Resolves when all requests have completed. */
 export async function runClosedLoop(load: ClosedLoop): Promise<Record> {
   const record = new Record();
   const { requests } = load;
@@ -47,7 +47,7 @@ export async function runClosedLoop(load: ClosedLoop): Promise<Record> {
   return record;
 }
 
-/** Makes each request once. */
+/** Sends each request once. */
 export async function runOnce(callers: Callers, requests: Iterable<Request>): Promise<Record> {
   const record = new Record();
   const all = requests[Symbol.iterator]();
@@ -68,7 +68,7 @@ async function withCallers(
   run: ((callers: readonly Caller[]) => Promise<void>) | undefined,
 ): Promise<void> {
   const each = Math.max(1, Math.ceil(count / addresses.length / callersPerConnection));
-  // By rounds: neighbours in the list are connections to different members.
+  // Interleave the addresses, so that adjacent connections go to different members.
   const connections = await openAll(Array.from({ length: each }, () => addresses).flat());
   try {
     const callers = Array.from({ length: count }, (_, n) => {
@@ -81,7 +81,7 @@ async function withCallers(
     if (run) {
       await run(callers);
       const unanswered = await Promise.race([all.then(() => 0), delay(patienceMs, 1, { ref: false })]);
-      if (unanswered > 0) record.fail(`calls had no answer after ${patienceMs / 1_000} s`);
+      if (unanswered > 0) record.fail(`some requests had no response after ${patienceMs / 1_000} s`);
     } else await all;
   } finally {
     for (const connection of connections) connection.close();

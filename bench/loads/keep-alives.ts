@@ -1,4 +1,4 @@
-/** Leases that are kept alive as fast as the members answer, each on a stream of its own. */
+/** Renews leases as fast as the members respond, each on its own stream. */
 import { leaseService } from '../../src/wire/proto/gen/etcd.js';
 import { call } from '../driver/ask.js';
 import { type Connection, openAll } from '../driver/connection.js';
@@ -11,7 +11,7 @@ const { leaseGrant, leaseKeepAlive } = leaseService;
 export const ttlSeconds = 600;
 const fields = new Fields();
 
-/** Grants and keep-alives are answered with header, id and TTL. @throws Error when the TTL is none */
+/** Validates the TTL in a grant or keep-alive response. @throws Error if it differs from the requested TTL */
 export function checkTtl(bytes: Buffer, start: number, end: number): void {
   fields.of(bytes, start, end);
   let ttl = 0;
@@ -19,17 +19,17 @@ export function checkTtl(bytes: Buffer, start: number, end: number): void {
     if (field === 3) ttl = fields.number();
     else fields.skip();
   }
-  if (ttl !== ttlSeconds) throw new Error(`a lease of ${ttlSeconds} s was answered with ${ttl} s`);
+  if (ttl !== ttlSeconds) throw new Error(`a lease of ${ttlSeconds} s got a TTL of ${ttl} s`);
 }
 
 export class KeepAlives {
-  /** Resolved when all were kept alive as often as they should. */
+  /** Resolves when every lease has been renewed the requested number of times. */
   ended: Promise<void> = Promise.resolve();
   private streams: readonly Keeper[] = [];
 
   private constructor(private readonly connections: readonly Connection[]) {}
 
-  /** Grants the leases, each through one of the members. */
+  /** Creates the leases, spread over the members. */
   static async open(addresses: readonly string[], count: number): Promise<KeepAlives> {
     const all = new KeepAlives(await openAll(addresses));
     const grant = async (n: number): Promise<Keeper> => {
@@ -47,7 +47,7 @@ export class KeepAlives {
     return all;
   }
 
-  /** Each lease is kept alive so many times, again as soon as that was answered. @returns what the streams see from now on */
+  /** Renews each lease `times` times in a closed loop. Returns the record of the results. */
   begin(times = Number.POSITIVE_INFINITY): Record {
     const record = new Record();
     this.ended = Promise.all(this.streams.map((stream) => stream.keep(times, record))).then(() => {});

@@ -1,4 +1,4 @@
-/** Calls at a fixed rate, whether or not those before have been answered. */
+/** An open-loop load: sends requests at a fixed rate, regardless of responses. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Connection, openAll } from '../driver/connection.js';
 import type { Receiver } from '../driver/receiver.js';
@@ -9,32 +9,32 @@ import type { Request } from './requests.js';
 
 const connectionsPerMember = 8;
 const patienceMs = 30_000;
-/** A driver that is further behind than this cannot offer the rate: what it measures says nothing. */
+/** If the generator falls further behind than this, it cannot offer the rate and the measurement is invalid. */
 const largestDelayMs = 1_000;
 
 export interface OpenLoop {
   readonly addresses: readonly string[];
-  /** Calls a second, all members together. */
+  /** Requests per second, over all members. */
   readonly rate: number;
   readonly requests: readonly Request[];
   readonly warmUpMs: number;
   readonly ms: number;
-  /** Calls that fail are counted by status only: they are expected. */
+  /** Whether error statuses are expected, and so only counted. */
   readonly mayFail?: boolean;
   readonly onBegin?: () => void | Promise<void>;
   readonly onEnd?: () => void | Promise<void>;
 }
 
 export interface OpenLoopResult {
-  /** Latencies run from when a call was due, not from when it was sent: a driver or connection that stalls is not forgiven. */
+  /** Latency counts from when a request was due, not when it was sent, to avoid coordinated omission. */
   readonly record: Record;
   /** Failed calls by status. */
   readonly refused: ReadonlyMap<number, number>;
-  /** Calls that were due in the measured time. */
+  /** The number of requests that were due during the measurement. */
   readonly offered: number;
 }
 
-/** Runs the load; every call has ended when it resolves. */
+/** Runs the load. Resolves when all requests have completed. */
 export async function runOpenLoop(load: OpenLoop): Promise<OpenLoopResult> {
   const { addresses, rate, requests } = load;
   const connections = await openAll(Array.from({ length: connectionsPerMember }, () => addresses).flat());
@@ -61,7 +61,7 @@ export async function runOpenLoop(load: OpenLoop): Promise<OpenLoopResult> {
       const dueAt = began + (sent * 1_000) / rate;
       sent++;
       if (measuring) offered++;
-      if (now - dueAt > largestDelayMs) record.fail('the load program could not keep up with the rate');
+      if (now - dueAt > largestDelayMs) record.fail('the load generator could not keep up with the rate');
       if (connection && request) connection.call(request.path, request.message, new Due(request, dueAt, record, onEnd));
     }
   };
@@ -78,7 +78,7 @@ export async function runOpenLoop(load: OpenLoop): Promise<OpenLoopResult> {
     clearInterval(timer);
     const patience = performance.now() + patienceMs;
     while (ended < sent && performance.now() < patience) await delay(5);
-    if (ended < sent) record.fail(`${sent - ended} calls had no answer after ${patienceMs / 1_000} s`);
+    if (ended < sent) record.fail(`${sent - ended} requests had no response after ${patienceMs / 1_000} s`);
   } finally {
     clearInterval(timer);
     closeAll(connections);
@@ -90,7 +90,7 @@ function closeAll(connections: readonly Connection[]): void {
   for (const connection of connections) connection.close();
 }
 
-/** One call and when it was due. */
+/** One request and the time at which it was due. */
 class Due implements Receiver {
   private readonly acknowledged: number;
   private right = false;
@@ -117,7 +117,7 @@ class Due implements Receiver {
 
   onEnd(status: number, text: string): void {
     if (status === Status.OK && this.right) this.record.done(performance.now() - this.dueAt);
-    else if (status === Status.OK) this.record.fail('a call was answered with nothing');
+    else if (status === Status.OK) this.record.fail('a request got no valid response');
     this.ended(status, text);
   }
 }

@@ -1,16 +1,16 @@
 import { Samples } from './samples.js';
 
-/** How many kinds of failures are told in words. */
+/** The maximum number of distinct failures to report. */
 const toldKinds = 5;
 
-/** What a load has seen. Calls are measured by their end: in the time from begin() to end(). */
+/** The results of a load. A request is measured if it completes between begin() and end(). */
 export class Record {
   latencies = new Samples();
-  /** Highest revision that an answer to a write had: whatever is asked later must not be older. */
+  /** The highest revision of any acknowledged write. Later responses must not be older. */
   acknowledged = 0;
-  /** Answers to writes, also outside of the measured time. */
+  /** The number of acknowledged writes, including those outside the measurement. */
   writes = 0;
-  /** Failures by what they say, also outside of the measured time. */
+  /** Failure counts by message, including those outside the measurement. */
   readonly failures = new Map<string, number>();
   failed = 0;
   private measuring = false;
@@ -27,7 +27,7 @@ export class Record {
     this.ended = performance.now();
   }
 
-  /** The latencies since the last time, or the beginning, and in how many seconds; for loads that go on. */
+  /** Returns and resets the latencies and elapsed time since the last call, for continuous loads. */
   take(): { latencies: Samples; seconds: number } {
     const { latencies } = this;
     const now = performance.now();
@@ -45,7 +45,7 @@ export class Record {
     return this.latencies.count / this.seconds;
   }
 
-  /** A call that was answered as it should. */
+  /** Records a successful request. */
   done(ms: number): void {
     if (this.measuring) this.latencies.add(ms);
   }
@@ -60,7 +60,7 @@ export class Record {
     this.failures.set(sentence, (this.failures.get(sentence) ?? 0) + 1);
   }
 
-  /** One sentence for each kind of failure; the most frequent first. */
+  /** Returns one message per distinct failure, most frequent first. */
   complaints(): string[] {
     const kinds = [...this.failures].sort((a, b) => b[1] - a[1]);
     return kinds.slice(0, toldKinds).map(([sentence, count]) => `${count} × ${sentence}`);

@@ -1,4 +1,4 @@
-/** The calls that the bench makes, with the bytes to send and the check of the answer. Both stores get the same ones. */
+/** The benchmark's pre-encoded requests, each with a check for its response. Both stores get the same ones. */
 
 import { kvService, type PutRequestIn, type RangeRequestIn, type TxnRequestIn } from '../../src/wire/proto/gen/etcd.js';
 import {
@@ -10,14 +10,14 @@ import { checkPut, checkRange, checkTxn, checkWrite, type Expected } from './ans
 
 export interface Request {
   readonly path: string;
-  /** With gRPC's prefix. */
+  /** The encoded message, including gRPC's prefix. */
   readonly message: Buffer;
-  /** It moves the revision by one. */
+  /** Whether the request increments the revision. */
   readonly writes: boolean;
   /**
-   * Looks at an answer. `acknowledged` is the highest revision that anybody had been told of before the request was sent.
-   * @returns the revision of the answer
-   * @throws Error that says what is wrong with it
+   * Validates a response. `acknowledged` is the highest revision acknowledged before the request was sent.
+   * @returns the response's revision
+   * @throws Error if the response is wrong
    */
   check(bytes: Buffer, start: number, end: number, acknowledged: number): number;
 }
@@ -45,7 +45,7 @@ export class Pairs {
     return this.all.map((pair) => range({ key: pair.key, serializable }, [pair]));
   }
 
-  /** Ranges of so many consecutive keys, from each `step`-th key that has so many after it. */
+  /** Returns range requests for `length` consecutive keys, starting at every `step`-th key. */
   ranges(length: number, step = 1): Request[] {
     return this.all.slice(0, this.count - length).flatMap(({ key }, n) => {
       if (n % step !== 0) return [];
@@ -55,7 +55,7 @@ export class Pairs {
     });
   }
 
-  /** Txns that put so many consecutive keys each. */
+  /** Returns txns that each put `length` consecutive keys. */
   batches(length: number): Request[] {
     return Array.from({ length: Math.ceil(this.count / length) }, (_, n) => {
       const success = this.all.slice(n * length, (n + 1) * length).map((pair) => ({ request_put: pair }));
@@ -64,7 +64,7 @@ export class Pairs {
     });
   }
 
-  /** If the key exists: put it and get it. */
+  /** Returns txns that put and read a key if it exists. */
   txns(): Request[] {
     return this.all.map((pair) => {
       const { key, value } = pair;

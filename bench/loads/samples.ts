@@ -1,4 +1,4 @@
-/** Numbers that are measured one by one, all of them kept: percentiles are exact. */
+/** Keeps every sample, so that percentiles are exact. */
 export class Samples {
   private values = new Float64Array(4096);
   count = 0;
@@ -18,14 +18,14 @@ export class Samples {
     return found;
   }
 
-  /** The smallest value that at least this share (0 to 1) of all is not above; each share of the list as asked, NaN without samples. */
+  /** Returns the nearest-rank percentile for each fraction (0 to 1), or NaN if there are no samples. */
   percentiles(shares: readonly number[]): number[] {
     const sorted = this.values.slice(0, this.count).sort();
     return shares.map((share) => sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? Number.NaN);
   }
 }
 
-/** The middle one, or the mean of the two in the middle. */
+/** Returns the middle value, or the mean of the two middle values. */
 export function median(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b);
   const half = Math.floor(sorted.length / 2);

@@ -1,11 +1,11 @@
-/** Changes at a fixed rate, and watches that must be told of each. */
+/** Makes changes at a fixed rate, and checks that the watches receive each one. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Connection, openAll } from '../driver/connection.js';
 import { Dice } from './dice.js';
 import { put } from './requests.js';
 import { numbered, numberedKey, Watchers, type WatchPlan } from './watchers.js';
 
-/** What is not told by then is lost. */
+/** An event that has not arrived after this time counts as lost. */
 const patienceMs = 20_000;
 
 export interface FanOut {
@@ -40,7 +40,7 @@ export class WatchedChanges {
     }
   }
 
-  /** Changes come from now on: so many, or until the end. */
+  /** Starts making changes, up to the given number or until end(). */
   begin(changes = Number.POSITIVE_INFINITY): void {
     const [began, first] = [performance.now(), this.count];
     this.limit = first + changes;
@@ -54,7 +54,7 @@ export class WatchedChanges {
     this.watchers.measureFromChange(this.count);
   }
 
-  /** Makes those that were asked for, and waits until all have been acknowledged and told. @returns what went wrong */
+  /** Finishes the requested changes and waits until all are acknowledged and delivered. Returns any failures. */
   async end(): Promise<string[]> {
     while (this.limit < Number.POSITIVE_INFINITY && this.count < this.limit) await delay(1);
     clearInterval(this.timer);
@@ -64,7 +64,7 @@ export class WatchedChanges {
     while ((watchers.told < wanted || this.acknowledged < count) && performance.now() < end) await delay(10);
     const failures = [...watchers.complaints];
     if (watchers.told !== wanted)
-      failures.push(`${count} changes were made, and watches were told ${watchers.told} times, not ${wanted}`);
+      failures.push(`${count} changes produced ${watchers.told} watch events, expected ${wanted}`);
     return failures;
   }
 
@@ -77,7 +77,8 @@ export class WatchedChanges {
   private change(): void {
     const { watchers, writers } = this;
     const change = this.count++;
-    // A key is always changed through the same member: its changes are numbered in the order in which they happen.
+    // Always change a key through the same member, so that its changes are numbered in the order in which they are
+    // applied.
     const key = this.dice.below(this.fanOut.keys);
     const { path, message } = put(Buffer.from(numberedKey(key)), numbered(change));
     watchers.sent(change);
@@ -85,7 +86,7 @@ export class WatchedChanges {
       onMessage: () => {},
       onEnd: (status, text) => {
         if (status === 0) this.acknowledged++;
-        else watchers.complain(`a change was answered with status ${status}: ${text}`);
+        else watchers.complain(`a change failed with status ${status}: ${text}`);
       },
     });
   }

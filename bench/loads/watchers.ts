@@ -1,4 +1,4 @@
-/** Watches that count what they are told: each change carries a number, and none may be left out, come twice or come late. */
+/** Watches that count their events. Each change is numbered, and none may be missing, duplicated or out of order. */
 import { type WatchRequestIn, watchService } from '../../src/wire/proto/gen/etcd.js';
 import { until } from '../../test/support/until.js';
 import { type Connection, openAll } from '../driver/connection.js';
@@ -19,7 +19,7 @@ export interface WatchPlan {
   readonly streams: number;
   readonly streamsPerConnection: number;
   readonly watchesPerStream: number;
-  /** The number of the key of a watch, by its own number over all streams. */
+  /** Maps a watch's index, across all streams, to the number of its key. */
   keyOf(watch: number): number;
 }
 
@@ -34,7 +34,7 @@ export function numbered(change: number): Buffer {
 }
 
 export class Watchers {
-  /** Milliseconds from when a change was sent to when a watch had it; only of changes from `measureFrom` on. */
+  /** Milliseconds from sending a change to its delivery, for changes from `measureFrom` on. */
   delays = new Samples();
   readonly complaints: string[] = [];
   private measureFrom = Number.POSITIVE_INFINITY;
@@ -63,13 +63,13 @@ export class Watchers {
     return watchers;
   }
 
-  /** Begins with new delays. */
+  /** Discards the delays so far, and measures from this change on. */
   measureFromChange(change: number): void {
     this.measureFrom = change;
     this.delays = new Samples();
   }
 
-  /** A change is being sent. */
+  /** Records the time at which a change is sent. */
   sent(change: number): void {
     this.sentAt[change] = performance.now();
   }
@@ -77,7 +77,7 @@ export class Watchers {
   onTold(change: number): void {
     this.told++;
     const at = this.sentAt[change];
-    if (at === undefined) this.complain('a watch was told of a change that nobody made');
+    if (at === undefined) this.complain('a watch received a change that was never made');
     else if (change >= this.measureFrom) this.delays.add(performance.now() - at);
   }
 
@@ -125,7 +125,7 @@ class WatchStream implements Receiver {
         this.onEvent(bytes, message.start, message.end);
       } else if (field === 3) this.created += message.number();
       else if (field === 4) {
-        if (message.number() === 1) this.watchers.complain('a watch was cancelled');
+        if (message.number() === 1) this.watchers.complain('a watch was canceled');
       } else message.skip();
     }
   }
@@ -160,16 +160,15 @@ class WatchStream implements Receiver {
       } else pair.skip();
     }
     const { watchers, last } = this;
-    // Changes that are under way together may be made in any order; what counts is the order of their revisions.
-    if (Number.isNaN(change)) watchers.complain('a watch was told of a value that nobody wrote');
-    else if (revision <= (last.get(key) ?? 0))
-      watchers.complain('a watch was told of revisions out of order, or twice');
+    // Concurrent changes may be applied in any order, so only the order of revisions is checked.
+    if (Number.isNaN(change)) watchers.complain('a watch received a value that was never written');
+    else if (revision <= (last.get(key) ?? 0)) watchers.complain('a watch received a revision out of order or twice');
     last.set(key, revision);
     watchers.onTold(change);
   }
 }
 
-/** NaN where there are other bytes than digits. */
+/** Parses decimal digits. Returns NaN if there is any other byte. */
 function digits(bytes: Buffer, start: number, end: number): number {
   let value = 0;
   for (let at = start; at < end; at++) {

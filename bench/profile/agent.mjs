@@ -1,6 +1,6 @@
 /**
- * Loaded into a member before its program (--import): the first SIGUSR2 begins a CPU profile, the second one ends it and writes it to
- * $QUORATE_PROFILE/PID.cpuprofile, with what the process did in that time beside it in PID.json. Costs nothing before.
+ * Preloaded into a member (--import). The first SIGUSR2 starts a CPU profile. The second writes it to
+ * $QUORATE_PROFILE/PID.cpuprofile, with CPU and GC totals in PID.json. It has no overhead until the first signal.
  */
 import { renameSync, writeFileSync } from 'node:fs';
 import { Session } from 'node:inspector';
@@ -42,7 +42,7 @@ function end({ session, collections, observer, cpu, began }) {
     session.disconnect();
     if (error) throw error;
     writeFileSync(`${file}.cpuprofile`, JSON.stringify(result.profile));
-    // Whole as soon as it is there.
+    // Write atomically, because the reader polls for this file.
     writeFileSync(`${file}.json.new`, JSON.stringify(facts));
     renameSync(`${file}.json.new`, `${file}.json`);
   });

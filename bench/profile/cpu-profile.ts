@@ -1,4 +1,4 @@
-/** Sums up a CPU profile of V8: the time of each function, alone and with all that it called. */
+/** Summarizes a V8 CPU profile into the self and total time of each function. */
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -19,9 +19,9 @@ export interface FunctionTime {
   /** "name file:line" */
   readonly name: string;
   readonly file: string;
-  /** Milliseconds in the function itself. */
+  /** Milliseconds in the function itself, excluding callees. */
   readonly self: number;
-  /** With what it called; recursion counts once. */
+  /** Milliseconds including callees. Recursion counts once. */
   readonly total: number;
 }
 
@@ -29,7 +29,7 @@ export interface Summary {
   readonly functions: readonly FunctionTime[];
   /** Self time by file. */
   readonly files: ReadonlyMap<string, number>;
-  /** Milliseconds in all, and of them without anything to do, and in the collector of garbage. */
+  /** Milliseconds in total, idle, and in garbage collection. */
   readonly whole: number;
   readonly idle: number;
   readonly garbage: number;
@@ -43,13 +43,16 @@ export function summarize(profile: CpuProfile): Summary {
   const functions = new Map<string, { name: string; file: string; self: number; total: number }>();
   const files = new Map<string, number>();
 
-  /** Adds a node and all under it; returns their time. `callers`: who is above, so that recursion counts once. */
+  /**
+   * Adds a node and its descendants, and returns their time. `callers` is the current stack, so that recursion counts
+   * once.
+   */
   const visit = (id: number, callers: Set<string>, caller: string): number => {
     const node = nodes.get(id);
     if (!node) return 0;
     const { functionName, url, lineNumber } = node.callFrame;
     const file = fileName(url);
-    // Functions of native modules have no name: who calls them tells what they are.
+    // Native functions have no name, so identify them by their caller.
     const native = file === '' && functionName === '';
     const place = native ? `called by ${caller}` : file === '' ? '' : `${file}:${lineNumber + 1}`;
     const name = `${native ? '(native)' : functionName || '(anonymous)'} ${place}`.trim();
@@ -77,7 +80,7 @@ export function summarize(profile: CpuProfile): Summary {
   };
 }
 
-/** Relative to this project or, of a package, to node_modules; the path of the rest of the world is of no interest. */
+/** Returns the path relative to the project root, or to node_modules for a package. */
 function fileName(url: string): string {
   if (!url.startsWith('file:')) return url;
   const file = fileURLToPath(url);

@@ -1,4 +1,4 @@
-/** A CPU profile of one member of Quorate under one of the bench's loads; the text says where the time went, the file is for a flame graph. */
+/** Profiles one Quorate member under a benchmark load. Prints a summary, and writes the profile for a flame graph. */
 import { copyFile, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -12,21 +12,19 @@ import { stages } from '../stages.js';
 import { type CpuProfile, summarize } from './cpu-profile.js';
 import { type Facts, report, reportFacts } from './report.js';
 
-/** Those that are no calls of callers in a circle. */
+/** The rows of the calls stage other than the plain closed-loop ones. */
 const rows = (stages.find(({ name }) => name === 'calls')?.rows ?? []).filter((row) => !callRows.includes(row));
 
 const usageText = `npm run bench -- profile LOAD [options]
-
-LOAD is one of ${operations.map(({ name }) => name).join(', ')},
-or a row of the bench: ${rows.map(({ name }) => name).join(', ')}
-
-  --callers N        how many call at once (default 512), of the first kind of loads
-  --to TARGET        leader or spread: who is called (default spread), likewise
-  --of MEMBER        leader or follower: who is profiled (default leader)
-  --seconds S        how long (default 8)
-  --users            with users and the audit on
-  --top N            how many functions are told (default 40)
-  --file FILE        where the profile is written (default LOAD.cpuprofile); Chrome's developer tools and speedscope show it as a flame graph`;
+LOAD is an operation: ${operations.map(({ name }) => name).join(', ')},
+or a benchmark row: ${rows.map(({ name }) => name).join(', ')}
+  --callers N        concurrent callers of an operation (default 512)
+  --to TARGET        where an operation is sent: leader or spread (default spread)
+  --of MEMBER        the member to profile: leader or follower (default leader)
+  --seconds S        duration (default 8)
+  --users            enable authentication and the audit log
+  --top N            number of functions to list (default 40)
+  --file FILE        output file (default LOAD.cpuprofile); open it in Chrome DevTools or speedscope for a flame graph`;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,

@@ -1,16 +1,16 @@
 import type { FunctionTime, Summary } from './cpu-profile.js';
 
-/** What the member itself counted while it was profiled (agent.mjs). */
+/** The totals that the member recorded while it was profiled (agent.mjs). */
 export interface Facts {
   readonly seconds: number;
   readonly cpuSeconds: number;
   readonly collections: Readonly<Record<'minor' | 'major', { readonly count: number; readonly ms: number }>>;
 }
 
-/** What the process was not doing, or what is no function. */
+/** Profile entries that do not represent work. */
 const notWork = new Set(['(root)', '(idle)']);
 
-/** The summary as text for a terminal. Shares are of the time in which the process was not idle. */
+/** Formats the summary for a terminal. Percentages are of non-idle time. */
 export function report(summary: Summary, top: number): string {
   const busy = summary.whole - summary.idle;
   const line = (ms: number, text: string) => `${share(ms, busy).padStart(7)} ${ms.toFixed(0).padStart(7)} ms  ${text}`;
@@ -26,13 +26,13 @@ export function report(summary: Summary, top: number): string {
     .slice(0, top)
     .map(([file, ms]) => line(ms, file));
   return [
-    'Functions by their own time:',
+    'Functions by self time:',
     ...by('self'),
     '',
-    'Functions with all that they call:',
+    'Functions by total time:',
     ...by('total'),
     '',
-    'Files by the time of their functions:',
+    'Files by self time:',
     ...files,
     '',
     `busy ${busy.toFixed(0)} ms of ${summary.whole.toFixed(0)} ms: ${share(busy, summary.whole)}; ` +
@@ -40,17 +40,17 @@ export function report(summary: Summary, top: number): string {
   ].join('\n');
 }
 
-/** The same of the process as a whole; `details`: what the load saw. */
+/** Formats the process-wide totals. `details` are the load's own measurements. */
 export function reportFacts(facts: Facts, details: Readonly<Record<string, number>>): string {
   const { seconds, cpuSeconds, collections } = facts;
   const { minor, major } = collections;
   const { perSecond, ...others } = details;
   const each =
-    perSecond === undefined ? '' : ` (${((1e6 * cpuSeconds) / seconds / perSecond).toFixed(1)} µs for a call)`;
+    perSecond === undefined ? '' : ` (${((1e6 * cpuSeconds) / seconds / perSecond).toFixed(1)} µs per request)`;
   const seen = Object.entries({ ...(perSecond === undefined ? {} : { perSecond }), ...others });
   return [
-    `garbage by V8's own count: ${minor.count} young of ${(minor.ms / Math.max(1, minor.count)).toFixed(2)} ms, ${major.count} others of ${(major.ms / Math.max(1, major.count)).toFixed(2)} ms, ${share((minor.ms + major.ms) / 1_000, seconds)} of the time`,
-    `CPU of the process with all its threads: ${share(cpuSeconds, seconds)} of one processor${each}`,
+    `GC as counted by V8: ${minor.count} minor (mean ${(minor.ms / Math.max(1, minor.count)).toFixed(2)} ms), ${major.count} major (mean ${(major.ms / Math.max(1, major.count)).toFixed(2)} ms), ${share((minor.ms + major.ms) / 1_000, seconds)} of the time`,
+    `CPU time of all threads: ${share(cpuSeconds, seconds)} of one core${each}`,
     `the load, while profiled: ${seen.map(([name, value]) => `${name} ${value.toFixed(2)}`).join(', ')}`,
   ].join('\n');
 }

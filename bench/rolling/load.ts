@@ -1,6 +1,6 @@
 /**
- * What a cluster must keep serving while operators work on it: calls at a fixed rate, half puts and half linearizable gets; a watch of all that is put; a
- * registration, and a watch of that. The clients have their default settings.
+ * The load that a cluster must keep serving during maintenance: fixed-rate requests (half puts, half linearizable
+ * gets), a watch of all puts, and a registration with a watch on it. The clients use default settings.
  */
 import { randomUUID } from 'node:crypto';
 import { type ConnectOptions, connect, type QuorateClient } from '../../src/client/index.js';
@@ -9,25 +9,28 @@ import { until } from '../../test/support/until.js';
 export interface LoadReport {
   readonly calls: number;
   readonly seconds: number;
-  /** A sentence for each call that failed, or answered with something old. */
+  /** One message per request that failed or returned stale data. */
   readonly failures: readonly string[];
-  /** A sentence for each change that the watch skipped or repeated, and for each time that the instance was gone. */
+  /** One message per change that the watch skipped or repeated, and per change of the instance. */
   readonly missed: readonly string[];
   /** The longest time in which no put was acknowledged. */
   readonly longestPauseMs: number;
-  /** From when it was due. */
+  /** The highest latency, measured from when the request was due. */
   readonly slowestCallMs: number;
 }
 
 const documents = 100;
-/** A load that has no processor for so long skips calls: making up for them would starve it further. The rate in its report shows that. */
+/**
+ * If the load falls further behind than this, it skips requests, because catching up would starve it further. The
+ * reported rate shows this.
+ */
 const mostLateMs = 100;
 
 export class SteadyLoad {
   private readonly namespace = `load-${randomUUID()}`;
   private readonly failures: string[] = [];
   private readonly missed: string[] = [];
-  /** By document: puts that were acknowledged, and the version that the watch has seen. */
+  /** By document: the number of acknowledged puts, and the last version that the watch saw. */
   private readonly written = new Map<string, number>();
   private readonly seen = new Map<string, number>();
   private readonly underWay = new Set<Promise<unknown>>();
@@ -100,11 +103,11 @@ export class SteadyLoad {
     const selection = { namespace: this.namespace, services: ['web'], signal: this.ending.signal };
     for await (const event of this.consumer.registry.watch(selection)) {
       if (event.kind === 'snapshot' && event.items.length === 1 && !event.resync) this.watches++;
-      else this.missed.push(`the instance did not stay as it was: ${JSON.stringify(event)}`);
+      else this.missed.push(`the instance changed: ${JSON.stringify(event)}`);
     }
   }
 
-  /** An open loop: calls are made when they are due, however many still wait. */
+  /** Starts an open loop: requests are sent when due, however many are in flight. */
   private callEvery(intervalMs: number): void {
     this.begunAt = performance.now();
     this.lastPutAt = this.begunAt;

@@ -1,8 +1,8 @@
 /**
- * `quorate cluster restart` under load: from the released version to this one, back, forth again with the level raised, and a plain restart. Fails when a call
- * fails or a watch misses something.
+ * Runs `quorate cluster restart` under load: an upgrade from the released version, a downgrade, another upgrade that
+ * raises the feature level, and a plain restart. Fails if a request fails or a watch misses an event.
  *
- *   npm run bench -- rolling [--rate 500] [--from 0.1.0]
+ *    npm run bench -- rolling [--rate 500] [--from 0.1.0]
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -26,7 +26,7 @@ const work = mkdtempSync(path.join(tmpdir(), 'quorate-rolling-'));
 const versions = await installRelease(work, releaseOf(values.from), await installCheckout(work));
 const members = await membersOnFreePorts();
 const cluster = new MixedCluster(versions, path.join(work, 'rolling'), members);
-/** What a member runs after its next start. Undefined: the run is over. */
+/** The version that a member runs at its next start. Undefined once the run is over. */
 let installed: Version | undefined = 'old';
 
 for (const signal of ['SIGINT', 'SIGTERM'] as const)
@@ -34,28 +34,28 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const)
 try {
   for (const { name } of members) supervise(name);
   await quorate('cluster', 'wait', '--timeout', '1m');
-  await underLoad('nothing, for comparison', () => pause(5_000));
+  await underLoad('baseline', () => pause(5_000));
   await underLoad(`upgrade from ${values.from}`, () => rollTo('new'));
-  await underLoad(`back to ${values.from}`, () => rollTo('old'));
-  await underLoad('upgrade, and raise the level', async () => {
+  await underLoad(`downgrade to ${values.from}`, () => rollTo('old'));
+  await underLoad('upgrade, raise feature level', async () => {
     await rollTo('new');
     assert.deepEqual(JSON.parse(await quorate('cluster', 'upgrade')), { level: KNOWN_LEVEL });
   });
   await underLoad('restart', () => rollTo('new'));
   await cluster.expectSameState();
-  console.log('all members hold the same state');
+  console.log('all members have the same state');
 } finally {
   await end();
 }
 
-/** As a service manager does: a member that has stopped in order is started again. */
+/** Restarts a member after a clean exit, as a service manager would. */
 function supervise(name: string): void {
   if (installed === undefined) return;
   const child = cluster.start(name, installed);
   writeFileSync(path.join(work, `${name}.pid`), String(child.pid));
   child.once('exit', (code) => {
     if (code === 0) supervise(name);
-    else if (installed) console.log(`${name} ended with ${code}: ${cluster.lastWords(name)}`);
+    else if (installed) console.log(`${name} exited with code ${code}: ${cluster.lastWords(name)}`);
   });
 }
 
@@ -87,7 +87,7 @@ async function underLoad(what: string, action: () => Promise<void>): Promise<voi
         `longest pause ${Math.round(longestPauseMs)} ms, slowest call ${Math.round(slowestCallMs)} ms`,
     );
     for (const sentence of [...failures.slice(0, 5), ...missed.slice(0, 5)]) console.log(`  ${sentence}`);
-    if (calls < 0.98 * seconds * Number(values.rate)) console.log('  this machine is too busy to keep the rate');
+    if (calls < 0.98 * seconds * Number(values.rate)) console.log('  this host is too busy to sustain the rate');
     if (failures.length + missed.length > 0) process.exitCode = 1;
   }
 }

@@ -1,4 +1,7 @@
-/** Many small writes over one stream, by the client that users have, beside the best that etcd does with calls: it has no such stream. */
+/**
+ * Many small writes over bulk streams, using the public client. etcd has no such stream, so it is measured with unary
+ * puts.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { BulkWriter } from '../../src/client/bulk/bulk-writer.js';
 import { connectWith } from '../../src/client/client.js';
@@ -9,7 +12,7 @@ import { CpuMeter } from './cpu-meter.js';
 import type { Measured, Row, Setting } from './row.js';
 
 const etcdRow = 'put-512-spread';
-/** Afterwards the values are read back. */
+/** How long the values are read back afterward. */
 const readBackMs = 500;
 
 interface Progress {
@@ -35,7 +38,7 @@ async function measureStreams(setting: Setting, addresses: readonly string[]): P
       return client.bulk({ onAcknowledged });
     });
     const ended = Promise.all(writers.map((writer, n) => writeUntil(writer, new Dice(n), () => !writing)));
-    // Whoever waits below hears of it.
+    // Any error is handled where `ended` is awaited below.
     ended.catch(() => {});
     await delay(warmUpMs);
     await cpu.begin();
@@ -49,7 +52,7 @@ async function measureStreams(setting: Setting, addresses: readonly string[]): P
     const failures: string[] = [];
     if (after.revision - before.revision !== written)
       failures.push(
-        `${written} writes were acknowledged, and the revision moved by ${after.revision - before.revision}`,
+        `${written} writes were acknowledged, but the revision rose by ${after.revision - before.revision}`,
       );
     const { addresses: all } = cluster;
     const read = await runClosedLoop({ addresses: all, callers: 64, requests: gets, warmUpMs: 0, ms: readBackMs });
@@ -60,7 +63,10 @@ async function measureStreams(setting: Setting, addresses: readonly string[]): P
   }
 }
 
-/** Writes values of the usual keys; returns how many. @throws QuorateError when one is refused */
+/**
+ * Writes the standard keys until `ends` returns true, and returns the count. @throws QuorateError if a write is
+ * rejected
+ */
 export async function writeUntil(writer: BulkWriter, dice: Dice, ends: () => boolean): Promise<number> {
   while (!ends()) {
     const pair = pairs.all[dice.below(pairs.count)];
@@ -78,7 +84,7 @@ function row(
 ): Row {
   return {
     name,
-    about: `${about}; for etcd: its puts by calls of 512 callers, spread over all members`,
+    about: `${about}; for etcd: unary puts from 512 callers, spread over all members`,
     unit: '/s',
     better: 'higher',
     bar: 5,

@@ -1,4 +1,4 @@
-/** Calls of every kind from few and many callers, to the leader and to all members. */
+/** Every operation with few and many callers, sent to the leader or spread over all members. */
 import { runClosedLoop, runOnce } from '../loads/closed-loop.js';
 import { Pairs, type Request } from '../loads/requests.js';
 import { CpuMeter } from './cpu-meter.js';
@@ -31,7 +31,7 @@ export const operations: readonly Operation[] = [
   { name: 'range', about: `ranges of ${rangeKeys} keys`, requests: pairs.ranges(rangeKeys) },
 ];
 
-/** What the issue asks for. */
+/** The target ratios of Quorate to etcd. */
 const bars: Readonly<Record<string, number>> = {
   'put-512-spread': 1.5,
   'put-512-leader': 1.2,
@@ -60,7 +60,7 @@ function row({ name: operation, about, requests }: Operation, callers: number, t
   };
 }
 
-/** Runs a closed loop. The revision must have moved by one for each write that was acknowledged. */
+/** Runs a closed loop, and checks that the revision rose by one per acknowledged write. */
 export async function measureCalls(
   setting: Setting,
   requests: readonly Request[],
@@ -80,7 +80,7 @@ export async function measureCalls(
   const failures = record.complaints();
   if (after.revision - before.revision !== record.writes)
     failures.push(
-      `${record.writes} writes were acknowledged, and the revision moved by ${after.revision - before.revision}`,
+      `${record.writes} writes were acknowledged, but the revision rose by ${after.revision - before.revision}`,
     );
   const [p50 = Number.NaN, p99 = Number.NaN] = record.latencies.percentiles([0.5, 0.99]);
   return {
@@ -102,7 +102,7 @@ export const callRows: readonly Row[] = operations.flatMap((operation) =>
   ),
 );
 
-/** Every key is there, and the store has done some of everything before anything is measured. */
+/** Writes every key, and warms up every operation. */
 export async function prepareCalls({ cluster, warmUpMs }: Pick<Setting, 'cluster' | 'warmUpMs'>): Promise<void> {
   const { addresses } = cluster;
   const filled = await runOnce({ addresses, callers: 64 }, puts);

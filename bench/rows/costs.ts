@@ -1,4 +1,7 @@
-/** What calls cost: the processor time of all members. Unlike a rate it is not bounded by the load, which shares the processors with them. */
+/**
+ * The cost of requests, as the CPU time of all members. Unlike throughput, it is not limited by the load generator,
+ * which shares their CPUs.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { maintenanceService } from '../../src/wire/proto/gen/etcd.js';
 import type { Cluster } from '../cluster/cluster.js';
@@ -14,13 +17,13 @@ const callers = 512;
 const keysOfTxn = 100;
 const bars: Readonly<Record<string, number>> = { put: 3, get: 4, sget: 6, txn: 4, mixed: 3.5 };
 
-/** @param keys of each request, among which its cost is shared */
+/** @param keys the number of keys per request, by which its cost is divided */
 function costOf(name: string, about: string, bar: number, requests: readonly Request[], keys = 1): Row {
   const count = keys === 1 ? callers : 16;
   return {
     ...asCost,
     name: `cost-${name}`,
-    about: `${about}, ${count} callers, spread over all members: processor time of the members for a ${keys === 1 ? 'call' : 'key'}`,
+    about: `${about}, ${count} callers, spread over all members: members' CPU time per ${keys === 1 ? 'request' : 'key'}`,
     bar,
     async measure(setting) {
       await rested(setting.cluster);
@@ -59,7 +62,7 @@ export const scanCosts: Stage = {
     {
       ...asCost,
       name: 'cost-snapshot',
-      about: `${snapshots} snapshots of 200,000 keys: processor time of the members for a key`,
+      about: `${snapshots} snapshots of 200,000 keys: members' CPU time per key`,
       bar: 1,
       async measure({ cluster }) {
         const before = await rested(cluster);
@@ -70,7 +73,7 @@ export const scanCosts: Stage = {
     {
       ...asCost,
       name: 'cost-first-list',
-      about: `200,000 keys that nobody has read yet, in ranges of ${pageKeys}: processor time of the members for a key`,
+      about: `first read of 200,000 keys, in ranges of ${pageKeys}: members' CPU time per key`,
       async measure({ cluster }) {
         const pages = stored().ranges(pageKeys, pageKeys);
         const before = await rested(cluster);
@@ -82,7 +85,7 @@ export const scanCosts: Stage = {
   ],
 };
 
-/** Waits, for 20 s at most, until the members have done what earlier rows left to do. Returns their processor time so far. */
+/** Waits up to 20 s for the members to finish background work from earlier rows. Returns their CPU time so far. */
 async function rested(cluster: Cluster): Promise<number> {
   let seconds = await cluster.cpuSeconds();
   for (let looks = 0; looks < 100; looks++) {

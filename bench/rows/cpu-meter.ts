@@ -1,7 +1,7 @@
 import { usage } from '../usage.js';
 import type { Setting } from './row.js';
 
-/** Who used the processors while a load was measured, in percent of one. */
+/** Measures the CPU use of the members and the load generator during a load, in percent of one core. */
 export class CpuMeter {
   private before: number[] = [];
   private used: number[] = [];

@@ -1,4 +1,4 @@
-/** What reaches the disk for each byte that callers write. */
+/** Write amplification: the bytes written to disk per byte of user data. */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import type { Cluster } from '../cluster/cluster.js';
@@ -6,12 +6,12 @@ import { runClosedLoop } from '../loads/closed-loop.js';
 import { puts } from './calls.js';
 import type { Measured, Row } from './row.js';
 
-/** Tables are merged after the writes: long enough for some of that to be part of it. */
+/** Run for several periods, so that the measurement includes some of LevelDB's compactions. */
 const windows = 3;
-/** Key and value of a put. */
+/** The size of a put's key and value. */
 const bytesPerPut = 'bench/00000000'.length + 256;
 
-/** Of a directory with all below it; files that are deleted meanwhile count nothing. */
+/** Returns a directory's disk usage, recursively. Files deleted meanwhile count as 0. */
 export async function bytesOnDisk(directory: string): Promise<number> {
   const names = await readdir(directory, { recursive: true }).catch(() => []);
   const sizes = await Promise.all(
@@ -23,7 +23,7 @@ export async function bytesOnDisk(directory: string): Promise<number> {
   return sizes.reduce((sum, size) => sum + size, 0);
 }
 
-/** Bytes that the members have had written to disk since their start, by the system's own count. */
+/** Returns the bytes that the members have written to disk since they started, as counted by the kernel. */
 async function written(cluster: Cluster): Promise<number> {
   const counts = await Promise.all(
     cluster.members.map(async (member) => {
@@ -36,7 +36,7 @@ async function written(cluster: Cluster): Promise<number> {
 
 export const diskBytes: Row = {
   name: 'disk-bytes',
-  about: 'bytes that a member writes to its disk for each byte of key and value, puts of 512 callers',
+  about: 'bytes that a member writes to disk per byte of key and value, with puts from 512 callers',
   unit: 'bytes',
   better: 'lower',
   async measure({ cluster, ms, warmUpMs }): Promise<Measured> {

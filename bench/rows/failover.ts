@@ -1,4 +1,4 @@
-/** Kills the leader and waits for the next write that is acknowledged. */
+/** Kills the leader and measures the time until the next acknowledged write. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { until } from '../../test/support/until.js';
 import type { Cluster, MemberPlan } from '../cluster/cluster.js';
@@ -11,18 +11,18 @@ import type { Measured, Row, Setting, Stage } from './row.js';
 
 const pairs = new Pairs(1_000, 256);
 const puts = pairs.puts();
-/** Of both stores, over all runs. */
+/** The number of kills per store, over all runs. */
 const kills = 20;
 const quickKills = 2;
-/** Through each of the other members a write begins so often; each waits for its own answer. */
+/** The interval between writes through each follower, regardless of responses. */
 const everyMs = 5;
 const patienceMs = 60_000;
-/** Between kills, so that every member is back in step. */
+/** The pause between kills, so that every member catches up. */
 const calmMs = 1_000;
 
 /**
- * Milliseconds from the kill to the first acknowledgement of a write that began after it: writes from before may have been committed by the leader
- * that is gone. Whoever has given up is of no interest here: a write that fails is not repeated, the next one is begun anyway.
+ * Returns the milliseconds from the kill until a write sent after it is acknowledged. Earlier writes may have been
+ * committed by the old leader. Failed writes are not retried, because new ones keep starting.
  */
 async function pause(cluster: Cluster, leader: MemberPlan): Promise<number> {
   const connections = await openAll(cluster.others(leader).map(({ client }) => client));
@@ -57,7 +57,7 @@ async function pause(cluster: Cluster, leader: MemberPlan): Promise<number> {
   }
 }
 
-/** Kills the leader and starts it again. Returns the pause, ms. */
+/** Kills the leader and restarts it. Returns the write pause in milliseconds. */
 export async function failOver(cluster: Cluster): Promise<number> {
   const leader = await cluster.leader();
   const pauseMs = await pause(cluster, leader);
@@ -80,7 +80,7 @@ async function measure({ cluster, quick, runs }: Setting): Promise<Measured> {
 
 const row: Row = {
   name: 'failover',
-  about: 'from kill -9 of the leader to the first acknowledgement of a write that began after it: median',
+  about: 'time from kill -9 of the leader until a write sent after it is acknowledged: median',
   unit: 'ms',
   better: 'lower',
   bar: 0.5,

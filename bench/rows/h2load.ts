@@ -1,6 +1,6 @@
 /**
- * Puts by h2load, a load program that somebody else wrote: it confirms the rates of ours. It sends one put again and again and does not look at the
- * answers, so the revision must have moved by exactly the number of puts.
+ * Confirms our put throughput with h2load, an independent load generator. It repeats one put without checking the
+ * responses, so the revision must rise by exactly the number of puts.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -13,7 +13,7 @@ import type { Measured, Row, Setting } from './row.js';
 const [put] = new Pairs(1, 256, 'h2load/').puts();
 const connections = 8;
 const callsPerConnection = 64;
-/** Calls for a second of measuring: about as many as are answered in it. */
+/** Requests per second of measuring time, roughly the expected throughput. */
 const callsPerSecond = 12_000;
 
 export function missingH2load(): string | undefined {
@@ -26,11 +26,11 @@ export interface H2loadReport {
   readonly succeeded: number;
 }
 
-/** What the end of h2load's output says. @throws Error when it says something else */
+/** Parses h2load's summary. @throws Error if the output has none */
 export function parseH2load(output: string): H2loadReport {
   const finished = /finished in ([\d.]+)(us|ms|s|m),/.exec(output);
   const succeeded = /requests: .* (\d+) succeeded/.exec(output);
-  if (!finished || !succeeded) throw new Error(`h2load said something unexpected:\n${output}`);
+  if (!finished || !succeeded) throw new Error(`unexpected h2load output:\n${output}`);
   const unit = { us: 1e-6, ms: 1e-3, s: 1, m: 60 }[finished[2] ?? ''] ?? Number.NaN;
   return { seconds: Number(finished[1]) * unit, succeeded: Number(succeeded[1]) };
 }
@@ -64,8 +64,8 @@ async function measure({ cluster, ms }: Setting): Promise<Measured> {
     const after = await cluster.state();
     const moved = after.revision - before.revision;
     const failures: string[] = [];
-    if (succeeded !== calls) failures.push(`${calls - succeeded} of ${calls} calls of h2load failed`);
-    if (moved !== calls) failures.push(`h2load made ${calls} puts, and the revision moved by ${moved}`);
+    if (succeeded !== calls) failures.push(`${calls - succeeded} of ${calls} h2load requests failed`);
+    if (moved !== calls) failures.push(`h2load sent ${calls} puts, but the revision rose by ${moved}`);
     return { value: calls / seconds, details: { calls, seconds }, failures };
   } finally {
     await rm(directory, { recursive: true, force: true });
@@ -74,7 +74,7 @@ async function measure({ cluster, ms }: Setting): Promise<Measured> {
 
 export const h2load: Row = {
   name: 'put-512-leader-h2load',
-  about: 'puts of 256 bytes by h2load, 512 at once, to the leader: another load program than ours',
+  about: 'puts of 256 bytes, 512 in flight, to the leader, from the independent load generator h2load',
   unit: '/s',
   better: 'higher',
   measure,

@@ -1,4 +1,4 @@
-/** Leases that are kept alive, as their owners do, while something else happens to the store. */
+/** Keeps leases alive in the background while another load runs. */
 import { leaseService } from '../../src/wire/proto/gen/etcd.js';
 import { call } from '../driver/ask.js';
 import { type Connection, openAll } from '../driver/connection.js';
@@ -28,7 +28,7 @@ export class LeasesUnderWay {
     return leases;
   }
 
-  /** How many were told to be gone. */
+  /** The number of leases reported as expired. */
   get lost(): number {
     return this.lostIds.size;
   }
@@ -54,7 +54,7 @@ export class LeasesUnderWay {
               const { ID, TTL } = leaseKeepAlive.response.decode(Buffer.from(bytes.subarray(start, end)));
               if (Number(TTL) <= 0) this.lostIds.add(ID);
             },
-            // The next renewal opens another one.
+            // The next renewal opens a new stream.
             onEnd: () => {},
           });
     };

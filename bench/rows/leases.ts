@@ -1,4 +1,4 @@
-/** Granting leases, and keeping them alive. */
+/** The throughput of lease creation and renewal. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { leaseService } from '../../src/wire/proto/gen/etcd.js';
 import { prefixed } from '../driver/frames.js';
@@ -33,7 +33,7 @@ async function measureGrants(setting: Setting): Promise<Measured> {
   return measured(record, cpu);
 }
 
-/** Each caller keeps one lease alive on a stream of its own, again as soon as it was answered. */
+/** Each caller renews one lease in a closed loop on its own stream. */
 async function measureKeepAlives(setting: Setting): Promise<Measured> {
   const { cluster, ms, warmUpMs } = setting;
   const keepAlives = await KeepAlives.open(cluster.addresses, callers);
@@ -60,7 +60,7 @@ function measured(record: Record, cpu: CpuMeter): Measured {
 export const leases: readonly Row[] = [
   {
     name: 'lease-grant',
-    about: `leases granted, ${callers} callers, spread over all members`,
+    about: `leases created, ${callers} callers, spread over all members`,
     unit: '/s',
     better: 'higher',
     measure: measureGrants,

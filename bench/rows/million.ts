@@ -1,4 +1,4 @@
-/** A store of a million keys: what it weighs, and how long a member of it takes to come back. */
+/** Memory, disk size and restart time with a million keys. */
 import { readFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { kvService, type TxnRequestIn } from '../../src/wire/proto/gen/etcd.js';
@@ -14,7 +14,7 @@ import { bytesOnDisk } from './disk.js';
 import type { Measured, Row, Setting, Stage } from './row.js';
 
 const manyKeys = 1_000_000;
-/** What fits into a quick run. */
+/** The number of keys in a quick run. */
 const fewKeys = 100_000;
 const keysPerTxn = 100;
 const valueBytes = 256;
@@ -28,7 +28,7 @@ const digitsOf = (n: number): string => String(n).padStart(8, '0');
 const keyOf = (n: number): string => `million/${digitsOf(n)}`;
 const valueAt = (n: number): Buffer => Buffer.alloc(valueBytes, `${digitsOf(n)}.`);
 
-/** Makes them one by one: they would not fit into memory beside the store. */
+/** Generates the requests lazily, because they would not all fit in memory beside the store. */
 function* fill(keys: number): Generator<Request> {
   for (let n = 0; n < keys; n += keysPerTxn) {
     const success = Array.from({ length: keysPerTxn }, (_, i) => ({
@@ -40,7 +40,7 @@ function* fill(keys: number): Generator<Request> {
   }
 }
 
-/** Writes so many keys, and looks that every member has them. */
+/** Writes the keys, and checks that every member has them. */
 export async function fillWith(keys: number, { addresses }: Cluster): Promise<void> {
   const filled = await runOnce({ addresses, callers: 16 }, fill(keys));
   if (filled.failed > 0) throw new Error(`the store could not be filled: ${filled.complaints().join('; ')}`);
@@ -91,7 +91,7 @@ const dataSize: Row = {
   },
 };
 
-/** Milliseconds from the start of a member that is killed before to its first answer to a linearizable read. */
+/** Kills and restarts a member. Returns the milliseconds from its start until it serves a linearizable read. */
 export async function restartOf(cluster: Cluster, member: MemberPlan, keys: number): Promise<number> {
   await cluster.signal(member, 'SIGKILL');
   const began = performance.now();
@@ -99,7 +99,7 @@ export async function restartOf(cluster: Cluster, member: MemberPlan, keys: numb
   const last = keys - 1;
   const key = Buffer.from(keyOf(last));
   await until(
-    'a member that was started again answers',
+    'the restarted member responds',
     async () => {
       const answer = await ask(member.client, kvService.range, { key }, patienceMs).catch(() => undefined);
       return answer?.kvs[0]?.value.equals(valueAt(last));
@@ -113,7 +113,7 @@ export async function restartOf(cluster: Cluster, member: MemberPlan, keys: numb
 const restart: Row = {
   name: 'restart-million-keys',
   about:
-    'from the start of a follower with a million keys (quick: 100,000) that was killed to its first answer to a linearizable read: median of three',
+    'restart of a killed follower with a million keys (quick: 100,000), until it serves a linearizable read: median of three',
   unit: 's',
   better: 'lower',
   bar: 1,

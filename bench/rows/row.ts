@@ -2,26 +2,26 @@ import type { Cluster } from '../cluster/cluster.js';
 
 /** What one row measured in one run of one store. */
 export interface Measured {
-  /** What the table shows. */
+  /** The value shown in the table. */
   readonly value: number;
-  /** Whatever else was seen; for the file of results. */
+  /** Additional measurements for the results file. */
   readonly details?: Readonly<Record<string, number>>;
-  /** What went wrong, in sentences. With any of them this is not a result. */
+  /** Failure messages. Any failure invalidates the result. */
   readonly failures: readonly string[];
 }
 
 export interface Setting {
   readonly cluster: Cluster;
-  /** How long a load is measured, and how long it runs before. */
+  /** The duration of the measurement, which follows a warm-up of `warmUpMs`. */
   readonly ms: number;
   readonly warmUpMs: number;
-  /** Everything is to be smaller. */
+  /** Whether this is a quick run, with smaller sizes. */
   readonly quick: boolean;
-  /** How many runs there are in all. */
+  /** The total number of runs. */
   readonly runs: number;
-  /** What a row gave before in the same run; undefined when it did not run. */
+  /** Returns an earlier row's value in the same run, or undefined if it did not run. */
   earlier(row: string, store: 'etcd' | 'quorate'): number | undefined;
-  /** What the rows of one run tell each other, of either store. */
+  /** Values shared between the rows and stores of one run. */
   readonly notes: Map<string, number>;
   /** Called when the measured time of a load begins and ends. */
   readonly onBegin?: () => Promise<void>;
@@ -36,13 +36,13 @@ export interface Row {
   readonly about: string;
   readonly unit: Unit;
   readonly better: 'higher' | 'lower';
-  /** What the ratio of Quorate to etcd should reach, or not exceed. */
+  /** The target for the ratio of Quorate to etcd: a minimum or a maximum, depending on `better`. */
   readonly bar?: number;
-  /** The bar is for what Quorate shows, whatever etcd does. */
+  /** Whether `bar` applies to Quorate's own value instead of the ratio. */
   readonly absolute?: boolean;
-  /** The ratio is etcd's divided by Quorate's, and should reach the bar. */
+  /** Whether the ratio is etcd's value divided by Quorate's, with `bar` as its minimum. */
   readonly isCost?: boolean;
-  /** Part of a quick run. */
+  /** Whether the row is part of a quick run. */
   readonly quick?: boolean;
   measure(setting: Setting): Promise<Measured>;
 }

@@ -1,4 +1,4 @@
-/** Puts at a fixed rate: how long they take at half of what etcd can do, and what is left when twice as many come as can be done. */
+/** Fixed-rate puts: latency at half of etcd's peak throughput, and goodput at twice the store's own peak. */
 import { runOpenLoop } from '../loads/open-loop.js';
 import { measureCalls, puts } from './calls.js';
 import { CpuMeter } from './cpu-meter.js';
@@ -7,13 +7,13 @@ import type { Measured, Row, Setting } from './row.js';
 
 const bestRows = ['put-512-spread', 'put-512-leader'] as const;
 const rateNote = 'half of the best rate of puts';
-/** An answer that comes later than this is of no use to anybody. */
+/** A response that takes longer does not count as goodput. */
 const uselessMs = 5_000;
-/** Long enough for the leases to run out several times. */
+/** Long enough for the leases to expire if they are not renewed. */
 const overloadMs = 12_000;
 const quickOverloadMs = 6_000;
 
-/** The better rate of the closed loops of 512 callers, as measured before in this run; if neither was, the first is now. */
+/** Returns the higher throughput of this run's 512-caller put rows. If neither ran, measures the spread one now. */
 async function bestRate(setting: Setting, store: 'etcd' | 'quorate'): Promise<number> {
   const known = bestRows.map((row) => setting.earlier(row, store)).filter((rate) => rate !== undefined);
   if (known.length > 0) return Math.max(...known);
@@ -22,8 +22,7 @@ async function bestRate(setting: Setting, store: 'etcd' | 'quorate'): Promise<nu
 
 export const latencyAtHalf: Row = {
   name: 'put-p99-at-half',
-  about:
-    "99th percentile of a put's latency at half of etcd's best rate, calls due at fixed times, spread over all members",
+  about: "99th percentile of put latency at half of etcd's peak throughput, open loop, spread over all members",
   unit: 'ms',
   better: 'lower',
   bar: 1,
@@ -31,7 +30,7 @@ export const latencyAtHalf: Row = {
   async measure(setting): Promise<Measured> {
     const { cluster, warmUpMs } = setting;
     const store = cluster.kind.name;
-    // etcd comes first in each run, and leaves its rate for Quorate. Where it is left out, half of Quorate's own is taken.
+    // etcd runs first and records its rate for Quorate. Without etcd, half of Quorate's own peak is used.
     const rate = setting.notes.get(rateNote) ?? (await bestRate(setting, store)) / 2;
     setting.notes.set(rateNote, rate);
     const ms = 2 * setting.ms;
@@ -52,7 +51,7 @@ export const latencyAtHalf: Row = {
 
 export const overload: Row = {
   name: 'overload',
-  about: 'puts answered within 5 s while twice as many come as the best rate, in percent of that',
+  about: 'puts acknowledged within 5 s at twice the peak throughput, in percent of that peak',
   unit: '%',
   better: 'higher',
   bar: 80,
@@ -75,7 +74,7 @@ export const overload: Row = {
     const elections = Number(after.term) - Number(before.term);
     const [p50 = Number.NaN, p99 = Number.NaN] = record.latencies.percentiles([0.5, 0.99]);
     const failures = record.complaints();
-    // What etcd does is told, too, but it is not for this bench to judge.
+    // etcd's elections and lost leases are recorded, but do not fail the run.
     if (cluster.kind.name === 'quorate') {
       if (elections > 0) failures.push(`${elections} elections under overload`);
       if (leases.lost > 0) failures.push(`${leases.lost} leases lost under overload`);

@@ -1,4 +1,4 @@
-/** How long it takes from a change to those who watch it. */
+/** The latency from a change to its watchers. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { type FanOut, WatchedChanges } from '../loads/watched-changes.js';
 import { CpuMeter } from './cpu-meter.js';

@@ -1,7 +1,8 @@
 /**
- * Three members beside three ZooKeepers, called by one client over 64 connections. The two take turns, and a row has the medians of its runs.
+ * Compares three members with three ZooKeeper servers, using one client with 64 connections. Runs alternate between the
+ * two, and each row shows the medians.
  *
- *   npm run bench -- zookeeper [--runs 3] [--seconds 3] [--warm-up 15] [--only setData] [--profile]
+ *    npm run bench -- zookeeper [--runs 3] [--seconds 3] [--warm-up 15] [--only setData] [--profile]
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { parseArgs } from 'node:util';
@@ -30,13 +31,13 @@ const { values } = parseArgs({
 });
 const seconds = Number(values.seconds);
 const connections = 64;
-/** Calls under way on each connection. */
+/** Requests in flight per connection. */
 const depths = [1, 16];
 const value = Buffer.alloc(256, 'v');
 
 interface Load {
   readonly op: keyof typeof Op;
-  /** Nodes pile up, so its warm-up is short. That of the load before it has compiled nearly the same code. */
+  /** The load accumulates znodes, so its warm-up is short. The previous load has warmed up nearly the same code. */
   readonly grows?: boolean;
   write(out: JuteWriter, ownPath: string): unknown;
 }
@@ -58,7 +59,7 @@ interface Store {
 
 interface Sample {
   readonly rate: number;
-  /** Of the three servers together, for one call. */
+  /** CPU time per request, summed over the three servers. */
   readonly cpuMicroseconds: number;
 }
 
@@ -82,7 +83,7 @@ async function measure({ clients, pids }: Store, load: Load, depth: number, forS
     const write = (out: JuteWriter) => load.write(out, path);
     for (; performance.now() - begunAt < forSeconds * 1_000; calls++) {
       const { code } = await wire.call(Op[load.op], write);
-      if (code !== 0) throw new Error(`${load.op} has failed with ${code}`);
+      if (code !== 0) throw new Error(`${load.op} failed with code ${code}`);
     }
   };
   await Promise.all(
@@ -103,7 +104,7 @@ async function rowOf(stores: readonly Store[], load: Load, depth: number): Promi
   return [load.op, String(depth), ...rates, ...medians('cpuMicroseconds').map((each) => `${each.toFixed(1)} µs`)];
 }
 
-/** Where the time of the leader goes meanwhile. */
+/** Profiles the leader while `run` executes. */
 async function profileOf(cluster: TestCluster, run: () => Promise<unknown>): Promise<string> {
   const pid = cluster.pid(await cluster.leader());
   const file = `${cluster.directory}/${pid}`;
@@ -117,9 +118,9 @@ async function profileOf(cluster: TestCluster, run: () => Promise<unknown>): Pro
 
 if (missingZooKeeper) throw new Error(missingZooKeeper);
 const chosen = loads.filter(({ op }) => op === (values.only ?? op));
-if (chosen.length === 0) throw new Error(`--only is one of ${loads.map(({ op }) => op).join(', ')}`);
+if (chosen.length === 0) throw new Error(`--only must be one of ${loads.map(({ op }) => op).join(', ')}`);
 
-// With limits, members run file by file, so that a profile names the files.
+// Setting `limits` makes members run unbundled, so that the profile shows file names.
 const cluster = await TestCluster.prepare({ timers: 'default', ...(values.profile && { limits: {} }) });
 if (values.profile) {
   process.env.NODE_OPTIONS = `--import ${new URL('../profile/agent.mjs', import.meta.url)}`;
@@ -129,14 +130,14 @@ let real: RealZooKeeper | undefined;
 try {
   for (const { name } of cluster.members) cluster.boot(name);
   await cluster.leader();
-  // The heap that its own start script gives it.
+  // The default heap size of ZooKeeper's start script.
   real = await RealZooKeeper.start(3, ['-Xmx1000m']);
   const pids = cluster.members.map(({ name }) => cluster.pid(name));
   const [theirs, ours] = [await connectTo(real.endpoints, real.pids), await connectTo(cluster.endpoints, pids)];
-  const rows = [['', 'under way', 'ZooKeeper', 'Quorate', 'ratio', 'CPU of ZooKeeper', 'of Quorate']];
+  const rows = [['', 'in flight', 'ZooKeeper', 'Quorate', 'ratio', 'ZooKeeper CPU', 'Quorate CPU']];
   for (const load of chosen) {
     for (const depth of depths) {
-      console.log(`${load.op}, ${depth} under way`);
+      console.log(`${load.op}, ${depth} in flight`);
       rows.push(await rowOf([theirs, ours], load, depth));
       if (values.profile) console.log(await profileOf(cluster, () => measure(ours, load, depth)));
     }
