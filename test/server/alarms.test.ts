@@ -1,4 +1,4 @@
-/** An alarm as each door shows it, and what becomes of calls to the member that it is about. */
+/** How each protocol reports an alarm, and how the affected member handles requests. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Code } from '../../src/base/errors.js';
 import type { MemberId } from '../../src/base/ids.js';
@@ -18,7 +18,7 @@ const document = { namespace: 'prod', key: 'a' };
 const alarm = (member: number) =>
   ({ kind: 'corrupt', member: member as MemberId, since: 5_000, message: `see to n${member}` }) as const;
 
-test('is told by every member, and those that it is not about serve on', async () => {
+test('every member reports an alarm, and unaffected members keep serving', async () => {
   api.replica.alarms = [alarm(3)];
   expect((await api.client.call(clusterService.status, {})).alarms).toEqual([
     { kind: 'corrupt', memberId: 3, member: 'n3', sinceMs: 5_000, message: 'see to n3' },
@@ -35,7 +35,7 @@ test('is told by every member, and those that it is not about serve on', async (
   await api.client.call(configService.put, document);
 });
 
-test('sends the callers of a member that a majority is against to others, but those who ask about members', async () => {
+test('a member that has diverged from the majority rejects all requests except cluster queries', async () => {
   await api.client.call(configService.put, document);
   const watch = collect(api.client.serverStream(configService.watch, { namespace: 'prod' }));
   await until('the watch is open', () => api.replica.hub.size === 1);

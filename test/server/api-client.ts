@@ -1,4 +1,4 @@
-/** A client of grpc-js for tests of the protocols: nothing between the test and the wire but the codec. */
+/** A thin grpc-js client for protocol tests, without retries or other client logic. */
 import {
   type CallOptions,
   Client,
@@ -18,11 +18,11 @@ import { ErrorInfo, Status } from '../../src/wire/proto/gen/rpc.js';
 import type { Method } from '../../src/wire/proto/schema.js';
 import { FakeReplica } from '../support/fake-replica.js';
 
-/** What a failed call says on the wire. */
+/** The gRPC status of a failed call. */
 export interface WireError {
   readonly code: number;
   readonly text: string;
-  /** Undefined: the status has no details of this product. */
+  /** Undefined if the status has no Quorate error details. */
   readonly reason: string | undefined;
   readonly metadata: Readonly<Record<string, string>>;
 }
@@ -50,7 +50,7 @@ export class ApiClient {
     return method.response.decode(bytesOfAnswer);
   }
 
-  /** Sends any bytes to any path. `onStarted` gets what cancels the call. */
+  /** Sends raw bytes to any path. `onStarted` receives a function that cancels the call. */
   send(
     path: string,
     request: Buffer,
@@ -75,7 +75,7 @@ export class ApiClient {
     });
   }
 
-  /** The error that the call fails with. */
+  /** Makes a call that must fail and returns its error. */
   async failure<Req extends object>(
     method: Method<Req, object, object, object>,
     request: Req,
@@ -90,7 +90,10 @@ export class ApiClient {
     throw new Error('the call did not fail');
   }
 
-  /** The same with a deadline of which only the member knows: it answers a moment before, which on a busy machine would be too late for the caller. */
+  /**
+   * Like `failure`, with a deadline that only the member enforces. The member responds just before the deadline, which
+   * on a busy host could be too late for a client-side timer.
+   */
   failureWithin<Req extends object>(
     ms: number,
     method: Method<Req, object, object, object>,
@@ -140,12 +143,12 @@ export function wireError(error: ServiceError): WireError {
   const status = Status.decode(details);
   const value = status.details[0]?.value;
   if (!Buffer.isBuffer(value) || status.code !== error.code || status.message !== error.details)
-    throw new Error('the rich details do not say the same as the status');
+    throw new Error('the rich error details do not match the status');
   const info = ErrorInfo.decode(value);
   return { code: error.code, text: error.details, reason: info.reason, metadata: info.metadata };
 }
 
-/** The serving half of a member, not yet started. */
+/** Assembles a member's API server without starting it. */
 export function apiServer(replica: FakeReplica, options: Partial<ApiOptions>) {
   const { calls, port, components } = assembleApi({
     address: '127.0.0.1:0',
@@ -173,7 +176,7 @@ export function apiServer(replica: FakeReplica, options: Partial<ApiOptions>) {
   };
 }
 
-/** A running server on a free port over a fake replica, with a client. */
+/** A running API server on a free port, backed by a fake replica, with a client. */
 export interface Api {
   readonly replica: FakeReplica;
   readonly server: ReturnType<typeof apiServer>;
@@ -201,7 +204,7 @@ export async function startApi(
   };
 }
 
-/** All messages of a stream, and the error that ended it. */
+/** Collects all messages of a stream and the error that ended it. */
 export async function collect<Req, Res>(
   stream: ClientReadableStream<Res> | ClientDuplexStream<Req, Res>,
 ): Promise<{ messages: Res[]; error: WireError | undefined }> {

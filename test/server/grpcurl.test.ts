@@ -1,4 +1,4 @@
-/** grpcurl, which knows nothing of the API but what reflection tells it. */
+/** Tests with grpcurl, which knows the API only through reflection. */
 import { loadSync } from '@grpc/proto-loader';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { pathOf, publicFiles } from '../../src/server/grpc/reflection.js';
@@ -17,7 +17,7 @@ describe.skipIf(missing !== undefined)('grpcurl', () => {
   });
   afterAll(() => api.stop());
 
-  /** What it prints. */
+  /** Runs grpcurl and returns its output. */
   async function grpcurl(options: readonly string[], ...what: readonly string[]): Promise<string> {
     const { code, output } = await runTool('grpcurl', ['-plaintext', ...options, address, ...what]);
     expect(code, what.join(' ')).toBe(0);
@@ -27,7 +27,7 @@ describe.skipIf(missing !== undefined)('grpcurl', () => {
     return JSON.parse(await grpcurl(['-d', JSON.stringify(request)], method)) as Record<string, unknown>;
   }
 
-  test('lists and describes every service, and what it takes', async () => {
+  test('lists and describes every service and its request types', async () => {
     const services = (await grpcurl([], 'list')).trim().split('\n');
     const files = loadSync(publicFiles.map(pathOf), { includeDirs: [pathOf('.')] });
     const declared = Object.entries(files).flatMap(([name, definition]) => ('format' in definition ? [] : name));
@@ -67,7 +67,7 @@ describe.skipIf(missing !== undefined)('grpcurl', () => {
     expect(instances).toMatchObject([instance]);
   });
 
-  test("calls etcd's API, and asks for the health", async () => {
+  test('calls the etcd API and the health service', async () => {
     const pair = { key: 'YQ==', value: 'Yg==' };
     await call('etcdserverpb.KV/Put', pair);
     expect(await call('etcdserverpb.KV/Range', { key: pair.key })).toMatchObject({ kvs: [pair], count: '1' });

@@ -56,17 +56,17 @@ async function next(stream: ClientReadableStream<HealthService>): Promise<string
 
 describe('grpc.health.v1.HealthService', () => {
   test.each(['', 'quorate.v1.ConfigService', 'quorate.v1.RegistryService', 'quorate.v1.ClusterService'])(
-    'says SERVING for %j when there is a leader',
+    'reports SERVING for %j when there is a leader',
     async (name) => {
       expect(await check(name)).toBe('SERVING');
     },
   );
 
-  test('does not know other services', async () => {
+  test('returns NOT_FOUND for unknown services', async () => {
     await expect(check('nope')).rejects.toMatchObject({ code: Code.NOT_FOUND });
   });
 
-  test('follows the member: no leader, recovering', async () => {
+  test('reports NOT_SERVING without a leader and during recovery', async () => {
     const stream = watch('quorate.v1.ConfigService');
     stream.on('error', () => {});
     expect(await next(stream)).toBe('SERVING');
@@ -83,7 +83,7 @@ describe('grpc.health.v1.HealthService', () => {
     stream.cancel();
   });
 
-  test('tells those who watch that the member stops, and does not hold it up', async () => {
+  test('notifies watchers of a shutdown without delaying it', async () => {
     const stream = watch();
     stream.on('error', () => {});
     expect(await next(stream)).toBe('SERVING');

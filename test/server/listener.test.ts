@@ -8,7 +8,7 @@ import { Listener } from '../../src/server/listener.js';
 const systemAllows = process.platform === 'linux' ? Number(readFileSync('/proc/sys/net/core/somaxconn', 'utf8')) : 0;
 
 it.skipIf(systemAllows < limits.listenBacklog)(
-  'loses no connection of a burst that comes while the member is busy',
+  'loses no connection from a burst that arrives while the member is busy',
   async () => {
     const listener = new Listener('127.0.0.1:0', Connections.unbounded(), (socket) => socket.end('welcome'));
     await listener.open();
@@ -18,7 +18,7 @@ it.skipIf(systemAllows < limits.listenBacklog)(
       for (let i = 0; i < ${burst}; i++)
         require('node:net').connect(${listener.port}, '127.0.0.1', () => ++connected === ${burst} && process.exit(0));
       setTimeout(() => { console.log(connected); process.exit(1); }, 10_000)`;
-    // Nothing is accepted while this waits.
+    // spawnSync blocks the event loop, so no connection is accepted in the meantime.
     const { status, stdout } = spawnSync(process.execPath, ['-e', client], { encoding: 'utf8' });
     expect({ status, stdout }).toEqual({ status: 0, stdout: '' });
     listener.destroy();

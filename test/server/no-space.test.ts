@@ -1,4 +1,4 @@
-/** The data take all the memory that there is for them: what each way to write says to that, at both protocols. */
+/** How each write path of the native and etcd APIs responds when the memory quota is exhausted. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Code } from '../../src/base/errors.js';
 import { since } from '../../src/base/levels.js';
@@ -32,9 +32,9 @@ const other = Buffer.from('other');
 const document = { namespace: 'prod', key: 'url', value: Buffer.from('text') };
 const instance = { namespace: 'prod', service: 'web', id: 'i1', address: '10.0.0.1', port: 80 };
 
-describe('nothing new is taken', () => {
+describe('new data is rejected', () => {
   const own = { code: Code.RESOURCE_EXHAUSTED, reason: 'NO_SPACE' };
-  test('by the services of this project', async () => {
+  test('by the native API', async () => {
     const { client } = api;
     expect(await client.failure(configService.put, { ...document, key: 'new' })).toMatchObject({
       ...own,
@@ -48,14 +48,14 @@ describe('nothing new is taken', () => {
     expect(await client.failure(registryService.putService, { settings })).toMatchObject(own);
   });
 
-  test("by etcd's, in its words", async () => {
+  test("by the etcd API, with etcd's error message", async () => {
     const { client } = api;
     const noSpace = { code: Code.RESOURCE_EXHAUSTED, text: 'etcdserver: mvcc: database space exceeded' };
     const put = { request: 'request_put', request_put: { key: other, value: other } } as const;
     expect(await client.failure(kvService.put, { key: other })).toMatchObject(noSpace);
     expect(await client.failure(kvService.txn, { success: [put] })).toMatchObject(noSpace);
     expect(await client.failure(leaseService.leaseGrant, { TTL: '60' })).toMatchObject(noSpace);
-    // These two services of etcd answer with the text alone.
+    // etcd's lock and election services return only the message, without the status code.
     const { text } = noSpace;
     expect(await client.failure(lockService.lock, { name: other, lease: '7' })).toMatchObject({ text });
     expect(await client.failure(electionService.campaign, { name: other, lease: '7' })).toMatchObject({ text });
@@ -66,7 +66,7 @@ describe('nothing new is taken', () => {
   test.each([
     ['NO_SPACE', since.noSpace],
     ['OVERLOADED', since.first],
-  ])('by bulk writes, one by one, as %s at level %i', async (reason, level) => {
+  ])('by bulk writes, per operation, as %s at feature level %i', async (reason, level) => {
     if (level > since.first) api.replica.level = level;
     api.replica.apply({ kind: 'leaseKeepAlive', ids: [] });
     const stream = api.client.bidi(bulkService.write);
@@ -92,7 +92,7 @@ describe('nothing new is taken', () => {
   });
 });
 
-test('what is there may change, be kept alive and go, and then there is room', async () => {
+test('existing data can be updated, renewed and deleted, which frees space', async () => {
   const { client, replica } = api;
   await client.call(kvService.put, { key, value: Buffer.from('new') });
   const rename = [
@@ -112,7 +112,7 @@ test('what is there may change, be kept alive and go, and then there is room', a
   await client.call(kvService.put, { key });
 });
 
-test('the alarm is told everywhere, ends by itself, and takes nobody the reads', async () => {
+test('the alarm is reported by every API, clears automatically and does not block reads', async () => {
   const { client, replica, server } = api;
   const alarms = async (action: AlarmAction = AlarmAction.GET) =>
     (await client.call(maintenanceService.alarm, { action })).alarms;

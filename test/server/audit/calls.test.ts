@@ -1,4 +1,4 @@
-/** What calls leave in the audit, and how the client and the command read it. */
+/** The audit records that requests produce, and how the client and the CLI read them. */
 import { existsSync, rmSync } from 'node:fs';
 import { Metadata } from '@grpc/grpc-js';
 import { expect, it, onTestFinished, vi } from 'vitest';
@@ -39,7 +39,7 @@ async function start(settings?: Partial<AuditSettings>) {
 const put = (key: string) => ({ key: btoa(key), value: btoa('SECRET') });
 const refused = (call: Promise<unknown>) => expect(call).rejects.toThrow();
 
-it.each(['auto', 'off'] as const)('writes nothing without users, or when told so: %s', async (mode) => {
+it.each(['auto', 'off'] as const)('writes nothing without authentication or when disabled: %s', async (mode) => {
   const { member, replica, as } = await start({ mode });
   await as().config.put('prod/a', '1');
   if (mode === 'off') await as().auth.enable('root', 'SECRET');
@@ -48,7 +48,7 @@ it.each(['auto', 'off'] as const)('writes nothing without users, or when told so
   expect(replica.submitted.map(({ kind }) => kind)).not.toContain('auditHeads');
 });
 
-it('tells of users from enable to disable, without a secret', async () => {
+it('records user management from enable to disable, without secrets', async () => {
   const { member, as, http } = await start();
   await as().auth.enable('root', 'SECRET');
   await refused(as().auth.login('SECRET', 'root'));
@@ -93,7 +93,7 @@ it('tells of users from enable to disable, without a secret', async () => {
   expect(member.text.replace(/^\{"seal".*/gm, '')).not.toMatch(/SECRET|[\w+-]{32}/);
 });
 
-it('has one line for a refusal, a count for its repeats, and none if the catch-up brings the grant', async () => {
+it('records a denial once, counts repeats, and records nothing if catching up brings the permission', async () => {
   const { member, users, replica, etcd } = await start();
   const { name, secret } = users.enable().with();
   for (let count = 0; count < 4; count++) await etcd('kv/put', '', put('a"\n\\\xff'));
@@ -113,7 +113,7 @@ it('has one line for a refusal, a count for its repeats, and none if the catch-u
   ]);
 });
 
-it('tells of a write whose caller hangs up, and of one that is refused when applied', async () => {
+it('records a write whose client disconnects, and a write that is denied when applied', async () => {
   const { member, users, replica, etcd } = await start();
   const { name, secret } = users.enable().with('key write *');
   replica.quorum = false;
@@ -128,7 +128,7 @@ it('tells of a write whose caller hangs up, and of one that is refused when appl
   expect(await member.told()).toEqual(['user1: key put gone unknown', 'user1: key put late PERMISSION_DENIED']);
 });
 
-it('has the branch that a txn took, and each operation of a bulk packet with its revision', async () => {
+it('records the branch that a txn took, and each bulk operation with its revision', async () => {
   const { member, users, replica, etcd, as } = await start();
   const { secret } = users.enable().with('key readwrite k*');
   const nested = { request_txn: { success: [{ request_delete_range: { key: btoa('kx'), range_end: btoa('ky') } }] } };
@@ -147,7 +147,7 @@ it('has the branch that a txn took, and each operation of a bulk packet with its
   ]);
 });
 
-it('tells of refused keep-alives only', async () => {
+it('records keep-alives only when they are denied', async () => {
   const { member, users, api, etcd } = await start();
   const [owner, other] = [users.enable().with('key write a'), users.with('key write b')];
   await etcd('lease/grant', owner.secret, { ID: 10, TTL: 60 });
@@ -164,7 +164,7 @@ it('tells of refused keep-alives only', async () => {
   ]);
 });
 
-it("tells of members, the leader, the level, snapshots, and Consul's records", async () => {
+it('records membership changes, leadership transfers, upgrades, backups and Consul writes', async () => {
   const { member, users, as, etcd, http } = await start();
   const root = users.enable().session('root');
   await etcd('cluster/member/remove', root, { ID: 3 });
@@ -184,7 +184,7 @@ it("tells of members, the leader, the level, snapshots, and Consul's records", a
   ]);
 });
 
-it.each([false, true])('tells of reads with the setting, also of what is not there: %s', async (reads) => {
+it.each([false, true])('records reads, including misses, only if enabled: %s', async (reads) => {
   const { member, users, as } = await start({ reads });
   const { config } = as(users.enable().session('root'));
   await config.put('prod/a', '1');
@@ -194,7 +194,7 @@ it.each([false, true])('tells of reads with the setting, also of what is not the
   expect(await member.told()).toEqual(['root: config put prod/a ok', ...read]);
 });
 
-it('the command merges the members by time, names the silent one, and fails on a finding', async () => {
+it('the CLI merges records by time, reports unreachable members and fails on a finding', async () => {
   const [one, two] = [await start(), await start()];
   const addresses = [one.address, two.address, `127.0.0.1:${(await freePorts(1))[0]}`];
   const members = one.replica.members.map((each, at) => ({ ...each, clientAddress: addresses[at] }));
@@ -233,7 +233,7 @@ it('the command merges the members by time, names the silent one, and fails on a
   });
 });
 
-it('tells of a write that was on its way when users came on, and of none before', async () => {
+it('records a write that was in flight when authentication was enabled, but no earlier one', async () => {
   const { member, users, replica, etcd } = await start();
   const token = users.token(users.with('key write *').name, 'ci');
   await etcd('kv/put', token, put('before'));
@@ -249,7 +249,7 @@ it('tells of a write that was on its way when users came on, and of none before'
   expect(await member.told()).toEqual(['user1: key put after ok']);
 });
 
-it("tells of each of etcd's watches that is refused or taken away", async () => {
+it('records every etcd watch that is denied or loses its permission', async () => {
   const { member, users, api } = await start();
   const { name, secret } = users.enable().with('key read a');
   const stream = api.client.bidi(watchService.watch, Metadata.fromHttp2Headers({ token: secret }));
@@ -260,7 +260,7 @@ it("tells of each of etcd's watches that is refused or taken away", async () => 
   expect(await member.told()).toEqual(['user1: key read b PERMISSION_DENIED', 'user1: key read a PERMISSION_DENIED']);
 });
 
-it('names a caller by its certificate, if that is of a user', async () => {
+it('identifies a caller by its certificate if the certificate names a user', async () => {
   const [member, ca] = [new Audited(), await authority()];
   const credentials = credentialsOf(await memberTexts(ca, 'n1'));
   const tls = { credentials, minVersion: 'TLSv1.2', certificates: 'required', allowsPlaintext: () => false } as const;

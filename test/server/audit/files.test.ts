@@ -1,4 +1,4 @@
-/** The files of the audit: what verify finds, what it must not take for tampering, and what keeps them bounded. */
+/** Audit log files: tamper detection, false positives and size limits. */
 import { appendFileSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -28,7 +28,7 @@ async function findings({ audit }: Audited, sinceMs = 0): Promise<string[]> {
   return found;
 }
 
-/** Three blocks of two lines and a seal, with their head committed. */
+/** Writes three blocks, each with two lines and a seal, and commits the chain head. */
 async function written(): Promise<[Audited, string]> {
   const member = new Audited({ mode: 'always' });
   for (const name of 'abc') await block(member, `${name}-1`, `${name}-2`);
@@ -52,7 +52,7 @@ function resealed(lines: string[]): string[] {
   });
 }
 
-describe.each(['running', 'stopped', 'killed'])('verify finds what was done while the member was %s', (state) => {
+describe.each(['running', 'stopped', 'killed'])('verify detects tampering done while the member was %s', (state) => {
   it.each<[string, (file: string) => void, RegExp]>([
     ['a changed line', (file) => edit(file, forged), /^changed 4-6$/],
     ['a line cut out', (file) => edit(file, (lines) => lines.toSpliced(3, 1)), /^changed 4-5$/],
@@ -60,7 +60,7 @@ describe.each(['running', 'stopped', 'killed'])('verify finds what was done whil
     ['a cut tail', (file) => edit(file, (lines) => lines.slice(0, 6)), /^cut 7-9$/],
     ['a removed file', (file) => rmSync(file), /^missing 1-9$/],
     ['a rewritten chain', (file) => edit(file, (lines) => resealed(forged(lines))), /^(rewritten 1-9|changed 10-11)$/],
-  ])('%s, after new heads too', async (_what, tamper, expected) => {
+  ])('%s, even after new chain heads are committed', async (_what, tamper, expected) => {
     const [member, file] = await written();
     if (state === 'stopped') await member.audit.stop();
     tamper(file);
@@ -76,7 +76,7 @@ describe.each(['running', 'stopped', 'killed'])('verify finds what was done whil
   });
 });
 
-it('finds lines added to a closed file, and a file that was put there', async () => {
+it('detects lines appended to a closed file, and a planted file', async () => {
   const [member, file] = await written();
   await member.audit.stop();
   edit(file, (lines) => resealed([...lines, ...lines.slice(0, 3)]));
@@ -89,7 +89,7 @@ it.each([
   ['nothing', ''],
   ['a torn line', '{"time":"20'],
   ['a hole before a seal', `${'\0'.repeat(4_096)}"}\n${sealLine('1'.repeat(64))}`],
-])('takes a crash that leaves %s for none, and protects the lines before it', async (_what, tail) => {
+])('does not mistake a crash that leaves %s for tampering, and protects the preceding lines', async (_what, tail) => {
   const [member, file] = await written();
   await block(member, 'd-1');
   appendFileSync(file, tail);
@@ -100,7 +100,7 @@ it.each([
   expect(await findings(member)).toEqual(['cut 10-11']);
 });
 
-it('writes times, revisions and any text as JSON in ASCII', () => {
+it('writes times, revisions and arbitrary text as ASCII-only JSON', () => {
   const [time, text] = [new TimeField(), 'ä"\\\n\u001b😀'];
   for (const revision of [1, 999, 1_000, 1_007, 2_000, 1_999, 2 ** 40]) {
     const line =
@@ -116,7 +116,7 @@ it('writes times, revisions and any text as JSON in ASCII', () => {
   }
 });
 
-it('reads a seal wherever a chunk ends', async () => {
+it('reads a seal across any chunk boundary', async () => {
   const [, file] = await written();
   for (const before of [-1, 0, 1, 40, 75, 76, 77]) {
     edit(file, () => resealed([`${'x'.repeat(chunkBytes - before - 1)}\n`, '{"seal"', 'y\n', '{"seal"']));
@@ -126,7 +126,7 @@ it('reads a seal wherever a chunk ends', async () => {
   }
 });
 
-it('turns files over, keeps them private, and lets no planted file excuse a removal', async () => {
+it('rotates files, keeps them private, and does not let a planted file hide a removal', async () => {
   const member = new Audited({ mode: 'always', fileBytes: 100 });
   for (const name of 'abcdef') await block(member, name);
   expect(await findings(member)).toEqual([]);
@@ -139,7 +139,7 @@ it('turns files over, keeps them private, and lets no planted file excuse a remo
   expect(await findings(member)).toEqual(['missing 1-2', 'unknown 0-0', 'unknown 0-0']);
 });
 
-it('commits a head each minute if it has moved, and forgets those of other clusters', async () => {
+it('commits the chain head every minute if it changed, and drops heads from other clusters', async () => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
   onTestFinished(() => void vi.useRealTimers());
   const [member] = await written();
@@ -156,7 +156,7 @@ it('commits a head each minute if it has moved, and forgets those of other clust
   expect([auth.revision, replica.machine.revision, replica.submitted.length]).toEqual(before);
 });
 
-it('takes heads from members only', async () => {
+it('accepts chain heads only from members', async () => {
   const { replica } = new Audited();
   const command = { kind: 'auditHeads', member: replica.memberId, heads: [], oldest: 'z', gone: [] } as const;
   const outcome = await new Promise((resolve) =>
@@ -165,7 +165,7 @@ it('takes heads from members only', async () => {
   expect(outcome).toMatchObject({ result: { reason: 'PERMISSION_DENIED' } });
 });
 
-it('lists each line once, over pages, chunks and files', async () => {
+it('lists each line once across pages, chunks and files', async () => {
   const member = new Audited({ mode: 'always', fileBytes: 200_000 });
   const names = Array.from({ length: 4_000 }, (_, at) => `key-${at}`);
   for (const at of [0, 2_500]) await block(member, ...names.slice(at, at + 2_500));
@@ -181,7 +181,7 @@ it('lists each line once, over pages, chunks and files', async () => {
   await expect(member.entries({ pageToken: '../x:1' })).rejects.toMatchObject({ reason: 'INVALID_PAGE_TOKEN' });
 });
 
-it('selects by name, also the ranges that hold it, and by time', async () => {
+it('filters by name, including ranges that contain the name, and by time', async () => {
   const member = new Audited({ mode: 'always' });
   await block(member, 'a/1', 'a/*', 'a c', 'b/%C3%A4', 'ab');
   const named = async (what: string) => (await member.entries({ what })).map(({ name }) => name);
@@ -191,7 +191,7 @@ it('selects by name, also the ranges that hold it, and by time', async () => {
   expect(await member.entries({ sinceMs: Date.now() + 1 })).toEqual([]);
 });
 
-it('goes on when the disk refuses, and records the gap', async () => {
+it('survives a disk error and records the gap', async () => {
   const member = new Audited({ mode: 'always' });
   writeFileSync(member.directory, 'in the way');
   await block(member, 'a', 'b');
@@ -202,7 +202,7 @@ it('goes on when the disk refuses, and records the gap', async () => {
   expect(await findings(member)).toEqual([]);
 });
 
-it('holds a bounded amount for a disk that is stuck, and warns once', async () => {
+it('bounds its buffer while the disk is stuck, and warns once', async () => {
   const warn = vi.fn();
   const append = vi.fn(() => new Promise<void>(() => {}));
   const lines = new LineBuffer({ append }, new Actor('n1', ann), { ...silentLog, warn });
@@ -214,7 +214,7 @@ it('holds a bounded amount for a disk that is stuck, and warns once', async () =
   expect([append.mock.calls.length, lines.lost, warn.mock.calls.length]).toEqual([1, 100 - 1 - 16, 1]);
 });
 
-it('folds a flood into few lines that count all of it, and still tells of users', () => {
+it('aggregates a flood of denials into a few counted lines, and still records named users', () => {
   const lines: { count?: number }[] = [];
   const refusals = new DeniedRequests((text) => lines.push(JSON.parse(`{${text}`)));
   const flood = (): void => {

@@ -18,7 +18,7 @@ export const everything: ListAuditRequest = {
   pageToken: '',
 };
 
-/** The audit of a member, in a directory that goes with the test. */
+/** A member's audit log in a temporary directory that is removed after the test. */
 export class Audited {
   readonly replica = new FakeReplica();
   readonly users = new Users(this.replica);
@@ -34,7 +34,7 @@ export class Audited {
     });
   }
 
-  /** As after kill -9, unless it was stopped. */
+  /** Restarts the audit log. Unless it was stopped first, this simulates kill -9. */
   restart(): Audit {
     const usual = { mode: 'auto', reads: false, directory: this.directory, fileBytes: 1 << 26, files: 3 } as const;
     this.audit = new Audit(this.replica, silentLog, { ...usual, ...this.settings });
@@ -52,7 +52,7 @@ export class Audited {
     return this.files.map((file) => readFileSync(file, 'latin1')).join('');
   }
 
-  /** Oldest first. */
+  /** Returns the entries, oldest first. */
   async entries(filter: Partial<ListAuditRequest> = {}) {
     return (await this.audit.list({ ...everything, ...filter })).entries.reverse();
   }

@@ -18,6 +18,6 @@ it.each([
   expect(settings.members.map((member) => auditDirectoryOf(settings, member))).toEqual([path.resolve(directory)]);
 });
 
-it.each(['mode: yes', 'files: 1', 'size: 1KiB', 'directory: ""'])('refuses %s', (text) => {
+it.each(['mode: yes', 'files: 1', 'size: 1KiB', 'directory: ""'])('rejects %s', (text) => {
   expect(() => parse(text)).toThrow(`audit.${text.split(':')[0]} must`);
 });

@@ -1,4 +1,4 @@
-/** What the machine makes of commands by who has asked for them, through the bytes of the log. */
+/** How the state machine authorizes commands by principal, after a round trip through the log encoding. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { ANONYMOUS, type Key, type LeaseId, type Principal } from '../../../src/base/ids.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
@@ -39,7 +39,7 @@ const apply = (principal: Principal, command: Command, requestId = '') =>
   );
 const denied = { reason: 'PERMISSION_DENIED' };
 
-it('refuses what was sent before users were turned on, and users before their level', async () => {
+it('rejects commands sent before authentication was enabled, and user changes below their feature level', async () => {
   expect(await apply(ANONYMOUS, put('a'))).toMatchObject({ reason: 'LOGIN_REQUIRED' });
   const old = new FakeReplica();
   expect(old.apply({ kind: 'changeAuth', change: { action: 'addUser', user: 'ann' } }).result).toMatchObject({
@@ -48,7 +48,7 @@ it('refuses what was sent before users were turned on, and users before their le
   old.hub.close();
 });
 
-it('does not remember a refusal, and remembers a write whose right is gone', async () => {
+it('does not deduplicate a denial, but deduplicates a write whose permission was later revoked', async () => {
   const ann = userWith();
   expect(await apply(ann, put('a'), 'id')).toMatchObject(denied);
   users.grant('user1', 'key write a');
@@ -58,13 +58,13 @@ it('does not remember a refusal, and remembers a write whose right is gone', asy
   expect(await apply(ANONYMOUS, put('a'), `${ann}:id`)).toMatchObject({ reason: 'LOGIN_REQUIRED' });
 });
 
-it('judges each operation of bulk writes, in streams that are apart by user', async () => {
+it('authorizes each bulk operation, and keeps the streams of different users apart', async () => {
   const packet: Command = { kind: 'bulk', stream: 's', first: 1, acknowledged: 0, operations: [put('a'), put('b')] };
   expect(await apply(userWith('key write a'), packet)).toMatchObject({ refusals: [{ position: 1, error: denied }] });
   expect(await apply(userWith('key write b'), packet)).toMatchObject({ refusals: [{ position: 0, error: denied }] });
 });
 
-it('leaves a lease to those who may write all its keys', async () => {
+it('allows using a lease only to callers who may write all its keys', async () => {
   const [ann, both] = [userWith('key write a*'), userWith('key write a c')];
   await apply(ann, { kind: 'leaseGrant', id: lease, ttlMs: 9_000 });
   for (const key of ['a1', 'a2', 'a3']) expect(await apply(ann, put(key, lease))).toMatchObject({ kind: 'put' });
@@ -75,7 +75,7 @@ it('leaves a lease to those who may write all its keys', async () => {
   expect(await apply(ANONYMOUS, renewals)).toMatchObject({ ttlsMs: [-1, 9_000, -1] });
 });
 
-it('does not look at all keys of a lease for each put', async () => {
+it('does not check every key of a lease on each put', async () => {
   const ann = userWith('key write *');
   await apply(ann, { kind: 'leaseGrant', id: lease, ttlMs: 9_000 });
   const allows = vi.spyOn(Rights.prototype, 'allows');
@@ -83,7 +83,7 @@ it('does not look at all keys of a lease for each put', async () => {
   expect(allows.mock.calls.length).toBeLessThan(3 * 200);
 });
 
-it('lets no compare over all keys tell of a document', async () => {
+it('does not leak a document through a range compare', async () => {
   const content = { value: Buffer.from('secret'), contentType: '', sha256: '' };
   const changes = [{ namespace: 'prod', key: 'a', content, ifVersion: undefined }];
   replica.apply({ kind: 'configPublish', changes, preconditions: [], author: '', comment: '', publishedAtMs: 0 });

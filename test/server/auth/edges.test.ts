@@ -1,4 +1,4 @@
-/** What a caller with few rights can neither reach nor make a member spend. */
+/** A caller with few permissions can neither reach other data nor exhaust a member's resources. */
 import { Metadata } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { ANONYMOUS, type Key } from '../../../src/base/ids.js';
@@ -24,7 +24,7 @@ afterEach(() => {
 
 const as = (token: string) => Metadata.fromHttp2Headers({ token });
 
-it('a page token that the caller has made leads to nothing outside its list', async () => {
+it('a forged page token gives no access outside its list', async () => {
   const { client, replica } = api;
   const [namespace, root] = ['prod', as(users.session('root'))];
   for (const key of ['db/password', 'web/a']) await client.call(configService.put, { namespace, key }, {}, root);
@@ -34,7 +34,7 @@ it('a page token that the caller has made leads to nothing outside its list', as
   await expect(listed).rejects.toMatchObject({ reason: 'INVALID_PAGE_TOKEN' });
 });
 
-it('a stream ends when its token does', async () => {
+it('a stream ends when its token expires', async () => {
   const stream = api.client.bidi(registryService.keepAlive, as(users.token('root', 'short', [], 60_000)));
   const ended = collect(stream);
   await until('it is open', () => api.server.calls.open.size === 1);
@@ -42,7 +42,7 @@ it('a stream ends when its token does', async () => {
   expect((await ended).error?.reason).toBe('INVALID_TOKEN');
 });
 
-it('new passwords wait in a bounded line, one at a time beside the logins', async () => {
+it('new passwords are hashed one at a time from a bounded queue, separate from logins', async () => {
   const { secret } = users.with();
   const hash = vi.spyOn(api.server.calls.authenticator.hasher, 'hash').mockReturnValue(new Promise(() => {}));
   const changes = Array.from({ length: limits.waitingPasswords + 1 }, () =>
@@ -52,7 +52,7 @@ it('new passwords wait in a bounded line, one at a time beside the logins', asyn
   expect(hash).toHaveBeenCalledOnce();
 });
 
-it('callers with the same roles and grants share their rights', () => {
+it('callers with the same roles and grants share one permission set', () => {
   const { name: role } = users.with('key read *');
   users.change({ action: 'addUser', user: 'bob', roles: [role] });
   for (const user of [role, 'bob']) for (const key of ['a', 'b']) users.token(user, key, [`key read ${key}`]);
@@ -61,7 +61,7 @@ it('callers with the same roles and grants share their rights', () => {
   expect(new Set(callers.map(({ id }) => auth.rightsOf(id, 0))).size).toBe(3);
 });
 
-it('a refusal escapes no more of a key than it shows', () => {
+it('a permission error escapes only the part of a key that it shows', () => {
   const key = '\xff'.repeat(5_000) as Key;
   const escapes = vi.spyOn(String.prototype, 'toUpperCase');
   const { metadata } = denied(api.replica.machine.auth, ANONYMOUS, need.keys('read', key, key));

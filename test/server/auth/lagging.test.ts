@@ -1,4 +1,4 @@
-/** A member that learns of users only while a call waits at it, as one does that has just joined. */
+/** A member that learns that authentication is enabled only while a request is pending, as after joining. */
 import { Metadata } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { type Key, NO_LEASE } from '../../../src/base/ids.js';
@@ -19,7 +19,7 @@ it.each([
   ['good', 'prod', 'ok'],
   ['good', 'other', 'PERMISSION_DENIED'],
   ['wrong', 'prod', 'INVALID_TOKEN'],
-])('answers a %s token in %s as the others do: %s', async (secret, namespace, expected) => {
+])('handles a %s token in %s like an up-to-date member: %s', async (secret, namespace, expected) => {
   const { replica, client } = api;
   const metadata = new Metadata();
   metadata.set('authorization', `Bearer ${secret}`);
@@ -38,7 +38,7 @@ it.each([
   expect(replica.machine.config(namespace, 'a')?.version).toBe(expected === 'ok' ? 1 : undefined);
 });
 
-it('lets nobody without a name change the members meanwhile', async () => {
+it('rejects an anonymous membership change that was already pending', async () => {
   const { replica, client } = api;
   replica.loseLeader();
   replica.quorum = false;
@@ -52,7 +52,7 @@ it('lets nobody without a name change the members meanwhile', async () => {
 it.each([
   [{ token: 'not known yet' }, 'MEMBER_STARTING'],
   [{}, 'LOGIN_REQUIRED'],
-])('ends a stream that has shown %j with %s', async (headers, reason) => {
+])('ends a stream opened with %j with %s', async (headers, reason) => {
   const ended = collect(api.client.bidi(registryService.keepAlive, Metadata.fromHttp2Headers(headers)));
   await vi.waitFor(() => expect(api.server.calls.open.size).toBe(1), 5_000);
   new Users(api.replica).enable();
@@ -62,7 +62,7 @@ it.each([
 it.each([
   ['config read prod', 'ok'],
   ['config read other', 'PERMISSION_DENIED'],
-])('catches up before it refuses a read that needs no barrier; with %s: %s', async (grant, expected) => {
+])('catches up before denying a serializable read, with %s: %s', async (grant, expected) => {
   const { replica, client } = api;
   const metadata = Metadata.fromHttp2Headers({ authorization: 'Bearer good' });
   const read = { consistency: Consistency.SERIALIZABLE, minRevision: replica.machine.revision + 1 };
@@ -72,7 +72,7 @@ it.each([
   );
   await vi.waitFor(() => expect(replica.waiting).toBe(1), 5_000);
   const users = new Users(replica).enable();
-  // Only a barrier brings the token.
+  // The member learns of the token only through a read barrier.
   vi.spyOn(replica, 'readBarrier').mockImplementationOnce((_, done) => {
     const token = { user: users.with(grant).name, name: 'ci', sha256: tokenHash('good'), grants: [] };
     users.change({ action: 'addToken', ...token, expiresAtMs: Date.now() + 60_000 });

@@ -1,4 +1,4 @@
-/** Leases that belong to a user: ZooKeeper sessions, and those of registrations and of Consul. */
+/** Leases owned by a user: those of ZooKeeper sessions, registrations and Consul. */
 import { Metadata } from '@grpc/grpc-js';
 import { describe, expect, it } from 'vitest';
 import type { LeaseId } from '../../../src/base/ids.js';
@@ -17,7 +17,7 @@ const web = { namespace: 'default', service: 'web', id: 'a', address: '127.0.0.1
 
 async function start(level = KNOWN_LEVEL) {
   const replica = new FakeReplica();
-  // Users would raise the level.
+  // Pins the feature level, which the `Users` helper would raise.
   Object.defineProperty(replica, 'level', { get: () => level, set: () => {} });
   const member = await startMember({}, replica);
   const { client } = member.api;
@@ -81,7 +81,7 @@ const uses = ['revoke', 'keepAlive', 'timeToLive', 'put', 'txn', 'register'] as 
 describe.each([KNOWN_LEVEL, since.znodes])(
   'at feature level %i, a ZooKeeper session without ephemeral nodes',
   (level) => {
-    it('is closed to other users', async () => {
+    it('is inaccessible to other users', async () => {
       const { openSession, onlyLease, owner, other, replica } = await start(level);
       await openSession(owner.token);
       const id = onlyLease();
@@ -102,7 +102,7 @@ describe.each([KNOWN_LEVEL, since.znodes])(
 );
 
 describe('a ZooKeeper session', () => {
-  it('is open to its user, with any of their tokens', async () => {
+  it('is accessible to its user, with any of their tokens', async () => {
     const { openSession, onlyLease, owner, ownersToken, replica } = await start();
     await openSession(owner.token);
     await ownersToken.bulkPut(onlyLease());
@@ -111,7 +111,7 @@ describe('a ZooKeeper session', () => {
     expect(replica.machine.leaseIds()).toEqual([]);
   });
 
-  it('belongs to a user who logs in later, and is closed to others who may write its nodes', async () => {
+  it('belongs to a user who logs in later, and is inaccessible to others who may write its nodes', async () => {
     const { users, open, onlyLease, owner, other } = await start();
     users.change({ action: 'addRole', role: 'anonymous', grants: [{ kind: 'session' }] });
     const session = await open();

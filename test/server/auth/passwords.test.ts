@@ -23,7 +23,7 @@ const times = <T>(count: number, make: (n: number) => Promise<T>) =>
   Promise.all(Array.from({ length: count }, (_, n) => make(n)));
 
 describe('passwords', () => {
-  it('are salted, and the same however their letters are composed', async () => {
+  it('are salted and Unicode-normalized', async () => {
     const { hasher } = await setUp();
     const hash = await hasher.hash('\u00e4');
     expect(await hasher.hash('\u00e4')).not.toBe(hash);
@@ -34,13 +34,13 @@ describe('passwords', () => {
     ]).toEqual([true, false, false]);
   });
 
-  it('that are right are hashed once, however many come at once', async () => {
+  it('are hashed once for many concurrent correct logins', async () => {
     const { hasher, check } = await setUp();
     expect(new Set(await times(200, () => check('right')))).toEqual(new Set([4]));
     expect(hasher.hashes).toBe(1);
   });
 
-  it('are not looked at after the fifth wrong one, not even one that is remembered', async () => {
+  it('are not checked after five failures, not even against the cache', async () => {
     const { hasher, check } = await setUp();
     await check('right');
     const answers = await times(100, (n) => check(n === 50 ? 'right' : `guess ${n}`));
@@ -48,15 +48,15 @@ describe('passwords', () => {
     expect(hasher.hashes).toBe(6);
   });
 
-  it('of ever new names are not hashed for long', async () => {
+  it('stop being hashed when one client keeps trying new user names', async () => {
     const { hasher, check } = await setUp();
     await times(100, (n) => check('guess', `user${n}`));
     expect(hasher.hashes).toBe(20);
   });
 });
 
-describe('the wait after wrong passwords', () => {
-  it('doubles up to half a minute, and is forgotten', () => {
+describe('the login backoff', () => {
+  it('doubles up to 30 seconds and expires', () => {
     const throttle = new LoginThrottle();
     const waitAfterWrong = (now: number) => {
       throttle.onFailure('a', 'ann', now);
@@ -66,7 +66,7 @@ describe('the wait after wrong passwords', () => {
     expect(waitAfterWrong(600_000)).toBe(0);
   });
 
-  it('holds a name that is guessed from everywhere, but not where it has logged in', () => {
+  it('throttles a user name attacked from many addresses, except where the user has logged in', () => {
     const throttle = new LoginThrottle();
     throttle.onSuccess('home', 'ann');
     for (let n = 0; n < 20; n++) throttle.onFailure(`address ${n}`, 'ann', 0);
@@ -78,7 +78,7 @@ describe('the wait after wrong passwords', () => {
   });
 });
 
-it('callers without a name are counted in a bounded table, for a day', () => {
+it('anonymous callers are counted in a bounded table for one day', () => {
   const callers = new AnonymousCallers();
   for (let n = 0; n < limits.anonymousCallers + 50; n++) callers.count(`address ${n}`, 'dns');
   expect(callers.all()).toHaveLength(limits.anonymousCallers + 1);

@@ -47,14 +47,14 @@ async function token(who: string, name: string, ...grants: string[]) {
   return `Bearer ${secret}`;
 }
 
-describe('while users are off', () => {
-  it('whatever is shown is as good as nothing', async () => {
+describe('with authentication disabled', () => {
+  it('credentials are ignored', async () => {
     await change(nobody, { addUser: { user: 'ann', password: 'another' } });
     for (const who of [nobody, ann, root, 'Bearer x']) expect(await put(who, 'a')).toBe('ok');
     expect(await outcome(login('root', 'x'))).toBe('USERS_OFF');
   });
 
-  it('counts who would stop working, and not who has a name already', async () => {
+  it('counts the callers that enabling authentication would break, but not authenticated ones', async () => {
     await change(nobody, { addUser: { user: 'ann', password: 'pä:ss' } });
     for (const who of [nobody, 'Bearer x', await login('ann', 'pä:ss')]) await put(who, 'a');
     await fetch(`http://127.0.0.1:${api.server.port}/v1/kv/some/key`);
@@ -67,14 +67,14 @@ describe('while users are off', () => {
   });
 });
 
-describe('with users on', () => {
+describe('with authentication enabled', () => {
   beforeEach(async () => {
     await change(nobody, enable);
     await change(root, { addRole: { name: 'web', grants: ['config write prod/web/*'] } });
     await change(root, { addUser: { user: 'ann', password: 'pä:ss', roles: ['web'] } });
   });
 
-  it('each way of being refused has its reason, and none reaches the log', async () => {
+  it('each kind of denial has its own reason, and none reaches the Raft log', async () => {
     const before = api.replica.submitted.length;
     expect(await put(nobody, 'web/a')).toBe('LOGIN_REQUIRED');
     expect(await put(basic('ann', 'wrong'), 'web/a')).toBe('LOGIN_FAILED');
@@ -88,13 +88,13 @@ describe('with users on', () => {
     expect(await put(ann, 'web/a')).toBe('ok');
   });
 
-  it('the request that turned them on can be repeated, and does nothing else', async () => {
+  it('the request that enabled authentication is idempotent', async () => {
     expect(await change(nobody, { ...enable, enable: { user: 'eve', password: 'x' } })).toBe('ok');
     expect(api.replica.machine.auth.users.get('eve')).toBeUndefined();
     expect(await change(nobody, { ...enable, requestId: 'other' })).toBe('LOGIN_REQUIRED');
   });
 
-  it('a new password ends the sessions of the old one, and leaves tokens', async () => {
+  it('a password change ends existing sessions and keeps tokens', async () => {
     const [session, ci] = [await login('ann', 'pä:ss'), await token(ann, 'ci')];
     expect(await change(session, { setPassword: { password: 'new' } })).toBe('ok');
     expect(await put(session, 'web/a')).toBe('INVALID_TOKEN');
@@ -103,12 +103,12 @@ describe('with users on', () => {
     expect(await put(basic('ann', 'new'), 'web/a')).toBe('ok');
   });
 
-  it('a session cannot be made that of another', async () => {
+  it('a session cannot be altered to impersonate another user', async () => {
     const ofRoot = api.replica.machine.auth.users.get('root')?.password?.id;
     expect(await put((await login('ann', 'pä:ss')).replace(/_\d+/, `_${ofRoot}`), 'a')).toBe('INVALID_TOKEN');
   });
 
-  it('a token may do no more than its grants and its user, and makes nothing that outlives it', async () => {
+  it('a token is limited by its grants and its user, and cannot create credentials', async () => {
     expect(await outcome(token(ann, 'wide', 'config write prod'))).toBe('PERMISSION_DENIED');
     const ci = await token(ann, 'ci', 'config write prod/web/a');
     expect([await put(ci, 'web/a'), await put(ci, 'web/b')]).toEqual(['ok', 'PERMISSION_DENIED']);
@@ -121,14 +121,14 @@ describe('with users on', () => {
     expect(await put(ci, 'web/a')).toBe('INVALID_TOKEN');
   });
 
-  it('a user who is made again has nothing of the one before', async () => {
+  it('a recreated user does not inherit old sessions or tokens', async () => {
     const shown = [await login('ann', 'pä:ss'), await token(ann, 'ci')];
     await change(root, { deleteUser: 'ann' });
     await change(root, { addUser: { user: 'ann', password: 'pä:ss', roles: ['web'] } });
     for (const who of shown) expect(await put(who, 'web/a')).toBe('INVALID_TOKEN');
   });
 
-  it('users look after nobody but themselves', async () => {
+  it('ordinary users can manage only their own account', async () => {
     await token(root, 'theirs');
     await token(ann, 'hers');
     for (const request of [
@@ -143,13 +143,13 @@ describe('with users on', () => {
     expect((await call(root, authService.list, { kind: 'tokens' })).tokens).toHaveLength(2);
   });
 
-  it('keeps an administrator, and gives no stranger that right', async () => {
+  it('keeps at least one administrator, and never grants admin to anonymous callers', async () => {
     expect(await change(root, { deleteUser: 'root' })).toBe('ADMIN_NEEDED');
     expect(await change(root, { revokeRole: { user: 'root', role: 'root' } })).toBe('ADMIN_NEEDED');
     expect(await change(root, { addGrants: { name: 'anonymous', grants: ['admin'] } })).toBe('INVALID_FIELD');
   });
 
-  it('keeps the request ids of users apart', async () => {
+  it('scopes request IDs by user', async () => {
     const versionFor = async (who: string) =>
       (await call(who, configService.put, { ...document('web/a'), requestId: 'same' })).version;
     expect([await versionFor(ann), await versionFor(root), await versionFor(await login('ann', 'pä:ss'))]).toEqual([
@@ -157,7 +157,7 @@ describe('with users on', () => {
     ]);
   });
 
-  it('applies a request once that is repeated after they were turned off, and ends its session when they are on again', async () => {
+  it('deduplicates a retry after authentication is disabled, and invalidates sessions when it is re-enabled', async () => {
     const session = await login('ann', 'pä:ss');
     const request = { ...document('web/a'), requestId: 'once' };
     await call(session, configService.put, request);
@@ -167,7 +167,7 @@ describe('with users on', () => {
     expect(await put(session, 'web/a')).toBe('INVALID_TOKEN');
   });
 
-  it('tells who can, and who one is', async () => {
+  it("reports who has a permission, and the caller's identity", async () => {
     const ci = await token(ann, 'ci');
     await token(ann, 'other', 'config read prod/web/other');
     await change(root, { addUser: { user: 'bob' } });
@@ -185,7 +185,7 @@ describe('with users on', () => {
     });
   });
 
-  it('lists in pages', async () => {
+  it('paginates lists', async () => {
     const grants = Array.from({ length: 15 }, (_, n) => `key read ${n}${'x'.repeat(4_000)}`);
     for (let n = 0; n < 20; n++) await change(root, { addRole: { name: `r${n}`, grants } });
     const first = await call(root, authService.list, { kind: 'roles' });

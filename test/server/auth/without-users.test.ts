@@ -1,4 +1,4 @@
-/** A cluster that never had users does not wait or refuse for their sake. */
+/** A cluster that never enabled authentication must not delay or reject requests because of it. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { keyOf } from '../../../src/base/ids.js';
 import { authService, lockService, maintenanceService } from '../../../src/wire/proto/gen/etcd.js';
@@ -11,7 +11,7 @@ beforeEach(async () => {
 });
 afterEach(() => api.stop());
 
-it("answers etcd's questions about users, and what a follower only refuses, without a quorum", async () => {
+it('responds without a quorum to etcd auth queries and to requests that a follower rejects anyway', async () => {
   const { client, replica } = api;
   replica.loseLeader();
   replica.quorum = false;
@@ -34,14 +34,14 @@ it("answers etcd's questions about users, and what a follower only refuses, with
   ]);
 });
 
-it('serves metrics to GET alone, also while it stops', async () => {
+it('serves metrics only for GET, even during shutdown', async () => {
   const statusOf = async (method: string) =>
     (await fetch(`http://127.0.0.1:${api.server.port}/metrics`, { method })).status;
   api.server.calls.stop();
   expect([await statusOf('GET'), await statusOf('HEAD')]).toEqual([200, 405]);
 });
 
-it('lets who waits for a lock get it while the member stops', async () => {
+it('grants a lock to its waiter during shutdown', async () => {
   const { client, replica, server } = api;
   const lock = () => client.call(lockService.lock, { name: Buffer.from('l') });
   const { key } = await lock();

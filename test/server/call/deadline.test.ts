@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
 import { waitUntil } from '../../../src/server/call/deadline.js';
 
-/** From now, in milliseconds. */
+/** Returns how long a call with this deadline may wait, in milliseconds. */
 const wait = (deadline: number): number => waitUntil(deadline) - performance.now();
 
 test.each([
@@ -15,11 +15,11 @@ test.each([
   expect(wait(Date.now() + left)).toBeLessThanOrEqual(expected + 1);
 });
 
-test('no deadline lets it wait a minute', () => {
+test('a call without a deadline may wait one minute', () => {
   expect(wait(Number.POSITIVE_INFINITY)).toBeGreaterThan(limits.defaultDeadlineMs - 5);
 });
 
-test('but not longer than the API family lets it', () => {
+test("a protocol's own limit caps the wait", () => {
   const end = (deadline: number) => waitUntil(deadline, 7_000) - performance.now();
   for (const deadline of [Number.POSITIVE_INFINITY, Date.now() + 60_000]) {
     expect(end(deadline)).toBeGreaterThan(6_900);

@@ -2,13 +2,13 @@ import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { LongWork } from '../../../src/server/call/long-work.js';
 
-/** Holds the processor for at least a millisecond. */
+/** Blocks the CPU for at least one millisecond. */
 function work(): void {
   const end = performance.now() + 1;
   while (performance.now() < end);
 }
 
-test('however many callers ask for much at once, a turn of the event loop does a few steps', async () => {
+test('each event loop turn runs only a few steps, however many jobs are queued', async () => {
   const longWork = new LongWork();
   let left = 60;
   let inTurn = 0;
@@ -29,7 +29,7 @@ test('however many callers ask for much at once, a turn of the event loop does a
   expect(most).toBeLessThanOrEqual(8);
 });
 
-test('callers take turns: a short one does not wait for a long one', async () => {
+test('jobs take turns, so a short one does not wait for a long one', async () => {
   const longWork = new LongWork();
   const order: string[] = [];
   const add = (name: string, steps: number): void =>

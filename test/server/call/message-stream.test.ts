@@ -28,7 +28,7 @@ afterEach(() => {
 
 const open = () => client.makeServerStreamRequest('/a/b', bytes, bytes, Buffer.alloc(0), new Metadata());
 
-test('messages arrive in order, and what comes after the end is dropped', async () => {
+test('messages arrive in order, and writes after the end are dropped', async () => {
   const collected = collect(open());
   const stream = new GrpcMessageStream(await accepted);
   for (const text of ['a', '', 'c']) expect(stream.write(Buffer.from(text))).toBe(true);
@@ -40,7 +40,7 @@ test('messages arrive in order, and what comes after the end is dropped', async 
   expect(error).toBeUndefined();
 });
 
-test('an error comes after what was written, with code and reason', async () => {
+test('an error arrives after earlier messages, with its code and reason', async () => {
   const collected = collect(open());
   const stream = new GrpcMessageStream(await accepted);
   stream.write(Buffer.from('a'));
@@ -55,7 +55,7 @@ test('an error comes after what was written, with code and reason', async () => 
   });
 });
 
-test('a caller that does not read fills the queue, and drains it by reading', async () => {
+test('a client that stops reading causes backpressure until it resumes', async () => {
   const incoming = open();
   const stream = new GrpcMessageStream(await accepted);
   let drains = 0;
@@ -65,7 +65,7 @@ test('a caller that does not read fills the queue, and drains it by reading', as
   await once(incoming, 'data');
   incoming.pause();
   let written = 1;
-  // Between the two ends are windows and buffers that take some before the queue grows.
+  // Flow control windows and socket buffers absorb some data before the queue grows.
   await until('the queue is full', () => {
     while (stream.write(message)) if (++written % 8 === 0) return false;
     written++;
@@ -82,7 +82,7 @@ test('a caller that does not read fills the queue, and drains it by reading', as
   expect(received).toBe(written + 1);
 });
 
-test('one message over the limit passes alone', async () => {
+test('a single message larger than the queue limit is still delivered', async () => {
   const incoming = open();
   const stream = new GrpcMessageStream(await accepted);
   const drained = new Promise<void>((resolve) => stream.onDrain(resolve));

@@ -3,7 +3,7 @@ import { type OpenCall, OpenCalls } from '../../../src/server/call/open-calls.js
 
 const newCall = () => ({ endsAtStop: false, place: 0 }) as OpenCall;
 
-test('knows the calls that are open, in whatever order they end', () => {
+test('tracks open calls regardless of the order in which they end', () => {
   const calls = new OpenCalls();
   const [a, b, c] = [newCall(), newCall(), newCall()] as const;
   for (const call of [a, b, c]) calls.add(call);

@@ -40,7 +40,7 @@ async function poisoned(...names: string[]) {
   return { replica, storeNode, quorate, listed };
 }
 
-it('raises an alarm for invalid records, which ends when they have been replaced', async () => {
+it('raises an alarm for invalid records and clears it once they are replaced', async () => {
   const { replica, storeNode } = await poisoned('db1');
   await until('the alarm is raised', () => replica.alarms.some(({ kind }) => kind === 'record'));
   expect(replica.alarms[0]?.message).not.toContain('db1');
@@ -48,7 +48,7 @@ it('raises an alarm for invalid records, which ends when they have been replaced
   await until('alarm cleared', () => replica.alarms.length === 0);
 });
 
-it('lists them in doctor, including those stored after the first scan', async () => {
+it('doctor lists invalid records, including those stored after the first scan', async () => {
   const { storeNode, quorate, listed } = await poisoned('db2');
   expect(await listed()).toEqual({
     records: [{ key: nodeKey('db2'), problem: 'address is not a string', unusable: true }],
@@ -73,7 +73,7 @@ it('deletes invalid records, and never a valid one', async () => {
   expect(current(replica.machine, nodeKey('good'))).toBeDefined();
 });
 
-it('warns of a record that is still served, and deletes it only by its key', async () => {
+it('warns about an invalid record that is still served, and deletes it only by explicit key', async () => {
   const { replica, storeNode, quorate, listed } = await poisoned('db2');
   storeNode('db1', '10.0.0.2', { rack: 1 });
   expect((await listed()).records).toMatchObject([{ key: nodeKey('db2') }, { key: nodeKey('db1'), unusable: false }]);
@@ -84,7 +84,7 @@ it('warns of a record that is still served, and deletes it only by its key', asy
   expect((await listed()).total).toBe(0);
 });
 
-it('lists the first 1,000 and deletes them all', async () => {
+it('lists the first 1,000 invalid records and deletes all of them', async () => {
   const { quorate, listed } = await poisoned(...Array.from({ length: 1_005 }, (_, i) => `db${i}`));
   const { records, total } = await listed();
   expect([records.length, total]).toEqual([1_000, 1_005]);

@@ -14,7 +14,7 @@ it('gives up on a contended write after 15 seconds, and changes nothing', async 
   const realNow = performance.now.bind(performance);
   let skippedMs = 0;
   const now = vi.spyOn(performance, 'now').mockImplementation(() => realNow() + skippedMs);
-  // Each attempt takes six seconds, and finds that what it has read has changed.
+  // Each attempt takes six seconds and ends in a conflict.
   const { command } = RecordTxn.prototype;
   const attempts = vi.spyOn(RecordTxn.prototype, 'command').mockImplementation(function (this: RecordTxn, writes) {
     const txn = command.call(this, writes);
@@ -33,7 +33,7 @@ it('gives up on a contended write after 15 seconds, and changes nothing', async 
 });
 
 // A scan of all writes for each lease would be quadratic, and exceed the test's timeout.
-it('finds the keys of each of many leases, as its own writes leave them', async () => {
+it("finds the keys of many leases, reflecting the transaction's own writes", async () => {
   const { replica, stop } = await startApi();
   onTestFinished(stop);
   const txn = new RecordTxn(replica.machine);

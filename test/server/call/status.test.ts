@@ -6,8 +6,8 @@ import { RetryInfo, Status } from '../../../src/wire/proto/gen/rpc.js';
 const detailsOf = (error: QuorateError) =>
   Status.decode(statusOf(error).metadata?.['grpc-status-details-bin'] ?? Buffer.alloc(0)).details;
 
-describe('the status of a failure', () => {
-  test('says in RetryInfo when to come back, if the failure does', () => {
+describe('the gRPC status of an error', () => {
+  test('includes RetryInfo if the error has a retry delay', () => {
     const error = new QuorateError('OVERLOADED', 'too much waits', { retryAfterMs: '1300' });
     expect(statusOf(error)).toMatchObject({ code: Code.RESOURCE_EXHAUSTED, details: 'too much waits' });
     const details = detailsOf(error);
@@ -24,7 +24,7 @@ describe('the status of a failure', () => {
     expect(detailsOf(new QuorateError('LEASE_NOT_FOUND', 'gone'))).toHaveLength(1);
   });
 
-  test('is made once for one failure, and anew for the next', () => {
+  test('is cached per error', () => {
     const [error, other] = [new QuorateError('OVERLOADED', 'a'), new QuorateError('OVERLOADED', 'b')];
     expect(statusOf(error)).toBe(statusOf(error));
     expect([statusOf(other).details, statusOf(error).details]).toEqual(['b', 'a']);

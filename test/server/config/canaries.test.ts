@@ -48,7 +48,7 @@ async function fleet(level?: number) {
     start,
     startNamed: (all: readonly string[]) => Promise.all(all.map((each) => start({ name: each }))),
     startInstances: (ids: readonly string[]) => Promise.all(ids.map((id) => start(undefined, [id]))),
-    /** The names of those that have a release, once all have what is meant for them. */
+    /** Waits until all consumers are up to date and returns the names of the canaries. */
     async canaries() {
       const { consumers } = await config.consumers(name, { waitMs: 60_000 });
       return consumers.flatMap((each) => (each.release > 0 ? [each.name] : [])).sort();
@@ -81,7 +81,7 @@ it('caps a count when the consumers scale out', async () => {
   expect(await canaries()).toContain(first[0]);
 });
 
-it('keeps a percentage near that percentage, and refills a step without restarting its time', async () => {
+it('keeps a percentage step near its target, and refills a step without restarting its timer', async () => {
   const { config, startNamed, canaries, judgeTimes } = await fleet();
   await startNamed(names(2));
   const release = await config.release(name, '2', { steps: [{ percent: 25 }, { count: 30 }] });
@@ -99,7 +99,7 @@ it('keeps a percentage near that percentage, and refills a step without restarti
   expect((await config.releases.get(next)).judgement?.goodMs).toBe(40_000);
 });
 
-it('keeps a canary that restarts, replaces one that stays away, and does not take that one back in', async () => {
+it('keeps a canary that restarts, and permanently replaces one that stays away', async () => {
   const { config, startNamed, start, stop, canaries, judgeTimes } = await fleet();
   const all = await startNamed(names(4));
   const release = await config.release(name, '2', { steps: [{ count: 1, forMs: 20_000 }] });
@@ -118,7 +118,7 @@ it('keeps a canary that restarts, replaces one that stays away, and does not tak
   expect((await config.releases.get(release)).state).toBe('FOR_ALL');
 });
 
-it('does not replace a canary whose member has forgotten how it ended', async () => {
+it('does not replace a canary if its member has lost the record of how it disconnected', async () => {
   const { config, replica, startNamed, stop, canaries, judgeTimes } = await fleet();
   const all = await startNamed(names(3));
   const release = await config.release(name, '2', { steps: [{ count: 1, forMs: 20_000 }] });
@@ -139,7 +139,7 @@ it('warns in a dry run if no consumer matches', async () => {
   expect(output).toContain('warning: no consumer matches the first step');
 });
 
-it('takes the release from a replaced canary that is still running', async () => {
+it('withdraws the release from a replaced canary that is still running', async () => {
   const { config, replica, startNamed, canaries } = await fleet();
   const all = await startNamed(names(2));
   const { namespace, id } = await config.release(name, '2', { steps: [{ count: 1 }, { count: 1 }], byHand: true });
@@ -210,7 +210,7 @@ it.each([
   ['FOR_ALL', ['w0'], [], '1 of 3 that had it FAILING, 1 of 3 before the step'],
   ['TAKEN_BACK', ['w0'], ['w1'], '2 of 3 that had it FAILING, 1 of 3 before the step (prod/web/w1: down)'],
   ['RUNNING', names(3), [], 'all that have it were already failing before the step'],
-])('compares health with that before the step if there is no control group: %s', async (state, before, after, why) => {
+])('compares health with the pre-step baseline if there is no control group: %s', async (state, before, after, why) => {
   const { config, startInstances, setHealthOf, canaries, judgeTimes } = await fleet();
   await startInstances(names(3));
   for (const id of before) setHealthOf(id, 'FAILING');
@@ -225,14 +225,14 @@ it.each([
 it.each([
   ['TAKEN_BACK', 2, 100, '100 of 1000 calls failed with it, 2 of 1000 before the step'],
   ['FOR_ALL', 100, 105, '0 of 1 that had it FAILING, 0 of 1 before the step'],
-])('compares errors with those before the step if there is no control group: %s', async (state, before, after, why) => {
+])('compares errors with the pre-step baseline if there is no control group: %s', async (state, before, after, why) => {
   const { config, start, watches, canaries, judgeTimes } = await fleet();
   const { client, bound } = await start({ name: 'w' });
   const reports = watches()[0]?.subject.reports;
   bound.count({ calls: 1_000, errors: before });
   const release = await config.release(name, '2', { steps: [{ count: 1, forMs: 20_000 }] });
   await until('it has the release', () => bound.current === 2);
-  // Before the report of the change is sent: these calls must not end up in the baseline.
+  // These calls are counted before the change is reported, and must not end up in the baseline.
   bound.count({ calls: 1_000, errors: after });
   await canaries();
   await judgeTimes(1);
@@ -255,7 +255,7 @@ it.each(['zone', 'version', 'tier'])('selects whole groups by %s', async (by) =>
   expect((await canaries()).join()).toMatch(/^(a1,a2|b1,b2)$/);
 });
 
-it('previews who a release then reaches with each step', async () => {
+it('previews the consumers that each step will reach', async () => {
   const { config, replica, start, canaries } = await fleet();
   await Promise.all(names(12).map((each, i) => start({ name: each, zone: `z${i % 4}` })));
   const steps = [{ count: 1, zones: ['z3'] }, { percent: 25 }, { count: 5 }, { percent: 75, by: 'zone' }, {}];
@@ -277,7 +277,7 @@ it('previews who a release then reaches with each step', async () => {
   expect(firstCanaries.size).toBeGreaterThan(1);
 });
 
-it('rejects a preview as it would the release, unless it is told to skip the checks', async () => {
+it('validates a preview like a release, unless checks are skipped', async () => {
   const { config, endpoint, startNamed } = await fleet();
   await startNamed(['w']);
   await expect(config.releases.preview([{ name, put: '2', ifVersion: 7 }])).rejects.toMatchObject({

@@ -1,4 +1,4 @@
-/** The watches of consumers, and their census, on a member whose clock stands still. */
+/** Consumer watches and consumer lists, on a member with a frozen clock. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import { limits } from '../../../src/base/limits.js';
@@ -27,7 +27,9 @@ afterEach(() => {
   expect(failures.splice(0)).toEqual([]);
 });
 
-/** `told` has a text for each message: "a=2@3" is a value with its `since`, "b-@3" a deletion. */
+/**
+ * Opens a watch that summarizes each message: "a=2@3" is a value with its `since` revision, and "b-@3" is a deletion.
+ */
 async function watch(zone: string, request: WatchConfigRequestIn = {}) {
   const opened = openConfig(replica, { namespace: 'prod', consumer: { name: zone, zone }, ...request });
   open.push(opened);
@@ -41,8 +43,8 @@ async function watch(zone: string, request: WatchConfigRequestIn = {}) {
   return { ...opened, first: told(), told };
 }
 
-describe('a watch with facts', () => {
-  it('gets a release in one message when it is chosen, and the old state in one when it is taken back', async () => {
+describe('a watch with consumer attributes', () => {
+  it('receives a release in one message when selected, and the stable state in one message on rollback', async () => {
     const [first, second, never] = [await watch('east'), await watch('west'), await watch('north')];
     const id = release({ a: '2', b: null, c: '2' });
     go(id, 'NEXT');
@@ -55,7 +57,7 @@ describe('a watch with facts', () => {
     expect((await watch('west', { afterRevision: 2 })).first).toEqual(live);
   });
 
-  it('hears of each document once when its release is replaced', async () => {
+  it('receives each document once when its release is replaced', async () => {
     release({ a: '2', b: '2' });
     const { told } = await watch('east');
     release({ a: '3', c: '3' }, true);
@@ -63,14 +65,14 @@ describe('a watch with facts', () => {
     expect(told()).toEqual(['a=3@4 b=1@4 c=3@4', 'a=4@5 c-@5']);
   });
 
-  it('shares its encoding with those to whom the same happens', async () => {
+  it('shares encoded messages with watches that see the same change', async () => {
     const both = [await watch('east'), await watch('', { consumer: { name: 'other', zone: 'east' } })];
     release({ a: '2' });
     expect(both[0]?.stream.messages[0]).toBeInstanceOf(Buffer);
     expect(both[0]?.stream.messages[0]).toBe(both[1]?.stream.messages[0]);
   });
 
-  it('ends up right when changes are conflated', async () => {
+  it('converges when changes are conflated', async () => {
     const both = [await watch('east'), await watch('north')];
     for (const { stream } of both) stream.capacity = 1;
     put({ a: '2' });
@@ -86,7 +88,7 @@ describe('a watch with facts', () => {
     ]);
   });
 
-  it('gets the full state when it resumes in a release that it does not hold, or before a compaction', async () => {
+  it('resyncs when it resumes into a release that it does not hold, or from a compacted revision', async () => {
     const id = release({ a: '2' });
     const holder = { consumer: { name: 'moved', zone: 'north', holds: [id] }, afterRevision: id };
     expect((await watch('east', { afterRevision: id })).first).toEqual(['resync a=2@3 b=1@2']);
@@ -96,7 +98,7 @@ describe('a watch with facts', () => {
     expect((await watch('', holder)).first).toEqual(['resync a=2@3 b=2@4']);
   });
 
-  it('selects several keys, also those that only a release has', async () => {
+  it('selects several keys, including keys that exist only in a release', async () => {
     release({ '0': '2', aa: '2', 'a/1': '2', z: '2' });
     const { first, told } = await watch('east', { keys: ['z', 'b', 'a', 'aa', '0', 'b'] });
     put({ a: '3', b: '3', 'b/1': '3' });
@@ -112,12 +114,12 @@ describe('a watch with facts', () => {
     ['keys has 129 entries, but the limit is 128', { keys: many(129) }],
     ['keys cannot be combined with key or prefix', { keys: ['a'], prefix: 'a' }],
     ['subscriber "" must be 1 to 128', { reports: true }],
-  ])('is refused: %s', async (sentence, request) => {
+  ])('is rejected: %s', async (sentence, request) => {
     await expect(watch('east', request)).rejects.toThrow(sentence);
   });
 });
 
-describe('the census', () => {
+describe('the consumer list', () => {
   const reporting = (zone: string, subscriber = zone) => watch(zone, { subscriber, reports: true });
   const report = (fields: ReportRequestIn, user?: string) =>
     replica.subscribers.all.report(ReportRequest.decode(ReportRequest.encode(fields)), user);
@@ -126,7 +128,7 @@ describe('the census', () => {
       localWatches(replica.subscribers.all, present(replica.machine.releases.get('prod', id), 'it is kept')),
     );
 
-  it('has one place for each consumer in the audience that follows a document', async () => {
+  it('ranks each eligible consumer of a document once', async () => {
     await Promise.all([watch('east'), watch('east'), watch('west'), watch('', { consumer: null })]);
     await watch('', { key: 'b', consumer: { name: 'other', zone: 'east' } });
     // printf 's\0east' | sha256sum
@@ -146,7 +148,7 @@ describe('the census', () => {
     expect(['host', 'constructor'].map((by) => rankOf('s', labelled, by))).toEqual([0xfaf77f1358f8, undefined]);
   });
 
-  it('tells a move and a goodbye from a crash', async () => {
+  it('distinguishes a reconnect and a clean shutdown from a crash', async () => {
     const all = await Promise.all(['east', 'mover', 'leaver'].map((zone) => reporting(zone)));
     const id = release({ a: '2' });
     for (const each of all) each.cancel();
@@ -161,7 +163,7 @@ describe('the census', () => {
     expect(followers(release({ b: '2' }))).toMatchObject([mover, { name: 'east', brokenMs: undefined }]);
   });
 
-  it('blames a release only for what has come after it, and forgets old calls', async () => {
+  it('attributes only later rejections and errors to a release, and expires old call counts', async () => {
     await reporting('east');
     const subscriber = 'east';
     const heldBack = [{ key: 'a', reason: 'no' }];
@@ -177,7 +179,7 @@ describe('the census', () => {
     expect(followers(id)).toMatchObject([{ calls: 0, errors: 0 }]);
   });
 
-  it('knows the versions of a document whose last change is compacted', async () => {
+  it('reports the versions of a document whose last change is compacted', async () => {
     await Promise.all([watch('east'), watch('west')]);
     const revision = release({ a: '2' });
     put({ b: '2' });

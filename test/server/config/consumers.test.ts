@@ -1,4 +1,4 @@
-/** Clients and the command as consumers of a member in this process. */
+/** Clients and the CLI as consumers of an in-process member. */
 import { readFileSync } from 'node:fs';
 import { Etcd3 } from 'etcd3';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -27,7 +27,7 @@ beforeEach(() => {
 });
 afterEach(async () => {
   await Promise.all(clients.splice(0).map((each) => each.close()));
-  // A file is written in the background, and its folder is removed next.
+  // Wait for background file writes, because their directory is removed next.
   await filesWritten();
   vi.restoreAllMocks();
 });
@@ -48,7 +48,7 @@ async function bound(consumer?: ConnectOptions['consumer'], file?: string) {
   return binding;
 }
 
-it('shows the value for all to etcd’s client, a client without facts and HTTP, and one change at the end', async () => {
+it('etcd, HTTP and unnamed clients see the stable version, and one change on promotion', async () => {
   const key = '/quorate/config/prod/a';
   const etcd = new Etcd3({ hosts: address() });
   onTestFinished(() => etcd.close());
@@ -79,7 +79,7 @@ it('shows the value for all to etcd’s client, a client without facts and HTTP,
 });
 
 describe('a consumer', () => {
-  it('gets and lists what its release has, page by page', async () => {
+  it('gets and lists the values of its release, with pagination', async () => {
     const id = release({ '0': '2', a: null, aa: '2', z: '2' });
     const { config } = client(chosen);
     expect(await config.get('prod/a')).toBeUndefined();
@@ -95,7 +95,7 @@ describe('a consumer', () => {
     expect(await config.get('prod/z')).toBeUndefined();
   });
 
-  it('is its registration, and stays in a release when that changes', async () => {
+  it('is identified by its registration, and stays in a release when the registration changes', async () => {
     const id = release({ a: null });
     const { config, registry } = client();
     const view = config.view({ namespace: 'prod' });
@@ -111,7 +111,7 @@ describe('a consumer', () => {
     await soon(() => view.current.has('a')).toBe(true);
   });
 
-  it('takes as much metadata as fits', async () => {
+  it('truncates its metadata to the label limits', async () => {
     const metadata = {
       big: 'x'.repeat(5_000),
       ...Object.fromEntries(Array.from({ length: 40 }, (_, n) => [`k${n}`, 'v'])),
@@ -131,7 +131,7 @@ describe('a binding', () => {
     expect((await bound({ name: 'other' }, 'kept.json')).current).toEqual({ b: '1' });
   });
 
-  it('refuses a release whole, its deletions too, also at its start', async () => {
+  it('rejects an entire release including its deletions, also at startup', async () => {
     const before = await bound(chosen, 'kept.json');
     await filesWritten();
     before.close();
@@ -145,7 +145,7 @@ describe('a binding', () => {
     await soon(() => binding.problem).toBeUndefined();
   });
 
-  it('tells its calls only during a guarded release, and says goodbye', async () => {
+  it('reports call counts only during canary analysis, and reports its shutdown', async () => {
     const binding = await bound(chosen);
     const { config } = client();
     binding.count({ calls: 100, errors: 100 });
@@ -161,8 +161,8 @@ describe('a binding', () => {
   });
 });
 
-describe('a publication that waits', () => {
-  it('answers when the time is up, or when the last one has acted', async () => {
+describe('a publish that waits for adoption', () => {
+  it('returns on timeout or once the last consumer has responded', async () => {
     const { config } = client(chosen);
     const watch = config.watch({ namespace: 'prod' });
     await watch.next();
@@ -193,15 +193,15 @@ describe('a publication that waits', () => {
     expect((await client().config.publish(both, { waitMs })).uptake).toMatchObject({ total: 1, current: 1 });
   });
 
-  it('is not made with too long a wait', async () => {
+  it('is rejected if the wait is too long', async () => {
     const { config } = client();
     await expect(config.delete('prod/a', { waitMs: 600_001 })).rejects.toThrow('wait_ms 600001 must be 0 to 600000');
     expect(await config.get('prod/a')).toBeDefined();
   });
 });
 
-describe('the command', () => {
-  it('fails when somebody refuses what it waits for, and tells who has what', async () => {
+describe('the CLI', () => {
+  it("fails --wait when a consumer rejects the change, and lists each consumer's version", async () => {
     await bound(chosen);
     expect(await quorate('config put prod/a x --wait 1m')).toMatchObject({
       code: 1,
@@ -213,7 +213,7 @@ describe('the command', () => {
     expect((await quorate('config who other/misspelt')).code).toBe(3);
   });
 
-  it('reads as a consumer only where it reads for a program', async () => {
+  it('reads as a consumer only in commands that read on behalf of a program', async () => {
     release({ a: 'new' });
     const environment = { QUORATE_CONSUMER: JSON.stringify(chosen) };
     expect((await quorate('config get prod/a', { environment })).output).toBe('new');

@@ -55,7 +55,7 @@ it('does not inherit the type of a document that is deleted concurrently', async
   expect(newestType()).toBe('text/plain');
 });
 
-it('checks a value against its schema in the format that it keeps', async () => {
+it('validates a value against its schema using the stored content type', async () => {
   const { config } = client();
   await config.schemas.put('prod/a', '{"type":"object"}');
   await config.put('prod/a', 'a: 1', { contentType: 'application/yaml' });

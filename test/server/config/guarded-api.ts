@@ -1,4 +1,4 @@
-/** A member in this process, whose guard of releases judges when a test says so. */
+/** An in-process member whose canary analysis runs only when the test triggers it. */
 import { onTestFinished } from 'vitest';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { silentLog } from '../../../src/base/log.js';

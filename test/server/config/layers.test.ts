@@ -20,7 +20,7 @@ beforeEach(async () => {
 });
 
 describe('a layer', () => {
-  it('is published in one revision with all that builds on it', async () => {
+  it('is published in one revision with all its dependents', async () => {
     const { revision, versions, merged } = await config.publish([{ name: 'prod/base', put: { base: 2 } }]);
     expect([versions, merged?.map(({ name }) => name)]).toEqual([[2], ['prod/mid', 'prod/app']]);
     const layers = [
@@ -40,18 +40,18 @@ describe('a layer', () => {
     ]);
   });
 
-  it('is refused if a result would not fit its schema', async () => {
+  it('is rejected if a merged result would violate its schema', async () => {
     await config.schemas.put('prod/app', { required: ['base'] });
     expect(await said(config.put('prod/base', {}))).toContain('prod/app: "base" is missing');
   });
 
-  it('is deleted only with what builds on it', async () => {
+  it('can be deleted only together with its dependents', async () => {
     expect(await said(config.delete('prod/side'))).toContain('prod/side is a layer of prod/app');
     await config.publish(['prod/side', 'prod/app'].map((name) => ({ name, delete: true })));
     expect((await config.source('prod/mid')).dependents).toEqual([]);
   });
 
-  it('is not written in bulk', async () => {
+  it('cannot be changed by bulk writes', async () => {
     const reasons: string[] = [];
     const bulk = client().bulk({ onRefused: ({ error }) => reasons.push(error.reason) });
     await bulk.unpublish('prod/base');
@@ -59,7 +59,7 @@ describe('a layer', () => {
     expect(reasons).toEqual(['LAYERS_INVALID']);
   });
 
-  it('has at most 127 dependents, 8 deep', async () => {
+  it('has at most 127 dependents and a depth of 8', async () => {
     await config.publish(
       Array.from({ length: 125 }, (_, i) => ({ name: `prod/d${i}`, put: {}, layers: ['prod/mid'] })),
     );
@@ -76,7 +76,7 @@ describe('a layer', () => {
     await config.publish(chain.slice(0, 8));
   });
 
-  it('is added by those who may read it, and changes documents that its writer cannot see', async () => {
+  it('requires read permission to use, and updates dependents that its writer cannot read', async () => {
     await config.schemas.put('prod/app', { maxProperties: 4 });
     const writer = client(users().token(users().enable().with('config write prod/side').name, 'ci')).config;
     expect(await said(writer.put('prod/side', {}, { layers: ['prod/base'] }))).toMatch(/^PERMISSION_DENIED/);
@@ -87,7 +87,7 @@ describe('a layer', () => {
 });
 
 describe('a layered document', () => {
-  it('is written as its own part or as a whole, and rolled back onto the layers of today', async () => {
+  it('is written as overrides or as a whole, and is rolled back onto the current layers', async () => {
     expect(await said(config.put('prod/app', {}))).toMatch(/^PART_NEEDED/);
     await config.put('prod/app', { alone: 1 }, { part: 'whole' });
     await config.put('prod/side', { side: 2 });
@@ -98,7 +98,7 @@ describe('a layered document', () => {
     expect(await json('prod/app')).toMatchObject({ side: 1 });
   });
 
-  it('has its own part edited, and keeps its value when the layering ends', async () => {
+  it('is edited as its overrides, and keeps its merged value when its layers are removed', async () => {
     save('editor.sh', 'sed -i s/1/7/ "$1"');
     await quorate('config edit prod/app --comment c', { environment: { EDITOR: 'sh editor.sh' } });
     expect((await quorate('config get prod/app --own')).output).toBe('{"own":7}');
@@ -114,13 +114,13 @@ describe('a layered document', () => {
     [['prod/base', 'prod/base'], 'more than once'],
     [['prod/new'], 'prod/new depends on prod/new'],
     [[], 'has no layers'],
-  ])('cannot build on %j', async (layers, sentence) => {
+  ])('cannot use the layers %j', async (layers, sentence) => {
     expect(await said(config.put('prod/new', {}, { layers, part: 'own' }))).toContain(sentence);
   });
 });
 
 describe('a release', () => {
-  it('of a layer has what builds on it, and the other layers wait', async () => {
+  it('of a layer includes its dependents and blocks changes to their other layers', async () => {
     const { id } = await config.release('prod/base', { base: 2 });
     expect(await json('prod/app')).toMatchObject({ base: 1 });
     expect(await said(config.put('prod/side', {}))).toMatch(/^RELEASE_RUNNING/);
@@ -130,7 +130,7 @@ describe('a release', () => {
     expect(await json('prod/app')).toEqual({ base: 2, mid: 1, side: 2, own: 1 });
   });
 
-  it('of an own part leaves nothing when it is taken back, and adds no layers', async () => {
+  it('of overrides leaves no trace when aborted, and cannot add layers', async () => {
     const { id } = await config.release('prod/mid', { mid: 2 }, { part: 'own' });
     expect(await said(config.put('prod/base', {}, { replace: true }))).toContain('prod/mid, which builds on this');
     api().replica.apply(move(id, 'BACK'));
@@ -146,18 +146,18 @@ describe('in a race', () => {
   const writes = {
     'a layer': () => config.put('prod/base', { base: 2 }),
     'another layer': () => config.put('prod/side', { side: 2 }),
-    'the own part': () => config.put('prod/app', { own: 2 }, { part: 'own' }),
+    'the overrides': () => config.put('prod/app', { own: 2 }, { part: 'own' }),
     'a new dependent': () => config.put('prod/new', {}, { layers: ['prod/base'] }),
-    'the end of a layering': () => config.put('prod/mid', { mid: 2 }, { part: 'whole' }),
+    'a removal of layers': () => config.put('prod/mid', { mid: 2 }, { part: 'whole' }),
   };
   it.each([
     ['a layer', 'another layer', 'app', { base: 2, mid: 1, side: 2, own: 1 }],
-    ['a layer', 'the own part', 'app', { base: 2, mid: 1, side: 1, own: 2 }],
-    ['the own part', 'a layer', 'app', { base: 2, mid: 1, side: 1, own: 2 }],
+    ['a layer', 'the overrides', 'app', { base: 2, mid: 1, side: 1, own: 2 }],
+    ['the overrides', 'a layer', 'app', { base: 2, mid: 1, side: 1, own: 2 }],
     ['a layer', 'a new dependent', 'new', { base: 2 }],
     ['a new dependent', 'a layer', 'new', { base: 2 }],
-    ['a layer', 'the end of a layering', 'app', { mid: 2, side: 1, own: 1 }],
-  ] as const)('%s that %s overtakes is merged anew', async (slow, fast, key, result) => {
+    ['a layer', 'a removal of layers', 'app', { mid: 2, side: 1, own: 1 }],
+  ] as const)('%s is merged again when %s commits first', async (slow, fast, key, result) => {
     overtakenBy(writes[fast]);
     await writes[slow]();
     expect(await json(`prod/${key}`)).toEqual(result);

@@ -1,4 +1,4 @@
-/** While some members do not know secrets, layers or reviews. */
+/** Behavior while some members do not yet support secrets, layers or review. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { since } from '../../../src/base/levels.js';
 import { connect } from '../../../src/client/index.js';
@@ -13,7 +13,7 @@ async function amongOlderMembers(level: number = since.users) {
   api.replica.level = level;
   api.replica.advance(0);
   const client = connect({ endpoints: `127.0.0.1:${api.server.port}` });
-  // No level will come.
+  // The feature level will never rise, so do not wait for it.
   const patience = vi.spyOn(Call.prototype, 'waitAtMost').mockReturnValue(0);
   onTestFinished(async () => {
     patience.mockRestore();
@@ -23,7 +23,7 @@ async function amongOlderMembers(level: number = since.users) {
   return client;
 }
 
-it('a grant waits until all members know its verb', async () => {
+it('a grant is rejected until all members support its verb', async () => {
   const { auth } = await amongOlderMembers();
   for (const verb of ['override', 'approve', 'secrets'])
     expect(await said(auth.addRole('ops', [`config ${verb} prod`]))).toMatch(/^LEVEL_NOT_KNOWN/);
@@ -46,7 +46,7 @@ it.each([{ secret: true }, { layers: ['base/all'] }, { merge: 'spring' as const 
   },
 );
 
-it("Spring's merge rules wait for their feature level, and the patch rules do not", async () => {
+it("Spring's merge rules require their feature level, and the patch rules do not", async () => {
   const { config } = await amongOlderMembers(since.springMerge - 1);
   await config.put('base/all', { a: 1 });
   const layers = ['base/all'];
@@ -55,7 +55,7 @@ it("Spring's merge rules wait for their feature level, and the patch rules do no
   expect(await said(config.putNamespace('prod', { merge: 'spring' }))).toMatch(/^LEVEL_NOT_KNOWN/);
 });
 
-it("Spring's merge rules are not silently ignored by a member that knows only layers", async () => {
+it("Spring's merge rules are not silently ignored by a member that supports only layers", async () => {
   const cluster = await FakeCluster.start(1);
   onTestFinished(() => cluster.stop());
   cluster.member(0).onUnary(schemaService.check, (_request, call) => call.answer({}));

@@ -64,7 +64,7 @@ describe('a temporary change of a layer', () => {
     expect((await config.proposals.get(id)).state).toBe('EXPIRED');
   });
 
-  it('is undone in dependents that were added, and does not bring back one that was deleted', async () => {
+  it('is undone in newly added dependents, and does not restore a deleted one', async () => {
     await config.put(other, { c: 1 }, { layers: [layer] });
     await config.put('dev/top', { d: 1 }, { layers: [other] });
     await config.delete(app);
@@ -72,13 +72,13 @@ describe('a temporary change of a layer', () => {
     expect([await json('dev/top'), await json()]).toEqual([{ a: 1, c: 1, d: 1 }, undefined]);
   });
 
-  it('leaves a document alone that has dropped the layer', async () => {
+  it('does not touch a document that has dropped the layer', async () => {
     await config.put(app, { mine: 1 }, { part: 'whole' });
     await twoHoursPass();
     expect([await json(layer), await json()]).toEqual([{ a: 1 }, { mine: 1 }]);
   });
 
-  it('is merged again when an edit overtakes its withdrawal', async () => {
+  it('is merged again when an edit races with its withdrawal', async () => {
     overtakenBy(() => editApp({ b: 3 }));
     expect((await config.proposals.withdraw(id)).state).toBe('EXPIRED');
     expect(await json()).toEqual({ a: 1, b: 3 });
@@ -103,7 +103,7 @@ describe('a temporary change of a layer', () => {
     expect([await json(), alarms]).toEqual([{ a: 1, b }, []]);
   });
 
-  it('does not break a schema, and records that without quoting the dependent or its schema', async () => {
+  it('does not violate a schema, and records why without quoting the dependent or its schema', async () => {
     await editApp({ b: 2 });
     await config.schemas.put(app, { properties: { a: { enum: [2, 'hidden'] } } });
     await twoHoursPass();
@@ -133,7 +133,7 @@ describe('a temporary change of a layer', () => {
   });
 });
 
-it('a temporary layer is deleted once nothing builds on it', async () => {
+it('a temporary layer is deleted once it has no dependents', async () => {
   await config.proposals.propose([{ name: 'base/new', put: { n: 1 } }], { until: '+1h' });
   await config.put(other, {}, { layers: ['base/new'] });
   await twoHoursPass();
@@ -144,7 +144,7 @@ it('a temporary layer is deleted once nothing builds on it', async () => {
 });
 
 describe('a scheduled change', () => {
-  it('of a layer reaches the dependents as they are then', async () => {
+  it('of a layer is merged into the dependents that exist at publication time', async () => {
     const id = await propose({ at: '+1h', until: '+3h' });
     await editApp({ b: 2 });
     await config.put(other, { c: 1 }, { layers: [layer] });
@@ -158,14 +158,14 @@ describe('a scheduled change', () => {
     expect(await json(other)).toEqual({ a: 1, c: 1 });
   });
 
-  it('of a dependent builds on the layer as it is then', async () => {
+  it("of a dependent uses the layer's value at publication time", async () => {
     await config.proposals.propose([{ name: app, put: { b: 2 }, part: 'own' }], { at: '+1h' });
     await config.put(layer, { a: 3 });
     await twoHoursPass();
     expect(await json()).toEqual({ a: 3, b: 2 });
   });
 
-  it('is outdated if a new dependent would not fit its schema', async () => {
+  it('becomes outdated if a new dependent would violate its schema', async () => {
     const id = await propose({ at: '+1h' });
     await config.put(other, {}, { layers: [layer] });
     await config.schemas.put(other, { properties: { a: { const: 1 } } });

@@ -1,4 +1,7 @@
-/** What the retry loop of src/server/config/publish.ts guarantees. Races with schemas and layers are tested with those. */
+/**
+ * Guarantees of the retry loop in src/server/config/publish.ts. Races with schemas and layers are covered in their own
+ * test files.
+ */
 import { Metadata } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';

@@ -19,7 +19,7 @@ beforeEach(async () => {
 const withHistory = () =>
   [...api().replica.machine.documents.names()].map(({ namespace, key }) => `${namespace}/${key}`);
 
-it('the CLI purges one document, a folder or a namespace', async () => {
+it('the CLI purges a document, a prefix or a namespace', async () => {
   const output = async (words: string) => (await quorate(`config purge ${words} --yes`)).output;
   expect(await quorate('config purge prod')).toMatchObject({ code: 2, errors: expect.stringContaining('--yes') });
   expect(await output('prod --dry-run')).toBe('would purge 6 versions of 3 deleted documents\n');
@@ -49,13 +49,13 @@ it.each([{ key: '' }, { key: 'a', prefix: 'b' }, { olderThanMs: -1 }, { olderTha
   },
 );
 
-it('the retention is off by default', () => {
+it('retention of deleted documents is off by default', () => {
   const minimal = 'cluster: c\nmembers:\n  - { name: n1, client: "127.0.0.1:1", peer: "127.0.0.1:2" }\n';
   const retentionOf = (text: string) => parseSettings(minimal + text, 'c.yml').retention.deletedDocumentsMs;
   expect([retentionOf(''), retentionOf('retention: { deletedDocuments: 1h }')]).toEqual([undefined, hourMs]);
 });
 
-it('the retention purges when most clocks say so, and is audited', async () => {
+it('retention purges once a majority of clocks pass the deadline, and is audited', async () => {
   const { replica } = api();
   const members = ['a', 'b', 'c'].map((name) => ({ ...replica.members[0], name }));
   Object.assign(replica, { leadsSinceMs: 0, members });

@@ -27,7 +27,7 @@ it.each([
   { properties: { a: { pattern: '^(ok|hidden)$' } } },
   { anyOf: [{ properties: { a: { const: 'ok' } } }, { required: ['hiddenName'] }] },
   { $defs: { hiddenRule: { maxLength: 2 } }, properties: { a: { $ref: '#/$defs/hiddenRule' } } },
-])('a writer of a layer sees nothing of the schema %j of a dependent', async (schema) => {
+])("a layer's writer learns nothing about a dependent's schema %j", async (schema) => {
   const { root, outsider } = await withDependent(schema);
   const put = { a: 'wrong' };
   for (const write of [
@@ -51,7 +51,7 @@ it('naming an unreadable layer does not reveal that it is a secret', async () =>
   );
 });
 
-it('the finding of a release stops quoting a version once it is forgotten', async () => {
+it("a release's analysis result stops quoting a version once it is redacted", async () => {
   const { api, client } = member;
   const { config } = client();
   await config.put('prod/a', '1');

@@ -13,7 +13,7 @@ import { guardedApi } from './guarded-api.js';
 
 const name = 'prod/limits.json';
 
-/** Checked instances of prod/web, each of which follows the document. */
+/** Starts health-checked instances of prod/web, each of which watches the document. */
 async function fleet(size: number) {
   const api = await guardedApi();
   const { config, registry } = api.client();
@@ -45,7 +45,7 @@ async function fleet(size: number) {
   return { ...api, config, all, say, having, judgeFor };
 }
 
-it('goes to one, to a share and to all by itself', async () => {
+it('a release advances automatically from one canary to a percentage to all consumers', async () => {
   const { quorate, having, judgeFor, audited } = await fleet(4);
   const command = quorate(...`config release ${name} {"limit":2} --to 1,60% --for 1m --follow`.split(' '));
   for (const count of [1, 3]) {
@@ -58,7 +58,7 @@ it('goes to one, to a share and to all by itself', async () => {
   expect(await command).toEqual({ code: 0, output: expect.stringMatching(story) });
 });
 
-it('does not advance while its analysis throws, and goes on afterwards', async () => {
+it('a release does not advance while its analysis throws, and resumes afterwards', async () => {
   const { config, replica, having, judgeFor, audited } = await fleet(4);
   await config.release(name, { limit: 2 }, { steps: [{ count: 1, forMs: 60_000 }] });
   await having(1);
@@ -79,7 +79,7 @@ it('does not advance while its analysis throws, and goes on afterwards', async (
   await having(4);
 });
 
-it('is taken back when who has it fails, and comes again only when told', async () => {
+it('a release is rolled back when its canary fails, and is repeated only when forced', async () => {
   const { config, quorate, having, judgeFor, say, audited } = await fleet(4);
   await config.release(name, { limit: 2 }, { steps: [{ expressions: ['instance=w2'] }] });
   expect(await having(1)).toMatchObject([{ id: 'w2' }]);
@@ -102,7 +102,7 @@ it.each([
   ['is dead', 'refused', 5_000, 'TAKEN_BACK'],
   ['has long been cut off', 'none', 16_000, 'TAKEN_BACK'],
 ] as const)(
-  'judges without a member only when its clients have moved: one that %s',
+  'analysis proceeds without a member only after its clients have moved: a member that %s',
   async (_what, connection, agoMs, state) => {
     const { config, replica, having, judgeFor, say } = await fleet(1);
     const release = await config.release(name, { limit: 2 });
@@ -117,7 +117,7 @@ it.each([
   },
 );
 
-it('waits for a person when 70 % of the service fail for another reason', async () => {
+it('a release waits for an operator when 70% of the service fails for an unrelated reason', async () => {
   const { config, all, having, judgeFor, say } = await fleet(10);
   const release = await config.release(name, { limit: 2 });
   for (const { id } of [...new Set([...(await having(1)), ...all])].slice(0, 7)) say(id, 'FAILING');
@@ -132,7 +132,7 @@ it('waits for a person when 70 % of the service fail for another reason', async 
   await having(3);
 });
 
-it('finds another consumer when the only one that had it has left', async () => {
+it('a release selects another consumer when its only canary has left', async () => {
   const { config, having, judge } = await fleet(3);
   const release = await config.release(name, { limit: 2 }, { byHand: true });
   await (await having(1))[0]?.client.close();
@@ -142,7 +142,7 @@ it('finds another consumer when the only one that had it has left', async () => 
   await having(2);
 });
 
-it('says what is wrong with its steps', async () => {
+it('rejects invalid steps with an explanation', async () => {
   const { config } = await fleet(1);
   const wrong: [ReleaseOptions, string][] = [
     [{ steps: [{ count: 1 }, { percent: 120 }] }, 'steps[1].percent must be between 1 and 100 (got 120)'],
@@ -161,7 +161,7 @@ it('says what is wrong with its steps', async () => {
   for (const [options, sentence] of wrong) await expect(config.release(name, '2', options)).rejects.toThrow(sentence);
 });
 
-it('answers a repeat alike, lists in pages, and goes by the rights to its documents', async () => {
+it('the release API is idempotent, paginates, and enforces the permissions of the documents', async () => {
   const { replica, endpoint } = await guardedApi();
   const users = new Users(replica).enable();
   const as = (grant: string) => new HttpApi(endpoint).as(users.with(grant).secret);
@@ -190,7 +190,7 @@ it('answers a repeat alike, lists in pages, and goes by the rights to its docume
   expect(await move(ofOne, 'BACK')).toMatchObject({ state: 'TAKEN_BACK', versions: [{ key: 'a' }] });
 });
 
-it('tells what a refusal quotes only to those who may read all of its documents', async () => {
+it('shows the text of a rejection only to callers who may read all documents of the release', async () => {
   const { replica, client, judge } = await guardedApi();
   const users = new Users(replica).enable();
   const ofAll = client({ token: users.with('config write prod').secret, consumer: { name: 'w' } }).config;
@@ -218,7 +218,7 @@ it.each([
   ['was drained and is back', [drained, deregister('w'), up, up], true, 60_000, { consumers: 1, failing: 0 }],
   ['may be moving', [up], false, 14_000, { unchecked: 1 }],
   ['has no instance and stays away', [], false, 15_000, { failing: 1 }],
-])('counts a consumer without a goodbye that %s', (_what, commands, live, brokenMs, counts) => {
+])('counts a consumer that disconnected uncleanly and %s', (_what, commands, live, brokenMs, counts) => {
   const driver = new ReleaseDriver();
   const tally = new EvidenceCollector(driver.release(driver.begin({ a: '1' })), '');
   for (const command of commands) driver.run(command);
@@ -235,7 +235,7 @@ it.each([
   expect(tally.evidence.chosen).toMatchObject(counts);
 });
 
-it('keeps the reason for which a secret is refused out of the log', () => {
+it('keeps the rejection reason for a secret out of the log', () => {
   const driver = new ReleaseDriver();
   const release = driver.release(driver.begin({ a: '1' }));
   const version = driver.machine.configVersion('prod', 'a', 1);

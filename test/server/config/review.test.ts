@@ -15,7 +15,7 @@ async function reviewed(approvals = 1) {
   return { root, ann: colleague(), bob: colleague(), cy: colleague() };
 }
 
-it('no way of writing goes around the review, not for an administrator either', async () => {
+it('no write path bypasses review, even for an administrator', async () => {
   const { config, client } = (await reviewed()).root;
   for (const write of [() => config.put(name, '2'), () => config.delete(name), () => config.release(name, '2')])
     expect(await said(write())).toBe('REVIEW_NEEDED: prod asks for 1 approval: use "quorate config propose"');
@@ -30,7 +30,7 @@ it('no way of writing goes around the review, not for an administrator either', 
   });
 });
 
-it('the last approval publishes; those of authors, tokens and second accounts do not count', async () => {
+it('the last approval publishes, and approvals by authors, tokens and second accounts do not count', async () => {
   const { root, ann, bob, cy } = await reviewed(2);
   const { id } = await ann.config.proposals.propose(change);
   const approveAs = ({ config }: Pick<typeof ann, 'config'>) => said(config.proposals.approve(id));
@@ -59,7 +59,7 @@ it('an amendment voids the approvals and keeps the authors', async () => {
   expect([...page.proposals, ...rest.proposals].map(({ state }) => state)).toEqual(['WAITING', 'WITHDRAWN']);
 });
 
-it('a proposal is hidden from strangers, and does not outlast the rights of its author', async () => {
+it("a proposal is hidden from unauthorized users and does not outlive its author's permissions", async () => {
   const { root, ann, bob } = await reviewed();
   const { id } = await ann.config.proposals.propose(change);
   const { config, http } = root.userWith('config write prod/other');
@@ -81,7 +81,7 @@ it('an override and a rollback within a day need no approval', async () => {
   expect(await said(ann.config.rollback(name, 1))).toMatch(/^REVIEW_NEEDED/);
 });
 
-it('no rollback keeps for good what was approved for an hour', async () => {
+it('a rollback cannot make a temporary change permanent', async () => {
   const { ann, bob } = await reviewed();
   const { id } = await ann.config.proposals.propose([...change, { name: 'prod/debug', put: 'on' }], { until: '+1h' });
   await bob.config.proposals.approve(id);
@@ -91,7 +91,7 @@ it('no rollback keeps for good what was approved for an hour', async () => {
   expect(await said(ann.config.rollback(name, 1))).toBe('ok');
 });
 
-it('nor does a second time limit, which would bring back the first value', async () => {
+it('a second temporary change is rejected, because its expiry would restore the first', async () => {
   const { proposals } = (await startMember()).config;
   const { id } = await proposals.propose(change, { until: '+1h' });
   expect(await said(proposals.propose(change, { until: '+2h' }))).toContain(`withdraw ${id}`);
@@ -99,7 +99,7 @@ it('nor does a second time limit, which would bring back the first value', async
   expect(await proposals.propose(change, { until: '+2h' })).toMatchObject({ state: 'TEMPORARY' });
 });
 
-it('a layer is no way around it', async () => {
+it('a layer cannot bypass review', async () => {
   const { root, bob } = await reviewed();
   const { config } = root;
   await config.put('base/all', { a: 1 });
@@ -111,7 +111,7 @@ it('a layer is no way around it', async () => {
   expect(await said(config.putNamespace('base', { approvals: 0 }))).toContain('base must ask for as many');
 });
 
-it('the release of a secret under a schema stays sealed while it is proposed, amended, renewed and approved', async () => {
+it('the release of a secret with a schema stays encrypted while it is proposed, amended, renewed and approved', async () => {
   const { root, ann, bob } = await reviewed();
   await root.config.schemas.put(password, { required: ['word'] });
   const put = { word: 'swordfish' };

@@ -1,4 +1,4 @@
-/** For each test a member in this process that knows schemas and layers. */
+/** Gives each test an in-process member that supports schemas and layers. */
 import { beforeEach, onTestFinished, vi } from 'vitest';
 import { connect } from '../../../src/client/index.js';
 import { workplace } from '../../cli/workplace.js';
@@ -17,7 +17,10 @@ export function ruledMember() {
     return made;
   }
 
-  /** The next command is prepared, and then overtaken on its way to the log, as by a call to another member. */
+  /**
+   * Runs `other` after the next command is prepared but before it reaches the log, like a concurrent request to another
+   * member.
+   */
   function overtakenBy(other: () => Promise<unknown>): void {
     const { replica } = place.api();
     vi.spyOn(replica, 'submit').mockImplementationOnce((...submitted) => {
@@ -29,7 +32,7 @@ export function ruledMember() {
   return { ...place, client, overtakenBy, users: () => users };
 }
 
-/** `REASON: sentence`, or `ok`. */
+/** Returns `REASON: message` if the call fails, or `ok`. */
 export function said(call: Promise<unknown>): Promise<string> {
   return call.then(
     () => 'ok',

@@ -18,7 +18,7 @@ beforeEach(async () => {
 const json = async (document = name) => (await config.get(document))?.json();
 const propose = (options: ProposeOptions, put = '9') => config.proposals.propose([{ name, put }], options);
 
-/** The clocks of the members that answer are so many hours ahead, the leader's first. */
+/** Runs the scheduler with the responding members' clocks this many hours ahead. The leader's offset comes first. */
 function clocksSay(...hours: number[]): Promise<void> {
   const { replica } = api();
   const clocks = new Map(hours.map((ahead, i) => [replica.members[i]?.name ?? '', Date.now() + ahead * hourMs]));
@@ -30,8 +30,8 @@ function clocksSay(...hours: number[]): Promise<void> {
   }).round();
 }
 
-describe('a change at a time', () => {
-  it('is published once, when most clocks say so', async () => {
+describe('a scheduled change', () => {
+  it('is published once, when a majority of clocks reach its time', async () => {
     const { replica } = api();
     Object.assign(replica, { members: ['a', 'b', 'c'].map((each) => ({ ...replica.members[0], name: each })) });
     const { id } = await propose({ at: '+1h', comment: 'sale' });
@@ -54,7 +54,7 @@ describe('a change at a time', () => {
     expect(await json()).toBe(9);
   });
 
-  it('begins a release, and does not disturb one', async () => {
+  it('can start a release, and does not interfere with a running one', async () => {
     await propose({ at: '+1h', rollout: { steps: [{ count: 1 }] } });
     const later = await propose({ at: '+2h' }, '8');
     await clocksSay(3);
@@ -67,7 +67,7 @@ describe('a change at a time', () => {
     expect(await json()).toBe(9);
   });
 
-  it('is held to a schema that comes later, or at the same moment', async () => {
+  it('is validated against a schema that is added later or concurrently', async () => {
     overtakenBy(() => propose({ at: '+1h' }));
     expect(await said(config.schemas.put(name, { maximum: 5 }))).toMatch(
       /prod\/limit in proposal \d+: 9 is greater than 5/,
@@ -78,7 +78,7 @@ describe('a change at a time', () => {
     expect(await json()).toBe(9);
   });
 
-  it('comes from a folder or an editor, or deletes', async () => {
+  it('can come from push, edit or delete', async () => {
     for (const file of ['new/a', 'new/b']) save(file, '5');
     expect((await quorate('config push new dev --at +1h')).output).toContain('dev/a and 1 more');
     const edited = await quorate('config edit dev/c --at +1h', { environment: { EDITOR: 'cp new/a' } });
@@ -96,13 +96,13 @@ describe('a change at a time', () => {
     [{ until: '+1h', rollout: {} }, 'cannot be combined with a rollout'],
     [{ approvals: 11 }, '1 to 10'],
     [{}, 'a review needs users'],
-  ])('is refused with %j', async (options, sentence) => {
+  ])('is rejected with %j', async (options, sentence) => {
     expect(await said(propose(options))).toContain(sentence);
   });
 });
 
-describe('a change for a time', () => {
-  it('is undone with all that builds on it, and what was new is deleted', async () => {
+describe('a temporary change', () => {
+  it('is undone together with its dependents, and new documents are deleted', async () => {
     await config.publish([
       { name: 'base/all', put: { a: 1 } },
       { name: 'prod/app', put: { b: 1 }, layers: ['base/all'] },
@@ -119,7 +119,7 @@ describe('a change for a time', () => {
     expect((await config.get('prod/app'))?.layers).toMatchObject([{ version: 3 }]);
   });
 
-  it('ends early when it is withdrawn, and leaves a newer version alone', async () => {
+  it('ends early when withdrawn, and does not overwrite a newer version', async () => {
     expect(await config.proposals.withdraw((await propose({ until: '+1h' })).id)).toMatchObject({ state: 'EXPIRED' });
     expect(await json()).toBe(1);
     expect((await quorate(`config put ${name} 7 --until +1h`)).output).toContain('is published as version 4');
@@ -128,7 +128,7 @@ describe('a change for a time', () => {
     expect(await json()).toBe(2);
   });
 
-  it('is never published if an outage has outlasted it', async () => {
+  it('is never published if its time window passes during an outage', async () => {
     const { id } = await propose({ at: '+1h', until: '+2h' });
     await clocksSay(3);
     expect([(await config.proposals.get(id)).state, (await config.get(name))?.version]).toEqual(['OUTDATED', 1]);

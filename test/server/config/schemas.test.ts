@@ -22,7 +22,7 @@ async function inBulk(values: readonly string[]): Promise<string[]> {
 }
 
 describe('a schema', () => {
-  it('holds on every way in, until it is deleted', async () => {
+  it('is enforced on every write path until it is deleted', async () => {
     const { config } = client();
     await config.put('prod/a', '9');
     await config.schemas.put('prod/*', small, { fromNowOn: true });
@@ -52,7 +52,7 @@ describe('a schema', () => {
   });
 
   it.each(['/quorate/config/prod/a', '/quorate/schema/prod/*'])(
-    'leaves clients of etcd and Consul no way to write %s',
+    'cannot be bypassed by etcd or Consul clients writing %s',
     async (key) => {
       expect(await api().client.failure(kvService.put, { key: Buffer.from(key) })).toMatchObject({
         text: expect.stringContaining('under /quorate/'),
@@ -62,7 +62,7 @@ describe('a schema', () => {
     },
   );
 
-  it('stops a push before its first part, and a dry run of those who may write', async () => {
+  it('fails a push before its first batch, and fails a dry run by a user with write permission', async () => {
     const { config } = client();
     await config.schemas.put('prod/*', small);
     const refused = { code: 4, errors: expect.stringContaining('prod/z: 9 is greater than 5') };
@@ -75,7 +75,7 @@ describe('a schema', () => {
     expect(await quorate('config push conf prod --dry-run', { environment })).toMatchObject({ code: 0 });
   });
 
-  it('holds beside the others that cover a document, and for no other document', async () => {
+  it('applies together with other matching schemas, and only to matching documents', async () => {
     const { config } = client();
     await config.schemas.put('prod/*', small);
     await config.schemas.put('prod/a', { minimum: 3 });
@@ -91,7 +91,7 @@ describe('a schema', () => {
     );
   });
 
-  it('is refused with the first five documents that do not fit, or a release', async () => {
+  it('is rejected if documents or a release violate it, listing the first five', async () => {
     const { config } = client();
     await config.publish(
       Array.from({ length: 120 }, (_, i) => ({ name: `prod/d${100 + i}`, put: i < 98 ? '1' : '9' })),
@@ -105,7 +105,7 @@ describe('a schema', () => {
     expect(await config.schemas.list('prod')).toEqual([]);
   });
 
-  it('does not change the answer to a request that is repeated', async () => {
+  it('does not change the response to a retried request', async () => {
     const put = () =>
       api().client.call(configService.put, { namespace: 'prod', key: 'a', value: Buffer.from('9'), requestId: 'r' });
     await put();
@@ -114,7 +114,7 @@ describe('a schema', () => {
   });
 });
 
-it('a packet of bulk writes is one job, which refuses all of its documents if it is too costly', async () => {
+it('a bulk packet is validated as one job, and all its documents are rejected if that is too costly', async () => {
   await client().config.schemas.put('prod/*', small);
   const run = vi.spyOn(contentWorker, 'run').mockRejectedValue(new QuorateError('CHECK_TOO_COSTLY', 'slow'));
   onTestFinished(() => run.mockRestore());
@@ -128,7 +128,7 @@ describe('in a race', () => {
   it.each([
     ['9', tooLarge],
     ['1', 'ok'],
-  ])('a put of %s is checked against the schema that has overtaken it', async (value, answer) => {
+  ])('a put of %s is validated against a schema that commits first', async (value, answer) => {
     const { config } = client();
     overtakenBy(() => config.schemas.put('prod/*', small));
     expect(await said(config.put('prod/a', value))).toBe(answer);
@@ -137,13 +137,13 @@ describe('in a race', () => {
   it.each([
     ['9', /9 is greater than 5/],
     ['1', /^ok$/],
-  ])('a schema is checked against the %s that has overtaken it', async (value, answer) => {
+  ])('a schema is validated against a put of %s that commits first', async (value, answer) => {
     const { config } = client();
     overtakenBy(() => config.put('prod/a', value));
     expect(await said(config.schemas.put('prod/*', small))).toMatch(answer);
   });
 
-  it('bulk writes are checked anew, and keep their order', async () => {
+  it('bulk writes are revalidated and keep their order', async () => {
     const { replica } = api();
     vi.spyOn(replica, 'submitPacked').mockImplementationOnce((...packet) => {
       replica.apply({ kind: 'putSchema', namespace: 'prod', pattern: '*', text: JSON.stringify(small) });
@@ -154,7 +154,7 @@ describe('in a race', () => {
   });
 });
 
-it('a slow pattern and a YAML bomb are refused, while other puts go on', async () => {
+it('a slow pattern and a YAML bomb are rejected without blocking other puts', async () => {
   const { config } = client();
   await config.schemas.put('prod/*', { pattern: '^(a+)+$' });
   expect(await said(config.put('prod/a.yaml', yamlBomb))).toContain('when its aliases are expanded');

@@ -27,7 +27,7 @@ interface Answer {
 
 const folder = path.dirname(createRequire(import.meta.url).resolve('@grpc/reflection/package.json'));
 
-/** What a generic tool does: the protocol's own proto file, nothing of ours. */
+/** Sends a reflection request as a generic tool would, using only the standard reflection proto. */
 async function ask(version: string, request: object): Promise<Answer> {
   const file = path.join(folder, `build/proto/grpc/reflection/${version}/reflection.proto`);
   const service = loadSync(file)[`grpc.reflection.${version}.ServerReflection`] as ServiceDefinition;
@@ -59,7 +59,7 @@ describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
     );
   };
 
-  test('lists the public services and no other', async () => {
+  test('lists only the public services', async () => {
     const { listServicesResponse } = await ask(version, { listServices: '*' });
     expect(listServicesResponse?.service.map(({ name }) => name)).toEqual([
       'etcdserverpb.Auth',
@@ -129,16 +129,16 @@ describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
   });
 
   test.each([
-    ['the inside', { fileContainingSymbol: 'quorate.internal.Command' }],
-    ['its files', { fileByFilename: 'quorate/internal/command.proto' }],
+    ['an internal message', { fileContainingSymbol: 'quorate.internal.Command' }],
+    ['an internal file', { fileByFilename: 'quorate/internal/command.proto' }],
     ['a package', { fileContainingSymbol: 'quorate.v1' }],
     ['extensions', { fileContainingExtension: { containingType: 'quorate.v1.Instance', extensionNumber: 100 } }],
     ['types that are not there', { allExtensionNumbersOfType: 'quorate.v1.Nothing' }],
-  ])('does not know %s', async (_what, request) => {
+  ])('does not expose %s', async (_what, request) => {
     expect((await ask(version, request)).errorResponse?.errorCode).toBe(5);
   });
 
-  test('knows that no message is extended', async () => {
+  test('reports that messages have no extensions', async () => {
     const { allExtensionNumbersResponse } = await ask(version, { allExtensionNumbersOfType: 'quorate.v1.Instance' });
     expect(allExtensionNumbersResponse).toEqual({ baseTypeName: 'quorate.v1.Instance' });
   });

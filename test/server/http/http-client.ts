@@ -1,4 +1,4 @@
-/** Plain HTTP/1.1 for tests of the client port: whole answers by fetch, streams chunk by chunk. */
+/** HTTP/1.1 helpers for client port tests: complete responses through fetch, and streams chunk by chunk. */
 import { type ClientRequest, request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { until } from '../../support/until.js';
@@ -27,10 +27,10 @@ async function answerOf(response: Response): Promise<Answer> {
   return { status: response.status, type: response.headers.get('content-type'), text: await response.text() };
 }
 
-/** A request whose body goes on, and its answer so far. */
+/** A streaming request and the response received so far. */
 export class HttpStream {
   status: number | undefined;
-  /** One for each chunk of the transfer encoding: a test writes so little that they are not cut on their way. */
+  /** One entry per HTTP chunk. Test payloads are small enough not to be split in transit. */
   readonly chunks: string[] = [];
   ended = false;
   private readonly request: ClientRequest;
@@ -65,11 +65,11 @@ export class HttpStream {
   }
 
   async chunk(at: number): Promise<string> {
-    await until(`chunk ${at} is there`, () => this.chunks.length > at);
+    await until(`chunk ${at} arrives`, () => this.chunks.length > at);
     return this.chunks[at] ?? '';
   }
 
-  /** The message of a chunk that is one line of JSON. */
+  /** Parses a chunk as one line of JSON. */
   async message(at: number): Promise<Record<string, unknown>> {
     return JSON.parse(await this.chunk(at)) as Record<string, unknown>;
   }
@@ -79,7 +79,9 @@ export class HttpStream {
   }
 }
 
-/** Sends bytes in pieces, each in a packet of its own, and returns all that comes back until `enough` or the end. */
+/**
+ * Sends each piece in its own TCP packet. Returns the bytes received until `enough` is true or the connection closes.
+ */
 export function exchange(port: number, pieces: readonly Buffer[], enough: (seen: Buffer) => boolean): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const socket = connect({ port, host: '127.0.0.1', noDelay: true });

@@ -14,13 +14,13 @@ afterEach(() => api.stop());
 
 const read = () => get(api.server.port, '/metrics');
 
-/** Value of a sample by its name and labels. */
+/** Returns the value of the sample with this name and labels. */
 function sampleOf(text: string, sample: string): number | undefined {
   const line = text.split('\n').find((each) => each.startsWith(`${sample} `));
   return line === undefined ? undefined : Number(line.slice(sample.length + 1));
 }
 
-test('metrics tell who the member is and what it does', async () => {
+test("metrics report the member's identity and activity", async () => {
   const { status, type, text } = await read();
   expect([status, type]).toEqual([200, 'text/plain; version=0.0.4; charset=utf-8']);
   expect(text).toMatch(/^quorate_info\{version="[^"]+",member="[^"]+",member_id="\d+"\} 1$/m);
@@ -31,13 +31,13 @@ test('metrics tell who the member is and what it does', async () => {
   expect(sampleOf(text, 'quorate_sheds_total{cause="wait"}')).toBe(0);
 });
 
-test('a member without a leader has metrics, too', async () => {
+test('a member without a leader still serves metrics', async () => {
   api.replica.leader = undefined;
   api.replica.quorum = false;
   expect(sampleOf((await read()).text, 'quorate_raft_has_leader')).toBe(0);
 });
 
-test('stages are histograms whose buckets add up, in seconds', async () => {
+test('stage latencies are cumulative histograms in seconds', async () => {
   for (const ms of [0.05, 0.1, 3, 60_000]) api.replica.stages.sync.record(ms);
   const { text } = await read();
   const sync = (rest: string, labels = '') => sampleOf(text, `quorate_stage_seconds_${rest}{stage="sync"${labels}}`);
@@ -53,7 +53,7 @@ const missing = missingTool('promtool', 'prometheus');
 if (missing !== undefined) console.warn(missing);
 
 describe.skipIf(missing !== undefined)('promtool', () => {
-  test('finds nothing wrong with the metrics', async () => {
+  test('accepts the metrics', async () => {
     const { text } = await read();
     const { status, stdout, stderr } = spawnSync('promtool', ['check', 'metrics'], { input: text, encoding: 'utf8' });
     expect(`${stdout}${stderr}`).toBe('');

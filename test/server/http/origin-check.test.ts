@@ -1,4 +1,4 @@
-/** Which requests of browsers are let in. Each is what a browser sends in that case. */
+/** The origin check for browser requests. Each case uses the headers that a real browser sends. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { OriginCheck } from '../../../src/server/http/origin-check.js';
 import { type Api, startApi } from '../api-client.js';
@@ -16,7 +16,7 @@ interface Sent {
   readonly [header: string]: string | undefined;
 }
 
-/** The status of an answer. */
+/** Sends a raw request and returns the response status. */
 async function ask(method: string, path: string, { target = path, ...fields }: Sent, body = ''): Promise<number> {
   const all = { host: `127.0.0.1:${api.server.port}`, ...fields, connection: 'close', 'content-length': body.length };
   const head = Object.entries(all).map(([name, value]) => `${name}: ${value}\r\n`);
@@ -29,13 +29,13 @@ const write = (fields: Sent): Promise<number> => ask('POST', '/v3/kv/put', field
 const read = (fields: Sent): Promise<number> => ask('GET', '/version', fields);
 const foreign = 'https://evil.example';
 
-describe('a page of another site', () => {
+describe('a cross-site page', () => {
   test.each<[string, Sent]>([
     [
       'a script',
       { 'content-type': 'text/plain', origin: foreign, 'sec-fetch-site': 'cross-site', 'sec-fetch-mode': 'no-cors' },
     ],
-    ['a script of an older browser', { 'content-type': 'text/plain', origin: foreign }],
+    ['a script in an older browser', { 'content-type': 'text/plain', origin: foreign }],
     [
       'a form',
       { origin: foreign, 'sec-fetch-site': 'cross-site', 'sec-fetch-mode': 'navigate', 'sec-fetch-dest': 'document' },
@@ -43,14 +43,14 @@ describe('a page of another site', () => {
     ['a sandboxed frame, or a file', { 'content-type': 'text/plain', origin: 'null' }],
     ['a program on another port of this machine', { origin: 'http://127.0.0.1:3000', 'sec-fetch-site': 'same-site' }],
     ['the same without a word of the site', { origin: 'http://127.0.0.1:3000' }],
-  ])('does not write: %s', async (_what, fields) => {
+  ])('cannot write: %s', async (_what, fields) => {
     const revision = api.replica.machine.revision;
     expect(await write(fields)).toBe(403);
     expect(api.replica.machine.revision).toBe(revision);
   });
 
   test.each(['/version', '/health', '/livez', '/readyz', '/metrics', '/sd/prometheus', '/nothing'])(
-    'reads nothing: %s',
+    'cannot read: %s',
     async (path) => {
       expect(
         await ask('GET', path, { origin: foreign, 'sec-fetch-site': 'cross-site', 'sec-fetch-mode': 'cors' }),
@@ -59,41 +59,41 @@ describe('a page of another site', () => {
     },
   );
 
-  test('is refused when it asks first', async () => {
+  test('fails the CORS preflight', async () => {
     const asked = { origin: foreign, 'access-control-request-method': 'POST', 'access-control-request-headers': 'x' };
     expect(await ask('OPTIONS', '/v3/kv/put', asked)).toBe(403);
   });
 
-  test('may have a link that a person follows', async () => {
+  test('may link to the member for top-level navigation', async () => {
     const followed = { 'sec-fetch-site': 'cross-site', 'sec-fetch-mode': 'navigate', 'sec-fetch-dest': 'document' };
     expect(await read(followed)).toBe(200);
     expect(await read({ ...followed, 'sec-fetch-dest': 'iframe' })).toBe(403);
   });
 });
 
-describe('a page under a name that was pointed here', () => {
+describe('a DNS rebinding page', () => {
   test.each<[string, Sent]>([
     ['by host', { host: 'evil.example:7101' }],
-    ['by a target that says more than the header', { target: 'http://evil.example/version', host: '127.0.0.1' }],
-    ['with a port at the end of the name', { host: 'localhost.evil.example' }],
+    ['in an absolute target that overrides the header', { target: 'http://evil.example/version', host: '127.0.0.1' }],
+    ['with a name that starts with localhost', { host: 'localhost.evil.example' }],
     ['that looks like an address', { host: '127.0.0.1.evil.example' }],
-  ])('gets no answer on loopback: %s', async (_what, fields) => {
+  ])('is rejected on loopback: %s', async (_what, fields) => {
     expect(await read(fields)).toBe(403);
   });
 
-  test('does not write, though it is of the same origin', async () => {
+  test('cannot write even though it is same-origin', async () => {
     const same = { host: 'evil.example:7101', origin: 'http://evil.example:7101', 'sec-fetch-site': 'same-origin' };
     expect(await write(same)).toBe(403);
   });
 });
 
-describe('as before are served', () => {
+describe('the origin check allows', () => {
   test.each<[string, Sent]>([
     ['curl', { 'user-agent': 'curl/8.5.0', accept: '*/*', 'content-type': 'application/x-www-form-urlencoded' }],
     ["Node's fetch", { 'user-agent': 'node', 'accept-language': '*', 'sec-fetch-mode': 'cors' }],
-    ['an own page', { origin: 'http://localhost:7101', host: 'localhost:7101', 'sec-fetch-site': 'same-origin' }],
-    ['an own page, without a word of the site', { origin: 'http://LOCALHOST:7101', host: 'localhost:7101' }],
-    ['what a person types', { 'sec-fetch-site': 'none', 'sec-fetch-mode': 'navigate' }],
+    ['a same-origin page', { origin: 'http://localhost:7101', host: 'localhost:7101', 'sec-fetch-site': 'same-origin' }],
+    ['a same-origin page without Sec-Fetch-Site', { origin: 'http://LOCALHOST:7101', host: 'localhost:7101' }],
+    ['a URL typed into the address bar', { 'sec-fetch-site': 'none', 'sec-fetch-mode': 'navigate' }],
   ])('%s', async (_what, fields) => {
     expect(await write(fields)).toBe(200);
   });
@@ -109,16 +109,16 @@ describe('as before are served', () => {
     expect(await read({ host })).toBe(200);
   });
 
-  test('callers that name no host', async () => {
+  test('requests without a Host header', async () => {
     const answer = await exchange(api.server.port, [Buffer.from('GET /health HTTP/1.0\r\n\r\n')], () => false);
     expect(answer.toString()).toMatch(/^HTTP\/1\.1 200 /);
   });
 });
 
-describe('the settings', () => {
+describe('the http.hosts setting', () => {
   const request = (headers: Record<string, string>) => ({ url: '/', method: 'POST', headers });
 
-  test('name further hosts, and let their pages in', () => {
+  test('allows additional hosts and their pages', () => {
     const guard = new OriginCheck('n1.lan:7101', ['Quorate.example.com'], () => true);
     expect(guard.rejectionOf(request({ host: 'quorate.example.com' }))).toBeUndefined();
     expect(guard.rejectionOf(request({ host: 'n1.lan:7101' }))).toBeUndefined();
@@ -128,7 +128,7 @@ describe('the settings', () => {
     expect(guard.rejectionOf(request({ ...page, origin: 'https://n1.lan' }))).toContain('http.hosts');
   });
 
-  test('matter less where other machines connect: a member cannot know all of its names', () => {
+  test('is not needed for the Host header on a non-loopback address, where a member cannot know all its names', () => {
     const guard = new OriginCheck('10.0.0.7:7101', [], () => false);
     expect(guard.rejectionOf(request({ host: 'any.example' }))).toBeUndefined();
     expect(guard.rejectionOf(request({ host: 'any.example', origin: 'http://any.example' }))).toBeUndefined();

@@ -20,7 +20,7 @@ test.each([
 test.each([
   ['POST', '/health', ['GET']],
   ['DELETE', '/config/prod/db', ['GET', 'PUT']],
-])('%s %s is not what the path is for', (method, path, methods) => {
+])('%s %s matches the path but not the method', (method, path, methods) => {
   expect(routes.find(method, path)).toEqual({ kind: 'otherMethods', methods });
 });
 
@@ -33,6 +33,6 @@ test.each([
   '/config//db',
   '/services/a/b/c',
   '/services/%zz/b',
-])('%s is nothing', (path) => {
+])('%s matches no route', (path) => {
   expect(routes.find('GET', path)).toEqual({ kind: 'nothing' });
 });

@@ -1,4 +1,4 @@
-/** The forms in which clients write what they ask for (RFC 9112 §3.2). */
+/** The forms of an HTTP request target (RFC 9112 §3.2). */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type Api, startApi } from '../api-client.js';
 import { exchange } from './http-client.js';
@@ -21,11 +21,11 @@ test.each([
   ['http://localhost:7101/version'],
   ['HTTP://user@[::1]:7101/version'],
   ['https://127.0.0.1/version?a=http://b/c'],
-])('%s is the version', async (target) => {
+])('%s resolves to /version', async (target) => {
   expect(await ask(target)).toMatch(/^HTTP\/1\.1 200 OK[\s\S]*"etcdserver"/);
 });
 
-test('every route takes the absolute form, with its query', async () => {
+test('every route accepts the absolute form, including its query', async () => {
   expect(await ask('http://localhost/livez?verbose')).toContain('[+]serializable_read ok');
   expect(await ask('http://localhost/sd/prometheus?namespace=a%20b')).toMatch(/^HTTP\/1\.1 400 /);
   expect(await ask('http://localhost/metrics')).toContain('quorate_info');
@@ -34,10 +34,10 @@ test('every route takes the absolute form, with its query', async () => {
   );
 });
 
-test.each(['http://localhost', 'http://localhost?a=b'])('%s is the root', async (target) => {
+test.each(['http://localhost', 'http://localhost?a=b'])('%s resolves to the root', async (target) => {
   expect(await ask(target)).toContain('<title>Quorate</title>');
 });
 
-test.each([['http://localhost/version/'], ['*']])('%s is nothing that there is', async (target) => {
+test.each([['http://localhost/version/'], ['*']])('%s returns 404', async (target) => {
   expect(await ask(target)).toMatch(/^HTTP\/1\.1 404 /);
 });

@@ -1,4 +1,4 @@
-/** Uploads that stall, and responses that nobody reads. */
+/** Stalled uploads and unread responses. */
 import { describe, expect, test } from 'vitest';
 import { BufferBudget } from '../../../src/base/buffer-budget.js';
 import { Code } from '../../../src/base/errors.js';
@@ -43,7 +43,7 @@ describe('stalled uploads', () => {
     await until('the budget is free', () => budgets.requests.bytes === 0);
   });
 
-  test('of all protocols share one budget, and make way for a large request', async () => {
+  test('of all protocols share one budget and are evicted for a large request', async () => {
     const { port, budgets, open, warnings } = await limitedMember({ requestBufferBytes: 400 * KiB });
     const zookeeper = await open();
     zookeeper.wire.socket.write(Buffer.concat([word(500 * KiB), filler]));
@@ -66,7 +66,7 @@ describe('unread responses', () => {
   const key = Buffer.from('large');
   const range = kvService.range.request.encode({ key });
 
-  test('get further large ones rejected until they are evicted, and small ones pass', async () => {
+  test('block further large responses until they are evicted, while small ones pass', async () => {
     const { port, budgets, client } = await limitedMember({ responseBufferBytes: 3 * MiB });
     await client.call(kvService.put, { key, value: Buffer.alloc(MiB) });
     const deaf = await rawGrpc(port);
@@ -77,7 +77,7 @@ describe('unread responses', () => {
     });
     expect(budgets.responses.bytes).toBeLessThanOrEqual(4.1 * MiB);
     await client.call(kvService.range, { key: Buffer.from('small') });
-    // The response to a write cannot be asked for again.
+    // Unlike a read, a write cannot simply be repeated to get its response.
     const { text } = await client.failure(kvService.put, { key, value: Buffer.alloc(MiB), prev_kv: true });
     expect(text).toContain('the write was applied');
 
@@ -87,7 +87,7 @@ describe('unread responses', () => {
     await until('the budget is free', () => budgets.responses.bytes === 0);
   });
 
-  test('do not include one that is read, however large it is', async () => {
+  test('do not include a response that the client is reading, whatever its size', async () => {
     const { port, budgets, client } = await limitedMember({ responseBufferBytes: 128 * KiB });
     await client.call(kvService.put, { key, value: Buffer.alloc(MiB) });
     expect((await client.call(kvService.range, { key })).kvs[0]?.value).toHaveLength(MiB);
@@ -107,7 +107,7 @@ describe('unread responses', () => {
   });
 });
 
-describe('unread messages of watches', () => {
+describe('unread watch messages', () => {
   async function stalledWatches(keyOf: (i: number) => Buffer) {
     const member = await limitedMember({ responseBufferBytes: 2 * MiB });
     const deaf = await rawGrpc(member.port);
@@ -119,7 +119,7 @@ describe('unread messages of watches', () => {
     return { ...member, deaf };
   }
 
-  test('get their streams dropped at twice the limit', async () => {
+  test('cause their streams to be reset at twice the limit', async () => {
     const keyOf = (i: number) => Buffer.from(`k${i}`);
     const { client, budgets, deaf } = await stalledWatches(keyOf);
     for (let i = 0; i < 20; i++) {

@@ -8,19 +8,19 @@ import { startMember } from '../../protocols/zookeeper/fixture.js';
 export const KiB = 1024;
 export const MiB = 1024 * KiB;
 
-/** A member in this process with these limits. It ends with the test. */
+/** Starts an in-process member with these limits. It is stopped after the test. */
 export async function limitedMember(limits: ConfiguredLimits = {}) {
   const member = await startMember({ limits });
   const { port, calls } = member.api.server;
   return { ...member, port, client: member.api.client, budgets: calls.budgets };
 }
 
-/** A TCP connection that records what it receives. It ends with the test. */
+/** A TCP connection that records what it receives. It is closed after the test. */
 export class Peer {
   received = '';
   readonly socket: Socket;
 
-  /** @param from any address of 127.0.0.0/8 */
+  /** @param from the source address, in 127.0.0.0/8 */
   constructor(port: number, from = '127.0.0.1') {
     this.socket = connect({ port, host: '127.0.0.1', localAddress: from }).on('error', () => {});
     this.socket.on('data', (chunk: Buffer) => {

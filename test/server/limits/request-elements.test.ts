@@ -29,7 +29,7 @@ test.each([
   expect(JSON.parse(text)).toMatchObject({ code: Code.INVALID_ARGUMENT, message: expect.stringContaining(setting) });
 });
 
-test('the limit applies to callers who have not logged in, and to those who have', async () => {
+test('the limit applies to both anonymous and authenticated callers', async () => {
   const { port, users } = await limitedMember();
   users.enable();
   const body = `{"success":${empties(100_000)}}`;
@@ -54,7 +54,7 @@ test('a WebSocket message is limited, too', async () => {
   expect(String((await once(socket, 'message'))[0])).toContain(setting);
 });
 
-test('a WebSocket frame with many messages gives way to other callers', async () => {
+test('a WebSocket frame with many messages yields to other requests', async () => {
   const { port, replica } = await limitedMember();
   const socket = new WebSocket(`ws://127.0.0.1:${port}/v3/watch`);
   onTestFinished(() => socket.terminate());
@@ -66,7 +66,7 @@ test('a WebSocket frame with many messages gives way to other callers', async ()
   expect(socket.readyState).toBe(WebSocket.OPEN);
 });
 
-test('gRPC rejects the same as protobuf, in both APIs', async () => {
+test('gRPC applies the limit to protobuf requests in both APIs', async () => {
   const { client } = await limitedMember();
   const rejected = { code: Code.INVALID_ARGUMENT, text: expect.stringContaining(setting) };
   const success = many(100_000, {});
@@ -84,7 +84,7 @@ test('gRPC rejects the same as protobuf, in both APIs', async () => {
 test('packed numbers count, and so do messages whose tag claims another wire type', () => {
   const filters = WatchRequest.encode({ create_request: { filters: many(200, 1) } });
   expect(() => WatchRequest.decode(filters, 100)).toThrow(setting);
-  // Field 2 as a varint, which protobufjs reads as a message all the same.
+  // Field 2 is tagged as a varint, but protobufjs still decodes it as a message.
   const inner = TxnRequest.encode({ success: many(50, {}) });
   const disguised = Buffer.concat([Buffer.of(0x10, inner.length + 2, 0x20, inner.length), inner]);
   expect(TxnRequest.decode(disguised).success[0]?.request_txn?.success).toHaveLength(50);

@@ -34,7 +34,7 @@ function watchStream(client: ApiClient) {
 
 const keys = (count: number, length = 0) => Array.from({ length: count }, (_, i) => `${i}`.padEnd(length, 'k'));
 
-test('etcd watches beyond the share of a connection are canceled, and the others go on', async () => {
+test("etcd watches beyond a connection's share are canceled, and the others continue", async () => {
   const { client, port, budgets, replica } = await limitedMember({ watchMemoryBytes: MiB });
   const { stream, responses, create } = watchStream(client);
   const created = await create(keys(1_000));
@@ -118,7 +118,7 @@ test('a lock waiter that is rejected leaves no key behind', async () => {
   expect(count).toBe('1');
 });
 
-test('pipelined requests wait their turn, and too many close their connection', async () => {
+test('pipelined requests are queued, and too many close the connection', async () => {
   const { port, budgets, replica } = await limitedMember({ watchMemoryBytes: MiB });
   const modest = new Peer(port).send(head('GET /livez').repeat(100));
   await until('all are answered', () => modest.received.match(/ 200 OK/g)?.length === 100);
@@ -128,7 +128,7 @@ test('pipelined requests wait their turn, and too many close their connection', 
   expect(replica.hub.size).toBe(0);
 });
 
-test('one address gets three quarters, and short requests get what watches cannot', () => {
+test('one address may use three quarters of the budget, and some is reserved for short requests', () => {
   const memory = new CallMemory(3_200);
   const from = (remoteAddress: string) => memory.accountOf({ remoteAddress } as Socket);
   expect([1_401, 1_400, 701, 700].map((bytes) => from('a').tryReserve(bytes, true))).toEqual([

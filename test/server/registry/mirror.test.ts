@@ -7,7 +7,7 @@ import { FakeReplica } from '../../support/fake-replica.js';
 import { deregister, register } from '../../support/registered.js';
 import { until } from '../../support/until.js';
 
-/** What a subscriber knows by what it was told. */
+/** A subscriber that records the instances it receives. */
 class Follower implements InstanceSubscriber {
   readonly task = 'dns';
   readonly zones = new Map<Key, string>();
@@ -32,7 +32,7 @@ async function turns(): Promise<void> {
   for (let i = 0; i < 20; i++) await nextTurn();
 }
 
-it('tells each subscriber everything, whenever it comes, and then every change', async () => {
+it('sends every subscriber the full state and then each change', async () => {
   const replica = new FakeReplica();
   const mirror = new InstanceMirror(replica);
   for (let i = 0; i < 500; i++) register(replica, { id: `i${i}`, zone: 'a' });
@@ -51,14 +51,14 @@ it('tells each subscriber everything, whenever it comes, and then every change',
   expect(replica.hub.size).toBe(0);
 });
 
-it('finds out what has gone while changes were lost', async () => {
+it('detects removals that happened while changes were missed', async () => {
   const replica = new FakeReplica();
   const mirror = new InstanceMirror(replica);
   for (const id of ['a', 'b']) register(replica, { id });
   const follower = new Follower();
   mirror.subscribe(follower);
   await turns();
-  // As after an image: the watch hears only that there was something.
+  // As after a Raft snapshot, the watch learns only that it has missed changes.
   const { hub } = replica;
   const publish = hub.publish.bind(hub);
   hub.publish = () => {};
@@ -70,7 +70,7 @@ it('finds out what has gone while changes were lost', async () => {
   expect(follower.seen).toEqual(['b:', 'c:']);
 });
 
-it('follows nothing when nobody listens', async () => {
+it('stops watching when it has no subscribers', async () => {
   const replica = new FakeReplica();
   const mirror = new InstanceMirror(replica);
   const follower = new Follower();

@@ -9,7 +9,7 @@ const app = (port: unknown, $secret = password) => ({ port, passwords: [{ $secre
 const at = { key: 'app.json' };
 const options = { secrets: ['prod/db/*'] };
 
-it('a binding follows the secrets that its documents name, also while it holds one back', async () => {
+it('a binding follows the secrets that its documents reference, even while it rejects a version', async () => {
   const { config, replica } = await startMember();
   await config.put(password, 'one', secret);
   await config.put('prod/app.json', app(1));
@@ -27,7 +27,7 @@ it('a binding follows the secrets that its documents name, also while it holds o
   await until('nothing is followed', () => replica.hub.size === 0);
 });
 
-it('a binding takes only the secrets that it lists and may read', async () => {
+it('a binding resolves only the secrets that it lists and may read', async () => {
   const { config, userWith, users } = await startMember();
   await config.put(password, 'one', secret);
   await config.put('prod/app.json', app(1));
@@ -46,7 +46,7 @@ it('a binding takes only the secrets that it lists and may read', async () => {
   await until('they have it', () => bindings.every(({ origin }) => origin === 'store'));
 });
 
-it('a binding does not say what a parser or a schema quotes of a secret', async () => {
+it('a binding hides parser and schema errors that could quote a secret', async () => {
   const { config } = await startMember();
   await config.put(password, '§§', secret);
   await config.put('prod/app.json', app(1));
@@ -58,7 +58,7 @@ it('a binding does not say what a parser or a schema quotes of a secret', async 
   await Promise.all(bindings.map((each) => expect(each.ready()).rejects.toThrow(/^[^§]*the secret is not valid$/)));
 });
 
-it('a member does not pass on why a program refuses a secret', async () => {
+it('a member hides the reason why a consumer rejected a secret', async () => {
   const { config } = await startMember();
   await config.put(password, '§§', secret);
   config.bind('prod', 'db', z.object({ password: quoting }));

@@ -13,7 +13,7 @@ const name = { namespace: 'prod', key: 'db/password' };
 const withheld = { secret: true, withheld: true, sha256: '', value: Buffer.alloc(0) };
 
 describe('a secret', () => {
-  it('is opened only for its grant, on every read', async () => {
+  it('is decrypted only for callers with the secrets permission, on every read path', async () => {
     const { userWith, audited } = await startMember();
     const writer = userWith('config write prod');
     const reader = userWith('config read prod', 'config secrets prod/db/*');
@@ -41,7 +41,7 @@ describe('a secret', () => {
       expect(await writer.command(`config ${line}`)).toMatchObject({ code: 6, output: '' });
   });
 
-  it('reaches watches of one selection by the rights that each has now', async () => {
+  it("reaches watches of the same documents according to each caller's current permissions", async () => {
     const { config, userWith, users } = await startMember();
     const [ann, bob] = [userWith('config read prod', 'config secrets prod'), userWith('config read prod')];
     const views = [ann, bob].map((user) => user.config.view({ namespace: 'prod' }));
@@ -63,7 +63,7 @@ describe('a secret', () => {
     await have('2:', '2:two');
   });
 
-  it('stays one on every way in, until it is deleted', async () => {
+  it('stays encrypted on every write path until it is deleted', async () => {
     const { config, http, command, replica } = await startMember();
     await config.put(password, 'open');
     await http.call('PUT /documents/{namespace}/{key...}', { ...name, value: { text: 'http' }, ...secret });
@@ -83,7 +83,7 @@ describe('a secret', () => {
     expect(await config.get(password)).not.toHaveProperty('secret');
   });
 
-  it('stays one when the member does not know it yet', async () => {
+  it('stays encrypted when a lagging member does not know that it is a secret', async () => {
     const { config, replica } = await startMember();
     await config.put(password, 'one', secret);
     vi.spyOn(replica.machine.secrets, 'areUsedIn').mockReturnValueOnce(false);
@@ -99,7 +99,7 @@ describe('a secret', () => {
     }
   });
 
-  it('stays out of lists, diffs, folders and exports', async () => {
+  it('is omitted from lists, diffs, pulled directories and exports', async () => {
     const { config, command, directory } = await startMember();
     await config.put(password, 'hunter2', secret);
     await config.put('prod/a', '1');
@@ -126,14 +126,14 @@ describe('a secret', () => {
 });
 
 describe('master keys', () => {
-  it('must be chosen before a secret goes anywhere', async () => {
+  it('must be selected before a secret can be written', async () => {
     const { client, config, replica } = await startMember({ inUse: false });
     await expect(config.put(password, 'x', secret)).rejects.toMatchObject({ reason: 'NO_MASTER_KEY' });
     await expect(client.secrets.use('k2')).rejects.toThrow('n1 does not have it');
     expect(replica.submitted).toEqual([]);
   });
 
-  it('change for more namespaces than one command takes, and the old one may go', async () => {
+  it('rotate across more namespaces than fit in one command, after which the old key can be removed', async () => {
     const { client, config, keyFile, replica, serve, rootAt } = await startMember();
     const names = Array.from({ length: limits.keysPerRewrap + 1 }, (_, i) => `n${i}/a`);
     await Promise.all(names.map((each) => config.put(each, each, secret)));
@@ -150,7 +150,7 @@ describe('master keys', () => {
     expect(await Promise.all(names.map(async (each) => (await restarted.get(each))?.text()))).toEqual(names);
   });
 
-  it('wrap one first data key, however many members make one, and more on request', async () => {
+  it('wrap a single initial data key even if members race, and further ones on request', async () => {
     const { client, config, keyFile, replica, serve, rootAt } = await startMember();
     const rival = nextDataKey({ machine: replica.machine, keyring: new Keyring(replica, keyFile) }, 'prod');
     await config.put(password, 'same', secret);
@@ -162,7 +162,7 @@ describe('master keys', () => {
     expect(versions[0]?.sha256).not.toBe(versions[1]?.sha256);
   });
 
-  it('that a member lacks send the client to another', async () => {
+  it('that a member lacks make the client fail over to another member', async () => {
     const { config, keyFile, endpoint, serve, rootAt } = await startMember();
     await config.put(password, 'one', secret);
     const without = await serve(`${keyFile}.none`);
@@ -171,7 +171,7 @@ describe('master keys', () => {
     expect((await rootAt(`${without},${endpoint}`).config.get(password))?.text()).toBe('one');
   });
 
-  it('that are lost do not keep new secrets out', async () => {
+  it('that are lost do not block new secrets', async () => {
     const member = await startMember();
     await member.config.put(password, 'one', secret);
     writeFileSync(member.keyFile, withNewKey('', 'k2'));
@@ -186,7 +186,7 @@ describe('master keys', () => {
   });
 });
 
-it('a version that is forgotten loses its value and hash, and is no news for watches', async () => {
+it('a redacted version loses its value and hash, without notifying watches', async () => {
   const { config, command } = await startMember();
   const { revision } = await config.put(password, 'oops', { comment: 'first' });
   await expect(config.forget(password, 1)).rejects.toMatchObject({ reason: 'VERSION_IN_FORCE' });

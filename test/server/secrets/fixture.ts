@@ -13,7 +13,7 @@ import { Audited } from '../audit/fixture.js';
 export const password = 'prod/db/password';
 export const secret = { secret: true };
 
-/** A member that is alone, with users on, an audit of reads, and the master key k1 in its file. */
+/** Starts a single member with authentication, read auditing, and the master key k1 in its key file. */
 export async function startMember({ inUse = true } = {}) {
   const audited = new Audited({ reads: true });
   const { replica, users, audit } = audited;
@@ -23,7 +23,7 @@ export async function startMember({ inUse = true } = {}) {
   writeFileSync(keyFile, withNewKey('', 'k1'), { mode: 0o600 });
   const rootToken = users.enable().token('root', 'tests', ['admin']);
 
-  /** Another port over the same state, which has unwrapped no key yet. */
+  /** Starts another API server on the same state, with no unwrapped keys cached. */
   async function serve(file = keyFile): Promise<string> {
     const api = await startApi(silentLog, { keyFile: file, audit }, replica);
     onTestFinished(() => api.stop());

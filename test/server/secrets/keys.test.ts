@@ -11,12 +11,12 @@ describe('a data key', () => {
   const key = new DataKey(7, newKey());
   const value = Buffer.from('hunter2');
 
-  it.each([0, 1, 31, 32, 33, 1000])('opens %i bytes as they were', (length) => {
+  it.each([0, 1, 31, 32, 33, 1000])('round-trips %i bytes', (length) => {
     const plain = Buffer.alloc(length, 1);
     expect(key.open('prod/a', key.seal('prod/a', plain).value)).toEqual(plain);
   });
 
-  it('hides whether values are equal, and how long short ones are', () => {
+  it('hides the equality of values and the length of short ones', () => {
     const [first, second] = [key.seal('prod/a', value), key.seal('prod/a', value)];
     expect(first.value).not.toEqual(second.value);
     expect(first.sha256).toBe(second.sha256);
@@ -24,7 +24,7 @@ describe('a data key', () => {
     expect(key.seal('prod/a', Buffer.alloc(31)).value).toHaveLength(first.value.length);
   });
 
-  it('opens nothing that was moved, changed or cut', () => {
+  it('rejects ciphertext that was moved, modified or truncated', () => {
     const sealed = key.seal('prod/a', value).value;
     const open = (bytes: Uint8Array) => (keyNumberOf(bytes) === 7 ? key.open('prod/a', bytes) : undefined);
     expect(open(sealed)).toEqual(value);
@@ -35,7 +35,7 @@ describe('a data key', () => {
     }
   });
 
-  it("opens what Python's cryptography has made by docs/guides/secrets.md", () => {
+  it("decrypts a value that Python's cryptography package produced from docs/guides/secrets.md", () => {
     const master = new MasterKey('k1', Buffer.alloc(32, 1));
     const record = {
       namespace: 'prod',
@@ -70,7 +70,7 @@ describe('a key file', () => {
   };
   afterAll(() => rmSync(directory, { recursive: true }));
 
-  it.each(['utf8', 'utf16le'] as const)('is read as an editor saves it in %s', (encoding) => {
+  it.each(['utf8', 'utf16le'] as const)('is read in %s with a BOM and CRLF', (encoding) => {
     const { keys } = read(Buffer.from(`\ufeff# keys\r\n\r\n k1\t${key} # old\r\n`, encoding));
     expect(keys.map(({ id }) => id)).toEqual([new MasterKey('k1', bytes).id]);
   });
@@ -81,14 +81,14 @@ describe('a key file', () => {
     ['duplicate key name on line 2', `k1 ${key}\nk1 ${key}`, 0o600],
     ['chmod 600', `k1 ${key}`, 0o644],
     ['exceeds 16384 bytes', key.repeat(400), 0o600],
-  ])('is refused with "%s", and without its text', (sentence, content, mode) => {
+  ])('is rejected with "%s", without quoting its content', (sentence, content, mode) => {
     const { keys, problem } = read(content, mode);
     expect(keys).toEqual([]);
     expect(problem).toContain(sentence);
     expect(problem).not.toContain(key.slice(2, 12));
   });
 
-  it('keeps its keys and its mode when keygen adds one', async () => {
+  it('keeps its keys and file mode when keygen adds a key', async () => {
     const keygen = (name: string) => run(['secrets', 'keygen', name, '--file', file], new FakeTerminal());
     read(`k1 ${key}`, 0o640);
     expect([await keygen('k2'), await keygen('k1'), await keygen('k 3')]).toEqual([0, 4, 2]);

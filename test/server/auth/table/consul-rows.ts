@@ -1,6 +1,6 @@
 import { type HttpOptions, http, type Needs, type Row } from './row.js';
 
-/** @param route `METHOD endpoint`, and after a second space the rest of the URL */
+/** @param route `METHOD endpoint`, optionally followed by a space and the rest of the URL */
 function consul(route: string, needs: Needs, { json, ...options }: HttpOptions & { json?: object } = {}): Row {
   const [method, path, rest = ''] = route.split(' ');
   return http(`${method} /v1/${path}`, needs, {
@@ -21,12 +21,12 @@ const node = { Node: 'localhost', Address: '127.0.0.1' };
 
 export const consulRows: readonly Row[] = [
   ...['status/leader', 'status/peers', 'catalog/datacenters'].map((path) => consul(`GET ${path}`, 'nothing')),
-  // As a Consul without ACLs: 401 for everybody.
+  // Like Consul with ACLs disabled, these return 401 to every caller.
   ...['GET', 'PUT', 'POST', 'DELETE'].map((method) => consul(`${method} acl/ token`, 'nothing', { fails: /denied/ })),
   ...['agent/self', 'operator/raft/configuration', 'operator/autopilot/state', 'operator/autopilot/configuration'].map(
     (path) => consul(`GET ${path}`, 'a name'),
   ),
-  // The other members of a fake replica do not answer.
+  // The other members of a fake replica never respond.
   consul('GET operator/autopilot/health', 'a name', { fails: /^429 / }),
   consul('GET agent/members', 'a name', emptyList),
 
@@ -83,7 +83,7 @@ export const consulRows: readonly Row[] = [
     json: { ...node, SkipNodeUpdate: true, Service: { Service: 'web', ID: 'second' } },
   }),
   consul('PUT catalog/deregister', registers, { json: { ...node, ServiceID: 'web' } }),
-  // The node has a session, which ends with it.
+  // Deregistering the node also destroys its session.
   consul('PUT catalog/deregister', [...ofNodes, 'session'], { json: node }),
   consul('GET internal/import', ['service read default/*']),
   consul('PUT internal/import', ofNodes, { json: { Verb: 'set', Node: 'copy', Address: '192.0.2.1' } }),

@@ -13,7 +13,7 @@ import {
 import type { Method } from '../../../../src/wire/proto/schema.js';
 import { grpc, http, type Needs, type Options, type Row } from './row.js';
 
-/** Over gRPC, and at each of its paths of the JSON gateway. */
+/** A row for the gRPC method and one for each of its JSON gateway paths. */
 function both<Req extends object>(
   method: Method<Req, object, object, object>,
   needs: Needs,
@@ -28,9 +28,9 @@ function both<Req extends object>(
   ];
 }
 
-/** It hangs on lease 7. */
+/** A key that is attached to lease 7. */
 export const key = Buffer.from('k');
-/** Made by the first write, on lease 8. */
+/** An election leader created by the first write, with lease 8. */
 export const leader = { name: Buffer.from('e'), key: Buffer.from('e/8'), rev: 2, lease: 8 };
 const name = Buffer.from('l');
 const admin = ['admin'];

@@ -1,7 +1,7 @@
 import { instance } from '../../../protocols/eureka/rest.js';
 import { type HttpOptions, http, type Needs, type Row } from './row.js';
 
-/** @param route `METHOD path`, and after a second space the query */
+/** @param route `METHOD path`, optionally followed by a space and the query */
 function eureka(route: string, needs: Needs, options: HttpOptions = {}): Row {
   const [method, path = '', query = ''] = route.split(' ');
   const url = `/eureka/${path.replace(/\{\w+\}/g, 'shop')}${query}`;

@@ -15,9 +15,9 @@ import {
 import { grpc, http, type Row } from './row.js';
 
 const value = Buffer.from('1');
-/** test/server/config/releases.test.ts has the rights to a release that exists. */
+/** Permissions on an existing release are tested in test/server/config/releases.test.ts. */
 export const noRelease = { fails: /has no release/, lists: true } as const;
-/** test/server/config/review.test.ts has those to a proposal. */
+/** Permissions on an existing proposal are tested in test/server/config/review.test.ts. */
 export const noProposal = { fails: /is no proposal/, lists: true } as const;
 export const approves = ['config approve prod'];
 export const document = { namespace: 'prod', key: 'web/a' };

@@ -1,45 +1,45 @@
-/** A line of the table: a method or route, a request to it, and what that needs. */
+/** A row of the permission table: a method or route, a request, and the permissions that it requires. */
 import { request as httpRequest } from 'node:http';
 import { inspect } from 'node:util';
 import { Metadata, type ServiceError } from '@grpc/grpc-js';
 import type { Method } from '../../../../src/wire/proto/schema.js';
 import type { Api } from '../../api-client.js';
 
-/** Grants, all of them; or that any user may, or everybody. */
+/** The required grants, or 'a name' for any authenticated user, or 'nothing' for public access. */
 export type Needs = readonly string[] | 'a name' | 'nothing';
 
-/** What has come of a request so far. */
+/** The state of a request in progress. */
 export interface Exchange {
-  /** Undefined: no answer yet. `ok`, `denied`, or another failure. */
+  /** `ok`, `denied` or another failure. Undefined until a response arrives. */
   outcome?: string;
   cancel(): void;
 }
 
 export interface World {
   readonly api: Api;
-  /** Of Consul's API. */
+  /** A Consul session ID. */
   readonly session: string;
 }
 
 export interface Row {
   readonly route: string;
-  /** Tells rows of one route apart. */
+  /** Distinguishes rows with the same route. */
   readonly variant?: string;
   readonly needs: Needs;
-  /** What it is answered when it is allowed, if that is a failure. */
+  /** The expected error if the request fails even when it is authorized. */
   readonly fails?: RegExp;
-  /** It goes on after its first answer. */
+  /** The stream stays open after its first response. */
   readonly streams?: true;
-  /** It lists what the caller may see, so any name of that kind is enough. */
+  /** The response is filtered by permission, so a grant for any name of that kind is enough. */
   readonly lists?: true;
-  /** Without the permission it returns an empty list with this status and body, and no error. */
+  /** The status and body of the empty list that an unauthorized caller gets instead of an error. */
   readonly empty?: string;
   send(world: World, secret: string | undefined): Exchange;
 }
 
 export type Options = Pick<Row, 'variant' | 'fails' | 'streams' | 'lists' | 'empty'>;
 
-/** As the protocols say it: in statuses, and in messages of streams that go on. */
+/** Matches a denial in any protocol, either in a status or in a message on an open stream. */
 const denial = /permission.denied|user name is empty|INVALID_TOKEN/i;
 
 export function grpc<Req extends object>(
@@ -71,13 +71,13 @@ export function grpc<Req extends object>(
 }
 
 export interface HttpOptions extends Options {
-  /** Where it differs from the route's. */
+  /** The request URL, if it differs from the route's path. */
   readonly url?: string;
   readonly body?: string;
   readonly header?: string;
 }
 
-/** @param route `METHOD path`; `SESSION` in the URL stands for that of the world */
+/** @param route `METHOD path`; `SESSION` in the URL is replaced with the fixture's Consul session ID */
 export function http(route: string, needs: Needs, { url, body, header, ...options }: HttpOptions = {}): Row {
   const [method, path = ''] = route.split(' ');
   return {

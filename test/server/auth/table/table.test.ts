@@ -1,4 +1,7 @@
-/** Each method and route of each protocol: without a name, with too few rights, with just enough, and with rights that are revoked meanwhile. */
+/**
+ * Calls every method and route of every protocol anonymously, with too few permissions, with exactly enough, and with
+ * permissions revoked mid-request.
+ */
 
 import { afterEach, expect, it, vi } from 'vitest';
 import { plainKinds } from '../../../../src/core/model/grant.js';
@@ -51,7 +54,10 @@ const weaker: Readonly<Record<string, string>> = {
   'key readwrite': 'key read *',
 };
 
-/** As near to a grant as one can be without it: all of other kinds, a weaker verb for all names, the same verb for a longer name. */
+/**
+ * Returns the grants that come closest to `grant` without implying it: all other kinds, a weaker verb for all names,
+ * and the same verb for a longer name.
+ */
 function allBut(grant: string, { lists }: Row): string[] {
   const [kind = '', verb, name] = grant.split(' ');
   const beside = name && !lists ? [`${kind} ${verb} ${name.replace('*', '')}x`] : [];
@@ -66,12 +72,12 @@ async function expectRefused(what: string, outcome: () => Promise<string>): Prom
   expect(state(), what).toEqual(before);
 }
 
-it('has a row for every method and route, and for no other', async () => {
+it('has a row for every method and route, and no extra rows', async () => {
   const methods = vi.spyOn(GrpcServer.prototype, 'register');
   const routes = vi.spyOn(HttpServer.prototype, 'route');
   const endpoints = vi.spyOn(Router.prototype, 'add');
   world = await newWorld();
-  // These routes are added when the first is asked for.
+  // These routes are registered lazily, on the first request.
   await fetch(`http://127.0.0.1:${world.api.server.port}/api/v1/session`);
   const served = [
     ...methods.mock.calls.map(([path]) => path),
@@ -107,7 +113,8 @@ it.each(rows.map((row) => [[row.route, row.variant].join(' ').trim(), String(row
       await expectRefused(`without ${grant}`, () => outcomeOf(send(row, secret)));
     }
 
-    // The call is let in and waits for the cluster, or its stream is open. What needs no cluster is asked again.
+    // The request is admitted and then waits for a quorum, or its stream is open. Requests that need no quorum are sent
+    // again.
     const revoked = users.with(...grants);
     api.replica.quorum = row.streams === true;
     const underWay = send(row, revoked.secret);

@@ -1,4 +1,4 @@
-/** A member with users on, and one of everything that the rows ask for. */
+/** A member with authentication enabled and one of every object that the table rows use. */
 
 import type { Command } from '../../../../src/core/machine/commands/all.js';
 import { PasswordHasher } from '../../../../src/server/auth/password-hasher.js';
@@ -13,7 +13,7 @@ import type { World } from './row.js';
 
 const hasher = new PasswordHasher(4);
 
-/** By calls, once: each world then applies their commands. */
+/** Creates the objects once through the API and records the commands, which each fixture then replays. */
 async function record(): Promise<{ commands: readonly Command[]; session: string; passwordHash: string }> {
   const { client, server, replica, stop } = await startApi();
   const put = (path: string, body: object) =>

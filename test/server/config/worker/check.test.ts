@@ -10,7 +10,7 @@ function checked(schema: unknown, key: string, value: string | Uint8Array, more:
   return outcome([document(key, value, { schemas, ...more })]).replace(' (schema s)', '');
 }
 
-describe('a schema is refused', () => {
+describe('an invalid schema is rejected', () => {
   it.each([
     [
       { properties: { port: { minimun: 1 } } },
@@ -44,19 +44,19 @@ describe('a document', () => {
     [{ dependentRequired: { a: ['b'] } }, '{"a":1}', 'd: {"a":1} does not satisfy "dependentRequired": {"a":["b"]}'],
     [{ format: 'ipv4' }, '1.2.3', 'd: "1.2.3" does not have the format "ipv4"'],
     [{ ...draft7, items: [true], additionalItems: false }, '[1, 2]', 'd at /1: no value is allowed here'],
-  ])('under %j', (schema, text, sentence) => expect(checked(schema, 'd', text)).toBe(sentence));
+  ])('is validated against %j', (schema, text, sentence) => expect(checked(schema, 'd', text)).toBe(sentence));
 
   it.each([
     ['d.yaml', 'x: &x {a: no}\n<<: *x', { x: { a: 'no' }, a: 'no' }],
     ['d.toml', 'a = 1\nb = 2027-03-01', { a: 1, b: '2027-03-01' }],
     ['d.properties', '# c\\\na\\ b : 1, \\\n  \\u00fc\nc\n', { 'a b': '1, ü', c: '' }],
     ['d.env', '# c\nexport A="1\n2"\nB=x#y # c\nC=\n', { A: '1\n2', B: 'x#y', C: '' }],
-  ])('is read as %s, however it was saved', (key, text, value) => {
+  ])('is parsed as %s in any supported encoding', (key, text, value) => {
     for (const encoding of certain)
       expect(checked({ const: value }, key, savedAs(encoding, text.replaceAll('\n', '\r\n')))).toBe('ok');
   });
 
-  it('does not get past its schema by another content type, or as a later document of YAML', () => {
+  it('cannot bypass its schema with another content type or a second YAML document', () => {
     const schema = { properties: { a: { const: 1 } } };
     expect(checked(schema, 'd', '{"a": 2}', { contentType: 'text/plain' })).toBe('d at /a: 2 is not 1');
     expect(checked(schema, 'd.yml', 'a: 1\n---\na: 2')).toBe('d.yml at /a: 2 is not 1');
@@ -83,7 +83,7 @@ describe('a document', () => {
     [{ additionalProperties: { maxLength: 1 } }, '{"hunter2": "hunter2"}'],
     [{ additionalProperties: false }, '{"hunter2": 1}'],
     [true, 'hunter2'],
-  ])('that is confidential is not quoted under %j', (schema, text) => {
+  ])('is not quoted in errors from %j if it is confidential', (schema, text) => {
     expect(checked(schema, 'd.json', text)).toContain('hunter2');
     expect(checked(schema, 'd.json', text, { confidential: true })).toMatch(/^d\.json(?!.*hunter)/);
   });

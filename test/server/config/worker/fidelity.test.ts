@@ -1,4 +1,4 @@
-/** Values come out of a merge, a list of origins and a schema check as they went in. */
+/** Merging, listing origins and schema validation must preserve values exactly. */
 import fc from 'fast-check';
 import * as toml from 'smol-toml';
 import { describe, expect, it } from 'vitest';
@@ -34,14 +34,14 @@ describe.each(mergeRules)('under the %s rules', (rules) => {
   it('untouched YAML values survive exactly and in order', () => {
     fc.assert(
       fc.property(fc.array(yamlSection, { minLength: 2, maxLength: 3 }), (sections) => {
-        // The first key of each layer is its own; the keys under "shared" collide.
+        // The first key is unique to each layer; the keys under "shared" collide.
         const indented = sections.map((text) => text.replaceAll(/^/gm, '  '));
         const layers = indented.map((text, i) => `own${i}:\n${text}\nshared:\n${text}\n`);
         const result = merged(partsOf('yaml', layers), rules);
         for (const [i, layer] of layers.entries()) {
           const defined = (text: string) => {
             const properties = [...new Map(yamlProperties(text, `own${i}`))];
-            // By the patch rules a null above the lowest layer is a removal.
+            // Under the patch rules, a null above the lowest layer removes the key.
             return properties.filter(([, value]) => rules === 'spring' || i === 0 || !/^plain (~|null|)$/.test(value));
           };
           expect(new Map(defined(result))).toEqual(new Map(defined(layer)));
@@ -72,7 +72,7 @@ describe.each(mergeRules)('under the %s rules', (rules) => {
   });
 });
 
-/** The scalars below a top-level key by Spring's names, each with whether it is quoted. */
+/** Returns the scalars under a top-level key by Spring property name, and whether each is quoted. */
 function yamlProperties(text: string, root: string): [string, string][] {
   const flatten = (node: unknown, name: string): [string, string][] => {
     if (yaml.isScalar(node))

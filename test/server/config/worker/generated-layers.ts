@@ -1,4 +1,7 @@
-/** Generates YAML and properties layers from few keys, so that they collide in all the ways that matter to Spring. */
+/**
+ * Generates YAML and properties layers from a small set of keys, so that they collide in every way that matters to
+ * Spring.
+ */
 import fc from 'fast-check';
 
 const literals = [

@@ -1,4 +1,4 @@
-/** The jobs of the content thread, done in this one. */
+/** Runs the content worker's jobs on the test's own thread. */
 import type { MergeRules } from '../../../../src/base/merge-rules.js';
 import type { Candidate, MergeResult } from '../../../../src/server/config/worker/jobs.js';
 import { runJob } from '../../../../src/server/config/worker/work.js';
@@ -7,14 +7,14 @@ export function document(key: string, value: string | Uint8Array, more: Partial<
   return { name: key, key, contentType: '', value: Buffer.from(value), confidential: false, ...more };
 }
 
-/** The text of the last result, `ok` if nothing is merged, or the sentence of the refusal. */
+/** Returns the text of the last merge result, `ok` if nothing is merged, or the error message. */
 export function outcome(input: readonly Candidate[], timeoutMs = 30_000): string {
   const answered = runJob({ kind: 'publication', input }, timeoutMs);
   if (!('output' in answered)) return answered.message;
   return Buffer.from([...answered.output.values()].at(-1)?.value ?? 'ok').toString();
 }
 
-/** Texts by key, the lowest layer first. The last is the own part. */
+/** Texts by key, lowest layer first. The last entry holds the overrides. */
 export type Parts = Readonly<Record<string, string>>;
 
 function candidatesOf(parts: Parts, merge?: MergeRules): Candidate[] {
@@ -38,7 +38,7 @@ export function partsOf(ending: string, texts: readonly string[]): Parts {
   return Object.fromEntries(texts.map((text, i) => [`layer${i}.${ending}`, text]));
 }
 
-/** Nine lines that stand for a billion values. */
+/** Nine lines that expand to a billion values. */
 export const yamlBomb = Array.from(
   { length: 9 },
   (_, i) =>

@@ -23,7 +23,7 @@ it.each([
 ])('merges %j', (parts, result) => expect(merged(parts)).toBe(result));
 
 it.each(['0755', '0o17', '0xff', 'off', 'True', '1.10', '1e30', '1_000', '1:30', '2027-03-01', '9007199254740993'])(
-  'keeps %s of YAML as it was written, with or without quotes',
+  'preserves the YAML scalar %s as written, quoted or unquoted',
   (scalar) => {
     expect(merged({ 'l.yaml': `a: ${scalar}\nb: "${scalar}"`, 'd.yaml': `<<: {${scalar}: [${scalar}]}` })).toBe(
       `a: ${scalar}\nb: '${scalar}'\n'${scalar}':\n  - ${scalar}\n`,
@@ -39,4 +39,4 @@ it.each([
   [{ 'l.yaml': 'a: .inf', 'd.json': '' }, 'which JSON cannot represent: at /a'],
   [{ 'l.json': '{"a": null}', 'd.toml': '' }, 'which TOML cannot represent: at /a'],
   [{ 'l.env': 'A=1', 'd.json': '{}' }, 'd.json is JSON but its layer l.env is env'],
-])('refuses %j', (parts, sentence) => expect(merged(parts)).toContain(sentence));
+])('rejects %j', (parts, sentence) => expect(merged(parts)).toContain(sentence));

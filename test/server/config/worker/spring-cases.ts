@@ -4,7 +4,7 @@ export interface SpringCase {
   readonly title: string;
   readonly ending: 'yaml' | 'properties';
   readonly layers: readonly string[];
-  /** Under Spring's rules. */
+  /** The merged text under Spring's rules. */
   readonly result: string;
   /** The keys that the patch rules warn about. Undefined if they reject the layers. */
   readonly warns: readonly string[] | undefined;

@@ -8,7 +8,7 @@ import { FakeReplica } from '../../../support/fake-replica.js';
 const names = { namespace: 'prod', service: 'compute' };
 const checks = [{ tcp: {}, intervalMs: '1000' }];
 
-/** What a catalogue has told, as it stands. */
+/** Starts a check catalog and tracks the instances that it reports. */
 async function follow(replica: FakeReplica) {
   const checked = new Set<Key>();
   const listener = { onChecked: (key: Key) => checked.add(key), onUnchecked: (key: Key) => checked.delete(key) };
@@ -28,21 +28,21 @@ function register(replica: FakeReplica, instance: string, more: object = { check
   replica.apply({ kind: 'register', ...names, instance, json, lease: '' as LeaseId, ttlMs: 60_000 });
 }
 
-it('goes through many instances in pages, and knows those with checks only', async () => {
+it('scans many instances in pages and tracks only those with checks', async () => {
   const replica = new FakeReplica();
   for (let i = 0; i < 1_000; i++) register(replica, `i${i}`, i % 2 === 0 ? { checks } : {});
   const { ids } = await follow(replica);
   expect(ids()).toHaveLength(500);
 });
 
-it('is not taken in by the words in metadata', async () => {
+it('is not misled by metadata that looks like a check', async () => {
   const replica = new FakeReplica();
   register(replica, 'a', { metadata: { checks: '"checks":[{"tcp":{}}]' } });
   const { ids } = await follow(replica);
   expect(ids()).toEqual([]);
 });
 
-it('knows nothing of those that the guard holds, be they suspect or failing', async () => {
+it('ignores instances kept by self-preservation, whether suspect or failing', async () => {
   const replica = new FakeReplica();
   for (const id of ['a', 'b', 'c']) register(replica, id);
   const { ids } = await follow(replica);

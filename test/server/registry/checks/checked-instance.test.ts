@@ -21,10 +21,10 @@ const check: Check = {
 let clock: FakeClock;
 let gate: ProbeLimiter;
 let probes: FakeProbe[];
-/** What was told to the cluster. */
+/** The results reported to the cluster. */
 let told: string[];
-/** The cluster answers nothing when this is set. */
 let replica: FakeReplica;
+/** If true, reports never reach the cluster. */
 let deaf: boolean;
 let unable: number;
 
@@ -44,7 +44,7 @@ function probe(i = 0): FakeProbe {
   return found;
 }
 
-/** Begins to check an instance of which the cluster knows this; reports take effect at once. */
+/** Starts checking an instance whose stored health is `known`. Reports take effect immediately. */
 function begin(known: Verdict, checks: readonly Check[] = [check]): CheckedInstance {
   const instance = new CheckedInstance({
     checks,
@@ -69,28 +69,28 @@ function begin(known: Verdict, checks: readonly Check[] = [check]): CheckedInsta
   return instance;
 }
 
-describe('an instance that is checked', () => {
-  it('of which nothing is known is probed at once, and the first result decides', () => {
+describe('a health-checked instance', () => {
+  it('with unknown health is probed immediately, and the first result decides', () => {
     begin('unknown');
     clock.advance(1);
     expect(told).toEqual(['1 passing']);
   });
 
-  it('fails with the first result too', () => {
+  it('with unknown health fails on the first failed probe', () => {
     begin('unknown');
     probe().state = 'down';
     clock.advance(1);
     expect(told).toEqual(['1 failing: tcp check on port 5000: connection refused']);
   });
 
-  it('that passes and goes on passing is told to nobody', () => {
+  it('is not reported while it keeps passing', () => {
     begin('passing');
     clock.advance(60_000);
     expect(probe().begun.length).toBeGreaterThanOrEqual(59);
     expect(told).toEqual([]);
   });
 
-  it('that stops answering fails within fall × interval + timeout', () => {
+  it('that stops responding fails within fall × interval + timeout', () => {
     for (const offset of [0, 250, 500, 750, 999]) {
       clock = new FakeClock();
       probes = [];
@@ -105,7 +105,7 @@ describe('an instance that is checked', () => {
     }
   });
 
-  it('is probed an interval after the last begin, and never twice at once', () => {
+  it('is probed one interval after the previous probe started, and never concurrently', () => {
     begin('passing', [{ ...check, timeoutMs: 3_000 }]);
     probe().state = 'silent';
     clock.advance(10_000);
@@ -113,14 +113,14 @@ describe('an instance that is checked', () => {
     expect(probe().running).toBe(1);
   });
 
-  it('is probed a little more often by chance, so that checks spread', () => {
+  it('is probed with jitter, so that checks spread out', () => {
     clock.chance = 0.5;
     begin('unknown');
     clock.advance(3_000);
     expect(probe().begun).toEqual([0, 950, 1_900, 2_850]);
   });
 
-  it('that goes up and down with every probe changes nothing', () => {
+  it('does not change health when it flaps on every probe', () => {
     begin('passing');
     for (let i = 0; i < 50; i++) {
       probe().state = i % 2 === 0 ? 'down' : 'up';
@@ -129,7 +129,7 @@ describe('an instance that is checked', () => {
     expect(told).toEqual([]);
   });
 
-  it('of several checks fails with one of them and passes with all', () => {
+  it('with several checks fails if one fails and passes if all pass', () => {
     begin('unknown', [check, { ...check, port: 5_001 }]);
     clock.advance(1);
     expect(told).toEqual(['1 passing']);
@@ -141,7 +141,7 @@ describe('an instance that is checked', () => {
     expect(told.slice(2)).toEqual(['5001 passing']);
   });
 
-  it('is told again with the next result when the cluster did not hear it', () => {
+  it('is reported again with the next result if a report was lost', () => {
     deaf = true;
     begin('unknown');
     clock.advance(2_001);
@@ -150,7 +150,7 @@ describe('an instance that is checked', () => {
     expect(told).toEqual(['1 passing', '1001 passing', '2001 passing', '3001 passing']);
   });
 
-  it('counts anew from what somebody else has found', () => {
+  it('resets its counters when another member reports a result', () => {
     const instance = begin('passing');
     clock.advance(500);
     instance.onKnown('failing');
@@ -160,7 +160,7 @@ describe('an instance that is checked', () => {
     expect(told).toEqual(['2001 passing']);
   });
 
-  it('does not count anew when only something else of it changes', () => {
+  it('keeps its counters when only other fields change', () => {
     const instance = begin('passing');
     probe().state = 'down';
     clock.advance(1_500);
@@ -169,7 +169,7 @@ describe('an instance that is checked', () => {
     expect(told).toEqual(['2001 failing: tcp check on port 5000: connection refused']);
   });
 
-  it('is probed at once when it is registered anew', () => {
+  it('is probed immediately when it registers again', () => {
     const instance = begin('passing');
     clock.advance(500);
     instance.onKnown('unknown');
@@ -177,7 +177,7 @@ describe('an instance that is checked', () => {
     expect(told).toEqual(['501 passing']);
   });
 
-  it('is not judged by what this member could not do', () => {
+  it('is not marked as failing when the member is unable to probe', () => {
     begin('passing');
     probe().state = 'unable';
     clock.advance(10_000);
@@ -185,7 +185,7 @@ describe('an instance that is checked', () => {
     expect(unable).toBe(10);
   });
 
-  it('is not judged by an answer that lies unread because this member stood still', () => {
+  it('is not timed out when its response is unread because the member stalled', () => {
     begin('passing', [{ ...check, fall: 1 }]);
     clock.advance(500);
     probe().answerMs = 5_050;
@@ -203,7 +203,7 @@ describe('an instance that is checked', () => {
     expect(told).toEqual(['11250 failing: tcp check on port 5000: timed out after 400 ms']);
   });
 
-  it('leaves nothing behind when it is stopped, whatever it was doing', () => {
+  it('releases its probe and timers when stopped in any state', () => {
     for (const state of ['up', 'silent'] as const) {
       const instance = begin('unknown');
       const own = probes.at(-1);
@@ -221,7 +221,7 @@ describe('an instance that is checked', () => {
     expect(told).toEqual([]);
   });
 
-  it('waits for its turn when too many are probed', () => {
+  it('waits for a slot when the probe limit is reached', () => {
     gate = new ProbeLimiter(1);
     const first = begin('unknown');
     begin('unknown');

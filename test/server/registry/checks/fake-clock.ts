@@ -1,4 +1,4 @@
-/** Time that passes when a test says so. */
+/** A manually advanced clock. */
 import type { Clock } from '../../../../src/server/registry/checks/clock.js';
 
 interface Timer {
@@ -9,7 +9,7 @@ interface Timer {
 export class FakeClock implements Clock {
   private time = 0;
   private readonly timers = new Set<Timer>();
-  /** What random() says. */
+  /** The value that `random()` returns. */
   chance = 0;
 
   now(): number {
@@ -30,12 +30,12 @@ export class FakeClock implements Clock {
     return this.chance;
   }
 
-  /** Timers that are set. */
+  /** The number of pending timers. */
   get waiting(): number {
     return this.timers.size;
   }
 
-  /** Lets time pass; every timer that falls due is called at its time, in order. */
+  /** Advances the time and fires each due timer in order, at its scheduled time. */
   advance(milliseconds: number): void {
     const end = this.time + milliseconds;
     for (let next = this.next(end); next; next = this.next(end)) {
@@ -46,7 +46,7 @@ export class FakeClock implements Clock {
     this.time = end;
   }
 
-  /** As when the process was stopped for a while: time has passed, and whatever was due is called late. */
+  /** Simulates a process pause: the time jumps, and due timers fire late. */
   stall(milliseconds: number): void {
     this.time += milliseconds;
     this.advance(0);

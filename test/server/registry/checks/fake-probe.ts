@@ -1,13 +1,13 @@
 import type { Clock } from '../../../../src/server/registry/checks/clock.js';
 import { failed, type Probe, type ProbeResult, passed } from '../../../../src/server/registry/checks/probe.js';
 
-/** An instance as its checks see it: a test says how it is. */
+/** A probe whose results the test controls. */
 export class FakeProbe implements Probe {
-  /** What the next probes find; 'silent': no answer. */
+  /** The result of subsequent probes. 'silent' means that the target does not respond. */
   state: 'up' | 'down' | 'silent' | 'unable' = 'up';
-  /** How long an answer takes. */
+  /** The response latency. */
   answerMs = 1;
-  /** When each probe began. */
+  /** The start time of each probe. */
   readonly begun: number[] = [];
   aborted = 0;
   closed = 0;

@@ -1,4 +1,4 @@
-/** Checks of host names that do not resolve must leave members a thread to look each other up. */
+/** Hanging DNS lookups of health checks must leave a thread free for resolving peer addresses. */
 import dns from 'node:dns';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, Socket } from 'node:net';

@@ -1,4 +1,4 @@
-/** The checks of several members over one key space: who runs what, and what goes through the log. */
+/** Health checks across several members: which member runs each check, and what is written to the log. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, describe, expect, it } from 'vitest';
 import { type Key, type LeaseId, type MemberId, NO_LEASE, type Revision } from '../../../../src/base/ids.js';
@@ -24,7 +24,7 @@ import { FakeProbe } from './fake-probe.js';
 
 const tcp = { tcp: {}, intervalMs: 1_000, timeoutMs: 400, rise: 2, fall: 3 };
 
-/** One member's checks; all members share the key space of one fake. */
+/** One member's health check engine. All members share one fake replica. */
 class Member {
   readonly probes = new Map<number, FakeProbe>();
   readonly checks: HealthChecks;
@@ -52,7 +52,7 @@ class Member {
     });
   }
 
-  /** Ports that it probes at the moment. */
+  /** The ports that this member is currently probing. */
   get ports(): number[] {
     return [...this.probes].flatMap(([port, { closed }]) => (closed === 0 ? [port] : [])).sort();
   }
@@ -77,7 +77,7 @@ class World {
   readonly down = new Set<number>();
   private port = 5_000;
 
-  /** Begins to check on so many members. */
+  /** Starts the health check engine on `count` members. */
   async start(count: number): Promise<this> {
     for (const { id } of this.replica.members.slice(0, count)) this.members.push(new Member(this, id));
     for (const { checks } of this.members) checks.start();
@@ -85,7 +85,7 @@ class World {
     return this;
   }
 
-  /** Lets time pass, and the log do its work. */
+  /** Advances the clock and lets pending commands commit. */
   async pass(milliseconds: number): Promise<void> {
     for (let left = milliseconds; left >= 0; left -= 50) {
       this.clock.advance(Math.min(50, left));
@@ -122,7 +122,7 @@ class World {
     this.replica.apply({ kind: 'putService', namespace: 'prod', service: 'compute', json, ifVersion: undefined });
   }
 
-  /** Health by id. */
+  /** Returns the health of each instance by ID. */
   health(): Record<string, number> {
     const key = REGISTRY_ROOT as Key;
     const query = rangeQuery(key, prefixEnd(key), { revision: 0 as Revision, limit: 0, keysOnly: false });
@@ -130,7 +130,7 @@ class World {
     return Object.fromEntries(instances.map(({ id, health }) => [id, health]));
   }
 
-  /** What the members have reported. */
+  /** The health changes that members have submitted. */
   get reports(): string[] {
     return this.replica.submitted
       .filter((command): command is SetHealthCommand => command.kind === 'setHealth')
@@ -148,7 +148,7 @@ afterEach(() => {
 });
 
 describe('health checks', () => {
-  it('cost nothing while nothing has checks', async () => {
+  it('cost nothing while no instance has checks', async () => {
     world = await new World().start(1);
     world.register('a');
     await world.pass(1_000);
@@ -157,7 +157,7 @@ describe('health checks', () => {
     expect(world.health()).toEqual({ a: PASSING });
   });
 
-  it('find instances that were there before, and those that come', async () => {
+  it('cover existing and newly registered instances', async () => {
     world = new World();
     world.register('before', { checks: [tcp] });
     expect(world.health()).toEqual({ before: UNCHECKED });
@@ -181,7 +181,7 @@ describe('health checks', () => {
     expect(world.reports.slice(30)).toEqual(['i0 FAILING']);
   });
 
-  it('are taken over from a member that is gone, from what is known, and given back', async () => {
+  it('move from a lost member with their current state, and move back when it returns', async () => {
     world = await new World().start(3);
     const ports = Array.from({ length: 30 }, (_, i) => world.register(`i${i}`, { checks: [tcp] }).port);
     await world.pass(1_000);
@@ -199,7 +199,7 @@ describe('health checks', () => {
     expect(world.reports).toHaveLength(30);
   });
 
-  it('go on counting through an election', async () => {
+  it('keep their counters across an election', async () => {
     world = await new World().start(1);
     const { port } = world.register('a', { checks: [tcp] });
     await world.pass(200);
@@ -214,7 +214,7 @@ describe('health checks', () => {
     expect(world.health()).toEqual({ a: FAILING });
   });
 
-  it('end with the instance, with its checks, or with its lease', async () => {
+  it('stop when the instance, its checks or its lease are removed', async () => {
     world = await new World().start(1);
     const [member] = world.members;
     const { port } = world.register('a', { checks: [tcp] });
@@ -234,7 +234,7 @@ describe('health checks', () => {
     expect(world.clock.waiting).toBe(0);
   });
 
-  it('begin anew with another address or other checks, and go on with the same', async () => {
+  it('restart when the address or the checks change, and continue otherwise', async () => {
     world = await new World().start(1);
     const [member] = world.members;
     const { port } = world.register('a', { checks: [tcp] });
@@ -259,7 +259,7 @@ describe('health checks', () => {
     expect(world.health()).toEqual({ a: PASSING });
   });
 
-  it('of the service are those of its instances that name none, and end with them', async () => {
+  it('of a service apply to instances without their own, until they are removed', async () => {
     world = await new World().start(1);
     const [member] = world.members;
     world.register('plain', { port: 5_001 });
@@ -281,7 +281,7 @@ describe('health checks', () => {
     expect(world.health()).toEqual({ late: PASSING, own: PASSING, plain: PASSING });
   });
 
-  it('go on after a time without a quorum, and say then what they found', async () => {
+  it('report their results once a lost quorum returns', async () => {
     world = await new World().start(1);
     const { port } = world.register('a', { checks: [tcp] });
     await world.pass(200);

@@ -30,7 +30,7 @@ const registration = (check: HealthCheck, id = 'a') => ({
   ttlMs: 60_000,
 });
 
-/** The instances, one for each check, once they have been probed. */
+/** Registers one instance per check and returns the instances after their first probe. */
 async function probed(checks: readonly HealthCheck[], options: Partial<HealthChecksOptions> = {}) {
   raise(since.checkOptions);
   for (const [at, check] of checks.entries())

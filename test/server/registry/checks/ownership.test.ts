@@ -16,8 +16,8 @@ function shares(among: readonly MemberId[]): Map<MemberId, number> {
   return count;
 }
 
-describe('ownership of checks', () => {
-  it('is of one member, the same in whatever order the members are listed', () => {
+describe('check ownership', () => {
+  it('goes to one member, regardless of member order', () => {
     for (const key of keys.slice(0, 500)) {
       const owner = ownerOf(key, members);
       expect(members).toContain(owner);
@@ -32,7 +32,7 @@ describe('ownership of checks', () => {
     }
   });
 
-  it('moves only the share of the member that goes, and spreads that over the others', () => {
+  it("moves only a departing member's share, and spreads it over the others", () => {
     const [gone, ...left] = members;
     const moved = new Map<MemberId | undefined, number>();
     for (const key of keys) {
@@ -45,7 +45,7 @@ describe('ownership of checks', () => {
     for (const share of moved.values()) expect(share).toBeGreaterThan(keys.length / 5 / 4 / 2);
   });
 
-  it("is nobody's without members", () => {
+  it('is undefined without members', () => {
     expect(ownerOf(1, [])).toBeUndefined();
   });
 });

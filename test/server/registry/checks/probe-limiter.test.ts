@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { ProbeLimiter } from '../../../../src/server/registry/checks/probe-limiter.js';
 
-it('lets so many in at once, the others in the order in which they came', () => {
+it('limits concurrent probes and queues the rest in FIFO order', () => {
   const gate = new ProbeLimiter(2);
   const started: string[] = [];
   const enter = (name: string) => gate.enter(() => started.push(name));

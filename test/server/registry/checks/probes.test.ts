@@ -1,4 +1,6 @@
-/** The probers against real servers on loopback: what passes, what fails and in which words, and that a server has no way to hold a probe. */
+/**
+ * Probes against real loopback servers: results, failure messages, and that no server can block a probe indefinitely.
+ */
 import { once } from 'node:events';
 import {
   createServer as createHttpServer,
@@ -57,7 +59,7 @@ async function listen(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** A server that speaks raw bytes. */
+/** Starts a raw TCP server. */
 const listenRaw = (onSocket: (socket: Socket) => void) => listen(createServer(onSocket));
 
 function listenHttp(onRequest: RequestListener): Promise<number> {
@@ -73,7 +75,7 @@ const failing = (why: string | RegExp) => ({
 });
 
 describe('a TCP check', () => {
-  it('passes when a connection can be opened, and keeps none', async () => {
+  it('passes when it can connect, and closes the connection', async () => {
     const ended: Promise<unknown>[] = [];
     const port = await listenRaw((socket) => ended.push(once(socket.resume(), 'close')));
     expect(await probe(tcp(port))).toEqual(passing);
@@ -81,19 +83,19 @@ describe('a TCP check', () => {
     await ended[0];
   });
 
-  it('fails when it is refused', async () => {
+  it('fails when the connection is refused', async () => {
     expect(await probe(tcp(await nobody()))).toEqual(failing('connection refused'));
   });
 
   it.each(['unix:/tmp/socket', '/tmp/socket', 'dns://127.0.0.1/name', 'a b', '127.0.0.1:80', '127.0.0.256'])(
-    'of %j connects to nothing',
+    'of the invalid host %j does not connect',
     async (host) => {
       expect(await probe(tcp(80, host))).toEqual(failing(/is not a valid address$/));
       expect(await probe({ ...grpc(80), host })).toEqual(failing(/is not a valid address$/));
     },
   );
 
-  it('of port 0 connects to nothing', async () => {
+  it('of port 0 does not connect', async () => {
     expect(await probe(tcp(0))).toEqual(failing('127.0.0.1:0 is not a valid address'));
   });
 });
@@ -109,7 +111,7 @@ describe('an HTTP check', () => {
     expect((await probe(http(port))).kind).toBe('failed');
   });
 
-  it('asks for the path and query with GET, and names the instance as host', async () => {
+  it('sends GET with the path and query, and the instance as the Host header', async () => {
     const asked: IncomingMessage[] = [];
     const port = await listenHttp((request, response) => {
       asked.push(request);
@@ -121,7 +123,7 @@ describe('an HTTP check', () => {
     ]);
   });
 
-  it('follows no redirect', async () => {
+  it('does not follow redirects', async () => {
     let elsewhere = 0;
     const target = await listenHttp((_request, response) => {
       elsewhere++;
@@ -134,7 +136,7 @@ describe('an HTTP check', () => {
     expect(elsewhere).toBe(0);
   });
 
-  it('uses no proxy of the environment', async () => {
+  it('ignores proxy environment variables', async () => {
     const before = process.env.http_proxy;
     process.env.http_proxy = `http://127.0.0.1:${await nobody()}`;
     cleanups.push(() => {
@@ -148,7 +150,7 @@ describe('an HTTP check', () => {
     expect(await probe(grpc(await bind(served)))).toEqual(passing);
   });
 
-  it('takes no more of an endless body than its bound', async () => {
+  it('stops reading an endless body at the size limit', async () => {
     let sent = 0;
     let gone = false;
     const port = await listenHttp((_request, response) => {
@@ -178,7 +180,7 @@ describe('an HTTP check', () => {
     await until('the connection is cut', () => closed, 5_000);
   });
 
-  it('fails with a head beyond its bound', async () => {
+  it('fails if the response headers exceed the limit', async () => {
     const port = await listenRaw((socket) => socket.write(`HTTP/1.1 200 OK\r\nx: ${'x'.repeat(20_000)}\r\n\r\n`));
     expect(await probe(http(port))).toEqual(failing('the response headers are too large'));
   });
@@ -187,16 +189,16 @@ describe('an HTTP check', () => {
     ['nothing', ''],
     ['something else', 'SSH-2.0-x\r\n'],
     ['a switch of protocols', 'HTTP/1.1 101 Switching Protocols\r\nupgrade: x\r\nconnection: upgrade\r\n\r\n'],
-  ])('fails with a server that says %s and ends', async (_what, bytes) => {
+  ])('fails if the server sends %s and closes', async (_what, bytes) => {
     const port = await listenRaw((socket) => socket.once('data', () => socket.end(bytes)));
     expect((await probe(http(port))).kind).toBe('failed');
   });
 
-  it('fails with a path that cannot be asked for', async () => {
+  it('fails with an invalid path', async () => {
     expect((await probe(http(1, '/ä b'))).kind).toBe('failed');
   });
 
-  it('aborted before an answer ends its connection and says nothing', async () => {
+  it('closes its connection and reports nothing when aborted', async () => {
     const ended: Promise<unknown>[] = [];
     const port = await listenRaw((socket) => ended.push(once(socket.resume(), 'close')));
     let told = 0;
@@ -218,14 +220,14 @@ async function bind(server: GrpcServer): Promise<number> {
 }
 
 describe('over TLS', () => {
-  it('an HTTP check passes, whoever the certificate is for, and fails without', async () => {
+  it('an HTTP check passes with any certificate, and fails without TLS', async () => {
     const texts = await memberTexts(await authority(), 'n1', -1);
     const port = await listen(createHttpsServer(texts, (_request, response) => response.end()));
     expect(await probe({ ...http(port), kind: 'http', path: '/', tls: true })).toEqual(passing);
     expect((await probe(http(port))).kind).toBe('failed');
   });
 
-  it('so does a gRPC check', async () => {
+  it('a gRPC check passes with any certificate', async () => {
     const { cert, key } = await memberTexts(await authority(), 'n1');
     const server = new GrpcServer();
     new HealthImplementation({ '': 'SERVING' }).addToServer(server);
@@ -249,7 +251,7 @@ describe('a gRPC check', () => {
     return { port: await bind(server), health, server };
   }
 
-  it('passes with SERVING, of the server as a whole or of a service, and follows it', async () => {
+  it('passes while the server or the named service is SERVING', async () => {
     const { port, health } = await serve();
     expect(await probe(grpc(port))).toEqual(passing);
     const part = open(grpc(port, 'part'));
@@ -258,13 +260,13 @@ describe('a gRPC check', () => {
     expect(await run(part)).toEqual(passing);
   });
 
-  it('fails with an unknown service, and with a server without the protocol', async () => {
+  it('fails for an unknown service and for a server without the health service', async () => {
     const { port } = await serve();
     expect(await probe(grpc(port, 'other'))).toEqual(failing(/^returned NOT_FOUND/));
     expect(await probe(grpc(await bind(new GrpcServer())))).toEqual(failing(/^returned UNIMPLEMENTED/));
   });
 
-  it('fails when it is refused, and passes with the next probe after the server has come', async () => {
+  it('fails when the connection is refused, and passes once the server is up', async () => {
     const port = await nobody();
     const kept = open(grpc(port));
     expect(await run(kept)).toEqual(failing('connection refused'));
@@ -279,7 +281,7 @@ describe('a gRPC check', () => {
     expect(await run(kept)).toEqual(passing);
   });
 
-  it('keeps its connection while it works, and opens another after a failure', async () => {
+  it('reuses a working connection and reconnects after a failure', async () => {
     const { port: target, health } = await serve();
     let connections = 0;
     const { connect } = await import('node:net');
@@ -302,7 +304,7 @@ describe('a gRPC check', () => {
   });
 
   it.each(['host.1', 'xn--a', '1.2.3.4.x.5', 'fe80::1%nowhere'])(
-    'of %j, a name that no URL can hold, fails like any other that is unknown',
+    'of %j, which is invalid in a URL, fails like any unknown host',
     async (host) => {
       expect((await probe({ ...grpc(80), host })).kind).toBe('failed');
       expect((await probe({ ...http(80), host })).kind).toBe('failed');
@@ -310,7 +312,7 @@ describe('a gRPC check', () => {
     },
   );
 
-  it('names the instance as the authority', async () => {
+  it('sends the instance as the :authority header', async () => {
     const authorities: (string | undefined)[] = [];
     const server = createHttp2Server((request, response) => {
       authorities.push(request.authority);
@@ -324,7 +326,7 @@ describe('a gRPC check', () => {
     expect(authorities).toEqual([`127.0.0.1:${port}`]);
   });
 
-  it('aborted says nothing and ends its connection', async () => {
+  it('closes its connection and reports nothing when aborted', async () => {
     const ended: Promise<unknown>[] = [];
     const port = await listenRaw((socket) => ended.push(once(socket.resume(), 'close')));
     let told = 0;

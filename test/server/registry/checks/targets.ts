@@ -1,4 +1,4 @@
-/** Servers on loopback for checks to probe. Each stops when its test ends. */
+/** Loopback servers for health checks to probe. Each stops when its test ends. */
 import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders, type RequestListener } from 'node:http';
 import type { AddressInfo, Server, Socket } from 'node:net';
@@ -25,7 +25,7 @@ export async function listen(server: Server, host = '127.0.0.1', port = 0): Prom
   return (server.address() as AddressInfo).port;
 }
 
-/** Records requests. `/STATUS?LOCATION` redirects, and every other path is answered with 200. */
+/** Records requests. `/STATUS?LOCATION` redirects, and every other path returns 200. */
 export function recorder(received: Received[]): RequestListener {
   return async (request, response) => {
     const { method, url, headers } = request;

@@ -7,20 +7,20 @@ import {
 
 const thresholds = { rise: 2, fall: 3 };
 
-/** Verdicts after each probe: '+' passed, '-' failed. */
+/** Returns the verdict after each probe. In `probes`, '+' is a pass and '-' is a failure. */
 function verdicts(start: Verdict, probes: string): string[] {
   const tally = new ThresholdCounter(thresholds, start);
   return [...probes].map((probe) => tally.add(probe === '+'));
 }
 
-describe('a tally', () => {
+describe('a threshold counter', () => {
   it.each([
-    ['the first probe decides when nothing is known, passing', 'unknown', '+', ['passing']],
-    ['and failing', 'unknown', '-', ['failing']],
-    ['`fall` in a row make what passed fail', 'passing', '---', ['passing', 'passing', 'failing']],
-    ['`rise` in a row make what failed pass', 'failing', '++', ['failing', 'passing']],
-    ['one that passes between begins the count anew', 'passing', '--+--', Array(5).fill('passing')],
-    ['one that fails between begins the count anew', 'failing', '+-+-+', Array(5).fill('failing')],
+    ['passes on the first passing probe when health is unknown', 'unknown', '+', ['passing']],
+    ['fails on the first failing probe when health is unknown', 'unknown', '-', ['failing']],
+    ['fails after `fall` consecutive failures', 'passing', '---', ['passing', 'passing', 'failing']],
+    ['passes after `rise` consecutive passes', 'failing', '++', ['failing', 'passing']],
+    ['resets the failure count on a pass', 'passing', '--+--', Array(5).fill('passing')],
+    ['resets the pass count on a failure', 'failing', '+-+-+', Array(5).fill('failing')],
     [
       'after a change the other threshold counts',
       'passing',
@@ -31,12 +31,12 @@ describe('a tally', () => {
     expect(verdicts(start, probes)).toEqual(expected);
   });
 
-  it('that sees an instance go up and down with every probe never changes', () => {
+  it('never changes for an instance that flaps on every probe', () => {
     expect(new Set(verdicts('passing', '-+'.repeat(100)))).toEqual(new Set(['passing']));
     expect(new Set(verdicts('failing', '+-'.repeat(100)))).toEqual(new Set(['failing']));
   });
 
-  it('changes at most once in `fall` + `rise` probes over a whole cycle, whatever comes', () => {
+  it('needs `fall` or `rise` probes between changes, for every sequence of results', () => {
     for (let pattern = 0; pattern < 1 << 10; pattern++) {
       const probes = Array.from({ length: 10 }, (_, i) => ((pattern >> i) & 1 ? '+' : '-')).join('');
       const seen = verdicts('passing', probes);
@@ -66,7 +66,7 @@ describe('the verdict of several checks', () => {
   });
 });
 
-it('a tally with `warnAfter` warns before it fails, and counts a warning towards `rise`', () => {
+it('a counter with `warnAfter` warns before it fails, and counts a warning toward `rise`', () => {
   const tally = new ThresholdCounter({ rise: 2, fall: 3, warnAfter: 2 }, 'passing');
   const results = [false, false, false, 'warning', 'warning', true] as const;
   expect(results.map((each) => tally.add(each)).join(' ')).toBe('passing warning failing failing warning passing');

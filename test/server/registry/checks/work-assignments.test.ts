@@ -14,7 +14,10 @@ const key = '/quorate/registry/default/web/a' as Key;
 const ids = Array.from({ length: 30 }, (_, at) => at + 1);
 const store = { report: () => {}, isRenewed: () => true, expire: () => {}, deregister: () => {} };
 
-/** Three members on hosts of their own, with checks of localhost that the host of member 2 has registered. Nothing connects. */
+/**
+ * Simulates three members on separate hosts, with localhost checks registered from member 2's host. No connections are
+ * made.
+ */
 function cluster(level: number) {
   const replica = new FakeReplica();
   const clock = new FakeClock();
@@ -71,7 +74,7 @@ function cluster(level: number) {
   return { running, raise, down, clock };
 }
 
-/** As version 0.2.0 assigns them. */
+/** The assignment that version 0.2.0 computes. */
 const hashed = (...members: number[]) =>
   ids
     .map((id) => ownerOf(fnv1a(`${key}\0c${id}`), members as MemberId[]))
