@@ -91,7 +91,10 @@ describe('the origin check allows', () => {
   test.each<[string, Sent]>([
     ['curl', { 'user-agent': 'curl/8.5.0', accept: '*/*', 'content-type': 'application/x-www-form-urlencoded' }],
     ["Node's fetch", { 'user-agent': 'node', 'accept-language': '*', 'sec-fetch-mode': 'cors' }],
-    ['a same-origin page', { origin: 'http://localhost:7101', host: 'localhost:7101', 'sec-fetch-site': 'same-origin' }],
+    [
+      'a same-origin page',
+      { origin: 'http://localhost:7101', host: 'localhost:7101', 'sec-fetch-site': 'same-origin' },
+    ],
     ['a same-origin page without Sec-Fetch-Site', { origin: 'http://LOCALHOST:7101', host: 'localhost:7101' }],
     ['a URL typed into the address bar', { 'sec-fetch-site': 'none', 'sec-fetch-mode': 'navigate' }],
   ])('%s', async (_what, fields) => {
