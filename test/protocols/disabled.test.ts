@@ -13,7 +13,7 @@ import { startMember } from './zookeeper/fixture.js';
 const key = Buffer.from('a');
 const paths = { consul: '/v1/status/leader', eureka: '/eureka/apps', prometheus: '/sd/prometheus', console: '/' };
 
-test.each(Object.keys(paths))('%s can be disabled without the others', async (protocol) => {
+test.each(Object.keys(paths))('%s can be disabled independently', async (protocol) => {
   const { port } = (await startMember({ enabled: { [protocol]: false } })).api.server;
   for (const [name, path] of Object.entries(paths)) {
     const { status, text } = await get(port, path);
@@ -33,7 +33,7 @@ test("etcd's API can be disabled, with its gateway; probes and metrics stay", as
     expect((await get(server.port, path)).status, path).toBe(200);
 });
 
-test('the header of exports only lets a caller read what it has permission for', async () => {
+test('the export header allows only reads, and only with permission', async () => {
   const { api, users } = await startMember({ enabled: { etcd: false } });
   const metadata = Metadata.fromHttp2Headers({ [exportHeader]: 'true' });
   expect(await api.client.call(kvService.range, { key }, {}, metadata)).toMatchObject({ kvs: [] });

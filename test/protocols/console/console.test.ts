@@ -10,7 +10,7 @@ afterAll(() => api.stop());
 const get = (path: string, headers = {}) => fetch(`http://127.0.0.1:${api.server.port}${path}`, { headers });
 
 it.each(['/', '/services/', '/services/prod/web/w1', '/config/prod/a/b.json?view=history', '/keys', '/members/n3'])(
-  'serves the page at %s, for no frame and with nothing inline',
+  'serves the page at %s with a CSP that forbids framing and inline code',
   async (path) => {
     const response = await get(path);
     expect(await response.text()).toContain('<title>Quorate</title>');
@@ -21,7 +21,7 @@ it.each(['/', '/services/', '/services/prod/web/w1', '/config/prod/a/b.json?view
   },
 );
 
-it('serves all that the page names, to be kept for good', async () => {
+it('serves every referenced asset as immutable', async () => {
   const paths = [...(await (await get('/')).text()).matchAll(/(?:src|href)="(.*?)"/g)].map(([, path]) => `${path}`);
   expect(paths.length).toBeGreaterThanOrEqual(4);
   for (const path of paths) expect((await get(path)).headers.get('cache-control'), path).toContain('immutable');
@@ -31,20 +31,20 @@ it.each([
   ['br, GZIP;q=0.5', 'gzip'],
   ['gzip;q=0', null],
   ['identity', null],
-])('answers who accepts %s with the encoding %s', async (accepted, encoding) => {
+])('responds to Accept-Encoding %s with the encoding %s', async (accepted, encoding) => {
   const response = await get('/', { 'accept-encoding': accepted });
   expect(response.headers.get('content-encoding')).toBe(encoding);
   expect(await response.text()).toContain('</html>');
 });
 
-it('does not send the page to who has it', async () => {
+it('returns 304 for a matching ETag', async () => {
   const etag = (await get('/')).headers.get('etag');
   expect((await get('/members', { 'if-none-match': etag })).status).toBe(304);
   expect((await get('/members', { 'if-none-match': '"older"' })).status).toBe(200);
 });
 
 it.each(['/prod', '/assets/main.js', '/assets/..%2F..%2Fpackage.json', '/services/%ff'])(
-  'has nothing at %s',
+  'returns 404 for %s',
   async (path) => {
     expect((await get(path)).status).toBe(404);
   },

@@ -1,4 +1,4 @@
-/** Checks that agents have registered, as a member looks after them. */
+/** How a member runs the checks that Consul agents register. */
 
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -11,7 +11,7 @@ import { runChecks } from './run-checks.js';
 
 let consul: ConsulApi;
 let checks: { stop(): void };
-/** Time runs this much ahead. */
+/** Offset added to the clock. */
 let aheadMs = 0;
 let answer = 200;
 let server: Server;
@@ -42,8 +42,8 @@ const becomes = (service: string, status: string) =>
   until(`${service} is ${status}`, async () => (await checkOf(service))?.Status === status);
 const add = (Name: string, Check: object) => consul.put('agent/service/register', { Name, Port: port, Check });
 
-describe('a check by HTTP', () => {
-  it('passes, warns and fails as it is answered', async () => {
+describe('an HTTP check', () => {
+  it('passes, warns or fails according to the response status', async () => {
     answer = 200;
     await add('web', { HTTP: `http://127.0.0.1:${port}/health`, Interval: '1s' });
     await becomes('web', 'passing');
@@ -57,7 +57,7 @@ describe('a check by HTTP', () => {
     await becomes('web', 'passing');
   });
 
-  it('sends the headers that it is told, and looks at nothing that is no URL', async () => {
+  it('sends the configured headers, and is critical for an invalid URL', async () => {
     answer = 200;
     await add('strict', { HTTP: `http://127.0.0.1:${port}/`, Header: { 'X-Test': ['no'] }, Interval: '1s' });
     await until('it was looked at', async () => (await checkOf('strict')).Output !== '');
@@ -69,7 +69,7 @@ describe('a check by HTTP', () => {
 });
 
 describe('other checks', () => {
-  it('open a connection, or copy another service', async () => {
+  it('probe a TCP port or alias another service', async () => {
     await add('tcp', { TCP: `127.0.0.1:${port}`, Interval: '1s' });
     await becomes('tcp', 'passing');
     await add('alias', { AliasService: 'tcp' });
@@ -80,7 +80,7 @@ describe('other checks', () => {
     await becomes('alias', 'critical');
   });
 
-  it('that a service has to tell turn critical when it does not', async () => {
+  it('with a TTL turn critical when they are not renewed', async () => {
     await add('told', { TTL: '10s' });
     await consul.put('agent/check/pass/service:told?note=fine');
     consul.api.replica.advance(9_000);
@@ -94,7 +94,7 @@ describe('other checks', () => {
     expect(await checkOf('told')).toMatchObject({ Status: 'passing', Output: 'again' });
   });
 
-  it('that nobody told before this member looked after them are found', async () => {
+  it('whose TTL expired before the member started checking turn critical', async () => {
     checks.stop();
     await add('told', { TTL: '10s', Status: 'passing' });
     consul.api.replica.advance(10_000);
@@ -104,10 +104,10 @@ describe('other checks', () => {
   });
 });
 
-it('a service that was critical for too long goes, and takes its checks along', async () => {
+it('deregister a service and its checks after it has been critical too long', async () => {
   await add('web', { TTL: '10s', DeregisterCriticalServiceAfter: '1m' });
   aheadMs = 61_000;
-  // The time of the next look is reckoned when the check is written.
+  // The next deadline is computed when the check is written.
   await consul.put('agent/check/fail/service:web?note=still');
   await consul.put('agent/service/register', {
     Name: 'web',
@@ -118,7 +118,7 @@ it('a service that was critical for too long goes, and takes its checks along', 
   expect((await consul.put('agent/check/pass/service:web')).status).toBe(404);
 });
 
-it('goes on with users on, and an alias then copies no output', async () => {
+it('checks keep running with authentication enabled, and an alias then copies no output', async () => {
   const users = new Users(consul.api.replica).enable();
   consul = consul.showing({ 'x-consul-token': users.with('service register default').secret });
   await add('db', { TTL: '10s', Status: 'passing' });

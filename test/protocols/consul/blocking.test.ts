@@ -9,12 +9,12 @@ afterEach(() => consul.stop());
 
 const indexOf = async (path: string) => Number((await consul.get(path)).headers.get('x-consul-index'));
 const settle = async () => {
-  // A few rounds of the loop: whoever was woken has answered by then.
+  // After a few event loop turns, every woken query has responded.
   for (let n = 0; n < 3; n++) await consul.get('status/leader');
 };
 
-describe('a read with an index', () => {
-  it('waits for a change of its key, and for no other', async () => {
+describe('a blocking query', () => {
+  it('wakes only for a change to its key', async () => {
     await consul.put('kv/mine', '1');
     const { answer, isOver } = await consul.waiting(`kv/mine?index=${await indexOf('kv/mine')}&wait=60s`);
     await consul.put('kv/other', '2');
@@ -26,7 +26,7 @@ describe('a read with an index', () => {
     expect(Number(headers.get('x-consul-index'))).toBe(json[0].ModifyIndex);
   });
 
-  it('waits for a key that is not there yet, and for the end of one', async () => {
+  it('wakes when a missing key is created and when a key is deleted', async () => {
     const first = await consul.waiting(`kv/k?index=${await indexOf('kv/k')}&wait=60s`);
     await consul.put('kv/other', '1');
     await consul.put('kv/k', '1');
@@ -36,7 +36,7 @@ describe('a read with an index', () => {
     expect((await second.answer).status).toBe(404);
   });
 
-  it('of a prefix hears of changes and deletions below it', async () => {
+  it('on a prefix wakes for changes and deletions under it', async () => {
     await consul.put('kv/a/1', '1');
     const change = await consul.waiting(`kv/a/?recurse&index=${await indexOf('kv/a/?recurse')}`);
     await consul.put('kv/b/1', '1');
@@ -49,14 +49,14 @@ describe('a read with an index', () => {
     expect((await deletion.answer).json).toEqual(['a/2']);
   });
 
-  it('answers at once when something has changed since', async () => {
+  it('returns immediately if the data has changed since its index', async () => {
     await consul.put('kv/k', '1');
     const index = await indexOf('kv/k');
     await consul.put('kv/k', '2');
     expect((await consul.get(`kv/k?index=${index}&wait=60s`)).json[0].ModifyIndex).toBeGreaterThan(index);
   });
 
-  it('gets what there is when its time is over, and never waits without an index', async () => {
+  it('returns the current data on timeout, and never blocks without an index', async () => {
     await consul.put('kv/k', '1');
     const index = await indexOf('kv/k');
     const { status, headers } = await consul.get(`kv/k?index=${index}&wait=20ms`);
@@ -67,7 +67,7 @@ describe('a read with an index', () => {
       expect((await consul.get(`kv/k?${wrong}`)).status).toBe(400);
   });
 
-  it('of a service hears of its instances and checks, and of no other service', async () => {
+  it("on a service wakes only for that service's instances and checks", async () => {
     await consul.put('agent/service/register', { Name: 'web', Check: { TTL: '10s' } });
     const wait = async () =>
       consul.waiting(`health/service/web?passing&index=${await indexOf('health/service/web?passing')}&wait=60s`);
@@ -82,7 +82,7 @@ describe('a read with an index', () => {
     expect((await second.answer).json).toEqual([]);
   });
 
-  it('of a service that there is not hears of its first instance', async () => {
+  it('on an unknown service wakes for its first instance', async () => {
     const { answer } = await consul.waiting(`catalog/service/new?index=${await indexOf('catalog/service/new')}`);
     await consul.put('agent/service/register', { Name: 'new', Port: 1 });
     expect((await answer).json).toMatchObject([{ ServiceName: 'new', ServicePort: 1 }]);

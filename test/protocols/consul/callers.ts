@@ -1,9 +1,9 @@
-/** Calls the consumer of examples/compute all the time, as its users do. */
+/** Continuously calls the consumer of examples/compute. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Consumer } from '../../../examples/compute/services.js';
 import { until } from '../../support/until.js';
 
-/** Leaves the processors to the others. */
+/** Pause between calls, which leaves CPU time for other processes. */
 const restMs = 10;
 
 export class Callers {
@@ -19,7 +19,7 @@ export class Callers {
     this.all = Array.from({ length: count }, (_, i) => this.call(i + 2));
   }
 
-  /** Resolves when so many calls more have ended. */
+  /** Resolves after `count` more calls have completed. */
   async more(count: number): Promise<void> {
     const enough = this.answered + this.failures.length + count;
     await until(`${count} more calls have ended`, () => this.answered + this.failures.length >= enough);

@@ -94,7 +94,7 @@ describe('a check of "this host"', () => {
       { GRPC: `${host}:${grpc}` },
     ]);
 
-  it.each([false, true])('goes to the host that registered it (of a node: %s)', async (ofNode) => {
+  it.each([false, true])('probes the host that registered it (node check: %s)', async (ofNode) => {
     const { port, received } = await httpTarget('127.0.0.2');
     const checks = checksOf(spellings, port, await grpcTarget('127.0.0.2'));
     expect(await run(checks, { nodeAddress: 'host-b.test', ofNode })).toEqual(each(checks, passing));

@@ -1,4 +1,4 @@
-/** The comparison itself, on two small servers that keep keys: it needs no Consul. */
+/** Tests the comparison tool itself against two small fake KV servers, without Consul. */
 import { once } from 'node:events';
 import { createServer, type Server as HttpServer } from 'node:http';
 import { afterEach, expect, test } from 'vitest';
@@ -16,7 +16,7 @@ afterEach(async () => {
   }
 });
 
-/** Keeps keys and answers queries that wait. `first` is its first index. */
+/** Starts a KV server that supports blocking queries. `first` is its initial index. */
 async function startKeys(name: string, first: number, { cas = true } = {}): Promise<Server> {
   const keys = new Map<string, { value: string; index: number }>();
   let index = first;
@@ -73,11 +73,11 @@ async function compare(servers: readonly [Server, Server]): Promise<readonly str
   }
 }
 
-test('servers that do the same do not differ, whatever they count from', async () => {
+test('equivalent servers do not differ, whatever their initial index', async () => {
   expect(await compare([await startKeys('one', 1), await startKeys('other', 500)])).toEqual([]);
 });
 
-test('the call is told that one server answers in another way', async () => {
+test('reports the call to which the servers respond differently', async () => {
   const found = await compare([await startKeys('one', 1), await startKeys('careless', 500, { cas: false })]);
   expect(found).toHaveLength(1);
   expect(found[0]).toContain('keys: PUT /v1/kv/a?cas=999999 four');

@@ -11,7 +11,7 @@ function json(value: string, headers = {}): Answer {
   return { status: 200, headers: { 'content-type': 'application/json', ...headers }, body: value, tookMs: 1 };
 }
 
-/** The lines of the last answer, after all of them were seen. */
+/** Canonicalizes the responses in order and returns the lines of the last one. */
 function lines(path: string, ...answers: Answer[]) {
   const memory = new Memory([]);
   const all = answers.map((answer, i) => {
@@ -24,8 +24,8 @@ function lines(path: string, ...answers: Answer[]) {
 const pair = (key: string, index: number, flags = '0') =>
   json(`[{"Key":"${key}","Flags":${flags},"Value":"eA==","CreateIndex":${index},"ModifyIndex":${index}}]`);
 
-describe('answers of two servers', () => {
-  test('are equal when only ids and indexes differ', () => {
+describe('responses of two servers', () => {
+  test('are equal when only IDs and indexes differ', () => {
     const session = (id: string, index: number) =>
       json(`[{"ID":"${id}","LockDelay":0,"CreateIndex":${index},"ModifyIndex":${index}}]`, { 'x-consul-index': index });
     const first = lines('/v1/session/list', session('11111111-1111-1111-1111-111111111111', 7));
@@ -42,7 +42,7 @@ describe('answers of two servers', () => {
     ]);
   });
 
-  test('differ in the last digit of long flags', () => {
+  test('differ in the last digit of 64-bit flags', () => {
     const first = lines('/v1/kv/a', pair('a', 7, '18446744073709551615'));
     const second = lines('/v1/kv/a', pair('a', 7, '18446744073709551614'));
     expect(differences(first, second)).toEqual(['body[0].Flags: 18446744073709551615 | 18446744073709551614']);
@@ -56,7 +56,7 @@ describe('answers of two servers', () => {
     ]);
   });
 
-  test('differ in the errors that clients look for, not in the words of others', () => {
+  test('differ in error texts that clients match on, but not in other wording', () => {
     const refused = (body: string): Answer => ({ status: 500, headers: {}, body, tookMs: 1 });
     const differ = (one: string, other: string) =>
       differences(lines('/v1/kv/a', refused(one)), lines('/v1/kv/a', refused(other))).length > 0;
@@ -66,7 +66,7 @@ describe('answers of two servers', () => {
   });
 });
 
-test('a line of the script tells the call and what becomes of its answer', () => {
+test('a script line specifies a request and what to capture from its response', () => {
   expect(parseCall('slow: s = ID of (X-A: b c) PUT /v1/session/create?x {"Name": "a b"}')).toMatchObject({
     slow: true,
     captures: { name: 's', field: 'ID' },

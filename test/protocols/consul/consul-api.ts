@@ -1,4 +1,4 @@
-/** Consul's API of a fake member, as programs call it. */
+/** A client for the Consul API of a fake member. */
 
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import type { Log } from '../../../src/base/log.js';
@@ -9,7 +9,7 @@ export interface Answer {
   readonly status: number;
   readonly headers: Headers;
   readonly text: string;
-  // biome-ignore lint/suspicious/noExplicitAny: tests look at whatever comes.
+  // biome-ignore lint/suspicious/noExplicitAny: tests inspect arbitrary JSON.
   readonly json: any;
 }
 
@@ -26,7 +26,7 @@ export class ConsulApi {
     return new ConsulApi(api);
   }
 
-  /** The same member, called with these headers. */
+  /** Returns a client for the same member that sends these headers. */
   showing(headers: Record<string, string>): ConsulApi {
     return new ConsulApi(this.api, headers);
   }
@@ -61,14 +61,14 @@ export class ConsulApi {
     return this.ask('DELETE', path);
   }
 
-  /** A read that waits for news, with its watch in place. */
+  /** Starts a blocking query and resolves once its watch is registered. */
   async waiting(path: string): Promise<{ readonly answer: Promise<Answer>; readonly isOver: () => boolean }> {
     const before = this.api.replica.hub.size;
     let over = false;
     const answer = this.get(path).finally(() => {
       over = true;
     });
-    await until('it waits', () => this.api.replica.hub.size > before);
+    await until('the query blocks', () => this.api.replica.hub.size > before);
     return { answer, isOver: () => over };
   }
 

@@ -6,7 +6,7 @@ import { until } from '../../support/until.js';
 
 const settings = { datacenter: 'dc1', namespace: 'default' };
 
-it('is taken over when the member that listened has ended', async () => {
+it('another member takes over the Consul port when its listener stops', async () => {
   const [port] = await freePorts(1);
   const address = `127.0.0.1:${port}`;
   const members = [await startApi(undefined, { consul: { ...settings, address } })];
@@ -25,7 +25,7 @@ it('is taken over when the member that listened has ended', async () => {
   }
 });
 
-it('takes so many connections of one address, and tells others why not', async () => {
+it('limits connections per address and explains the rejection', async () => {
   const [port = 0] = await freePorts(1);
   const member = await startApi(undefined, { consul: { ...settings, address: `127.0.0.1:${port}`, connections: 2 } });
   const sockets = [];

@@ -1,4 +1,4 @@
-/** examples/compute: two services written for Consul, of which providers and members die. */
+/** Runs examples/compute, two services written for Consul, while providers and members are killed. */
 import { isDeepStrictEqual } from 'node:util';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Programs } from '../../../examples/compute/programs.js';
@@ -29,7 +29,7 @@ describe.skipIf(python === undefined)('examples/compute', () => {
   });
   afterEach(() => programs.stop());
 
-  test('both services say what is wrong with a body', async () => {
+  test('both services explain an invalid request body', async () => {
     const [port = 0] = ports;
     await Promise.all([services.start('provider', port), services.start('consumer', consumerPort)]);
     const refusal = async (to: number, path: string, body: string) => {
@@ -53,7 +53,7 @@ describe.skipIf(python === undefined)('examples/compute', () => {
     expect(complaints).toEqual([]);
   });
 
-  test('no call fails while a provider, the member behind the port of Consul, and the leader die', async () => {
+  test('no call fails when a provider, the member on the Consul port and the leader are killed', async () => {
     const cluster = await TestCluster.start({ settings: `consul: { address: "127.0.0.1:${consul}" }` });
     let callers: Callers | undefined;
     try {
@@ -76,7 +76,7 @@ describe.skipIf(python === undefined)('examples/compute', () => {
         process.kill(provider?.pid ?? 0, 'SIGKILL');
         await knows(others);
         await cluster.kill(member);
-        // It comes back, which the consumer can learn only from the member that has taken over.
+        // The provider restarts, and the consumer can learn that only from the member that took over the port.
         provider = await services.provider(port);
         await knows(ports);
         cluster.boot(member);

@@ -10,7 +10,7 @@ const item = {
   Empty: [],
 };
 
-describe('an expression', () => {
+describe('a filter expression', () => {
   test.each([
     ['Name == "web"', true],
     ['Name == `web`', true],
@@ -46,15 +46,15 @@ describe('an expression', () => {
     'Name matches "("',
     '== 1',
     `${'('.repeat(500)}`,
-  ])('%s is refused', (text) => {
+  ])('%s is rejected', (text) => {
     expect(() => parseFilter(text)).toThrow('Failed to create boolean expression evaluator');
   });
 
-  test('with an unknown field is refused when it is used', () => {
+  test('with an unknown field fails on evaluation', () => {
     expect(() => parseFilter('Nope == 1')(item)).toThrow('Nope');
   });
 
-  test('takes no longer than the text is long, whatever the pattern', () => {
+  test('matches regular expressions in linear time', () => {
     const hard = parseFilter('Name matches "^(a+)+$"');
     expect(hard({ Name: `${'a'.repeat(5_000)}b` })).toBe(false);
   });

@@ -67,7 +67,7 @@ it.each([
 });
 
 it.each(['kv/a/b', 'kv/missing', 'agent/service/web', 'agent/health/service/name/web', 'agent/health/service/id/web'])(
-  '%s is no list and is forbidden',
+  '%s is not a list and returns 403',
   async (path) => {
     await fill();
     for (const caller of [anonymous, user])

@@ -9,7 +9,7 @@ beforeEach(async () => {
 afterEach(() => consul.stop());
 
 const item = async (key: string) => (await consul.get(`kv/${key}`)).json?.[0];
-/** As a client of another protocol does it. */
+/** Writes a key as a client of another protocol would. */
 const putKey = (key: string, value: string) =>
   consul.api.replica.apply({
     kind: 'put',
@@ -22,7 +22,7 @@ const putKey = (key: string, value: string) =>
   });
 
 describe('a key', () => {
-  it('comes back with its value in base64, flags and indexes', async () => {
+  it('is returned with its base64 value, flags and indexes', async () => {
     expect((await consul.put('kv/app/db?flags=42', 'postgres')).text).toBe('true');
     const { headers, json } = await consul.get('kv/app/db');
     const [found] = json;
@@ -37,13 +37,13 @@ describe('a key', () => {
     expect(headers.get('x-consul-knownleader')).toBe('true');
   });
 
-  it('has flags of 64 bits, more than a JavaScript number holds', async () => {
+  it('has 64-bit flags, beyond the range of a JavaScript number', async () => {
     await consul.put('kv/k?flags=3304740253564472344', 'v');
     expect((await consul.get('kv/k')).text).toContain('"Flags":3304740253564472344,');
     expect((await consul.put('kv/k?flags=18446744073709551616', 'v')).status).toBe(400);
   });
 
-  it('is whatever bytes, raw too, and nothing is null', async () => {
+  it('holds arbitrary bytes, supports ?raw, and returns null for an empty value', async () => {
     const bytes = Buffer.from([0, 255, 10, 200]);
     await consul.put('kv/bin', bytes);
     expect(Buffer.from((await item('bin')).Value, 'base64')).toEqual(bytes);
@@ -54,13 +54,13 @@ describe('a key', () => {
     expect((await item('empty')).Value).toBeNull();
   });
 
-  it('that is not there is a 404 with an index and without a body', async () => {
+  it('that does not exist returns 404 with an index and no body', async () => {
     const { status, text, headers } = await consul.get('kv/nope');
     expect([status, text]).toEqual([404, '']);
     expect(Number(headers.get('x-consul-index'))).toBeGreaterThan(0);
   });
 
-  it('may have any name but one with an empty or a climbing step', async () => {
+  it('may have any name without an empty or ".." segment', async () => {
     for (const name of ['ç/ä b', 'a%2Fb%2Fc', 'UPPER', 'with space', 'trailing/'])
       expect((await consul.put(`kv/${encodeURIComponent(decodeURIComponent(name))}`, 'v')).text).toBe('true');
     expect((await consul.get('kv/a/b/c')).status).toBe(200);
@@ -74,7 +74,7 @@ describe('a key', () => {
     }
   });
 
-  it('begins with no slash: those belong to others and to the members', async () => {
+  it('cannot start with a slash, which is reserved for other protocols and internal keys', async () => {
     const set = { KV: { Verb: 'set', Key: '/quorate/x', Value: '' } };
     for (const path of ['kv/%2Fquorate', 'kv/%2Fquorate?recurse', 'kv/%2Fquorate?keys'])
       expect((await consul.get(path)).status).toBe(400);
@@ -83,7 +83,7 @@ describe('a key', () => {
     expect((await consul.put('txn', [{ KV: { Verb: 'delete-tree', Key: '/' } }])).status).toBe(400);
   });
 
-  it('is not written anew when nothing about it is new', async () => {
+  it('is not rewritten if nothing changes', async () => {
     await consul.put('kv/k?flags=1', 'v');
     const before = await item('k');
     await consul.put('kv/k?flags=1', 'v');
@@ -92,7 +92,7 @@ describe('a key', () => {
     expect(await item('k')).toMatchObject({ Flags: 0 });
   });
 
-  it('is the one that clients of other protocols see and write', async () => {
+  it('is shared with clients of other protocols', async () => {
     await consul.put('kv/shared?flags=7', 'from consul');
     const { index } = { index: (await item('shared')).ModifyIndex };
     putKey('shared', 'from etcd');
@@ -100,7 +100,7 @@ describe('a key', () => {
     expect((await item('shared')).ModifyIndex).toBeGreaterThan(index);
   });
 
-  it('that somebody else has deleted and made anew has forgotten its flags', async () => {
+  it('loses its flags when another protocol deletes and recreates it', async () => {
     await consul.put('kv/k?flags=7', 'v');
     consul.api.replica.apply({ kind: 'deleteRange', key: keyOfText('k'), end: undefined, prevKv: false });
     putKey('k', 'new');
@@ -109,7 +109,7 @@ describe('a key', () => {
 });
 
 describe('cas', () => {
-  test('0 makes a key that is not there, another number changes the one of that index', async () => {
+  test("0 creates a missing key, and any other value must match the key's index", async () => {
     expect((await consul.put('kv/k?cas=0', 'one')).text).toBe('true');
     expect((await consul.put('kv/k?cas=0', 'two')).text).toBe('false');
     const { ModifyIndex: index } = await item('k');
@@ -121,7 +121,7 @@ describe('cas', () => {
     expect((await consul.delete('kv/k?cas=1')).text).toBe('true');
   });
 
-  test('lets one of many win', async () => {
+  test('lets exactly one concurrent writer win', async () => {
     const answers = await Promise.all(Array.from({ length: 20 }, (_, n) => consul.put('kv/race?cas=0', String(n))));
     expect(answers.filter(({ text }) => text === 'true')).toHaveLength(1);
   });
@@ -134,19 +134,19 @@ describe('lists', () => {
   });
   const keysOf = (json: readonly { Key: string }[]) => json.map(({ Key }) => Key);
 
-  test('have what begins so, in byte order', async () => {
+  test('return the keys with a prefix, in byte order', async () => {
     expect(keysOf((await consul.get('kv/a?recurse')).json)).toEqual(['a/b/c', 'a/b/d', 'a/x', 'ab']);
     expect(keysOf((await consul.get('kv/a/?recurse=true')).json)).toEqual(['a/b/c', 'a/b/d', 'a/x']);
     expect((await consul.get('kv/q?recurse')).status).toBe(404);
   });
 
-  test('of names end at the separator', async () => {
+  test('of key names stop at the separator', async () => {
     expect((await consul.get('kv/a/?keys&separator=/')).json).toEqual(['a/b/', 'a/x']);
     expect((await consul.get('kv/?keys&seperator=/')).json).toEqual(['a/', 'ab', 'z']);
     expect((await consul.get('kv/q?keys')).status).toBe(404);
   });
 
-  test('of everything leave out what begins with a slash, and so do deletions', async () => {
+  test('and recursive deletes of the root skip keys that start with a slash', async () => {
     expect(keysOf((await consul.get('kv/?recurse')).json)).toEqual(['a/b/c', 'a/b/d', 'a/x', 'ab', 'z']);
     expect((await consul.delete('kv/?recurse')).text).toBe('true');
     expect((await consul.get('kv/?keys')).json).toEqual([]);
@@ -155,7 +155,7 @@ describe('lists', () => {
   });
 });
 
-describe('what is wrong', () => {
+describe('invalid requests', () => {
   test.each([
     ['PUT', 'kv/', 400, 'Missing key name'],
     ['PUT', 'kv/k?cas=1&acquire=x', 400, 'Conflicting flags'],
@@ -170,13 +170,13 @@ describe('what is wrong', () => {
     ['GET', 'kv/k?stale&consistent', 400, 'conflicting semantics'],
     ['POST', 'kv/k', 405, 'not allowed'],
     ['GET', 'nothing/here', 404, ''],
-  ])('%s %s is %i', async (method, path, status, text) => {
+  ])('%s %s returns %i', async (method, path, status, text) => {
     const answer = await consul.ask(method, path, method === 'GET' || method === 'DELETE' ? undefined : 'v');
     expect(answer.status).toBe(status);
     expect(answer.text).toContain(text);
   });
 
-  test('values of more than 512 KiB are refused, those below are taken', async () => {
+  test('values above 512 KiB are rejected, and values of that size are accepted', async () => {
     expect((await consul.put('kv/big', Buffer.alloc(512 * 1024))).text).toBe('true');
     expect((await consul.put('kv/big', Buffer.alloc(512 * 1024 + 1))).status).toBe(413);
   });

@@ -40,7 +40,7 @@ class Caller {
     return this;
   }
 
-  /** Status and body of all that it got, once these are so many. */
+  /** Waits for `count` responses and returns the status and body of each. */
   answers(count: number): Promise<string[]> {
     return until('it is answered', () => {
       const all = [...this.text.matchAll(/HTTP\/1.1 (\d+).*?\r\n\r\n(.+?)(?=HTTP\/1.1|$)/gs)];
@@ -62,7 +62,7 @@ function afterFirstResponse(step: () => void): void {
   });
 }
 
-it('answers all of them, counts their reads, and keeps their connections', async () => {
+it('responds to all woken queries, counts their reads, and keeps their connections open', async () => {
   const all = [await waiting(), await waiting(), await waiting()];
   const { calls } = consul.api.server;
   await consul.put('kv/other', '1');
@@ -77,7 +77,7 @@ it('answers all of them, counts their reads, and keeps their connections', async
   for (const each of all) expect(await each.answers(2)).toEqual(['200 2', '200 3']);
 });
 
-it('gives each the answer to its own question, in its own form', async () => {
+it("formats the response for each query's own options", async () => {
   const all: Caller[] = [];
   for (const path of ['kv/k?raw', 'kv/k?', 'kv/k?pretty'])
     for (const _ of [1, 2, 3]) all.push(await new Caller().waits(path));
@@ -88,7 +88,7 @@ it('gives each the answer to its own question, in its own form', async () => {
   expect(got).toEqual(['200 2', '"Value":"Mg=="', '"Value": "Mg=="'].flatMap((each) => [each, each, each]));
 });
 
-it('counts the bytes that it has sent', async () => {
+it('counts the bytes sent', async () => {
   const all = [await waiting(), await waiting(), await waiting()];
   await consul.put('kv/k', 'x'.repeat(20_000));
   for (const each of all) await each.answers(1);
@@ -97,7 +97,7 @@ it('counts the bytes that it has sent', async () => {
   expect(Math.floor(sent / 20_000)).toBe(3);
 });
 
-it('keeps the order of requests that follow each other without waiting', async () => {
+it('keeps pipelined requests in order', async () => {
   await consul.put('kv/other', 'x');
   await waiting();
   const caller = await waiting();
@@ -109,7 +109,7 @@ it('keeps the order of requests that follow each other without waiting', async (
   expect(await caller.answers(3)).toEqual(['200 2', '200 x', '200 2']);
 });
 
-it('closes the connection of one that has asked for that', async () => {
+it('honors Connection: close', async () => {
   await waiting();
   const caller = await waiting('connection: close\r\n');
   await consul.put('kv/k', '2');
@@ -117,7 +117,7 @@ it('closes the connection of one that has asked for that', async () => {
   await until('it is closed', () => caller.socket.destroyed);
 });
 
-it('answers the others when one is gone and the member does not know yet', async () => {
+it('responds to the other queries when one client has disconnected unnoticed', async () => {
   const [, gone, last] = [await waiting(), await waiting(), await waiting()];
   afterFirstResponse(() => gone.socket.resetAndDestroy());
   await consul.put('kv/k', '2');
@@ -125,7 +125,7 @@ it('answers the others when one is gone and the member does not know yet', async
   expect(consul.api.server.calls.open.size).toBe(0);
 });
 
-it('rejects one whose token expires after the first response', async () => {
+it('rejects a query whose token expires after the first response', async () => {
   const users = new Users(consul.api.replica).enable();
   const root = consul.showing({ 'x-consul-token': users.session('root') });
   const token = users.token(users.with('key read k').name, 't', [], 600_000);

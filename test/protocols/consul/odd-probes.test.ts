@@ -7,7 +7,7 @@ import { ConsulApi } from './consul-api.js';
 import { runChecks } from './run-checks.js';
 
 const redirect = (location: string) => `HTTP/1.1 302 Found\r\nLocation: ${location}\r\nContent-Length: 0\r\n\r\n`;
-/** By path. */
+/** Raw HTTP responses by request path. */
 const replies: Readonly<Record<string, string>> = {
   '/ok': 'HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n',
   '/no-host': redirect('https://:8443/login'),

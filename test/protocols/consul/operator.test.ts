@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ConsulApi } from './consul-api.js';
 
-/** Its replica leads, and the other two members do not answer. */
+/** The fake member is the leader, and the other two members do not respond. */
 let consul: ConsulApi;
 beforeAll(async () => {
   consul = await ConsulApi.start();
@@ -15,7 +15,7 @@ it('lists the Raft peers under the IDs of their nodes', async () => {
   expect(Servers[0].ID).toBe((await consul.get('catalog/node/n1')).json.Node.ID);
 });
 
-it('reports members that do not answer as unhealthy', async () => {
+it('reports unreachable members as unhealthy', async () => {
   const failed = { Healthy: false, SerfStatus: 'failed' };
   expect(await consul.get('operator/autopilot/health')).toMatchObject({
     status: 429,
@@ -48,6 +48,6 @@ it.each([
   ['POST', 'query', 404, 'no prepared queries'],
   ['GET', 'snapshots', 404, 'not a recognized HTTP API endpoint'],
   ['PUT', 'acl/bootstrap', 401, 'ACL support disabled: use "quorate auth"'],
-])('%s %s is %i and says %s', async (method, path, status, text) => {
+])('%s %s returns %i and mentions %s', async (method, path, status, text) => {
   expect(await consul.ask(method, path)).toMatchObject({ status, text: expect.stringContaining(text) });
 });

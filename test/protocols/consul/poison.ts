@@ -18,7 +18,7 @@ function service(name: string, fields: object, field: string, isCritical: boolea
   return { name, path: 'agent/service/register', body: { Name: name, Port: 80, ...fields }, field, isCritical };
 }
 
-/** The check with a numeric TCP address is last: it ends a 0.2.0 member. */
+/** The check with a numeric TCP address comes last, because it crashes a 0.2.0 member. */
 export const poisonedServices: readonly Poison[] = [
   service('array-id', { ID: ['renamed'] }, 'agent.id', false),
   service('array-check-id', { Check: { ...ttl, CheckID: ['x'] } }, 'agent.checks[0].id', true),

@@ -1,4 +1,4 @@
-/** Our cluster as a server to compare: its first member is asked. */
+/** Starts a Quorate cluster for a comparison. Requests go to its first member. */
 import { TestCluster } from '../../support/cluster.js';
 import type { Server } from './server.js';
 
@@ -13,7 +13,7 @@ export function serverOf(cluster: TestCluster): Server {
     get output() {
       return cluster.started.map((name) => cluster.output(name)).join('');
     },
-    // Members write before they answer.
+    // Members commit a write before they respond.
     settled: () => Promise.resolve(),
     stop: () => cluster.stop(),
   };

@@ -1,4 +1,4 @@
-/** Consul's API with users on, where what a call needs depends on what it finds. */
+/** Consul's API with authentication enabled, for requests whose required permissions depend on the stored data. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
@@ -24,7 +24,7 @@ beforeEach(async () => {
 afterEach(() => nobody.stop());
 
 const by = (secret: string) => nobody.showing({ 'x-consul-token': secret });
-/** The first of a test is user1, with the role user1. */
+/** Returns a client for a new user with these grants. A test's first user is user1, with the role user1. */
 const granted = (...grants: string[]) => by(users.with(...grants).secret);
 const ok = async (answer: Promise<Answer>) => expect(await answer).toMatchObject({ status: 200 });
 const denied = async (answer: Promise<Answer>) =>
@@ -38,7 +38,7 @@ function lastNeeds(): readonly string[] | undefined {
   return replica.submitted.findLast((command) => command.kind === 'txn')?.needs?.map(grantText);
 }
 
-/** user1 loses the grant while the call's command is on its way. */
+/** Revokes a grant from user1 while the request's command is in flight. */
 async function revokedMeanwhile(grant: string, call: () => Promise<Answer>): Promise<Answer> {
   replica.quorum = false;
   const answer = call();
@@ -49,7 +49,7 @@ async function revokedMeanwhile(grant: string, call: () => Promise<Answer>): Pro
 }
 
 describe('credentials', () => {
-  it('count in the order of query, header and authorization', async () => {
+  it('are taken from the query, then X-Consul-Token, then Authorization', async () => {
     const token = users.token(users.with('key write a').name, 't');
     const bearer = { authorization: `Bearer ${token}` };
     await ok(by('wrong').put(`kv/a?token=${token}`));
@@ -70,7 +70,7 @@ describe('credentials', () => {
     await denied(basic('wrong').put('kv/a'));
   });
 
-  it('are repeated neither by errors nor by redirects', async () => {
+  it('are not echoed in errors or redirects', async () => {
     const token = users.token('root', 't');
     expect((await nobody.put(`kv/a?cas=1&release=x&token=${token}`)).text).toBe('Conflicting flags: cas=1&release=x');
     await ok(nobody.put(`kv//a?token=${token}`));
@@ -78,13 +78,13 @@ describe('credentials', () => {
     expect((await nobody.get('kv?keys')).status).toBe(307);
   });
 
-  it('are not asked for by the ACL endpoints', async () => {
+  it('are not requested by the ACL endpoints', async () => {
     const { status, headers } = await nobody.get('acl/tokens');
     expect([status, headers.has('www-authenticate')]).toEqual([401, false]);
   });
 });
 
-describe('a service with the right to register itself', () => {
+describe('a service with permission to register itself', () => {
   const grant = 'service register default/web';
   let web: ConsulApi;
   beforeEach(async () => {
@@ -94,7 +94,7 @@ describe('a service with the right to register itself', () => {
     await ok(add(web, 'web'));
   });
 
-  it('lives its whole life by it, and its txns name nothing else', async () => {
+  it('needs no other permission over its lifecycle', async () => {
     for (const [path, body] of [
       ['service/register', { Name: 'web', Check: ttl }],
       ['check/register', { Name: 'more', ServiceID: 'web', ...ttl }],
@@ -108,7 +108,7 @@ describe('a service with the right to register itself', () => {
     expect((await web.put('agent/check/pass/service:web')).status).toBe(404);
   });
 
-  it('renews a TTL without a write, while it may', async () => {
+  it('renews a TTL without a write while it has the permission', async () => {
     const pass = () => web.put('agent/check/pass/service:web');
     await ok(pass());
     const { revision } = replica.machine;
@@ -118,7 +118,7 @@ describe('a service with the right to register itself', () => {
     await denied(revokedMeanwhile(grant, pass));
   });
 
-  it('is checked again when its txn is applied', async () => {
+  it('is authorized again when its txn is applied', async () => {
     users.grant('user1', 'service register default/other');
     await denied(revokedMeanwhile(grant, () => web.put('agent/service/deregister/web')));
     await ok(root.get('agent/service/web'));
@@ -151,21 +151,21 @@ describe('a service with the right to register itself', () => {
     ['catalog/deregister', here],
     ['txn', [{ Check: { Verb: 'get', Check: { ...here, CheckID: 'db' } } }]],
     ['txn', [{ Check: { Verb: 'set', Check: { ...here, CheckID: 'db', Status: 'critical' } } }]],
-  ])('is refused %s %j before the log', async (path, body) => {
+  ])('is denied %s %j before anything reaches the log', async (path, body) => {
     const before = replica.submitted.length;
     await denied(web.put(path, body));
     expect(replica.submitted).toHaveLength(before);
     await ok(root.put(path, body));
   });
 
-  it('leaves the address of its node as the catalogue has it', async () => {
+  it("does not change its node's address in the catalog", async () => {
     await ok(root.put('catalog/register', { Node: 'localhost', Address: '10.0.0.9' }));
     await ok(add(web, 'web'));
     await ok(web.put('catalog/register', { ...here, Service: { Service: 'web', ID: 'second' } }));
     expect((await root.get('catalog/service/db')).json).toMatchObject([{ Address: '10.0.0.9' }]);
   });
 
-  it('is granted by the name that Quorate has for it', async () => {
+  it('is authorized by its sanitized Quorate name', async () => {
     await denied(add(granted('service register default/my*'), 'my app'));
     await ok(add(granted(`service register default/${sanitizeName('my app')}`), 'my app'));
   });
@@ -189,7 +189,7 @@ describe('lists', () => {
     ['agent/checks', 'web'],
     ['kv/?recurse', 'web/a'],
     ['kv/?keys&separator=/', 'web/'],
-  ])('%s leaves out what may not be read, whoever has asked before', async (path, shown) => {
+  ])("%s omits unreadable entries, even after another caller's response was cached", async (path, shown) => {
     const reader = granted('service read default/web', 'key read web/*');
     const [whole, part] = [await root.get(path), await reader.get(path)];
     expect([whole.text.includes('hidden'), isFiltered(whole)]).toEqual([true, false]);
@@ -203,13 +203,13 @@ describe('lists', () => {
     expect(text).not.toContain('hidden');
   });
 
-  it('do not tell callers without a name that there is more', async () => {
+  it('do not reveal to anonymous callers that they were filtered', async () => {
     users.grant('anonymous', 'key read web/*');
     const answer = await nobody.get('kv/?keys');
     expect([answer.json, isFiltered(answer)]).toEqual([['web/a'], false]);
   });
 
-  it('that are waited for follow the rights', async () => {
+  it('in blocking queries follow permission changes', async () => {
     const reader = granted('key read web/*');
     const wait = () => reader.waiting(`kv/?keys&index=${replica.machine.revision}`);
     const more = await wait();
@@ -226,7 +226,7 @@ describe('lists', () => {
     expect((await none.answer).json).toEqual([]);
   });
 
-  it('in a txn go by the rights that hold when it is applied', async () => {
+  it('in a txn use the permissions at the time it is applied', async () => {
     await root.put('kv/web/b');
     const reader = granted('key read web/a', 'key read web/b');
     const answer = await revokedMeanwhile('key read web/b', () =>
@@ -235,7 +235,7 @@ describe('lists', () => {
     expect([answer.json.Results, isFiltered(answer)]).toMatchObject([[{ KV: { Key: 'web/a' } }], true]);
   });
 
-  it('are deleted whole or not at all', async () => {
+  it('are deleted completely or not at all', async () => {
     const writer = granted('key write web/*');
     await denied(writer.delete('kv/?recurse'));
     await denied(
@@ -258,7 +258,7 @@ describe('a session', () => {
     id = await owner.session({ TTL: '10s', Behavior: 'delete' });
   });
 
-  it('serves its user, by any token that may write what it holds', async () => {
+  it('can be used by its user with any token that may write its locked keys', async () => {
     expect((await owner.put(`kv/service/leader?acquire=${id}`)).json).toBe(true);
     const [narrow, wide] = [by(users.token('user1', 'narrow', ['session'])), by(users.token('user1', 'wide'))];
     for (const verb of ['renew', 'destroy']) {
@@ -278,7 +278,7 @@ describe('a session', () => {
     expect((await owner.put(`kv/service/b?acquire=${id}`)).json).toBe(true);
   });
 
-  it('serves no other user but administrators', async () => {
+  it('cannot be used by other users, except administrators', async () => {
     const other = granted(keys, 'session', 'service manage *');
     for (const path of ['session/renew/', 'session/destroy/', 'kv/service/a?acquire='])
       await denied(other.put(path + id));
@@ -287,7 +287,7 @@ describe('a session', () => {
     await ok(root.put(`session/destroy/${id}`));
   });
 
-  it('from before users were on serves those who may write what it holds', async () => {
+  it('created before authentication was enabled can be used by anyone who may write its locked keys', async () => {
     users.change({ action: 'disable' });
     const old = await nobody.session();
     await ok(nobody.put(`kv/service/a?acquire=${old}`));
@@ -297,14 +297,14 @@ describe('a session', () => {
     await ok(owner.put(`session/renew/${old}`));
   });
 
-  it('does not rest on a check that may not be read, and leaves no lease then', async () => {
+  it('cannot depend on an unreadable check, and leaves no lease when denied', async () => {
     await add(root, 'db');
     const before = replica.submitted.length;
     await denied(owner.put('session/create', { ServiceChecks: [{ ID: 'service:db' }] }));
     expect(replica.submitted).toHaveLength(before);
   });
 
-  it('has leases that other protocols do not revoke, and so has a check', async () => {
+  it('and a TTL check have leases that other protocols cannot revoke', async () => {
     await add(root, 'db');
     const { machine } = replica;
     const other = present(machine.auth.users.get(users.with(keys, 'session').name), 'it was made');
@@ -315,7 +315,7 @@ describe('a session', () => {
   });
 });
 
-it('a cluster without users has no needs in its log', async () => {
+it('a cluster without users writes no permission requirements to its log', async () => {
   users.change({ action: 'disable' });
   users.change({ action: 'deleteUser', user: 'root' });
   await ok(nobody.put('kv/a'));

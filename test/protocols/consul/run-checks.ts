@@ -4,7 +4,7 @@ import type { Replica } from '../../../src/replica/types.js';
 import { HealthChecks, type HealthChecksOptions } from '../../../src/server/registry/checks/health-checks.js';
 import { InstanceMirror } from '../../../src/server/registry/mirror.js';
 
-/** Starts the health-check engine with Consul's checks, as a member that reaches no other does. */
+/** Starts the health check engine for Consul checks, on a member with no reachable peers. */
 export function runChecks(replica: Replica, options: Partial<HealthChecksOptions> = {}): { stop(): void } {
   const common = { replica, instances: new InstanceMirror(replica), log: silentLog };
   const engine = new HealthChecks({ ...common, isConnected: () => false, ...options });

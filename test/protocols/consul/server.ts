@@ -1,11 +1,11 @@
-/** What the comparisons need to know of a server that speaks Consul's HTTP API. */
+/** A server that speaks Consul's HTTP API, as the comparisons see it. */
 export interface Server {
   readonly name: string;
-  /** http://host:port */
+  /** The base URL, in the form http://host:port. */
   readonly url: string;
-  /** The end of what its processes have printed. */
+  /** The tail of its processes' output. */
   readonly output: string;
-  /** Waits until what its agent has been told is in its catalogue. */
+  /** Waits until the agent's registrations have reached the catalog. */
   settled(): Promise<void>;
   stop(): Promise<void>;
 }

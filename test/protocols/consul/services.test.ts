@@ -19,7 +19,7 @@ const statusOf = async (service: string) =>
   );
 
 describe('a service', () => {
-  it('is in the catalogue, with the address of the machine that registered it', async () => {
+  it('is listed in the catalog with the address of the host that registered it', async () => {
     await add({ Name: 'web', Port: 8080, Tags: ['v1', 'blue'], Meta: { env: 'prod' } });
     expect((await consul.get('catalog/services')).json).toEqual({ consul: [], web: ['blue', 'v1'] });
     const [found] = (await consul.get('catalog/service/web')).json;
@@ -43,7 +43,7 @@ describe('a service', () => {
     expect((await consul.get('catalog/service/nope')).json).toEqual([]);
   });
 
-  it('has fields in whatever case, and null for what is left out', async () => {
+  it('accepts field names in any case, and null for omitted fields', async () => {
     await add({
       name: 'web',
       id: 'w1',
@@ -58,7 +58,7 @@ describe('a service', () => {
     });
   });
 
-  it('is an instance for everybody else, and theirs are services here', async () => {
+  it('is visible as a native instance, and vice versa', async () => {
     await add({ Name: 'web', Port: 80, Address: '10.0.0.5', Meta: { a: 'b' }, Check: { TTL: '10s' } });
     const list = () => consul.api.client.call(registryService.listInstances, { namespace: 'default', service: 'web' });
     expect((await list()).instances).toMatchObject([
@@ -82,7 +82,7 @@ describe('a service', () => {
     ]);
   });
 
-  it('may have names that Quorate does not take', async () => {
+  it('may have a name that is invalid in the native API', async () => {
     await add({ Name: 'my service/ä', ID: 'scope/member 1', Port: 1 });
     expect((await consul.get(`catalog/service/${encodeURIComponent('my service/ä')}`)).json).toMatchObject([
       { ServiceName: 'my service/ä', ServiceID: 'scope/member 1' },
@@ -92,7 +92,7 @@ describe('a service', () => {
     expect((await consul.get('agent/services')).json).toEqual({});
   });
 
-  it('registered again keeps what is known of its checks', async () => {
+  it('keeps its check states when registered again', async () => {
     const body = { Name: 'web', Checks: [{ TTL: '10s' }, { CheckID: 'own', TTL: '10s' }] };
     await add(body);
     await consul.put('agent/check/pass/service:web:1?note=fine');
@@ -105,7 +105,7 @@ describe('a service', () => {
     expect((await consul.put('agent/check/pass/own')).status).toBe(404);
   });
 
-  it('of another name under the same id takes the place of the first', async () => {
+  it('is replaced by a registration with the same ID and another name', async () => {
     await add({ Name: 'web', ID: 'one' });
     await add({ Name: 'api', ID: 'one' });
     expect((await consul.get('catalog/services')).json).toEqual({ api: [], consul: [] });
@@ -122,7 +122,7 @@ describe('a service', () => {
     [{ Name: 'a', Check: { Args: ['rm'], Interval: '1s' } }, 500, 'Scripts are disabled'],
     ['not json', 400, 'Request decode failed'],
     ['', 400, 'Request decode failed: EOF'],
-  ])('is refused as %j', async (body, status, text) => {
+  ])('is rejected for %j', async (body, status, text) => {
     const answer = await consul.put('agent/service/register', body);
     expect(answer.status).toBe(status);
     expect(answer.text).toContain(text);
@@ -130,7 +130,7 @@ describe('a service', () => {
 });
 
 describe('a check', () => {
-  it('says how the service is', async () => {
+  it("determines the service's health", async () => {
     await add({ Name: 'web', Check: { TTL: '10s' } });
     expect((await consul.get('health/service/web?passing')).json).toEqual([]);
     expect((await consul.get('health/service/web')).json).toHaveLength(1);
@@ -154,7 +154,7 @@ describe('a check', () => {
     ).toContain('service:web');
   });
 
-  it('that says the same again writes nothing but the time', async () => {
+  it('that is renewed with the same status creates no revision', async () => {
     await add({ Name: 'web', Check: { TTL: '10s' } });
     await consul.put('agent/check/pass/service:web');
     const { revision } = consul.api.replica.machine;
@@ -190,7 +190,7 @@ describe('a check', () => {
 });
 
 describe('maintenance', () => {
-  it('of a service is what an operator has set, by whatever way', async () => {
+  it("of a service is the same as an operator's status override", async () => {
     await add({ Name: 'web' });
     expect((await consul.put('agent/service/maintenance/web?enable=true&reason=move')).status).toBe(200);
     expect((await consul.get('health/checks/web')).json).toMatchObject([
@@ -248,7 +248,7 @@ describe('maintenance', () => {
     expect((await consul.get('agent/checks')).json[id]).toMatchObject({ Notes: 'first' });
   });
 
-  it('of a node is that of all its services', async () => {
+  it('of a node applies to all its services', async () => {
     await add({ Name: 'web' });
     await consul.put('agent/maintenance?enable=true&reason=kernel');
     expect((await consul.get('health/service/web?passing')).json).toEqual([]);
@@ -291,10 +291,10 @@ describe('health', () => {
   });
 });
 
-describe('the catalogue', () => {
+describe('the catalog', () => {
   const external = { Node: 'db-host', Address: '10.0.0.9', NodeMeta: { zone: 'a' } };
 
-  it('takes what somebody says of another machine', async () => {
+  it('accepts registrations for external nodes', async () => {
     const service = { Service: 'db', ID: 'db1', Port: 5432, Tags: ['primary'] };
     const check = { CheckID: 'db-check', Name: 'db', Status: 'passing', ServiceID: 'db1' };
     expect((await consul.put('catalog/register', { ...external, Service: service, Check: check })).text).toBe('true');
@@ -309,7 +309,7 @@ describe('the catalogue', () => {
     expect((await consul.get('catalog/node/db-host')).json).toBeNull();
   });
 
-  it('has nodes without a service, and that of the caller before anybody registers it', async () => {
+  it("lists nodes without services, and the caller's node before it is registered", async () => {
     const checkIds = async (path: string) =>
       (await consul.get(path)).json.map(({ Node, CheckID }: Record<string, string>) => `${Node} ${CheckID}`);
     expect(await checkIds('health/node/localhost')).toEqual(['localhost serfHealth']);
@@ -326,12 +326,12 @@ describe('the catalogue', () => {
     expect(nodes).toEqual(expect.arrayContaining(['db-host', 'ip-10-0-0-7', 'localhost']));
   });
 
-  it('refuses what names no node', async () => {
+  it('rejects requests without a node', async () => {
     expect((await consul.put('catalog/register', { Address: '10.0.0.1' })).status).toBe(500);
     expect((await consul.put('catalog/deregister', {})).status).toBe(500);
   });
 
-  it('has the members as the service consul', async () => {
+  it('lists the members as the service consul', async () => {
     expect((await consul.get('catalog/service/consul')).json.map(({ Node }: { Node: string }) => Node)).toEqual([
       'n1',
       'n2',

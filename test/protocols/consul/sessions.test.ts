@@ -40,7 +40,7 @@ describe('a session', () => {
     [{ TTL: '25h' }, 500, 'Invalid Session TTL'],
     [{ Behavior: 'x' }, 500, "Invalid Behavior setting 'x'"],
     ['{', 400, 'Request decode failed'],
-  ])('is refused for %j', async (body, status, text) => {
+  ])('is rejected for %j', async (body, status, text) => {
     const answer = await consul.put('session/create', body);
     expect(answer.status).toBe(status);
     expect(answer.text).toContain(text);
@@ -48,7 +48,7 @@ describe('a session', () => {
 });
 
 describe('a lock', () => {
-  it('is held by one session, which may write on', async () => {
+  it('is held by one session, which can keep updating the value', async () => {
     const [a, b] = [await consul.session(), await consul.session()];
     expect(await lock(a, 'a')).toBe('true');
     expect(await lock(b, 'b')).toBe('false');
@@ -68,7 +68,7 @@ describe('a lock', () => {
     expect(await item()).toMatchObject({ Session: a });
   });
 
-  it('is free when its session ends, but not before the lock delay is over', async () => {
+  it('is released when its session ends, and can be acquired after the lock delay', async () => {
     const [a, b] = [await consul.session({ TTL: '10s', LockDelay: '5s' }), await consul.session({ TTL: '3600s' })];
     await consul.put(`kv/lock?acquire=${a}&flags=9`, 'a');
     const { ModifyIndex: index } = await item();
@@ -85,7 +85,7 @@ describe('a lock', () => {
     expect(await lock(b)).toBe('true');
   });
 
-  it('has the delay after a session was destroyed, too, and none after a release', async () => {
+  it('has a lock delay after its session is destroyed, but not after a release', async () => {
     const [a, b] = [await consul.session(), await consul.session({ TTL: '3600s' })];
     await lock(a);
     await consul.put(`kv/lock?release=${a}`, 'x');
@@ -98,7 +98,7 @@ describe('a lock', () => {
     expect(await lock(b)).toBe('true');
   });
 
-  it('goes with its key if the session says so', async () => {
+  it("is deleted with its key if the session's behavior is delete", async () => {
     const a = await consul.session({ TTL: '10s', Behavior: 'delete', LockDelay: 0 });
     await lock(a);
     await consul.put('kv/lock', 'written by somebody');
@@ -111,7 +111,7 @@ describe('a lock', () => {
     expect((await consul.get('kv/lock')).status).toBe(200);
   });
 
-  it('ends with a check that its session rests on', async () => {
+  it('is released when a check that its session depends on fails', async () => {
     await consul.put('agent/service/register', { Name: 'web', Check: { TTL: '60s', Status: 'passing' } });
     const a = await consul.session({ TTL: '3600s', LockDelay: 0, Checks: ['serfHealth', 'service:web'] });
     await lock(a);

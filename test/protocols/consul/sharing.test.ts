@@ -23,7 +23,7 @@ afterEach(() => {
 
 const watches = () => consul.api.replica.hub.size;
 
-describe('reads that wait for the same', () => {
+describe('identical blocking queries', () => {
   async function waiting(query = 'raw') {
     const { calls } = vi.spyOn(SharedWatches.prototype, 'add').mock;
     const before = calls.length;
@@ -40,7 +40,7 @@ describe('reads that wait for the same', () => {
     return { answer, leave };
   }
 
-  it('have one watch, and each its answer in its own form', async () => {
+  it('share one watch and get individually formatted responses', async () => {
     const [plain, pretty] = [await waiting(''), await waiting('pretty')];
     expect(watches()).toBe(1);
     const raw = await waiting();
@@ -52,7 +52,7 @@ describe('reads that wait for the same', () => {
     expect(watches()).toBe(0);
   });
 
-  it('go on when the first leaves, and when the time of another is over', async () => {
+  it('continue when the first one disconnects and another times out', async () => {
     const [first, patient, hasty] = [await waiting(), await waiting(), await waiting('raw&wait=1s')];
     await first.leave();
     expect(await hasty.answer).toBe('200 1');
@@ -60,7 +60,7 @@ describe('reads that wait for the same', () => {
     expect(await patient.answer).toBe('200 2');
   });
 
-  it('wait on after a change that leaves their answer as it is', async () => {
+  it('keep blocking after a change that does not affect their response', async () => {
     const all = [await waiting(), await waiting()];
     await consul.put('kv/k?flags=7', '1');
     await until('they wait again', () => watches() === 1);
@@ -68,7 +68,7 @@ describe('reads that wait for the same', () => {
     for (const { answer } of all) expect(await answer).toBe('200 2');
   });
 
-  it('tell large answers apart by their digest', async () => {
+  it('compare large responses by digest', async () => {
     const large = 'x'.repeat(5_000);
     await consul.put('kv/k', large);
     index = consul.api.replica.machine.revision;
@@ -100,7 +100,7 @@ describe('a shared watch', () => {
     wake,
   });
 
-  it('tells who comes with an older revision what it has missed', async () => {
+  it('wakes a query that joins with an older revision', async () => {
     const [shared, wake] = [new SharedWatches(), vi.fn()];
     shared.add(sleeper(wake), index);
     shared.add(sleeper(wake), revision(index - 1));
@@ -108,7 +108,7 @@ describe('a shared watch', () => {
     expect(watches()).toBe(0);
   });
 
-  it('wakes more than one turn takes', async () => {
+  it('wakes more queries than fit in one event loop turn', async () => {
     const [shared, wake] = [new SharedWatches(), vi.fn()];
     for (let n = 0; n <= maxWokenPerTurn; n++) shared.add(sleeper(wake), index);
     await consul.put('kv/k', '2');
@@ -116,7 +116,7 @@ describe('a shared watch', () => {
   });
 });
 
-describe('a runQuery that takes some turns', () => {
+describe('a query that takes several event loop turns', () => {
   function three() {
     const answers = new SharedResponses();
     const runQuery = vi.fn<Query>();
@@ -135,7 +135,7 @@ describe('a runQuery that takes some turns', () => {
       return asker;
     };
     const askers = [ask(), ask(), ask()] as const;
-    /** Ends the newest runQuery, and says how many answers each has. */
+    /** Completes the latest query and returns how many responses each requester has received. */
     const end = () => {
       runQuery.mock.lastCall?.[1]({ index: 1, body: '[]' });
       return askers.map(({ onResponse }) => onResponse.mock.calls.length);
@@ -143,21 +143,21 @@ describe('a runQuery that takes some turns', () => {
     return { runQuery, askers, end };
   }
 
-  it('is made once, for all that are still there', () => {
+  it('runs once for all remaining requesters', () => {
     const { runQuery, askers, end } = three();
     askers[1].call.wait.mock.lastCall?.[0].cancel();
     expect(end()).toEqual([1, 0, 1]);
     expect(runQuery).toHaveBeenCalledOnce();
   });
 
-  it('is taken over when its call is over', async () => {
+  it('is taken over by another requester when its call ends', async () => {
     const { runQuery, askers, end } = three();
     askers[0].call.over = true;
     await until('another looks', () => runQuery.mock.calls.length === 2);
     expect(end()).toEqual([0, 1, 1]);
   });
 
-  it('fails only for whom the answer fails', () => {
+  it('fails only the requester whose response handler throws', () => {
     const { askers, end } = three();
     askers[1].onResponse.mockImplementation(() => {
       throw new Error('its own');
@@ -167,7 +167,7 @@ describe('a runQuery that takes some turns', () => {
   });
 });
 
-it('shared answers are forgotten when too many questions are asked at one revision', () => {
+it('cached responses are evicted when too many distinct queries run at one revision', () => {
   const answers = new SharedResponses();
   const body = 'x'.repeat(maxCachedBytes / 4);
   const runQuery = vi.fn<Query>((_machine, found) => found({ index: 1, body }));

@@ -81,7 +81,7 @@ describe.each([since.znodes, KNOWN_LEVEL])('at feature level %i', (level) => {
     expect((await consul.get('health/state/critical')).json).toHaveLength(2);
   });
 
-  it('deletes a node with what the same txn has put on it', async () => {
+  it('deletes a node together with what the same txn registered on it', async () => {
     await setAll();
     const second = [service('set', { ID: 'w2' }), check('set', { CheckID: 'd', ServiceID: 'w2' })];
     expect((await run(...second, node('delete'), node('set'))).status).toBe(200);

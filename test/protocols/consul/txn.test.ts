@@ -15,7 +15,7 @@ const run = (...operations: readonly object[]) =>
   );
 
 describe('a txn', () => {
-  it('does all of it in one index, and tells of it', async () => {
+  it('applies all operations at one index and returns their results', async () => {
     const { status, json } = await run(
       { Verb: 'set', Key: 'a', Value: base64('1'), Flags: 5 },
       { Verb: 'cas', Key: 'b', Value: base64('2'), Index: 0 },
@@ -31,7 +31,7 @@ describe('a txn', () => {
     expect((await consul.get('kv/b')).json).toMatchObject([{ ModifyIndex: b.ModifyIndex, CreateIndex: a.ModifyIndex }]);
   });
 
-  it('sees what it has written so far', async () => {
+  it('reads its own writes', async () => {
     await consul.put('kv/t/b', 'old');
     const { json } = await run(
       { Verb: 'set', Key: 't/a', Value: base64('new') },
@@ -43,12 +43,12 @@ describe('a txn', () => {
     expect((await consul.get('kv/t/?keys')).status).toBe(404);
   });
 
-  it('takes no index for what it has just written', async () => {
+  it('rejects cas 0 for a key that it has just written', async () => {
     const write = { Verb: 'set', Key: 'a', Value: base64('1') };
     expect((await run(write, { ...write, Verb: 'cas', Index: 0 })).status).toBe(409);
   });
 
-  it('does nothing when one of them fails, and names each that does', async () => {
+  it('changes nothing if an operation fails, and reports every failure', async () => {
     const { status, json } = await run(
       { Verb: 'set', Key: 'a', Value: base64('1') },
       { Verb: 'get', Key: 'nope' },
@@ -62,7 +62,7 @@ describe('a txn', () => {
     expect((await consul.get('kv/a')).status).toBe(404);
   });
 
-  it('deletes, reads trees, locks', async () => {
+  it('supports deletes, tree reads and locks', async () => {
     for (const key of ['t/1', 't/2', 'x']) await consul.put(`kv/${key}`, key);
     const session = await consul.session();
     const { json } = await run(
@@ -78,7 +78,7 @@ describe('a txn', () => {
     expect((await run({ Verb: 'unlock', Key: 'x', Session: session })).status).toBe(409);
   });
 
-  test('reports of checks from elsewhere come in it', async () => {
+  test('updates the checks of external nodes', async () => {
     const check = { CheckID: 'c', Name: 'c', Status: 'passing', ServiceID: 'db' };
     await consul.put('catalog/register', { Node: 'n', Address: '10.0.0.1', Service: { Service: 'db' }, Check: check });
     const cas = { Verb: 'cas', Check: { Node: 'n', CheckID: 'c', Status: 'critical', Output: 'down', ModifyIndex: 1 } };
@@ -89,7 +89,7 @@ describe('a txn', () => {
     expect((await consul.get('health/checks/db')).json).toMatchObject([{ Status: 'critical', Output: 'down' }]);
   });
 
-  it('is bounded', async () => {
+  it('is limited to 128 operations', async () => {
     const operations = Array.from({ length: 129 }, (_, n) => ({ Verb: 'set', Key: String(n) }));
     expect((await run(...operations)).status).toBe(413);
     expect((await run(...operations.slice(1))).status).toBe(200);
@@ -98,7 +98,7 @@ describe('a txn', () => {
 });
 
 describe('events', () => {
-  it('are kept for those who ask later, and wake those who wait', async () => {
+  it('are kept for later reads, and wake blocking queries', async () => {
     const { json } = await consul.put('event/fire/deploy?node=local', 'now');
     expect(json).toMatchObject({ Name: 'deploy', Payload: base64('now'), NodeFilter: 'local', Version: 1 });
     const { json: list, headers } = await consul.get('event/list?name=deploy');
@@ -108,7 +108,7 @@ describe('events', () => {
     expect((await answer).json).toHaveLength(2);
   });
 
-  it('are for the machines that they name, by their services too', async () => {
+  it('are filtered by node, service and tag', async () => {
     await consul.put('agent/service/register', { Name: 'web', Tags: ['green'] });
     for (const filter of ['node=^other$', 'service=web&tag=blue', 'service=^we&tag=gre', 'service=db'])
       await consul.put(`event/fire/x?${filter}`);

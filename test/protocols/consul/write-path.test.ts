@@ -1,4 +1,4 @@
-/** Consul's writes, both as the machine applies them and as they are sent while members of release 0.2.0 remain. */
+/** Consul writes, both at the current feature level and while 0.2.0 members remain in the cluster. */
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type Key, NO_LEASE } from '../../../src/base/ids.js';

@@ -34,7 +34,7 @@ const known = knowing(
   { address: '10.0.0.7', service: 'elsewhere', namespace: 'other' },
 );
 
-describe('names of the zone consul', () => {
+describe('names in the consul zone', () => {
   test.each([
     ['web.service.consul', 'A', ['A 10.0.0.1', 'A 10.0.0.5']],
     ['WEB.Service.DC1.consul', 'A', ['A 10.0.0.1', 'A 10.0.0.5']],
@@ -55,7 +55,7 @@ describe('names of the zone consul', () => {
     expect(answer.answers?.every((record) => 'ttl' in record && record.ttl === 0)).toBe(true);
   });
 
-  test('that nothing healthy answers to are none', () => {
+  test('without a healthy match return NXDOMAIN', () => {
     for (const name of [
       'nope.service.consul',
       'green.web.service.consul',
@@ -70,16 +70,16 @@ describe('names of the zone consul', () => {
       });
   });
 
-  test('without an address of the type have an empty answer', () => {
+  test('without an address of the requested type return an empty answer', () => {
     expect(ask(known, 'web.service.consul', 'AAAA')).toMatchObject({ rcode: 'NOERROR', answers: [] });
   });
 
-  test('come with the addresses of what they name', () => {
+  test('include the addresses of SRV targets', () => {
     const { additionals } = ask(known, 'web.service.consul', 'SRV');
     expect(dataOf(additionals)).toEqual(['A 10.0.0.1', 'A 10.0.0.5']);
   });
 
-  test('forget what is gone', () => {
+  test('disappear with their instances', () => {
     const { directory } = knowing({ address: '10.0.0.1', ...agent() }).consul;
     directory.delete('k0' as Key);
     expect([directory.find('web', undefined, unfiltered), directory.servicesAt('10.0.0.1', unfiltered)]).toEqual([

@@ -60,7 +60,7 @@ describe.skipIf(missing !== undefined)('dig', async () => {
     ]);
   });
 
-  test('takes a long answer over TCP, by itself or when told', async () => {
+  test('gets a long answer over TCP, after truncation or with +tcp', async () => {
     expect(lines(await dig('+short', 'compute.service.quorate'))).toHaveLength(60);
     expect(lines(await dig('+short', '+tcp', '_metrics._tcp.compute.service.quorate', 'SRV'))).toHaveLength(60);
     const cut = await dig('+ignore', '+bufsize=512', 'compute.service.quorate');
@@ -70,7 +70,7 @@ describe.skipIf(missing !== undefined)('dig', async () => {
     );
   });
 
-  test('tells a name that is not there from one without such records, and finds nothing odd', async () => {
+  test('distinguishes NXDOMAIN from an empty answer, without warnings', async () => {
     const outputs = [await dig('x.service.quorate'), await dig('db.service.quorate', 'TXT'), await dig('example.com')];
     expect(outputs.map((output) => /status: (\w+)/.exec(output)?.[1])).toEqual(['NXDOMAIN', 'NOERROR', 'REFUSED']);
     for (const output of [...outputs, await dig('+qr', 'db.service.quorate', 'ANY')])

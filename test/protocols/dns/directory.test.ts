@@ -1,4 +1,4 @@
-/** Which service answers to a name. */
+/** How DNS names map to services when several services match. */
 import { expect, test } from 'vitest';
 import type { InstanceIn } from '../../../src/wire/proto/gen/quorate.js';
 import { ask, dataOf, knowledgeIn, knowledgeOf } from './knowledge.js';
@@ -9,7 +9,7 @@ const small = { namespace: 'prod', service: 'web', address: '10.0.0.3' };
 const capital = { namespace: 'prod', service: 'Web', address: '10.0.0.4' };
 const capitals = { namespace: 'PROD', service: 'web', address: '10.0.0.5' };
 
-/** The addresses of a name, in whatever order the instances came. */
+/** Resolves a name and asserts that the result does not depend on registration order. */
 function told(instances: readonly InstanceIn[], name: string): string {
   const answers = [instances, [...instances].reverse()].map((each) => {
     const { rcode, answers: records } = ask(knowledgeOf(...each), `${name}.quorate`, 'A');
@@ -19,18 +19,18 @@ function told(instances: readonly InstanceIn[], name: string): string {
   return answers[0]?.replace('A 10.0.0.', '') ?? '';
 }
 
-test('a name that fits one service answers with it', () => {
+test('a name that matches one service resolves to it', () => {
   for (const each of [shop, euShop]) expect(told([each], 'web.eu.shop.service')).toBe(each.address.at(-1));
   for (const each of [small, capital, capitals]) expect(told([each], 'web.prod.service')).toBe(each.address.at(-1));
 });
 
-test('of several the one with the shortest namespace answers, then the one with small letters', () => {
+test('an ambiguous name prefers the shortest namespace, then lowercase', () => {
   expect(told([shop, euShop], 'web.eu.shop.service')).toBe('1');
   expect(told([small, capital, capitals], 'web.prod.service')).toBe('3');
   expect(told([capital, capitals], 'web.prod.service')).toBe('5');
 });
 
-test('each of them has a name of its own', () => {
+test('every service has an unambiguous name', () => {
   const all = [shop, euShop, small, capital, capitals];
   expect(told(all, 'web.eu.shop.1')).toBe('1');
   expect(told(all, 'Web.EU.shop.2')).toBe('2');
@@ -40,11 +40,11 @@ test('each of them has a name of its own', () => {
   expect(told(all, 'web.prod.1-5-6-7-8')).toBe('5');
   for (const name of ['web.eu.shop.3', 'web.prod.2', 'web.prod.1-2', 'x.web.prod.1'])
     expect(told(all, name)).toBe('NXDOMAIN');
-  // Others end with it (RFC 8020).
+  // An empty non-terminal (RFC 8020).
   expect(told(all, 'eu.shop.2')).toBe('NOERROR');
 });
 
-test('who answers changes when the last instance of a service has gone, and not before', () => {
+test('an ambiguous name moves to another service only after the last instance is gone', () => {
   const known = knowledgeOf({ ...shop, status: 3 }, euShop);
   const name = 'web.eu.shop.service.quorate';
   expect(ask(known, name, 'A')).toMatchObject({ rcode: 'NOERROR', answers: [] });
@@ -55,7 +55,7 @@ test('who answers changes when the last instance of a service has gone, and not 
   expect(ask(known, 'eu.shop.service.quorate', 'A')).toMatchObject({ rcode: 'NXDOMAIN' });
 });
 
-test('a name without a namespace means the default one, also where that has dots or a twin in capitals', () => {
+test('a name without a namespace uses the default one, even if that has dots or a case variant', () => {
   const all = [shop, euShop, small, capitals];
   for (const [namespace, addresses] of [
     ['eu.shop', ['A 10.0.0.2']],

@@ -1,4 +1,4 @@
-/** Directories and questions for tests of DNS answers. */
+/** Helpers that build zones and queries for DNS tests. */
 
 import { type DecodedPacket, decode, encode, type Packet, type RecordType } from 'dns-packet';
 import type { Key } from '../../../src/base/ids.js';
@@ -12,12 +12,12 @@ import { Instance, type InstanceIn } from '../../../src/wire/proto/gen/quorate.j
 
 export const unfiltered = new ReadFilter(Rights.all);
 
-/** A directory with these instances, of default/compute, UP and PASSING unless told. */
+/** Builds a zone with these instances. They default to default/compute, UP and PASSING. */
 export function knowledgeOf(...instances: readonly InstanceIn[]): ZoneContext {
   return knowledgeIn('default', instances);
 }
 
-/** @param namespace of names that have none */
+/** @param namespace the default namespace for names without one */
 export function knowledgeIn(namespace: string, instances: readonly InstanceIn[]): ZoneContext {
   const directory = new Directory(namespace);
   for (const [i, each] of instances.entries()) {
@@ -32,16 +32,16 @@ export function knowledgeIn(namespace: string, instances: readonly InstanceIn[])
   return { directory, filter: unfiltered, ttlSeconds: 2, serial: 7, random: Math.random, nameServers };
 }
 
-/** `type` may be one that the types of the library do not have. */
+/** Encodes a query. `type` may be a record type that the library's type definitions lack. */
 export function queryFor(name: string, type: string, more: Packet = {}): Buffer {
   return encode({ type: 'query', id: 4_711, questions: [{ name, type: type as RecordType }], ...more });
 }
 
-/** What the library reads from an answer, with its rcode by name. */
+/** A decoded response, with its rcode as a name. */
 export type Answered = DecodedPacket & { readonly rcode: string; readonly bytes: number };
 
 export function read(answer: Buffer | undefined): Answered {
-  if (!answer) throw new Error('there is no answer');
+  if (!answer) throw new Error('there is no response');
   return { ...(decode(answer) as DecodedPacket & { rcode: string }), bytes: answer.length };
 }
 
@@ -55,7 +55,7 @@ export function ask(
   return read(respondTo(queryFor(name, type, more), way, knowledge));
 }
 
-/** `A 10.0.0.1`, `SRV 100 80 target`: the data of the records in order of the text. */
+/** Returns the record data as sorted strings, such as `A 10.0.0.1` or `SRV 100 80 target`. */
 export function dataOf(records: Packet['answers']): string[] {
   const texts = (records ?? []).map((record) => {
     if (record.type === 'SRV') return `SRV ${record.data.weight} ${record.data.port} ${record.data.target}`;

@@ -22,13 +22,13 @@ function edns(udpPayloadSize: number, ednsVersion = 0, flags = 0): Packet {
   return { additionals: [options] };
 }
 
-describe('an answer that is too long', () => {
+describe('a long answer', () => {
   test.each([
     ['without EDNS', {}, 512],
     ['with EDNS', edns(1_000), 1_000],
-    ['with EDNS for more than passes everywhere', edns(4_096), 1_232],
-    ['with EDNS for less than there must be room for', edns(100), 512],
-  ])('over UDP %s is cut to what fits, and says so', (_, more, most) => {
+    ['with an EDNS size above the safe maximum', edns(4_096), 1_232],
+    ['with an EDNS size below the minimum', edns(100), 512],
+  ])('over UDP %s is truncated and sets TC', (_, more, most) => {
     for (const type of ['A', 'SRV']) {
       const answer = ask(hundred, name, type, 'udp', more);
       expect(answer.flag_tc).toBe(true);
@@ -37,13 +37,13 @@ describe('an answer that is too long', () => {
     }
   });
 
-  test('over TCP comes whole', () => {
+  test('over TCP is complete', () => {
     const answer = ask(hundred, name, 'A', 'tcp');
     expect(answer).toMatchObject({ flag_tc: false });
     expect(answer.answers).toHaveLength(100);
   });
 
-  test('over TCP comes whole for 1,500 instances, ports and all', () => {
+  test('over TCP is complete for 1,500 instances, including SRV records', () => {
     const many = knowledgeOf(...Array.from({ length: 1_500 }, (_, i) => ({ address: `10.0.${i >> 8}.${i & 255}` })));
     for (const type of ['A', 'SRV']) {
       const answer = ask(many, name, type, 'tcp');
@@ -52,7 +52,7 @@ describe('an answer that is too long', () => {
     }
   });
 
-  test('for TCP too is some of it, and says so', () => {
+  test('that exceeds the TCP limit is truncated and sets TC', () => {
     const answer = ask(thousands, name, 'A', 'tcp');
     expect(answer.flag_tc).toBe(true);
     expect(answer.bytes).toBeLessThanOrEqual(65_535);
@@ -60,13 +60,13 @@ describe('an answer that is too long', () => {
     expect(new Set(answer.answers?.map((record) => 'data' in record && record.data)).size).toBe(answer.answers?.length);
   });
 
-  test('says so, too, when what was left out may have been no other', () => {
+  test('sets TC even if the omitted SRV records might be duplicates', () => {
     const same = knowledgeOf(...Array.from({ length: 5_000 }, () => ({ address: '10.0.0.1' })));
     expect(ask(same, name, 'SRV', 'tcp')).toMatchObject({ flag_tc: true });
     expect(ask(same, name, 'A', 'tcp')).toMatchObject({ flag_tc: false });
   });
 
-  test('loses addresses of targets before it loses targets', () => {
+  test('drops additional addresses before it drops SRV targets', () => {
     const few = knowledgeOf(...Array.from({ length: 10 }, (_, i) => ({ address: `10.0.0.${i}` })));
     const answer = ask(few, name, 'SRV');
     expect(answer).toMatchObject({ flag_tc: false });
@@ -76,19 +76,19 @@ describe('an answer that is too long', () => {
 });
 
 describe('EDNS (RFC 6891)', () => {
-  test('is answered with EDNS, and only then', () => {
+  test('is used in the response only if the query uses it', () => {
     const [options, ...more] = ask(hundred, name, 'TXT', 'udp', edns(1_232)).additionals ?? [];
     expect(options).toMatchObject({ type: 'OPT', udpPayloadSize: 1_232, ednsVersion: 0, extendedRcode: 0 });
     expect(more).toEqual([]);
     expect(ask(hundred, name, 'TXT').additionals).toEqual([]);
   });
 
-  test('of another version is refused', () => {
+  test('with an unknown version gets BADVERS', () => {
     const answer = ask(hundred, name, 'A', 'udp', edns(1_232, 1));
     expect(answer).toMatchObject({ rcode: 'NOERROR', answers: [], additionals: [{ type: 'OPT', extendedRcode: 1 }] });
   });
 
-  test("gives back that the caller wants DNSSEC's records (RFC 3225), and no other flag", () => {
+  test('echoes the DNSSEC OK flag (RFC 3225) and no other flag', () => {
     for (const [flags, given] of [
       [0xffff, 0x8000],
       [0x7fff, 0],
@@ -101,10 +101,10 @@ describe('EDNS (RFC 6891)', () => {
         });
   });
 
-  test('must be whole, and of the root', () => {
+  test('must be complete and owned by the root name', () => {
     const query = queryFor(name, 'A', edns(1_232));
     const lengthAt = query.length - 2;
-    // An option of 4 bytes, whole and cut.
+    // A 4-byte option, first complete and then truncated.
     for (const [length, bytes, rcode] of [
       [8, 8, 'NOERROR'],
       [8, 7, 'FORMERR'],
@@ -119,31 +119,31 @@ describe('EDNS (RFC 6891)', () => {
     expect(read(respondTo(named, 'udp', hundred))).toMatchObject({ rcode: 'FORMERR' });
   });
 
-  test('may be there once', () => {
+  test('may appear only once', () => {
     const twice = { additionals: [...(edns(512).additionals ?? []), ...(edns(512).additionals ?? [])] };
     expect(ask(hundred, name, 'A', 'udp', twice)).toMatchObject({ rcode: 'FORMERR' });
   });
 });
 
-describe('what is no query', () => {
+describe('a malformed query', () => {
   const known = knowledgeOf({ address: '10.0.0.1' });
   const question = { name, type: 'A' } as const;
 
-  test('gets no answer when it is an answer, or shorter than a header', () => {
+  test('is ignored if it is a response or shorter than a header', () => {
     const query = queryFor(name, 'A');
     query[2] = 0x80;
     expect(respondTo(query, 'udp', known)).toBeUndefined();
     expect(respondTo(Buffer.alloc(11), 'udp', known)).toBeUndefined();
   });
 
-  test('is FORMERR with no question, with two, and with half a one', () => {
+  test('gets FORMERR with zero, two or a truncated question', () => {
     expect(ask(known, name, 'A', 'udp', { questions: [] })).toMatchObject({ rcode: 'FORMERR', id: 4_711 });
     expect(ask(known, name, 'A', 'udp', { questions: [question, question] })).toMatchObject({ rcode: 'FORMERR' });
     const half = queryFor(name, 'A').subarray(0, 20);
     expect(read(respondTo(half, 'udp', known))).toMatchObject({ rcode: 'FORMERR', id: 4_711, questions: [] });
   });
 
-  test('is FORMERR with more records than a query has, which are not even read', () => {
+  test('gets FORMERR with too many records, which are not parsed', () => {
     const { name: owner } = question;
     const records = Array.from({ length: 5 }, () => ({ type: 'A', name: owner, data: '10.0.0.1' }) as const);
     for (const section of ['answers', 'authorities', 'additionals'])
@@ -151,20 +151,20 @@ describe('what is no query', () => {
     expect(ask(known, name, 'A', 'udp', { additionals: records.slice(1) })).toMatchObject({ rcode: 'NOERROR' });
   });
 
-  test('is answered at once when it is made of pointers to pointers', () => {
+  test('made of chained compression pointers is rejected quickly', () => {
     const query = pointers();
     const begin = performance.now();
     expect(read(respondTo(query, 'tcp', known))).toMatchObject({ rcode: 'FORMERR' });
     expect(performance.now() - begin).toBeLessThan(500);
   });
 
-  test('is NOTIMP when it wants something else than an answer', () => {
+  test('gets NOTIMP for an opcode other than QUERY', () => {
     const update = queryFor(name, 'A');
     update.writeUInt16BE(5 << 11, 2);
     expect(read(respondTo(update, 'udp', known))).toMatchObject({ rcode: 'NOTIMP', opcode: 'UPDATE' });
   });
 
-  test('comes back as it came, whatever bytes its name has, and there is no such name', () => {
+  test('with arbitrary bytes in its name gets NXDOMAIN and an exact echo of the question', () => {
     const query = queryFor(name, 'A');
     for (const byte of [0x00, 0x20, 0x2e, 0x5c, 0xff]) {
       query[13] = byte;
@@ -174,7 +174,7 @@ describe('what is no query', () => {
     }
   });
 
-  test('with a dot inside a label does not mean another name', () => {
+  test('with a dot inside a label does not match another name', () => {
     const query = queryFor('compute.default.service.quorate', 'A');
     expect(read(respondTo(query, 'udp', known))).toMatchObject({ rcode: 'NOERROR' });
     // One label "compute.default" instead of two.
@@ -183,7 +183,7 @@ describe('what is no query', () => {
     expect(read(respondTo(query, 'udp', known))).toMatchObject({ rcode: 'NXDOMAIN' });
   });
 
-  test('of whatever bytes is survived, and never answered with more than may be sent', () => {
+  test('of random bytes causes no crash and no oversized response', () => {
     const random = seededRandom(11);
     const query = queryFor(name, 'SRV', edns(1_232));
     for (let n = 0; n < 5_000; n++) {
@@ -212,9 +212,9 @@ describe('classes (RFC 1035 §3.2.4)', () => {
     [7, 'REFUSED', false, 0],
     [0, 'REFUSED', false, 0],
     [0x8001, 'REFUSED', false, 0],
-    // No server has authority over all of them (§6.2).
+    // No server is authoritative for all classes (§6.2).
     [255, 'NOERROR', false, 1],
-  ])('%i is given back, with %s', (type, rcode, authoritative, answers) => {
+  ])('%i is echoed, with %s', (type, rcode, authoritative, answers) => {
     const query = asked(type);
     const answer = respondTo(query, 'udp', known);
     expect(answer?.subarray(12, query.length - 11)).toEqual(query.subarray(12, -11));
@@ -224,15 +224,18 @@ describe('classes (RFC 1035 §3.2.4)', () => {
   });
 });
 
-test('the wish for recursion is given back, and not fulfilled (RFC 1035 §4.1.1)', () => {
+test('the RD flag is echoed, and RA is not set (RFC 1035 §4.1.1)', () => {
   const query = queryFor(name, 'A', { flags: 0x100 });
   expect(read(respondTo(query, 'udp', hundred))).toMatchObject({ flag_rd: true, flag_ra: false });
 });
 
-/** The longest chain of compression pointers (RFC 1035 §4.1.4), and as many records as there is room for whose names begin at its end. */
+/**
+ * Builds a query with the longest possible chain of compression pointers (RFC 1035 §4.1.4), filled with records whose
+ * names point to the end of the chain.
+ */
 function pointers(): Buffer {
   const query = Buffer.alloc(65_535);
-  // A question for the root, and a record of no known type that holds the chain.
+  // A question for the root name, then a record of an unknown type that holds the chain.
   query.writeUInt16BE(1, 13);
   query.writeUInt16BE(1, 15);
   let end = 12 + 5;

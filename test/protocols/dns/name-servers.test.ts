@@ -11,7 +11,7 @@ const others = [
   { name: 'n4', address: { host: '10.0.0.4', port: 53 } },
 ];
 
-test('the name servers are this member, first, and the others that are members now', () => {
+test('the name servers are this member followed by the other current members', () => {
   const hosts = nameServerHosts({ host: '2001:db8::1', port: 53 }, others, members);
   expect(hosts).toEqual([
     { kind: 'ipv6', text: '2001:db8::1' },
@@ -20,7 +20,7 @@ test('the name servers are this member, first, and the others that are members n
   ]);
 });
 
-test('members of one host are one name server, and a name that each machine has for itself is an address', () => {
+test('members on one host are one name server, and localhost becomes an address', () => {
   const same = [{ name: 'n2', address: { host: '127.0.0.1', port: 54 } }];
   expect(nameServerHosts({ host: 'localhost', port: 53 }, same, members)).toEqual([
     { kind: 'ipv4', text: '127.0.0.1' },

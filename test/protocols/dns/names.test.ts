@@ -27,7 +27,7 @@ describe('a name', () => {
     ['quorate', { kind: 'zone' }],
     ['7f000001.addr.quorate', { kind: 'address', family: 4, text: '127.0.0.1' }],
     ['20010db8000000000000000000000001.addr.quorate', { kind: 'address', family: 6, text: '2001:db8::1' }],
-  ])('%s means something', (name, meaning) => {
+  ])('%s is parsed', (name, meaning) => {
     expect(parseName(name)).toEqual(meaning);
   });
 
@@ -43,11 +43,11 @@ describe('a name', () => {
     '_metrics._sctp.compute.service.quorate',
     '_a._b._tcp.compute.service.quorate',
     '_metrics.compute.service.quorate',
-  ])('%s is not there', (name) => {
+  ])('%s does not exist', (name) => {
     expect(parseName(name)).toEqual({ kind: 'nothing' });
   });
 
-  test.each(['.', '', 'example.com', 'quorate.example.com', 'xquorate'])('"%s" is of another zone', (name) => {
+  test.each(['.', '', 'example.com', 'quorate.example.com', 'xquorate'])('"%s" is outside the zone', (name) => {
     expect(parseName(name)).toEqual({ kind: 'foreign' });
   });
 });
@@ -61,7 +61,7 @@ describe('the name of an address', () => {
     ['ipv6', '1::', '1::'],
     ['ipv6', '2001:DB8:1:2:3:4:5:6', '2001:db8:1:2:3:4:5:6'],
     ['ipv6', '::ffff:10.1.2.3', '::ffff:a01:203'],
-  ] as const)('%s %s leads back to it', (kind, text, shown) => {
+  ] as const)('%s %s round-trips', (kind, text, shown) => {
     const name = nameOfAddress({ kind, text });
     expect(parseName(name ?? '')).toMatchObject({ kind: 'address', text: shown });
   });

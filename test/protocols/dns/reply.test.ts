@@ -7,12 +7,12 @@ const four = { address: '10.0.0.1' };
 const six = { address: '2001:db8::1' };
 const name = 'compute.service.quorate';
 
-/** RFC 2308 §2: the two ways of saying that there is nothing differ in the rcode, and both come with the SOA. */
+/** NODATA and NXDOMAIN differ in the rcode, and both include the SOA (RFC 2308 §2). */
 const empty = { rcode: 'NOERROR', flag_aa: true, answers: [], authorities: [{ type: 'SOA', ttl: 2 }] };
 const nothing = { ...empty, rcode: 'NXDOMAIN' };
 
-describe('addresses', () => {
-  test('are those of the usable instances, each once', () => {
+describe('address records', () => {
+  test('list each usable instance once', () => {
     const known = knowledgeOf(
       four,
       { ...four, port: 81 },
@@ -31,7 +31,7 @@ describe('addresses', () => {
     expect(dataOf(ask(known, name, 'AAAA').answers)).toEqual(['AAAA 2001:db8::1']);
   });
 
-  test('come in another order each time', () => {
+  test('are shuffled', () => {
     const known = knowledgeOf(four, { address: '10.0.0.2' }, { address: '10.0.0.3' });
     const firsts = new Set<string>();
     for (let n = 0; n < 200; n++) {
@@ -41,29 +41,29 @@ describe('addresses', () => {
     expect([...firsts].sort()).toEqual(['10.0.0.1', '10.0.0.2', '10.0.0.3']);
   });
 
-  test('of one kind only are no answer for the other', () => {
+  test('of one IP family are not returned for the other', () => {
     expect(ask(knowledgeOf(four), name, 'AAAA')).toMatchObject(empty);
     expect(ask(knowledgeOf(six), name, 'A')).toMatchObject(empty);
   });
 
-  test('that are host names become an alias that nobody keeps', () => {
+  test('become an uncached CNAME for a host name', () => {
     const { answers } = ask(knowledgeOf({ address: 'n1.internal' }), name, 'A');
     expect(answers).toMatchObject([{ type: 'CNAME', data: 'n1.internal', ttl: 0 }]);
   });
 
-  test('that are no host names, or mean something on one machine only, are left out', () => {
+  test('omit invalid host names and link-local addresses', () => {
     expect(ask(knowledgeOf({ address: 'a..b' }, { address: 'fe80::1%eth0' }), name, 'A')).toMatchObject(empty);
     expect(ask(knowledgeOf({ address: 'a..b' }, { address: 'fe80::1%eth0' }), name, 'SRV')).toMatchObject(empty);
   });
 
-  test('are what whoever asks for everything gets', () => {
+  test('are returned for an ANY query', () => {
     expect(dataOf(ask(knowledgeOf(four, six), name, 'ANY').answers)).toEqual(['A 10.0.0.1']);
     expect(dataOf(ask(knowledgeOf(six), name, 'ANY').answers)).toEqual(['AAAA 2001:db8::1']);
   });
 });
 
 describe('SRV', () => {
-  test('tells port and weight, and the addresses of what it names', () => {
+  test('has the port and weight, with the target addresses as additional records', () => {
     const known = knowledgeOf({ ...four, weight: 7 }, { ...six, port: 81 }, { address: 'n1.internal', port: 82 });
     const { answers, additionals } = ask(known, name, 'SRV');
     expect(dataOf(answers)).toEqual([
@@ -86,18 +86,18 @@ describe('SRV', () => {
     expect(ask(known, '0a000001.addr.quorate', 'AAAA')).toMatchObject(empty);
   });
 
-  test('tells an address and port once, however many instances are there (RFC 2181 §5)', () => {
+  test('lists each address and port once, even if instances share it (RFC 2181 §5)', () => {
     const { answers, additionals } = ask(knowledgeOf(four, four, { ...four, port: 81 }), name, 'SRV');
     expect(dataOf(answers)).toEqual(['SRV 100 80 0a000001.addr.quorate', 'SRV 100 81 0a000001.addr.quorate']);
     expect(additionals).toHaveLength(1);
   });
 
-  test('leaves out what has no port, and what is not usable', () => {
+  test('omits unusable instances and those without a port', () => {
     const known = knowledgeOf({ ...four, port: 0 }, { address: '10.0.0.2', status: 2 });
     expect(ask(known, name, 'SRV')).toMatchObject(empty);
   });
 
-  test('is there for ports by name', () => {
+  test('is available for named ports', () => {
     const known = knowledgeOf({ ...four, ports: { metrics: 9_100 } }, { address: '10.0.0.2' });
     for (const type of ['SRV', 'ANY'])
       expect(dataOf(ask(known, `_metrics._tcp.${name}`, type).answers)).toEqual(['SRV 100 9100 0a000001.addr.quorate']);
@@ -115,15 +115,15 @@ describe('SRV by the name of the service (RFC 2782)', () => {
     ['its only port', { port: 80 }, ['80']],
     ['the port of that name, if there is one', { port: 80, ports: { compute: 81 } }, ['81']],
     ['the main one of several', { port: 80, ports: { metrics: 9_100 } }, ['80']],
-    ['its only port, whatever the name of that', { port: 0, ports: { grpc: 50_051 } }, ['50051']],
+    ['its only port, whatever its name', { port: 0, ports: { grpc: 50_051 } }, ['50051']],
     ['none of several that are equal', { port: 0, ports: { grpc: 50_051, metrics: 9_100 } }, []],
-  ])('tells %s', (_, ports, expected) => {
+  ])('returns %s', (_, ports, expected) => {
     expect(told(ports)).toEqual(expected);
     expect(told(ports, `_COMPUTE._Tcp.Compute.Default.service.quorate`)).toEqual(expected);
     expect(told(ports, `_compute._udp.compute.default.1.quorate`)).toEqual(expected);
   });
 
-  test('is there for that name only, and as a name for the other types', () => {
+  test('exists only for that name, and is empty for other record types', () => {
     const known = knowledgeOf(four, { ...four, service: 'db.main', port: 5_432 });
     expect(ask(known, `_http._tcp.${name}`, 'SRV')).toMatchObject(nothing);
     expect(ask(known, `_compute._tcp.${name}`, 'A')).toMatchObject(empty);
@@ -131,30 +131,30 @@ describe('SRV by the name of the service (RFC 2782)', () => {
     expect(dataOf(ask(known, '_db._tcp.db.main.default.service.quorate', 'SRV').answers)).toHaveLength(1);
   });
 
-  test('tells the same as without it', () => {
+  test('picks the same port without the _service._tcp prefix', () => {
     expect(told({ port: 0, ports: { grpc: 50_051 } }, name)).toEqual(['50051']);
     expect(told({ port: 0, ports: { grpc: 50_051, metrics: 9_100 } }, name)).toEqual([]);
   });
 });
 
-describe('what is not there', () => {
+describe('negative responses', () => {
   const known = knowledgeOf(
     { ...four, status: 3 },
     { namespace: 'prod', service: 'a.b', address: '10.0.0.9' },
     { namespace: 'Prod', service: 'Web', address: '10.0.0.8' },
   );
 
-  test('a service without usable instances is there, and empty', () => {
+  test('a service without usable instances gets an empty answer', () => {
     for (const type of ['A', 'AAAA', 'SRV', 'ANY', 'TXT', 'MX', 'UNKNOWN_65'])
       expect(ask(known, name, type), type).toMatchObject(empty);
   });
 
-  test('a service that nobody registered is not', () => {
+  test('an unknown service gets NXDOMAIN', () => {
     for (const missing of [`x${name}`, 'compute.prod.service.quorate', 'x.a.b.prod.service.quorate', 'x.quorate'])
       for (const type of ['A', 'SRV', 'ANY', 'TXT']) expect(ask(known, missing, type), missing).toMatchObject(nothing);
   });
 
-  test('names in the middle of others are there (RFC 8020)', () => {
+  test('empty non-terminals get an empty answer (RFC 8020)', () => {
     for (const between of [
       'quorate',
       'service.quorate',
@@ -165,7 +165,7 @@ describe('what is not there', () => {
       expect(ask(known, between, 'A'), between).toMatchObject(empty);
   });
 
-  test('nothing is left of a service whose last instance has gone', () => {
+  test('a service gets NXDOMAIN once its last instance is gone', () => {
     const { directory } = known;
     directory?.delete('prod', 'a.b', 'key 1' as never);
     expect(ask(known, 'a.b.prod.service.quorate', 'A')).toMatchObject(nothing);
@@ -173,7 +173,7 @@ describe('what is not there', () => {
     expect(ask(known, 'prod.service.quorate', 'A')).toMatchObject(empty);
   });
 
-  test('cases are not told apart, and the answer has that of the question', () => {
+  test('lookups are case-insensitive, and the response keeps the case of the question', () => {
     const { answers, questions } = ask(known, 'wEb.PROD.service.QuoRate', 'A');
     expect(answers).toMatchObject([{ name: 'wEb.PROD.service.QuoRate', data: '10.0.0.8' }]);
     expect(questions).toMatchObject([{ name: 'wEb.PROD.service.QuoRate' }]);
@@ -183,12 +183,12 @@ describe('what is not there', () => {
 describe('the zone', () => {
   const soa = { type: 'SOA', name: 'quorate', data: { mname: '0a000101.addr.quorate', serial: 7, minimum: 2 } };
 
-  test('tells its SOA', () => {
+  test('has an SOA record', () => {
     expect(ask(knowledgeOf(), 'quorate', 'SOA')).toMatchObject({ rcode: 'NOERROR', answers: [soa] });
     expect(ask(knowledgeOf(), 'quorate', 'A')).toMatchObject({ ...empty, authorities: [soa] });
   });
 
-  test('names its name servers, and brings their addresses along', () => {
+  test('lists its name servers with glue records', () => {
     const answer = ask(knowledgeOf(), 'quorate', 'NS');
     expect(answer).toMatchObject({ rcode: 'NOERROR', flag_aa: true, authorities: [] });
     expect(dataOf(answer.answers)).toEqual(['NS 0a000101.addr.quorate', 'NS n2.internal']);
@@ -198,7 +198,7 @@ describe('the zone', () => {
   });
 });
 
-test('other zones, classes and transfers are refused', () => {
+test('refuses other zones, other classes and zone transfers', () => {
   const refused = { rcode: 'REFUSED', flag_aa: false, answers: [], authorities: [] };
   expect(ask(knowledgeOf(four), 'example.com', 'A')).toMatchObject(refused);
   expect(ask(knowledgeOf(four), 'quorate', 'AXFR')).toMatchObject(refused);
@@ -206,6 +206,6 @@ test('other zones, classes and transfers are refused', () => {
   expect(ask(knowledgeOf(four), 'quorate', 'TXT', 'udp', chaos)).toMatchObject(refused);
 });
 
-test('a member that is not up to date yet says that it cannot tell', () => {
+test('a member that has not caught up returns SERVFAIL', () => {
   expect(ask({ ...knowledgeOf(four), directory: undefined }, name, 'A')).toMatchObject({ rcode: 'SERVFAIL' });
 });

@@ -1,4 +1,4 @@
-/** What DNS tells with users on. */
+/** DNS with authentication enabled. */
 import { Resolver } from 'node:dns/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { silentLog } from '../../../src/base/log.js';
@@ -18,7 +18,7 @@ let users: Users;
 let anonymous: AnonymousCallers;
 let noted: unknown[];
 
-/** The records, or the code of the failure. A resolver of its own each time, which remembers nothing. */
+/** Returns the records or the error code. Uses a new resolver each time to avoid caching. */
 function ask(name: string, type = 'A'): Promise<unknown> {
   const resolver = new Resolver();
   resolver.setServers([`127.0.0.1:${server.port}`]);
@@ -67,7 +67,7 @@ test.each([
   ['web.service.consul', 'A', ['10.0.0.1']],
   ['a.node.consul', 'A', ['10.0.0.1']],
   ['1.0.0.10.in-addr.arpa', 'PTR', ['web.service.dc1.consul']],
-])('%s %s comes and goes with the grant', async (name, type, told) => {
+])('%s %s resolves only while the dns role has the grant', async (name, type, told) => {
   users.grant('anonymous', 'service read *');
   expect(await ask(name, type)).toBe('ENOTFOUND');
   users.grant('dns', 'service read default/web');
@@ -76,13 +76,13 @@ test.each([
   expect(await ask(name, type)).toBe('ENOTFOUND');
 });
 
-test('a hidden service does not take the name of one that is told', async () => {
+test('a hidden service does not shadow a readable one', async () => {
   users.grant('dns', 'service read default/Web');
   for (const name of ['web.service.quorate', 'web.default.service.quorate', 'web.service.consul'])
     expect(await ask(name)).toEqual(['10.0.0.2']);
 });
 
-test('a namespace is there while a service is that may be read', async () => {
+test('a namespace exists only while it has a readable service', async () => {
   users.grant('dns', 'service read prod/compute');
   expect(await ask('prod.service.quorate')).toBe('ENOTFOUND');
   register(replica, { service: 'hidden' });
@@ -94,7 +94,7 @@ test('a namespace is there while a service is that may be read', async () => {
   expect(await ask('prod.service.quorate')).toBe('ENOTFOUND');
 });
 
-test('other nodes and the members are told with the whole namespace', async () => {
+test('other nodes and the members resolve only with a grant for the whole namespace', async () => {
   users.grant('dns', 'service read default/web');
   deregister(replica, 'web_at_a', 'web', 'default');
   const names = ['a', 'b', replica.members[0]?.name].map((node) => `${node}.node.consul`);
@@ -103,13 +103,13 @@ test('other nodes and the members are told with the whole namespace', async () =
   for (const name of names) expect(await ask(name)).toHaveLength(1);
 });
 
-test('questions count as calls without a name', async () => {
+test('queries count as anonymous requests', async () => {
   const before = anonymous.all()[0]?.count ?? 0;
   await ask('web.service.quorate');
   expect(anonymous.all()).toMatchObject([{ address: '127.0.0.1', call: 'dns', count: before + 1 }]);
 });
 
-test('the audit hears of what is hidden, and not of what is told or is not there', async () => {
+test('the audit log records queries for hidden services, but not for readable or missing ones', async () => {
   users.grant('dns', 'service read default/web');
   for (const service of ['web', 'none', 'db']) await ask(`${service}.service.consul`);
   expect(noted).toMatchObject([
@@ -117,7 +117,7 @@ test('the audit hears of what is hidden, and not of what is told or is not there
   ]);
 });
 
-test('the service consul has the members, if it may be read', async () => {
+test('the service consul lists the members if it is readable', async () => {
   expect(await ask('consul.service.consul')).toBe('ENOTFOUND');
   users.grant('dns', 'service read default/consul');
   expect(await ask('consul.service.consul')).toEqual(['127.0.0.1']);

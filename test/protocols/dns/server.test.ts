@@ -1,4 +1,4 @@
-/** The port as a stock resolver finds it: that of Node (c-ares). */
+/** Tests the DNS port with Node's standard resolver (c-ares). */
 import { Resolver } from 'node:dns/promises';
 import { connect } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -43,7 +43,7 @@ afterEach(() => {
   replica.hub.close();
 });
 
-/** The records, or the code of the failure. */
+/** Returns the records or the error code. */
 const tell = <T>(records: Promise<T>): Promise<T | string> =>
   records.catch((error: unknown) => (error as NodeJS.ErrnoException).code ?? String(error));
 
@@ -68,20 +68,20 @@ test('a resolver follows the instances', async () => {
   expect(await tell(resolver.resolve4(name))).toBe('ENOTFOUND');
 });
 
-test('an instance is gone with its lease', async () => {
+test('an instance disappears when its lease expires', async () => {
   register(replica);
   await until('it is told', async () => Array.isArray(await tell(resolver.resolve4(name))));
   replica.advance(60_001);
   expect(await tell(resolver.resolve4(name))).toBe('ENOTFOUND');
 });
 
-test('what was there before the start is told, all of it', async () => {
+test('all instances registered before startup are served', async () => {
   for (let i = 0; i < 450; i++) register(replica, { id: `i${i}`, address: `10.0.${i >> 8}.${i & 255}` });
   const late = serverOn(await freePort());
   try {
     await late.start();
     resolver.setServers([`127.0.0.1:${late.port}`]);
-    // Too many for UDP: the resolver asks again over TCP.
+    // The answer is too large for UDP, so the resolver retries over TCP.
     const all = await until('all are told', async () => {
       const found = await tell(resolver.resolve4(name));
       return Array.isArray(found) ? found : undefined;
@@ -92,7 +92,7 @@ test('what was there before the start is told, all of it', async () => {
   }
 });
 
-test('changes while all is read are not lost, even when they are compacted meanwhile', async () => {
+test('changes during the initial load are not lost, even if they are compacted', async () => {
   for (let i = 0; i < 450; i++) register(replica, { id: `i${i}`, address: `10.0.${i >> 8}.${i & 255}` });
   const late = serverOn(await freePort());
   try {
@@ -109,7 +109,7 @@ test('changes while all is read are not lost, even when they are compacted meanw
   }
 });
 
-test('a member that cannot tell whether it is up to date sends resolvers to another', async () => {
+test('a member that cannot confirm that it is up to date returns SERVFAIL', async () => {
   replica.quorum = false;
   const late = serverOn(await freePort());
   try {
@@ -118,7 +118,7 @@ test('a member that cannot tell whether it is up to date sends resolvers to anot
     expect(await tell(resolver.resolve4(name))).toBe('ESERVFAIL');
     replica.quorum = true;
     await until('it is up to date', async () => (await tell(resolver.resolve4(name))) === 'ENOTFOUND');
-    // And goes on with what it knows when it is cut off later.
+    // Once it has caught up, the member keeps serving its local state without a quorum.
     register(replica);
     replica.quorum = false;
     expect(await resolver.resolve4(name)).toEqual(['10.0.0.1']);
@@ -130,7 +130,7 @@ test('a member that cannot tell whether it is up to date sends resolvers to anot
 });
 
 describe('over TCP', () => {
-  /** Sends the pieces one after the other, and gives what comes back. */
+  /** Sends the pieces in sequence and returns the responses. */
   function exchange(pieces: readonly Buffer[], answers: number): Promise<Buffer[]> {
     return new Promise((resolve, reject) => {
       const socket = connect({ port: server.port, host: '127.0.0.1', noDelay: true });
@@ -160,7 +160,7 @@ describe('over TCP', () => {
   }
   const framed = (query: Buffer): Buffer => Buffer.concat([Buffer.from([0, query.length]), query]);
 
-  test('several questions may come at once, and in pieces', async () => {
+  test('queries may be pipelined and fragmented', async () => {
     register(replica);
     const two = Buffer.concat([framed(queryFor(name, 'A')), framed(queryFor(name, 'SRV'))]);
     const bytes = [...two].map((byte) => Buffer.from([byte]));
@@ -170,20 +170,20 @@ describe('over TCP', () => {
     }
   });
 
-  test('whoever floods it is answered no faster than it reads, and completely', async () => {
+  test('a flood of queries is answered completely, with backpressure', async () => {
     const many = 3_000;
     const flood = Buffer.concat(Array.from({ length: many }, () => framed(queryFor(name, 'A'))));
     expect(await exchange([flood], many)).toHaveLength(many);
   });
 
-  test('the connection ends with what is no query', async () => {
+  test('the connection is closed after a message that is not a query', async () => {
     const answer = framed(queryFor(name, 'A'));
     answer[4] = 0x80;
     expect(await exchange([answer], 1)).toEqual([]);
   });
 });
 
-test('a port that is taken is said in one sentence', async () => {
+test('a port that is in use causes a fatal error with advice', async () => {
   const second = serverOn(server.port);
   const error = await second.start().then(
     () => undefined,
@@ -194,7 +194,7 @@ test('a port that is taken is said in one sentence', async () => {
   expect(String(error)).toContain('change the dns address in the settings');
 });
 
-test('nothing answers after the stop', async () => {
+test('stopping the server closes its connections and port', async () => {
   const socket = connect({ port: server.port, host: '127.0.0.1' });
   const closed = new Promise((resolve) => socket.on('close', resolve));
   await new Promise((resolve) => socket.on('connect', resolve));

@@ -6,7 +6,7 @@ import { until } from '../../support/until.js';
 
 let server: Server;
 let caller: Socket;
-/** The server's side. */
+/** The server side of the connection. */
 let socket: Socket;
 
 beforeEach(async () => {
@@ -23,7 +23,7 @@ afterEach(() => {
   server.close();
 });
 
-test('questions that take long are answered over several turns of the event loop, all of them and in order', async () => {
+test('slow queries are answered in order across several event loop turns', async () => {
   let now = 0;
   let turn = 0;
   const turns: number[] = [];

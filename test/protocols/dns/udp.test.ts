@@ -14,7 +14,7 @@ afterEach(() => {
 
 const from = (port: number): RemoteInfo => ({ address: '127.0.0.1', family: 'IPv4', port, size: 1 });
 
-test('a datagram is answered to where it came from', async () => {
+test('a response goes to the source of the datagram', async () => {
   const caller = createSocket('udp4');
   try {
     caller.bind(0, '127.0.0.1');
@@ -28,7 +28,7 @@ test('a datagram is answered to where it came from', async () => {
   }
 });
 
-test('one from port 0, whose sender can get no answer (RFC 768), does no harm', () => {
+test('a datagram from port 0, which cannot be answered (RFC 768), is ignored', () => {
   let asked = 0;
   serveDatagrams(socket, (query) => {
     asked++;

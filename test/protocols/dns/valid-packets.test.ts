@@ -18,7 +18,7 @@ interface Registered {
   readonly meta?: Record<string, string>;
 }
 
-/** One instance, in both zones. */
+/** Builds both zones with a single instance. */
 function knowing(registered: Registered): ZoneContext {
   const { node = 'n1', name = 'web', address = '10.0.0.1', port = 80, weight = 1, meta = {} } = registered;
   const agent = { node, id: 'web', name, weights: { passing: weight, warning: 1 } };
@@ -51,7 +51,7 @@ const invalidNames = [
   'nœud',
 ];
 
-describe('an SRV record of the zone consul', () => {
+describe('an SRV record in the consul zone', () => {
   test.each(invalidNames)('names the address instead of a node called %s', (node) => {
     const known = knowing({ node });
     const { answers, additionals } = ask(known, 'web.service.consul', 'SRV');

@@ -1,4 +1,7 @@
-/** Users and roles, against what etcd 3.7.4 has answered. `npm run verify -- etcd-auth` asks it again, and a real member. */
+/**
+ * Replays the auth scenarios against responses recorded from etcd 3.7.4. `npm run verify -- etcd-auth` runs them
+ * against real etcd and a real member.
+ */
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
@@ -23,7 +26,7 @@ test.each(scenarios)('$name', async (scenario) => {
   expect(played).toEqual(expected(scenario, 'quorate'));
 });
 
-test('every difference is one, and has its reason in the compatibility page', () => {
+test('every expected difference is real and is explained on the compatibility page', () => {
   const page = readFileSync(new URL('../../../docs/compatibility/etcd.md', import.meta.url), 'utf8').toLowerCase();
   const steps = scenarios.flatMap((scenario) => scenario.steps);
   expect(

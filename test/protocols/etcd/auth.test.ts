@@ -1,4 +1,4 @@
-/** What an etcd answers on which authentication is off and nobody ever made a user or a role. */
+/** etcd's Auth service while authentication is disabled and no user or role exists. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Code } from '../../../src/base/errors.js';
 import { authService } from '../../../src/wire/proto/gen/etcd.js';
@@ -10,12 +10,12 @@ beforeEach(async () => {
 });
 afterEach(() => api.stop());
 
-test('authentication is off', async () => {
+test('reports that authentication is disabled', async () => {
   const answer = await api.client.call(authService.authStatus, {});
   expect(answer).toMatchObject({ header: { member_id: '1', revision: '1' }, enabled: false, authRevision: '1' });
 });
 
-test('it can be turned off again, and there are no users and no roles', async () => {
+test('disabling is idempotent, and there are no users or roles', async () => {
   expect((await api.client.call(authService.authDisable, {})).header?.cluster_id).toBe('77');
   expect((await api.client.call(authService.userList, {})).users).toEqual([]);
   expect((await api.client.call(authService.roleList, {})).roles).toEqual([]);
@@ -33,7 +33,7 @@ test.each([
   ['role delete', authService.roleDelete, { role: 'a' }, 'role name not found'],
   ['role grant', authService.roleGrantPermission, { name: 'a', perm: { key: 'YQ==' } }, 'role name not found'],
   ['role revoke', authService.roleRevokePermission, { role: 'a' }, 'role name not found'],
-])('%s is refused as by etcd', async (_what, method, request, text) => {
+])('%s is rejected as in etcd', async (_what, method, request, text) => {
   expect(await api.client.failure(method, request)).toEqual({
     code: Code.FAILED_PRECONDITION,
     text: `etcdserver: ${text}`,

@@ -4,7 +4,7 @@ import { canonical, differences } from './fuzz/canonical.js';
 import { overlooksDuplicates } from './fuzz/overlooked.js';
 import { References } from './fuzz/references.js';
 
-/** An answer of a store whose session began at `base`, and whose first lease has the id `lease`. */
+/** Builds a response from a store whose session started at revision `base` and whose first lease has the ID `lease`. */
 function answer(base: number, lease: string, value: string) {
   const references = new References(base);
   references.granted(1, lease);
@@ -18,8 +18,8 @@ function answer(base: number, lease: string, value: string) {
   return canonical(message, references);
 }
 
-describe('answers of two stores', () => {
-  test('are equal when only ids and the first revision differ', () => {
+describe('responses of two stores', () => {
+  test('are equal when only IDs and the base revision differ', () => {
     expect(differences(answer(10, '77', 'x'), answer(2_000, '-5', 'x'))).toEqual([]);
   });
 
@@ -37,13 +37,13 @@ describe('answers of two stores', () => {
     expect(differences({ kvs: answer(10, '77', 'x').kvs ?? '' }, otherLease)).toEqual(['/kvs/0/lease']);
   });
 
-  test('differ when one has a field that the other has not', () => {
+  test('differ when one has a field that the other lacks', () => {
     expect(differences({ header: {} }, {})).toEqual(['/header']);
     expect(differences({ prev_kvs: [{ key: 'a' }] }, { prev_kvs: [] })).toEqual(['/prev_kvs/0']);
   });
 });
 
-test('steps are sent with the numbers of the store', () => {
+test("steps are sent with each store's own revisions and lease IDs", () => {
   const references = new References(100);
   references.granted(2, '555');
   const request = references.resolve({
@@ -54,7 +54,7 @@ test('steps are sent with the numbers of the store', () => {
   expect(sent.success[1]?.request_range?.revision).toBe('99');
 });
 
-test('an empty end of a range is not sent', () => {
+test('an empty range end is not sent', () => {
   const sent = new References(1).resolve({ create_request: { key: Buffer.from('k'), range_end: Buffer.from('') } });
   expect(WatchRequest.encode(sent)).toEqual(WatchRequest.encode({ create_request: { key: Buffer.from('k') } }));
   expect(PutRequest.encode(new References(1).resolve({ value: Buffer.from('') })).length).toBeGreaterThan(0);
@@ -72,7 +72,7 @@ describe('duplicate keys that etcd overlooks', () => {
     expect(overlooksDuplicates({ success: [nested(put('b')), nested(remove('a', 'c'))] })).toBe(true);
   });
 
-  test('are not those that it refuses, nor those that are none', () => {
+  test('exclude duplicates that etcd rejects, and non-duplicates', () => {
     expect(overlooksDuplicates({ success: [remove('a', 'c'), put('b')] })).toBe(false);
     expect(overlooksDuplicates({ success: [remove('b', '\0'), put('a')] })).toBe(false);
     expect(overlooksDuplicates({ success: [nested(remove('a', 'c')), nested(put('b'))] })).toBe(false);

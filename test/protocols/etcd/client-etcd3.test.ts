@@ -1,4 +1,4 @@
-/** The documented features of the npm client etcd3, unchanged, against real members. */
+/** Tests the documented features of the unmodified npm client etcd3 against real members. */
 import { Etcd3, EtcdLockFailedError } from 'etcd3';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { TestCluster } from '../../support/cluster.js';
@@ -63,7 +63,7 @@ describe('the npm client etcd3', () => {
     expect(await client.getAll().all().keys()).toEqual(['s/a']);
   });
 
-  test('keeps namespaces apart', async () => {
+  test('isolates namespaces', async () => {
     const [one, two] = [client.namespace('one/'), client.namespace('two/')];
     const watch = new SeenWatch(client, 'one/');
     await until('the watch is there', () => watch.members.length > 0);
@@ -126,7 +126,7 @@ describe('the npm client etcd3', () => {
     expect(await client.get('resource')).toBeNull();
   });
 
-  test('keeps a lease alive far beyond its TTL, and its keys go with it', async () => {
+  test('keeps a lease alive far beyond its TTL, and deletes its keys with it', async () => {
     const lease = client.lease(2);
     const lost: Error[] = [];
     lease.on('lost', (error) => lost.push(error));
@@ -149,7 +149,7 @@ describe('the npm client etcd3', () => {
     await expect(left.put('left').value('again')).rejects.toThrow(/lease not found/);
   });
 
-  test('is told when its lease was revoked by somebody else', async () => {
+  test('is notified when another client revokes its lease', async () => {
     const lease = client.lease(2);
     const lost = new Promise<Error>((resolve) => {
       lease.on('lost', resolve);
@@ -158,7 +158,7 @@ describe('the npm client etcd3', () => {
     expect((await lost).message).toMatch(/lease/i);
   });
 
-  test('elects one leader after the other, and tells those who observe', async () => {
+  test('elects leaders in turn and notifies observers', async () => {
     const [one, two] = [client.election('office', 5), connect(cluster?.endpoints ?? []).election('office', 5)];
     const first = one.campaign('first');
     await first.wait();
@@ -167,7 +167,7 @@ describe('the npm client etcd3', () => {
     const seen: (string | undefined)[] = [];
     observer.on('change', (value) => seen.push(value));
     const second = two.campaign('second');
-    // Now: wait() only listens, and the second may be elected before the first hears that it has resigned.
+    // Call wait() first: it only listens, and the second candidate may win before resign() returns.
     const elected = second.wait();
     await second.getCampaignKey();
     await first.proclaim('first again');
@@ -182,12 +182,13 @@ describe('the npm client etcd3', () => {
     expect(await one.leader()).toBeUndefined();
   });
 
-  test('transacts in memory: concurrent changes are all counted', async () => {
+  test('counts all concurrent changes with software transactional memory', async () => {
     const others = [client, connect(cluster?.endpoints ?? []), connect(cluster?.endpoints ?? [])];
-    // It reads its second key from any member, at the revision of the first: a member may be a moment behind.
+    // The client reads its second key from any member at the first key's revision, and that member may lag.
     for (let round = 0; round < 50; round++) {
       const [first, second] = [`account/${round}/a`, `account/${round}/b`];
-      // In one revision: the client takes a key that it writes and that is younger than another that it read for a conflict, for ever.
+      // Write both keys in one revision. Otherwise the client sees a permanent conflict on a written key that is newer
+      // than a key it read.
       await client
         .if(first, 'Version', '==', 0)
         .then(client.put(first).value(100), client.put(second).value(0))
@@ -203,7 +204,7 @@ describe('the npm client etcd3', () => {
     }
   });
 
-  test('watches: what it was asked for, with what was before, from the past, until it is cancelled', async () => {
+  test('watches with filters, previous values and a start revision until canceled', async () => {
     const { header } = await client.put('w/a').value('1');
     await client.put('w/a').value('2');
     const past = new SeenWatch(client, 'w/', header.revision);
@@ -225,7 +226,7 @@ describe('the npm client etcd3', () => {
     expect(past.failures).toEqual([]);
   });
 
-  test('asks for the members and their state', async () => {
+  test('lists the members and their status', async () => {
     const { members } = await client.cluster.memberList({ linearizable: true });
     expect(members.map(({ name }) => name).sort()).toEqual(['n1', 'n2', 'n3']);
     expect((await client.maintenance.status()).version).toMatch(/^3\.7\.\d+$/);
@@ -241,14 +242,14 @@ describe('watches of the npm client etcd3', () => {
   });
   afterEach(() => cluster?.stop());
 
-  test('lose no event and see none twice when the leader that they hang on is killed', {
+  test('neither lose nor duplicate events when the leader they are connected to is killed', {
     timeout: 90_000,
   }, async () => {
     if (!cluster) throw new Error('there is no cluster');
     const leader = await cluster.leader();
     const leaderId = (await connect([cluster.member(leader).client]).maintenance.status()).header.member_id;
     const watches: SeenWatch[] = [];
-    // Each picks a member at random.
+    // Each client picks a member at random.
     const onLeader = () => watches.filter(({ members }) => members.includes(leaderId)).length;
     while (watches.length < 3 || onLeader() === 0) {
       const watch = new SeenWatch(connect(cluster.endpoints), 'event/');
@@ -261,7 +262,7 @@ describe('watches of the npm client etcd3', () => {
     let stopped = false;
     const writing = (async () => {
       for (let n = 0; !stopped; n++) {
-        // A put that the client gives up may still be applied; one that it repeats may be applied twice.
+        // A put that the client abandons may still be applied, and one that it retries may be applied twice.
         const done = await writer
           .put(`event/${n % 10}`)
           .value(n)

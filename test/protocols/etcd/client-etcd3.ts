@@ -1,18 +1,18 @@
-/** Watches of the npm client etcd3, written down. */
+/** Records watches of the npm client etcd3. */
 import type { Etcd3, IWatchResponse, Watcher } from 'etcd3';
 
 export interface SeenEvent {
   readonly revision: number;
   readonly key: string;
-  /** undefined: deleted. */
+  /** Undefined for a deletion. */
   readonly value: string | undefined;
 }
 
-/** One watch of a prefix, with all that it told. */
+/** A prefix watch with all the events that it has received. */
 export class SeenWatch {
   readonly events: SeenEvent[] = [];
   readonly failures: Error[] = [];
-  /** The members that it was connected to, one after the other. */
+  /** The members that the watch has been connected to, in order. */
   readonly members: string[] = [];
   readonly watcher: Watcher;
 

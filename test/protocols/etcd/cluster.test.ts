@@ -1,4 +1,4 @@
-/** Codes and texts were seen at etcd 3.4; members without a revision in the header too. */
+/** Codes, messages and the headers without a revision were observed on etcd 3.4. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Code, QuorateError } from '../../../src/base/errors.js';
 import type { MemberId } from '../../../src/base/ids.js';
@@ -18,8 +18,8 @@ const withLearner = (): void => {
 };
 const header = { cluster_id: '77', member_id: '1', revision: '0', raft_term: '3' };
 
-describe('the list of members', () => {
-  test('is by id, with URLs, and without a revision', async () => {
+describe('the member list', () => {
+  test('is sorted by ID, has URLs, and has no revision', async () => {
     withLearner();
     const answer = await api.client.call(clusterService.memberList, {});
     expect(answer.header).toMatchObject(header);
@@ -36,7 +36,7 @@ describe('the list of members', () => {
     ]);
   });
 
-  test('comes from this member alone, or is confirmed by the cluster if asked for', async () => {
+  test('is local by default and linearizable on request', async () => {
     api.replica.quorum = false;
     expect((await api.client.call(clusterService.memberList, {})).members).toHaveLength(3);
     const confirmed = api.client.call(clusterService.memberList, { linearizable: true });
@@ -47,7 +47,7 @@ describe('the list of members', () => {
 });
 
 describe('a member', () => {
-  test('is removed by its id, and the others are answered', async () => {
+  test('is removed by ID, and the response lists the remaining members', async () => {
     api.replica.onChange = async () => {
       Object.assign(api.replica, { members: api.replica.members.filter(({ id }) => id !== 2) });
     };
@@ -57,7 +57,7 @@ describe('a member', () => {
     expect(api.replica.changes).toEqual([{ kind: 'remove', id: 2 }]);
   });
 
-  test('that is a learner is promoted, and no other', async () => {
+  test('can be promoted only if it is a learner', async () => {
     withLearner();
     await api.client.call(clusterService.memberPromote, { ID: 2 });
     expect(api.replica.changes).toEqual([{ kind: 'promote', id: 2 as MemberId }]);
@@ -75,13 +75,13 @@ describe('a member', () => {
     ],
     ['QUORUM_AT_RISK', Code.UNAVAILABLE, 'etcdserver: unhealthy cluster'],
     ['NO_QUORUM', Code.UNAVAILABLE, 'etcdserver: request timed out'],
-  ] as const)('that cannot be promoted for %s is answered as by etcd', async (reason, code, text) => {
+  ] as const)("that cannot be promoted because of %s gets etcd's error", async (reason, code, text) => {
     withLearner();
     api.replica.onChange = () => Promise.reject(new QuorateError(reason, 'not now'));
     expect(await api.client.failure(clusterService.memberPromote, { ID: 2 })).toMatchObject({ code, text });
   });
 
-  test('moves to another peer URL, which nobody else may have', async () => {
+  test('can change to a peer URL that no other member uses', async () => {
     api.replica.onChange = async () => {
       const [one, ...others] = api.replica.members;
       Object.assign(api.replica, { members: [{ ...one, peerAddress: '10.0.0.1:7201' }, ...others] });
@@ -98,13 +98,13 @@ describe('a member', () => {
     const taken = { ID: 1, peerURLs: ['http://127.0.0.1:7202'] };
     const refusal = { code: Code.FAILED_PRECONDITION, text: 'etcdserver: Peer URLs already exists' };
     expect(await api.client.failure(clusterService.memberUpdate, taken)).toMatchObject(refusal);
-    // Somebody else was faster, and this member had not heard of it.
+    // A concurrent change took the URL before this member applied it.
     api.replica.onChange = () => Promise.reject(new QuorateError('MEMBER_EXISTS', 'it is an address of member n2'));
     expect(await api.client.failure(clusterService.memberUpdate, update)).toMatchObject(refusal);
   });
 
   test.each([[clusterService.memberRemove], [clusterService.memberPromote], [clusterService.memberUpdate]])(
-    'that is none is not found',
+    'with an unknown ID is not found',
     async (method) => {
       for (const ID of [5, '0', '18446744073709551615'])
         expect(await api.client.failure(method, { ID })).toMatchObject({
@@ -138,7 +138,7 @@ describe('a member', () => {
   });
 
   test.each([
-    ['a learner for good', true],
+    ['a permanent learner', true],
     ['one that becomes a voter', false],
   ])('is added by its peer URL as %s, without a name and client URLs', async (_, isLearner) => {
     const unstarted = { id: 9 as MemberId, name: '', clientAddress: '', peerAddress: '127.0.0.1:7204', learner: true };
@@ -159,7 +159,7 @@ describe('a member', () => {
     });
   });
 
-  test('is added, and another moves, only by a member that knows of all changes before', async () => {
+  test('is added or updated only after a linearizable read', async () => {
     api.replica.quorum = false;
     const added = api.client.call(clusterService.memberAdd, { peerURLs: ['http://127.0.0.1:7204'] });
     await until('it waits for the cluster', () => api.replica.waiting === 1);

@@ -1,4 +1,4 @@
-/** Compact over gRPC. What is said of etcd was seen on etcd 3.4.23, or is in its API documents. */
+/** Compact over gRPC. The expected behavior was observed on etcd 3.4.23 or comes from its API documentation. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
 import { type CompactionRequestIn, kvService } from '../../../src/wire/proto/gen/etcd.js';
@@ -23,7 +23,7 @@ async function compact(request: CompactionRequestIn): Promise<string | undefined
   }
 }
 
-test('leaves the revision; what was compacted cannot be compacted again', async () => {
+test('does not change the revision, and rejects an already compacted one', async () => {
   await fill(api, 'a=1', 'a=2', 'a=3');
   expect(await compact({ revision: 3 })).toBe('4');
   expect(await compact({ revision: 3 })).toBe(compacted);
@@ -32,13 +32,13 @@ test('leaves the revision; what was compacted cannot be compacted again', async 
   expect(api.replica.machine.compactedRevision).toBe(4);
 });
 
-test('the future is refused', async () => {
+test('rejects a future revision', async () => {
   await fill(api, 'a=1');
   expect(await compact({ revision: 3 })).toBe('11 etcdserver: mvcc: required revision is a future revision');
   expect(api.replica.machine.compactedRevision).toBe(0);
 });
 
-test('revision 0 is not the current one, as it is to the native API: it succeeds while nothing was compacted', async () => {
+test('does not treat revision 0 as the current one, and accepts it only before the first compaction', async () => {
   await fill(api, 'a=1', 'a=2');
   expect(await compact({})).toBe('3');
   expect(api.replica.machine.compactedRevision).toBe(0);
@@ -47,7 +47,7 @@ test('revision 0 is not the current one, as it is to the native API: it succeeds
   expect(await compact({})).toBe(compacted);
 });
 
-test('a physical one is answered when this member has forgotten everything', async () => {
+test('a physical compaction returns once this member has removed all old versions', async () => {
   const keys = Array.from({ length: limits.scrubsPerEntry + 1 }, (_, i) => `k${i}`);
   for (const value of ['old', 'new']) {
     for (const key of keys) {
@@ -64,7 +64,7 @@ test('a physical one is answered when this member has forgotten everything', asy
     answered = true;
     return answer;
   });
-  // The read is answered after the compaction was applied, and the entry that ends the work has not come yet.
+  // This read returns after the compaction is applied but before the entry that finishes it.
   while (api.replica.machine.compactedRevision < revision) await api.client.call(kvService.range, { key: b('k1') });
   await api.client.call(kvService.range, { key: b('k1') });
   expect(answered).toBe(false);
@@ -73,7 +73,7 @@ test('a physical one is answered when this member has forgotten everything', asy
   expect(await physical).toBe(String(revision));
 });
 
-test('a physical one that is not finished in time says so', async () => {
+test('a physical compaction that does not finish in time times out', async () => {
   const { machine } = api.replica;
   await fill(api, 'a=1', 'a=2');
   Object.defineProperty(machine, 'compacting', { get: () => true });

@@ -1,4 +1,4 @@
-/** etcd's API of one member, as the shared stories need it. */
+/** A minimal etcd client for the cross-protocol tests. */
 import {
   type KeyValue,
   kvService,
@@ -11,7 +11,7 @@ import { type Failure, Wire } from './wire.js';
 export interface RawEvent {
   readonly key: string;
   readonly revision: number;
-  /** undefined: deleted. */
+  /** Undefined for a deletion. */
   readonly value: string | undefined;
 }
 
@@ -22,7 +22,7 @@ export class EtcdClient {
     this.wire = new Wire(address);
   }
 
-  /** @returns the revision that wrote it */
+  /** @returns the revision of the write */
   async put(key: string, value: string, lease = '0'): Promise<number> {
     return revisionOf(await this.wire.unary(kvService.put, { key: bytes(key), value: bytes(value), lease }));
   }
@@ -41,7 +41,7 @@ export class EtcdClient {
     return done(answer).kvs.map(({ key }) => key.toString());
   }
 
-  /** Id of a new lease, and the same as the native API names it. */
+  /** Creates a lease and returns its ID in both etcd and native format. */
   async grant(seconds: number): Promise<{ readonly id: string; readonly native: string }> {
     const { ID: id } = done(await this.wire.unary(leaseService.leaseGrant, { TTL: seconds }));
     return { id, native: BigInt.asUintN(64, BigInt(id)).toString(16) };
@@ -51,14 +51,14 @@ export class EtcdClient {
     return revisionOf(await this.wire.unary(leaseService.leaseRevoke, { ID: id }));
   }
 
-  /** The keys of a lease that the native API names so. */
+  /** Returns the keys of a lease, given its native ID. */
   async keysOfLease(native: string): Promise<string[]> {
     const ID = idOf(native);
     const { keys } = done(await this.wire.unary(leaseService.leaseTimeToLive, { ID, keys: true }));
     return keys.map((key) => key.toString()).sort();
   }
 
-  /** What is refused when something is written there in every way that etcd has. */
+  /** Tries every kind of etcd write on a key and returns the outcomes. */
   async refusals(key: string): Promise<(Failure | 'done')[]> {
     const put = { key: bytes(key), value: bytes('x') };
     const remove = { key: bytes(key) };
@@ -81,7 +81,7 @@ export class EtcdClient {
   }
 }
 
-/** What a watch has told. */
+/** Collects the messages of a prefix watch. */
 export class SeenRange {
   readonly messages: WatchResponse[] = [];
 
@@ -101,14 +101,14 @@ export class SeenRange {
   }
 }
 
-/** An etcd client's number for a lease that the native API names so. */
+/** Converts a native lease ID to an etcd lease ID. */
 export function idOf(native: string): string {
   return BigInt.asIntN(64, BigInt(`0x${native}`)).toString();
 }
 
 function done<Res>(answer: { readonly response: Res } | Failure): Res {
   if ('response' in answer) return answer.response;
-  throw new Error(`refused with ${answer.code}: ${answer.text}`);
+  throw new Error(`rejected with ${answer.code}: ${answer.text}`);
 }
 
 function revisionOf(
@@ -117,7 +117,7 @@ function revisionOf(
   return Number(done(answer).header?.revision);
 }
 
-/** All keys that begin with a text that ends in a slash. */
+/** Returns the range of all keys under a prefix that ends in a slash. */
 function rangeOf(prefix: string): { readonly key: Buffer; readonly range_end: Buffer } {
   return { key: bytes(prefix), range_end: bytes(`${prefix.slice(0, -1)}0`) };
 }

@@ -1,4 +1,4 @@
-/** The same stories through both protocols: one key space, one order of revisions, the same rules. */
+/** The native and etcd APIs share one keyspace, one revision order and the same rules. */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { QuorateClient } from '../../../src/client/index.js';
 import { TestCluster } from '../../support/cluster.js';
@@ -21,7 +21,7 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-/** The protocols of member n of three. */
+/** Returns both clients for member `n`, modulo the cluster size. */
 function protocols(n: number): { readonly native: QuorateClient; readonly etcd: EtcdClient } {
   const found = { native: native[n % native.length], etcd: etcd[n % etcd.length] };
   if (!found.native || !found.etcd) throw new Error('the cluster did not start');
@@ -36,7 +36,7 @@ afterEach(async () => {
       .catch(() => undefined);
 });
 
-describe('configs', () => {
+describe('documents', () => {
   test('that are published natively are read and watched by etcd clients under their raw keys', async () => {
     const first = await protocols(0).native.config.put('story/app', 'one');
     const watch = protocols(1).etcd.watch('/quorate/config/story/', first.revision);
@@ -65,7 +65,7 @@ describe('configs', () => {
     expect(await protocols(0).etcd.keys('/quorate/history/story/')).toHaveLength(5);
   });
 
-  test('are not what raw keys are: native lists and watches know nothing of them', async () => {
+  test('are separate from raw keys, which native lists and watches do not see', async () => {
     const { revision } = await protocols(0).native.config.put('apart/app', 'native');
     await protocols(1).etcd.put('apart/app', 'raw');
     await protocols(1).etcd.put('/apart/app', 'raw');
@@ -86,7 +86,7 @@ describe('configs', () => {
 describe('registrations', () => {
   const instance = (id: string) => ({ namespace: 'story', service: 'web', id, address: '127.0.0.1', port: 1 });
 
-  test('that run out are deleted in one revision, raw keys of their lease with them', async () => {
+  test('that expire are deleted in one revision, together with the raw keys of their lease', async () => {
     const granted = await protocols(0).native.registry.grant(instance('a'), { ttlMs: 3_000 });
     await protocols(1).native.registry.grant(instance('b'), { lease: granted.lease });
     const prefix = '/quorate/registry/story/web/';
@@ -105,7 +105,7 @@ describe('registrations', () => {
     expect(await protocols(0).native.registry.listInstances('story', 'web')).toEqual([]);
   });
 
-  test('hang on leases that etcd clients grant and revoke', async () => {
+  test('can be attached to leases that etcd clients create and revoke', async () => {
     const lease = await protocols(0).etcd.grant(60);
     leases.push(lease.id);
     const { revision } = await protocols(1).native.registry.grant(instance('c'), { lease: lease.native });
@@ -119,8 +119,8 @@ describe('registrations', () => {
   });
 });
 
-describe('both protocols of all members', () => {
-  test('read at once what any of them has written, and count revisions together', async () => {
+describe('both protocols on all members', () => {
+  test("see each other's writes immediately and share one revision counter", async () => {
     let last = 0;
     for (let n = 0; n < 12; n++) {
       const [written, read] = [protocols(n), protocols(n + 1 + (n % 2))];
@@ -137,7 +137,7 @@ describe('both protocols of all members', () => {
     }
   });
 
-  test('refuse etcd writes under /quorate/, whatever they are', async () => {
+  test('reject every kind of etcd write under /quorate/', async () => {
     const { version } = await protocols(0).native.config.put('kept/doc', 'mine');
     for (const key of ['/quorate/config/kept/doc', '/quorate/registry/kept/s/i', '/quorate/', '/quorate/other']) {
       const refused = await protocols(1).etcd.refusals(key);

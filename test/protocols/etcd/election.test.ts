@@ -1,4 +1,4 @@
-/** `v3electionpb.Election` as etcd's server has it. Keys and texts as seen on its wire. */
+/** The `v3electionpb.Election` service. Keys and messages match those observed on real etcd. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { keyOfText, NO_LEASE } from '../../../src/base/ids.js';
 import { Observer } from '../../../src/protocols/etcd/election-observer.js';
@@ -32,7 +32,7 @@ async function campaign(lease: string, value = 'v', options = {}): Promise<Won> 
   return { leader, revision: header?.revision ?? '' };
 }
 
-/** A campaign that waits behind others, with its key in place: what becomes of it. */
+/** Waits until a blocked campaign has created its key, and returns a promise of its outcome. */
 async function queued(key: string, call: Promise<Won>): Promise<{ readonly answer: Promise<string> }> {
   const answer = call.then(
     ({ leader, revision }) => `${leader.key} created ${leader.rev}, won @${revision}`,
@@ -60,14 +60,14 @@ async function leader(): Promise<string> {
 }
 
 describe('a campaign', () => {
-  it('without others is won at once: its key is the name and the lease in hex', async () => {
+  it('without competitors wins immediately, with a key made of the name and the hex lease ID', async () => {
     const { leader: key, revision } = await campaign('255', 'me');
     expect(revision).toBe('2');
     expect(key).toMatchObject({ name, key: Buffer.from('E/ff'), rev: '2', lease: '255' });
     expect(await etcd.keys()).toEqual(['E/ff=me']);
   });
 
-  it('of the leader itself is won again, and proclaims its value if that is new', async () => {
+  it('by the current leader wins again, and proclaims its value if it changed', async () => {
     await campaign('255', 'one');
     expect(await campaign('255', 'one')).toMatchObject({ revision: '2', leader: { rev: '2' } });
     expect(await etcd.keys()).toEqual(['E/ff=one']);
@@ -75,7 +75,7 @@ describe('a campaign', () => {
     expect(await leader()).toBe('E/ff=two@3');
   });
 
-  it('is won when all that came before have gone, in the order in which they came', async () => {
+  it('wins once all earlier candidates are gone, in FIFO order', async () => {
     const { leader: first } = await campaign('4096');
     const second = await queued('E/ff', campaign('255'));
     const third = await queued('E/-2', campaign('-2'));
@@ -86,13 +86,13 @@ describe('a campaign', () => {
     expect(await third.answer).toBe('E/-2 created 4, won @4');
   });
 
-  it('without a lease makes one of a minute', async () => {
+  it('without a lease creates a 60-second lease', async () => {
     const { leader: key } = await campaign('0');
     const { grantedTTL } = await etcd.call(leaseService.leaseTimeToLive, { ID: key.lease ?? '' });
     expect([String(key.key), grantedTTL]).toEqual([`E/${BigInt(String(key.lease)).toString(16)}`, '60']);
   });
 
-  it('takes its key away when the caller goes', async () => {
+  it('deletes its key when the caller cancels', async () => {
     await campaign('255');
     let cancel: () => void = () => {};
     const onStarted = (stop: () => void): void => {
@@ -105,7 +105,7 @@ describe('a campaign', () => {
     expect(etcd.replica.hub.size).toBe(0);
   });
 
-  it('is not won by one whose lease ended meanwhile (etcd calls it a leader all the same)', async () => {
+  it('does not win if its lease ended while waiting (unlike in etcd)', async () => {
     const { leader: first } = await campaign('255');
     const waiting = await queued('E/1000', campaign('4096'));
     await etcd.revoke('4096');
@@ -115,20 +115,20 @@ describe('a campaign', () => {
 });
 
 describe('a leader', () => {
-  it('is the oldest key, with what it proclaimed last', async () => {
+  it('is the oldest key, with its latest proclaimed value', async () => {
     const { leader: key } = await campaign('255', 'one');
     await queued('E/1000', campaign('4096'));
     expect(await proclaim(key, 'two')).toBe('4');
     expect(await leader()).toBe('E/ff=two@4');
   });
 
-  it('that there is not is an error', async () => {
+  it('lookup fails if there is none', async () => {
     expect(await etcd.failure(electionService.leader, { name })).toBe('2 election: no leader');
     await etcd.put('F/1');
     expect(await etcd.failure(electionService.leader, { name })).toBe('2 election: no leader');
   });
 
-  it('of another life proclaims nothing, and its resignation changes nothing', async () => {
+  it('key with a stale revision cannot proclaim or resign', async () => {
     const { leader: key } = await campaign('255', 'one');
     const stale = { ...key, rev: '1' };
     const request = { leader: stale, value: Buffer.from('two') };
@@ -143,12 +143,12 @@ describe('a leader', () => {
   it.each([
     [{}, '"leader" field must be provided'],
     [{ leader: {} }, 'etcdserver: key is not provided'],
-  ])('that is not named (%j) is refused', async (request, text) => {
+  ])('key that is missing (%j) is rejected', async (request, text) => {
     expect(await etcd.failure(electionService.proclaim, request)).toBe(`2 ${text}`);
     expect(await etcd.failure(electionService.resign, request)).toBe(`2 ${text}`);
   });
 
-  it.each(['campaign', 'proclaim'] as const)('whose lease is not there is refused: %s', async (call) => {
+  it.each(['campaign', 'proclaim'] as const)('with an unknown lease is rejected: %s', async (call) => {
     const { leader: key } = await campaign('255');
     const refused =
       call === 'campaign'
@@ -159,7 +159,7 @@ describe('a leader', () => {
 });
 
 describe('an observer', () => {
-  it('is told who leads, each proclamation, and each new leader', async () => {
+  it('receives the current leader, each proclamation and each new leader', async () => {
     const { leader: first } = await campaign('255', 'one');
     const observed = etcd.stream(electionService.observe, { name });
     expect((await observed.take(1)).map(short)).toEqual(['E/ff=one@2']);
@@ -180,7 +180,7 @@ describe('an observer', () => {
     expect((await observed.take(1)).map(short)).toEqual(['E/ff=one@3']);
   });
 
-  it('waits for the next leader when the last has gone', async () => {
+  it('waits for the next leader after the last one resigns', async () => {
     const { leader: first } = await campaign('255', 'one');
     const observed = etcd.stream(electionService.observe, { name });
     await observed.take(1);
@@ -190,7 +190,7 @@ describe('an observer', () => {
     expect((await observed.take(1)).map(short)).toEqual(['E/1000=two@4']);
   });
 
-  it('is told once of a leader whose key went and came back', async () => {
+  it('is notified once of a leader whose key was deleted and recreated', async () => {
     const { leader: first } = await campaign('255', 'one');
     const observed = etcd.stream(electionService.observe, { name });
     await observed.take(1);
@@ -204,7 +204,7 @@ describe('an observer', () => {
     expect((await observed.take(1)).map(short)).toEqual(['E/ff=three@5']);
   });
 
-  it('is told of the next leader only when there is room', async () => {
+  it('receives the next leader only once backpressure ends', async () => {
     await campaign('255', 'one');
     const stream = new TestStream();
     stream.capacity = 1;
@@ -230,7 +230,7 @@ describe('an observer', () => {
     expect(fail).not.toHaveBeenCalled();
   });
 
-  it('that reads slowly gets everything the leader proclaims, and then the next leader', async () => {
+  it('that reads slowly receives every proclamation and then the next leader', async () => {
     const { leader: first } = await campaign('255', '0');
     const observed = etcd.stream(electionService.observe, { name });
     await observed.take(1);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { QuorateError, type Reason, reasons } from '../../../src/base/errors.js';
 import { etcdError, etcdStatusOf, otherEtcdError } from '../../../src/protocols/etcd/errors.js';
 
-/** Code and text, as etcd's API documents have them. */
+/** Codes and messages from etcd's API documentation. */
 const documented: readonly (readonly [Reason, number, string])[] = [
   ['KEY_NOT_FOUND', 3, 'etcdserver: key not found'],
   ['TOO_MANY_CHANGES', 3, 'etcdserver: too many operations in txn request'],
@@ -25,17 +25,17 @@ test.each(documented)('%s is %i %s', (reason, code, text) => {
   expect(status).toMatchObject({ code, details: text });
 });
 
-test('what etcd has no name for keeps its code and sentence', () => {
+test('an error without an etcd equivalent keeps its code and message', () => {
   const status = etcdStatusOf(new QuorateError('RESERVED_KEY', 'keys under /quorate/ are not yours'));
   expect(status).toMatchObject({ code: 3, details: 'etcdserver: keys under /quorate/ are not yours' });
 });
 
-test('every reason has a text that clients know for one of etcd', () => {
+test("every reason maps to a message with etcd's prefix", () => {
   for (const reason of Object.keys(reasons) as Reason[])
     expect(etcdStatusOf({ reason, message: 'why', metadata: {} }).details, reason).toMatch(/^etcdserver: ./);
 });
 
-test('refusals by name, also under codes that the rest of the product has not', () => {
+test('named etcd errors keep their codes, including codes that the native API does not use', () => {
   expect(etcdStatusOf(etcdError('EmptyKey'))).toMatchObject({ code: 3, details: 'etcdserver: key is not provided' });
   expect(etcdStatusOf(etcdError('PermissionDenied'))).toMatchObject({ code: 7 });
   expect(etcdStatusOf(etcdError('InvalidAuthToken'))).toMatchObject({ code: 16 });
@@ -45,6 +45,6 @@ test('refusals by name, also under codes that the rest of the product has not', 
   });
 });
 
-test('a status has no details beside its text (etcd)', () => {
+test('a status has no rich details, as in etcd', () => {
   expect(etcdStatusOf(etcdError('EmptyKey'))).toEqual({ code: 3, details: 'etcdserver: key is not provided' });
 });

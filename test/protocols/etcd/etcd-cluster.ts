@@ -1,4 +1,4 @@
-/** A real etcd on free loopback ports, to compare with. Stopped by pid, whatever happens to the test. */
+/** A real etcd cluster on free loopback ports. It is stopped by pid even if the test fails. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -11,7 +11,7 @@ import type { Store } from './store.js';
 
 const startMs = 20_000;
 
-/** Why nothing can be compared on this machine; undefined when all that is needed is there. */
+/** Returns the reason for skipping comparisons, or undefined if etcd and etcdctl are installed. */
 export function missingEtcd(): string | undefined {
   const missing = ['etcd', 'etcdctl'].filter((program) => spawnSync(program, ['--version']).error);
   if (missing.length === 0) return undefined;
@@ -20,11 +20,11 @@ export function missingEtcd(): string | undefined {
 
 interface EtcdOptions {
   readonly program?: string;
-  /** Further ones, or others, for the member with this client URL. */
+  /** Returns additional or overriding flags for the member with this client URL. */
   readonly flags?: (url: string) => readonly string[];
 }
 
-/** Of the version that Quorate is compared with, where EtcdCluster by itself takes the installed one. */
+/** Starts the pinned etcd version. `EtcdCluster.start` uses the installed one by default. */
 export function startPinnedEtcd(members: number, flags: readonly string[] = []): Promise<Store> {
   return EtcdCluster.start(members, { program: buildEtcd(), flags: () => flags });
 }
@@ -32,7 +32,7 @@ export function startPinnedEtcd(members: number, flags: readonly string[] = []):
 export class EtcdCluster implements Store {
   readonly name = 'etcd';
   private readonly processes: ChildProcess[] = [];
-  /** The end of what the members have printed. */
+  /** The tail of the members' output. */
   output = '';
 
   private constructor(
@@ -62,7 +62,7 @@ export class EtcdCluster implements Store {
       for (const client of clients) await until(`etcd at ${client} is healthy`, () => isHealthy(client), startMs);
     } catch (error) {
       await cluster.stop();
-      throw new Error(`etcd did not come up:\n${cluster.output}`, { cause: error });
+      throw new Error(`etcd did not start:\n${cluster.output}`, { cause: error });
     }
     return cluster;
   }

@@ -1,4 +1,4 @@
-/** Short ways to say things to etcd's API in tests, and to look at what it says. */
+/** Shorthands for building etcd requests and inspecting responses. */
 import { expect } from 'vitest';
 import {
   type CompareIn,
@@ -11,7 +11,7 @@ import type { Api } from '../../server/api-client.js';
 
 export const b = (text: string): Buffer => Buffer.from(text, 'latin1');
 
-/** Puts keys in order, each in a revision of its own; an empty store is at revision 1. */
+/** Puts `key=value` pairs in order, one revision each. An empty store is at revision 1. */
 export async function fill(api: Api, ...pairs: readonly string[]): Promise<void> {
   for (const pair of pairs) {
     const [key = '', value = ''] = pair.split('=');
@@ -19,12 +19,12 @@ export async function fill(api: Api, ...pairs: readonly string[]): Promise<void>
   }
 }
 
-/** `key=value` of each. */
+/** Formats each pair as `key=value`. */
 export function shown(kvs: readonly KeyValue[]): string[] {
   return kvs.map(({ key, value }) => `${key.toString('latin1')}=${value.toString('latin1')}`);
 }
 
-/** Everything in the store, past the calls. */
+/** Reads all keys directly from the state machine. */
 export function stored(api: Api): string[] {
   const none = 0 as never;
   const query = { limit: 0, revision: none, keysOnly: false, countOnly: false, minModRevision: none } as const;
@@ -51,7 +51,7 @@ export function txn(
   return api.client.call(kvService.txn, { compare, success, failure });
 }
 
-/** How a txn is refused; it must not have changed anything. */
+/** Returns the error of a txn that must be rejected, and asserts that nothing changed. */
 export async function refusedTxn(
   api: Api,
   success: RequestOpIn[],

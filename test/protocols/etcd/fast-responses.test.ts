@@ -13,7 +13,7 @@ import { FakeReplica } from '../../support/fake-replica.js';
 
 const random = seededRandom(3);
 const below = (n: number): number => Math.floor(random() * n);
-/** Numbers of every length in bits. */
+/** Returns a random number of random bit length. */
 const number = (): number => Math.floor(random() * 2 ** below(53));
 
 class Numbered extends FakeReplica {
@@ -22,7 +22,7 @@ class Numbered extends FakeReplica {
   override readonly term = number() as Term;
 }
 
-/** Of every length, those that etcd shows as negative numbers too. */
+/** Returns a random lease ID of random length, including IDs that etcd shows as negative. */
 function lease(): LeaseId {
   const digits = Array.from({ length: below(17) }, () => below(16).toString(16));
   return digits.join('').replace(/^0+/, '') as LeaseId;
@@ -41,13 +41,13 @@ function version(): KeyVersion {
   };
 }
 
-/** What a decoded answer says, whether a zero was written or left out. */
+/** Decodes a response so that explicit zeros and omitted fields compare equal. */
 function saidBy(bytes: Buffer): unknown {
   const { header, kvs, more, count } = kvService.range.response.decode(bytes);
   const { cluster_id, member_id, revision, raft_term } = header ?? {};
   return {
     header: [cluster_id, member_id, revision, raft_term],
-    // Texts are compared many times as fast as buffers.
+    // Comparing strings is much faster than comparing buffers.
     kvs: kvs.map((kv) => [
       kv.key.toString('latin1'),
       kv.value.toString('latin1'),
@@ -61,19 +61,19 @@ function saidBy(bytes: Buffer): unknown {
   };
 }
 
-test('the answer to a put says what protobufjs would', () => {
+test("a put response decodes to the same value as protobufjs's encoding", () => {
   for (let n = 0; n < 300; n++) {
     const replica = new Numbered();
     const revision = number() as Revision;
     const theirs = kvService.put.response.encode(
       putResponseOf({ kind: 'put', previous: undefined }, etcdHeader(replica, revision)),
     );
-    // The header of every answer is the same field.
+    // The header has the same field number in every response.
     expect(saidBy(encodePutResponse(replica, revision))).toEqual(saidBy(theirs));
   }
 });
 
-/** The answer, and the steps that it took. */
+/** Encodes a range response and returns its bytes and the number of steps taken. */
 function answered(result: RangeResult, replica: FakeReplica, revision: Revision): { bytes: Buffer; steps: number } {
   const answer = new RangeResponseEncoder(result, replica, revision);
   for (let steps = 1; ; steps++) {
@@ -82,7 +82,7 @@ function answered(result: RangeResult, replica: FakeReplica, revision: Revision)
   }
 }
 
-test('the answer to a range says what protobufjs would', () => {
+test("a range response decodes to the same value as protobufjs's encoding", () => {
   for (let n = 0; n < 300; n++) {
     const replica = new Numbered();
     const revision = number() as Revision;
@@ -97,7 +97,7 @@ test('the answer to a range says what protobufjs would', () => {
   }
 });
 
-test('a long one is written in steps', () => {
+test('a long range response is encoded in steps', () => {
   const replica = new Numbered();
   const item = { ...version(), value: Buffer.alloc(100) };
   const items = Array.from({ length: 25_000 }, () => item);
@@ -107,7 +107,7 @@ test('a long one is written in steps', () => {
   expect(steps).toBeGreaterThan(10);
 });
 
-test('one that is too long is refused before it is written', () => {
+test('an oversized range response is rejected before it is encoded', () => {
   const item = { ...version(), value: Buffer.alloc(1 << 20) };
   const items = Array.from({ length: limits.etcdResponseBytes / item.value.length }, () => item);
   const answer = new RangeResponseEncoder(

@@ -1,9 +1,9 @@
-/** Answers of the JSON gateway in a form that is equal if the gateways behave the same. */
+/** Canonicalizes JSON gateway responses so that gateways with the same behavior compare equal. */
 import { type GatewayCall, gatewayCalls } from './gateway-calls.js';
 import type { Transcript } from './recorded.js';
 import type { Store } from './store.js';
 
-/** Only whether they are there, and whether as a text or as a number, can be compared. */
+/** Fields that are compared only for presence and JSON type. */
 const masked = new Set([
   ...['cluster_id', 'member_id', 'raft_term', 'leader', 'dbSize', 'dbSizeInUse', 'raftIndex', 'raftTerm', 'hash'],
   ...['raftAppliedIndex', 'dbSizeQuota', 'peerURLs', 'clientURLs', 'name'],
@@ -20,12 +20,12 @@ async function answerTo(endpoint: string, { method = 'POST', path, body }: Gatew
     method,
     ...(method === 'GET' ? {} : { body, headers: { 'content-type': 'application/json' } }),
   });
-  // The page for a path that is not there is for people.
+  // The body of a plain 404 page is not part of the API.
   const text = response.status === 404 && !isJson(response) ? '' : await response.text();
   return [`HTTP ${response.status}`, ...text.split('\n').flatMap(linesOf).filter(isCompared).sort()];
 }
 
-/** Not `error`, which we keep for clients of 3.5, nor the words in which a parser refuses a body. */
+/** Excludes the `error` field, which Quorate keeps for etcd 3.5 clients, and the wording of parse errors. */
 function isCompared(line: string): boolean {
   return !/^\/error "|^\/message "(?:proto:|json:|illegal base64|invalid character)/.test(line);
 }
@@ -49,7 +49,7 @@ function leaves(value: unknown, path: string): string[] {
   return Object.entries(value).flatMap(([name, field]: [string, unknown]) => {
     const here = `${path}/${name}`;
     if (masked.has(name)) return [`${here} ${typeof field}`];
-    // The ids of members; those of leases are chosen by the calls.
+    // Mask member IDs. Lease IDs are chosen by the requests and can be compared.
     if (name === 'ID' && path.includes('member')) return [`${here} ${typeof field}`];
     return leaves(field, here);
   });

@@ -1,6 +1,9 @@
-/** Calls of the JSON gateway that both must answer alike, in order. Where they differ on purpose, test/protocols/etcd/json has the tests. */
+/**
+ * JSON gateway requests to which etcd and Quorate must respond identically. Intentional differences are tested in
+ * test/protocols/etcd/json.
+ */
 export interface GatewayCall {
-  /** POST unless told. */
+  /** Defaults to POST. */
   readonly method?: string;
   readonly path: string;
   readonly body: string;

@@ -4,6 +4,6 @@ import { startQuorate } from './quorate-cluster.js';
 import { recorded } from './recorded.js';
 import { withStore } from './store.js';
 
-test('the JSON gateway answers as that of etcd', async () => {
+test("the JSON gateway responds like etcd's", async () => {
   expect(await withStore(startQuorate(1), gatewayAnswers)).toEqual(recorded('gateway'));
 });

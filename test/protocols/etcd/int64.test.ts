@@ -13,17 +13,17 @@ test.each([
   ['-1', 'ffffffffffffffff'],
   ['-7', 'fffffffffffffff9'],
   ['-9223372036854775808', '8000000000000000'],
-])('lease %s is %s and back', (int64, id) => {
+])('lease %s converts to %s and back', (int64, id) => {
   expect(leaseIdOf(int64)).toBe(id);
   expect(int64OfLease(leaseIdOf(int64))).toBe(int64);
 });
 
-test('0 is no lease', () => {
+test('0 means no lease', () => {
   expect(leaseIdOf('0')).toBe('');
   expect(int64OfLease(leaseIdOf('0'))).toBe('0');
 });
 
-test('numbers beyond the safe ones stay on their side of all revisions', () => {
+test('numbers outside the safe integer range are clamped', () => {
   expect(numberOf('9223372036854775807')).toBe(Number.MAX_SAFE_INTEGER);
   expect(numberOf('-9223372036854775808')).toBe(Number.MIN_SAFE_INTEGER);
   expect(numberOf('-3')).toBe(-3);

@@ -1,4 +1,4 @@
-/** Lease over gRPC. What is said of etcd was seen on etcd 3.4.23. */
+/** The Lease service over gRPC. The expected behavior was observed on etcd 3.4.23. */
 import { Metadata } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { kvService, type LeaseTimeToLiveRequestIn, leaseService } from '../../../src/wire/proto/gen/etcd.js';
@@ -18,23 +18,23 @@ const put = (key: string, lease: number | string) => api.client.call(kvService.p
 const header = { cluster_id: '77', member_id: '1', raft_term: '3' };
 
 describe('grant', () => {
-  test('under a chosen id, any int64', async () => {
+  test('accepts any int64 as a client-chosen ID', async () => {
     expect(await grant(60, 42)).toEqual({ header: { ...header, revision: '1' }, ID: '42', TTL: '60' });
     for (const id of ['-7', '-9223372036854775808', '9223372036854775807'])
       expect(await grant(60, id)).toMatchObject({ ID: id });
   });
 
-  test('under an id of our choice, positive', async () => {
+  test('generates a positive ID if none is given', async () => {
     const ids = [await grant(60), await grant(60)].map(({ ID }) => BigInt(ID));
     expect(ids[0]).not.toBe(ids[1]);
     for (const id of ids) expect(id > 0n).toBe(true);
   });
 
-  test.each([1, 0, -5, 2])('a TTL of %i makes the least one, 2 s', async (ttl) => {
+  test.each([1, 0, -5, 2])('raises a TTL of %i to the minimum of 2 s', async (ttl) => {
     expect(await grant(ttl)).toMatchObject({ TTL: '2' });
   });
 
-  test('a TTL may have 9,000,000,000 s and no more', async () => {
+  test('accepts TTLs up to 9,000,000,000 s', async () => {
     expect(await grant('9000000000', 1)).toMatchObject({ TTL: '9000000000' });
     for (const TTL of ['9000000001', '9223372036854775807']) {
       const { code, text } = await api.client.failure(leaseService.leaseGrant, { TTL });
@@ -42,7 +42,7 @@ describe('grant', () => {
     }
   });
 
-  test('an id that exists is refused', async () => {
+  test('rejects an existing ID', async () => {
     await grant(60, 42);
     const { code, text } = await api.client.failure(leaseService.leaseGrant, { TTL: 60, ID: 42 });
     expect(`${code} ${text}`).toBe('9 etcdserver: lease already exists');
@@ -50,7 +50,7 @@ describe('grant', () => {
 });
 
 describe('revoke', () => {
-  test('deletes its keys in one revision, which the header has', async () => {
+  test("deletes the lease's keys in one revision and returns it in the header", async () => {
     await grant(60, 42);
     for (const key of ['b', 'a']) await put(key, 42);
     await put('c', 0);
@@ -58,12 +58,12 @@ describe('revoke', () => {
     expect(stored(api)).toEqual(['c=']);
   });
 
-  test('without keys it moves nothing', async () => {
+  test('creates no revision for a lease without keys', async () => {
     await grant(60, 42);
     expect((await api.client.call(leaseService.leaseRevoke, { ID: 42 })).header?.revision).toBe('1');
   });
 
-  test.each([0, 42])('lease %i is not found', async (ID) => {
+  test.each([0, 42])('reports that lease %i is not found', async (ID) => {
     const { code, text } = await api.client.failure(leaseService.leaseRevoke, { ID });
     expect(`${code} ${text}`).toBe('5 etcdserver: requested lease not found');
   });
@@ -75,21 +75,21 @@ describe('time to live', () => {
     return { ID, TTL, grantedTTL, keys: keys.map(String) };
   };
 
-  test('whole seconds that are left, of those granted', async () => {
+  test('returns the remaining whole seconds and the granted TTL', async () => {
     await grant(60, 42);
     expect(await ask({ ID: 42 })).toEqual({ ID: '42', TTL: '59', grantedTTL: '60', keys: [] });
     api.replica.advance(10_500);
     expect(await ask({ ID: 42 })).toMatchObject({ TTL: '49' });
   });
 
-  test('keys if asked for', async () => {
+  test('returns the keys on request', async () => {
     await grant(60, '-7');
     for (const key of ['b', 'a']) await put(key, '-7');
     expect(await ask({ ID: '-7', keys: true })).toMatchObject({ ID: '-7', keys: ['a', 'b'] });
     expect(await ask({ ID: '-7' })).toMatchObject({ keys: [] });
   });
 
-  test('-1 for one that does not exist, or no longer', async () => {
+  test('returns -1 for an unknown or expired lease', async () => {
     const unknown = { TTL: '-1', grantedTTL: '0', keys: [] };
     expect(await ask({ ID: 9, keys: true })).toEqual({ ID: '9', ...unknown });
     expect(await ask({ ID: 0 })).toEqual({ ID: '0', ...unknown });
@@ -111,7 +111,7 @@ test('leases are listed in the order in which they expire', async () => {
 });
 
 describe('keep-alive', () => {
-  test('TTL 0 for an unknown lease, and the stream goes on; the half-close ends it', async () => {
+  test('returns TTL 0 for an unknown lease and continues until the client half-closes', async () => {
     await grant(60, '-7');
     const stream = api.client.bidi(leaseService.leaseKeepAlive);
     const collected = collect(stream);
@@ -128,7 +128,7 @@ describe('keep-alive', () => {
     expect(messages[0]?.header).toEqual({ ...header, revision: '1' });
   });
 
-  test('a lease that is kept alive lives', async () => {
+  test('prevents a lease from expiring', async () => {
     await grant(2, 42);
     const stream = api.client.bidi(leaseService.leaseKeepAlive);
     const collected = collect(stream);
@@ -147,8 +147,8 @@ describe('keep-alive', () => {
 describe.each([
   ['without a leader', 'etcdserver: no leader'],
   ['with a leader that is silent', 'etcdserver: request timed out'],
-])('after waiting in vain %s', (state, text) => {
-  test(`TimeToLive and KeepAlive say "${text}", and other calls that they timed out (etcd 3.7.4)`, async () => {
+])('after a timeout %s', (state, text) => {
+  test(`TimeToLive and KeepAlive return "${text}", and other calls a timeout error (etcd 3.7.4)`, async () => {
     api.replica.quorum = false;
     if (state === 'without a leader') api.replica.loseLeader();
     const stream = api.client.bidi(leaseService.leaseKeepAlive);
@@ -168,14 +168,14 @@ describe.each([
   });
 });
 
-describe('hasleader (the Go client asks for it with WithRequireLeader)', () => {
+describe("hasleader metadata (the Go client's WithRequireLeader)", () => {
   const asking = (): Metadata => {
     const metadata = new Metadata();
     metadata.set('hasleader', 'true');
     return metadata;
   };
 
-  test('calls and streams are refused by a member that has had no leader for long', async () => {
+  test('makes a member reject calls and streams after a long time without a leader', async () => {
     api.replica.loseLeader();
     const noLeader = { code: 14, text: 'etcdserver: no leader' };
     const read = api.client.call(kvService.range, { key: b('a') }, {}, asking());
@@ -183,7 +183,7 @@ describe('hasleader (the Go client asks for it with WithRequireLeader)', () => {
     expect((await collect(api.client.bidi(leaseService.leaseKeepAlive, asking()))).error).toMatchObject(noLeader);
   });
 
-  test('others are answered', async () => {
+  test('does not affect other calls, or a member with a leader', async () => {
     api.replica.loseLeader();
     await api.client.call(kvService.range, { key: b('a'), serializable: true });
     api.replica.leader = api.replica.memberId;

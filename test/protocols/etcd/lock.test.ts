@@ -1,4 +1,7 @@
-/** `v3lockpb.Lock` as etcd's server has it (3.5: a lock whose key is gone is no lock). Keys and texts as seen on its wire. */
+/**
+ * The `v3lockpb.Lock` service as of etcd 3.5, where a lock is lost if its key is gone. Keys and messages match those
+ * observed on real etcd.
+ */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { keyOfText } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
@@ -15,13 +18,13 @@ beforeEach(async () => {
 
 afterEach(() => etcd.stop());
 
-/** Name, then lease: "key@revision" of the answer. */
+/** Acquires a lock and returns "key@revision". */
 async function lock(name: string, lease: string, options = {}): Promise<string> {
   const { key, header } = await etcd.call(lockService.lock, { name: Buffer.from(name), lease }, options);
   return `${key}@${header?.revision}`;
 }
 
-/** A call that waits behind others, with its key in place. */
+/** Waits until a blocked Lock call has created its key, and returns a promise of its outcome. */
 async function queued(key: string, call: Promise<string>): Promise<{ readonly answer: Promise<string> }> {
   const answer = call.catch((error: { code: number; details: string }) => `${error.code} ${error.details}`);
   await until(`${key} is there`, async () => (await etcd.keys()).includes(`${key}=`));
@@ -33,7 +36,7 @@ async function unlock(key: string): Promise<number> {
   return Number(header?.revision);
 }
 
-it('a call of many steps waits where the other writes of its connection do', async () => {
+it('a multi-step call uses the same queue as the other writes of its connection', async () => {
   const { queues } = etcd.replica;
   queues.length = 0;
   await etcd.put('any');
@@ -48,21 +51,21 @@ it('a call of many steps waits where the other writes of its connection do', asy
 });
 
 describe('a lock', () => {
-  it('that nobody holds is had at once: its key is the name and the lease in hex', async () => {
+  it('that is free is acquired immediately, with a key made of the name and the hex lease ID', async () => {
     expect(await lock('L', '255')).toBe('L/ff@2');
     expect(await etcd.keys()).toEqual(['L/ff=']);
     expect(await lock('M', '-2')).toBe('M/-2@3');
     expect(await lock('', '4096')).toBe('/1000@4');
   });
 
-  it('that the lease holds already is had again', async () => {
+  it('can be acquired again with the same lease', async () => {
     await lock('L', '255');
     await etcd.put('other');
     expect(await lock('L', '255')).toBe('L/ff@3');
     expect(await etcd.keys()).toEqual(['L/ff=', 'other=']);
   });
 
-  it('goes from one to the next in the order in which they came', async () => {
+  it('is handed over in FIFO order', async () => {
     await lock('L', '4096');
     const second = await queued('L/ff', lock('L', '255'));
     const third = await queued('L/-2', lock('L', '-2'));
@@ -73,14 +76,14 @@ describe('a lock', () => {
     expect(await third.answer).toBe('L/-2@6');
   });
 
-  it('is passed on when the lease of its holder ends', async () => {
+  it("is handed over when its holder's lease ends", async () => {
     await lock('L', '255');
     const next = await queued('L/1000', lock('L', '4096'));
     await etcd.revoke('255');
     expect(await next.answer).toBe('L/1000@4');
   });
 
-  it('waits for all that came before, also when one between leaves', async () => {
+  it('waits for all earlier waiters, even if one in between leaves', async () => {
     await lock('L', '255');
     const second = await queued('L/1000', lock('L', '4096'));
     const third = await queued('L/-2', lock('L', '-2'));
@@ -91,7 +94,7 @@ describe('a lock', () => {
     expect(await second.answer).toBe('2 mutex: session is expired');
   });
 
-  it('is not had from a member that cannot know whether it is up to date', async () => {
+  it('is not granted by a member that cannot confirm that it is up to date', async () => {
     await lock('L', '255');
     const next = await queued('L/1000', lock('L', '4096'));
     await until('it waits', () => etcd.replica.hub.size === 1);
@@ -107,7 +110,7 @@ describe('a lock', () => {
     expect(await next.answer).toBe('L/1000@4');
   });
 
-  it('without a lease makes one of a minute', async () => {
+  it('without a lease creates a 60-second lease', async () => {
     const [key = ''] = (await lock('L', '0')).split('@');
     const { leases } = await etcd.call(leaseService.leaseLeases, {});
     const made = leases.find(({ ID }) => !['255', '4096', '-2'].includes(ID));
@@ -116,7 +119,7 @@ describe('a lock', () => {
     expect([grantedTTL, String(keys[0])]).toEqual(['60', key]);
   });
 
-  it('of another name, or of a name that begins with it, is another lock', async () => {
+  it('is independent of locks with other names, even those that it prefixes', async () => {
     expect(await lock('L', '255')).toBe('L/ff@2');
     expect(await lock('LL', '4096')).toBe('LL/1000@3');
     expect(await lock('L/x', '-2')).toBe('L/x/-2@4');
@@ -124,7 +127,7 @@ describe('a lock', () => {
 });
 
 describe('a call that waits for a lock', () => {
-  it('takes its key away when the caller goes', async () => {
+  it('deletes its key when the caller cancels', async () => {
     await lock('L', '255');
     let cancel: () => void = () => {};
     const onStarted = (stop: () => void): void => {
@@ -137,7 +140,7 @@ describe('a call that waits for a lock', () => {
     expect(etcd.replica.hub.size).toBe(0);
   });
 
-  it('leaves nothing when the caller goes before the cluster has answered', async () => {
+  it('leaves no key when the caller cancels before the write commits', async () => {
     etcd.replica.quorum = false;
     let cancel: () => void = () => {};
     const onStarted = (stop: () => void): void => {
@@ -153,14 +156,14 @@ describe('a call that waits for a lock', () => {
     expect(await etcd.keys()).toEqual([]);
   });
 
-  it('takes its key away when its deadline passes', async () => {
+  it('deletes its key when its deadline passes', async () => {
     await lock('L', '255');
     const waiting = await queued('L/1000', lock('L', '4096', { deadline: Date.now() + 2_000 }));
     expect(await waiting.answer).toMatch(/^4 /);
     await until('the key is gone', async () => (await etcd.keys()).join() === 'L/ff=');
   });
 
-  it('fails when its own lease ends meanwhile', async () => {
+  it('fails if its lease ends while it waits', async () => {
     await lock('L', '255');
     const waiting = await queued('L/1000', lock('L', '4096'));
     await etcd.revoke('4096');
@@ -169,14 +172,9 @@ describe('a call that waits for a lock', () => {
   });
 });
 
-describe('refusals have the text of what refuses, but as "unknown"', () => {
+describe('errors keep their message but have the code UNKNOWN', () => {
   it.each([
-    [
-      'a lease that is not there',
-      lockService.lock,
-      { name: Buffer.from('L'), lease: '777' },
-      'requested lease not found',
-    ],
+    ['an unknown lease', lockService.lock, { name: Buffer.from('L'), lease: '777' }, 'requested lease not found'],
     ['no key to unlock', lockService.unlock, {}, 'key is not provided'],
   ] as const)('%s', async (_case, method, request, text) => {
     expect(await etcd.failure(method as typeof lockService.lock, request)).toBe(`2 etcdserver: ${text}`);
@@ -187,12 +185,12 @@ describe('refusals have the text of what refuses, but as "unknown"', () => {
     expect(await etcd.failure(lockService.lock, { name, lease: '255' })).toBe('2 etcdserver: request is too large');
   });
 
-  it('a name in the native key space', async () => {
+  it('a name in the native keyspace', async () => {
     const name = Buffer.from('/quorate/config/ns');
     expect(await etcd.failure(lockService.lock, { name, lease: '255' })).toMatch(/^2 etcdserver: keys under \/quorate/);
   });
 
-  it('a key that is not there is unlocked all the same', async () => {
+  it('unlocking a missing key succeeds', async () => {
     expect(await unlock('L/ff')).toBe(1);
   });
 });

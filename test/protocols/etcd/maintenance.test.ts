@@ -1,4 +1,4 @@
-/** Codes, texts and which answers have no header were seen at etcd 3.4. */
+/** Codes, messages and the responses without a header were observed on etcd 3.4. */
 import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Code, QuorateError } from '../../../src/base/errors.js';
@@ -26,7 +26,7 @@ const put = (replica: FakeReplica, key: string, value: string): void =>
   });
 
 describe('the status', () => {
-  test('says what the member is and how far', async () => {
+  test("reports the member's identity, version and progress", async () => {
     put(api.replica, 'a', '1');
     const { appliedIndex, commitIndex } = api.replica.status();
     expect(await api.client.call(maintenanceService.status, {})).toMatchObject({
@@ -45,7 +45,7 @@ describe('the status', () => {
     });
   });
 
-  test('says that there is no leader, and that the member is a learner', async () => {
+  test('reports a missing leader and the learner role', async () => {
     api.replica.leader = undefined;
     Object.assign(api.replica, { members: api.replica.members.map((member) => ({ ...member, learner: true })) });
     expect(await api.client.call(maintenanceService.status, {})).toMatchObject({
@@ -59,8 +59,8 @@ describe('the status', () => {
 describe('alarms', () => {
   test.each([
     ['listed', { action: 0 }],
-    ['taken back', { action: 2, alarm: 1 }],
-  ] as const)('that do not exist are %s with a header alone', async (_what, request) => {
+    ['deactivated', { action: 2, alarm: 1 }],
+  ] as const)('that do not exist are %s with only a header', async (_what, request) => {
     const answer = await api.client.call(maintenanceService.alarm, request);
     expect(answer.header).toMatchObject({ member_id: '1', revision: '1' });
     expect(answer.alarms).toEqual([]);
@@ -72,7 +72,7 @@ describe('alarms', () => {
   });
 });
 
-test('there is nothing to defragment, and nothing to downgrade to', async () => {
+test('defragment is a no-op, and downgrade is unimplemented', async () => {
   expect((await api.client.call(maintenanceService.defragment, {})).header).toBeNull();
   expect(await api.client.failure(maintenanceService.downgrade, {})).toMatchObject({ code: Code.UNIMPLEMENTED });
 });
@@ -80,7 +80,7 @@ test('there is nothing to defragment, and nothing to downgrade to', async () => 
 describe('the hash', () => {
   const hashOf = async (at: number) => api.client.call(maintenanceService.hashKV, { revision: at });
 
-  test('is equal for equal content, whatever was compacted, and names its revision', async () => {
+  test('depends only on the content, not on compaction, and reports its revision', async () => {
     const other = new FakeReplica();
     for (const replica of [api.replica, other]) for (let i = 0; i < 700; i++) put(replica, `k${i % 600}`, `v${i}`);
     const before = await hashOf(0);
@@ -100,7 +100,7 @@ describe('the hash', () => {
     }
   });
 
-  test('of a revision stays when others follow, and differs when a key is added or written again', async () => {
+  test('of a revision is stable, and differs after a key is added or rewritten', async () => {
     put(api.replica, 'a', '1');
     const one = await hashOf(2);
     put(api.replica, 'a', '1');
@@ -115,7 +115,7 @@ describe('the hash', () => {
   test.each([
     [5, Code.OUT_OF_RANGE, 'etcdserver: mvcc: required revision is a future revision'],
     [1, Code.OUT_OF_RANGE, 'etcdserver: mvcc: required revision has been compacted'],
-  ])('of revision %i of 2 to 4 is refused', async (at, code, text) => {
+  ])('of revision %i is rejected when only 2 to 4 exist', async (at, code, text) => {
     for (const key of ['a', 'b', 'c']) put(api.replica, key, '1');
     api.replica.apply({ kind: 'compact', revision: revision(2) });
     expect(await api.client.failure(maintenanceService.hashKV, { revision: at })).toMatchObject({ code, text });
@@ -128,9 +128,9 @@ describe('a snapshot', () => {
   test.each([
     ['short', [Buffer.from('first '), Buffer.from('second')]],
     ['empty', []],
-    ['just so long that no zeros are needed', [Buffer.alloc(496, 'a')]],
+    ['exactly long enough to need no padding', [Buffer.alloc(496, 'a')]],
     ['longer than what is on disk', [Buffer.alloc(4_000, 'a'), Buffer.alloc(4_000, 'b')]],
-  ])('that is %s is a file that etcdctl takes', async (_what, chunks) => {
+  ])('that is %s has the file format that etcdctl accepts', async (_what, chunks) => {
     api.replica.imageChunks = chunks;
     const { messages, error } = await collect(api.client.serverStream(maintenanceService.snapshot, {}));
     expect(error).toBeUndefined();
@@ -149,7 +149,7 @@ describe('a snapshot', () => {
     expect(api.replica.openImages).toBe(0);
   });
 
-  test('waits for a caller that reads slowly, and ends with it', async () => {
+  test('applies backpressure to a slow reader and is released on cancel', async () => {
     api.replica.imageChunks = Array.from({ length: 200 }, () => Buffer.alloc(256 * 1024));
     const stream = api.client.serverStream(maintenanceService.snapshot, {});
     stream.on('error', () => {});
@@ -163,7 +163,7 @@ describe('leadership', () => {
   const move = (targetID: number) => api.client.call(maintenanceService.moveLeader, { targetID });
   const failure = (targetID: number) => api.client.failure(maintenanceService.moveLeader, { targetID });
 
-  test('moves to a voter, and stays with the leader if asked so', async () => {
+  test('moves to a voter, and moving it to the current leader is a no-op', async () => {
     const moves: (MemberId | undefined)[] = [];
     api.replica.onTransfer = (to) => {
       moves.push(to);
@@ -174,21 +174,21 @@ describe('leadership', () => {
     expect(moves).toEqual([2]);
   });
 
-  test('moves from the leader only', async () => {
+  test('can be moved only through the leader', async () => {
     api.replica.leader = 2 as MemberId;
     expect(await failure(3)).toMatchObject({ code: Code.FAILED_PRECONDITION, text: 'etcdserver: not leader' });
     api.replica.leader = undefined;
     expect(await failure(3)).toMatchObject({ text: 'etcdserver: not leader' });
   });
 
-  test('moves to no learner and no stranger', async () => {
+  test('does not move to a learner or an unknown member', async () => {
     const [one, two, three] = api.replica.members;
     Object.assign(api.replica, { members: [one, { ...two, learner: true }, three] });
     const bad = { code: Code.FAILED_PRECONDITION, text: 'etcdserver: bad leader transferee' };
     for (const target of [0, 2, 9]) expect(await failure(target)).toMatchObject(bad);
   });
 
-  test('that does not move in time says so', async () => {
+  test('transfer reports a timeout', async () => {
     api.replica.onTransfer = () => Promise.reject(new QuorateError('TRANSFER_FAILED', 'too late'));
     expect(await failure(2)).toMatchObject({
       code: Code.UNAVAILABLE,

@@ -1,4 +1,4 @@
-/** Members come, move and go as etcdctl asks for it (docs/compatibility/etcd.md, Cluster). */
+/** Adds, moves and removes members with etcdctl (see "Cluster" in docs/compatibility/etcd.md). */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -36,7 +36,7 @@ describe.skipIf(missing !== undefined)('with etcdctl', () => {
 
   const settings = { members: 3, timers: 'patient' } as const;
 
-  it('a member is added by its peer URL, joins under its id, becomes a voter, and moves', {
+  it('a member is added by its peer URL, joins with its ID, becomes a voter, and changes address', {
     timeout: 120_000,
   }, async () => {
     cluster = await TestCluster.start(settings);
@@ -52,7 +52,7 @@ describe.skipIf(missing !== undefined)('with etcdctl', () => {
     const moved = `127.0.0.1:${port}`;
     await etcdctl('member', 'update', id, `--peer-urls=http://${moved}`);
     expect(await listed(id)).toBe(`${id}, started, n4, http://${moved}, http://${client}, false`);
-    // It goes on where it is until it is started at the new place.
+    // The member keeps running at its old address until it is restarted at the new one.
     await cluster.client().config.put('a/b', 'before');
     await expectEqualStates(cluster);
     await cluster.kill('n4');
@@ -64,7 +64,7 @@ describe.skipIf(missing !== undefined)('with etcdctl', () => {
     await expectEqualStates(cluster);
   });
 
-  it('a learner that is added stays one until it is promoted; one that was never started is removed', {
+  it('an added learner stays a learner until promoted, and a member that never started can be removed', {
     timeout: 120_000,
   }, async () => {
     cluster = await TestCluster.start(settings);
@@ -75,7 +75,7 @@ describe.skipIf(missing !== undefined)('with etcdctl', () => {
       stderr: expect.stringContaining('can only promote a learner member which is in sync with leader'),
     });
     cluster.boot('n4');
-    // One that was not answered in time may have been promoted all the same, and then it cannot be again.
+    // A promotion that timed out may still have succeeded, in which case the retry fails.
     await until('it is promoted', async () => {
       await etcdctl('member', 'promote', id).catch(() => undefined);
       return (await listed(id)) === `${id}, started, n4, http://${peer}, http://${client}, false`;

@@ -18,7 +18,7 @@ afterEach(() => {
 const scrape = async () => (await get(api.server.port, '/metrics')).text;
 const readFile = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 
-/** Those that have begun, and those that have ended by their code. */
+/** Returns the number of started calls, and of finished calls by status code. */
 async function callsOf(method: string): Promise<Record<string, number>> {
   const samples = (await scrape()).matchAll(new RegExp(`(?:"(\\w+)",)?grpc_method="${method}".* ([1-9]\\d*)$`, 'gm'));
   return Object.fromEntries([...samples].map(([, code = 'started', count]) => [code, Number(count)]));
@@ -32,7 +32,7 @@ test('calls are counted by their code, over gRPC and as JSON', async () => {
   expect(await scrape()).toContain('{grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"} 3');
 });
 
-test('what a caller gives up has ended, once', async () => {
+test('a canceled call is counted as finished exactly once', async () => {
   api.replica.quorum = false;
   const watch = api.client.bidi(watchService.watch).on('error', () => {});
   const others = ['/v3/watch', '/v3/kv/range'].map((path) => new HttpStream(api.server.port, path).end('{"key":"YQ"}'));
@@ -45,7 +45,7 @@ test('what a caller gives up has ended, once', async () => {
   expect(await callsOf('Range')).toEqual({ started: 1, Canceled: 1 });
 });
 
-test('calls are timed only on demand, each from its own start', async () => {
+test('calls are timed only if enabled, each from its own start', async () => {
   await fill(api, 'a=1');
   expect(await scrape()).not.toContain('grpc_server_handling_seconds');
   await api.stop();
@@ -75,7 +75,7 @@ test('calls are timed only on demand, each from its own start', async () => {
   expect(await callsOf('Put')).toEqual({ started: 2, OK: 2 });
 });
 
-test("etcd's names follow the member", async () => {
+test("the etcd-compatible metrics reflect the member's state", async () => {
   expect(await scrape()).toContain('\netcd_server_has_leader 1\n');
   await fill(api, `a=${'x'.repeat(100_000)}`);
   api.client.close();
@@ -87,7 +87,7 @@ test("etcd's names follow the member", async () => {
   expect(text).toMatch(/^etcd_network_client_grpc_received_bytes_total 10\d{4}$/m);
 });
 
-test('the compatibility page explains each, and the dashboard reads only what is there', async () => {
+test('the compatibility page documents every etcd metric, and the dashboard uses only existing ones', async () => {
   const names = [...(await scrape()).matchAll(/^# TYPE (\S+)/gm)].map(([, name = '']) => name);
   const page = readFile('docs/compatibility/etcd.md');
   expect(names.filter((name) => name.startsWith('etcd_') && !page.includes(`\`${name}\``))).toEqual([]);

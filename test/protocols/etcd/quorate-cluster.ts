@@ -1,8 +1,8 @@
-/** Our cluster as a store to compare. */
+/** Starts a Quorate cluster for a comparison. */
 import { TestCluster } from '../../support/cluster.js';
 import type { Store } from './store.js';
 
-/** With the timers of the product: least lease TTLs follow from them. */
+/** Uses the default Raft timers, because they determine the minimum lease TTL. */
 export async function startQuorate(members: number, settings = ''): Promise<Store> {
   const cluster = await TestCluster.start({ members, settings, timers: 'default' });
   return {

@@ -42,7 +42,7 @@ const everything: RangeQuery = {
   maxCreateRevision: revision(0),
 };
 
-/** Reads with something happening after each page; `pages` counts them. */
+/** Runs a paged read, calling `between` after each page, and counts the pages. */
 function read(
   replica: FakeReplica,
   query: RangeQuery,
@@ -87,14 +87,14 @@ test.each<[string, Partial<RangeQuery>, number]>([
   ['filtered and limited', { maxCreateRevision: revision(50), limit: 20 }, 2 + 20],
   ['filtered: nothing is left', { minModRevision: revision(1_000_000) }, 3],
   ['an old revision, descending', { revision: revision(limits.pageItems + 11), sortOrder: 'descend', limit: 3 }, 1 + 3],
-])('%s: as the machine answers', (_name, options, pages) => {
+])("%s: matches the state machine's unpaged result", (_name, options, pages) => {
   const replica = filled();
   const query = { ...everything, ...options };
   const seen = read(replica, query);
   expect(seen).toEqual({ result: replica.machine.range(query), at: replica.machine.revision, pages });
 });
 
-test('a page ends at its bytes too', () => {
+test('a page is also limited by its size in bytes', () => {
   const replica = new FakeReplica();
   for (let i = 0; i < 5; i++) put(replica, keyAt(i), 'x'.repeat(limits.pageBytes / 2));
   const { result, pages } = read(replica, everything);
@@ -105,7 +105,7 @@ test('a page ends at its bytes too', () => {
 test.each<[string, Partial<RangeQuery>]>([
   ['as it is', {}],
   ['sorted', { sortOrder: 'descend' }],
-])('an answer that is too long is refused while it is read: %s', (_name, options) => {
+])('an oversized response is rejected while it is being read: %s', (_name, options) => {
   const replica = new FakeReplica();
   const value = Buffer.alloc(limits.pageBytes);
   const most = limits.etcdResponseBytes / value.length;
@@ -117,7 +117,7 @@ test.each<[string, Partial<RangeQuery>]>([
   expect(pages).toBe(most);
 });
 
-test('with a limit, only the best are kept and sorted, page by page', () => {
+test('with a limit, only the top candidates are kept and sorted for each page', () => {
   const replica = filled();
   const sort = vi.spyOn(Array.prototype, 'sort');
   read(replica, { ...everything, sortOrder: 'descend', sortTarget: 'mod', limit: 10 });
@@ -126,7 +126,7 @@ test('with a limit, only the best are kept and sorted, page by page', () => {
   expect(longest).toBe(limits.pageItems + 10);
 });
 
-test('versions of old that are only counted are not read', () => {
+test('old versions that are only counted are not read from storage', () => {
   const replica = filled();
   const old = { ...everything, revision: replica.machine.revision };
   for (let i = 0; i < keyCount; i++) put(replica, keyAt(i), 'new');
@@ -137,7 +137,7 @@ test('versions of old that are only counted are not read', () => {
   expect(replica.reads).toBe(reads + 10);
 });
 
-test('what changes meanwhile is not seen', () => {
+test('concurrent changes are not visible', () => {
   const replica = filled();
   const expected = replica.machine.range(everything);
   const at = replica.machine.revision;
@@ -151,7 +151,7 @@ test('what changes meanwhile is not seen', () => {
   expect(seen).toEqual({ result: expected, at, pages: 3 });
 });
 
-test('when its revision is compacted meanwhile, a read of the current one begins again', () => {
+test('a read of the current revision restarts if that revision is compacted', () => {
   const replica = filled();
   let compacted = false;
   const { result, at } = read(replica, everything, () => {
@@ -164,12 +164,12 @@ test('when its revision is compacted meanwhile, a read of the current one begins
   expect(at).toBe(replica.machine.revision);
 });
 
-test('a sorted read begins again, too', () => {
+test('a sorted read also restarts after a compaction', () => {
   const replica = filled();
   const query = { ...everything, sortOrder: 'descend', sortTarget: 'mod' } as const;
   let page = 0;
   const { result, at } = read(replica, query, () => {
-    // While values are read.
+    // Compact during the phase that reads the values.
     if (++page !== 4) return;
     put(replica, keyAt(0), 'new');
     replica.apply({ kind: 'compact', revision: replica.machine.revision });
@@ -178,7 +178,7 @@ test('a sorted read begins again, too', () => {
   expect(at).toBe(replica.machine.revision);
 });
 
-test('when that goes on, it is done in one piece', () => {
+test('after repeated compactions, the read is done in a single step', () => {
   const replica = filled();
   const { result, at } = read(replica, everything, () => {
     put(replica, keyAt(0), 'new');
@@ -188,7 +188,7 @@ test('when that goes on, it is done in one piece', () => {
   expect(at).toBe(replica.machine.revision);
 });
 
-test('a read of an old revision that is compacted meanwhile is refused', () => {
+test('a read of an old revision fails if that revision is compacted meanwhile', () => {
   const replica = filled();
   const query = { ...everything, revision: replica.machine.revision };
   const compact = () => {

@@ -1,4 +1,4 @@
-/** Ranges of many pages. test/protocols/etcd/fuzz compares short ones, and the refusals, with etcd's. */
+/** RangeStream over many pages. test/protocols/etcd/fuzz compares short ranges and errors with etcd. */
 import { beforeEach, expect, test } from 'vitest';
 import type { QuorateError } from '../../../src/base/errors.js';
 import { type Key, NO_LEASE } from '../../../src/base/ids.js';
@@ -27,7 +27,7 @@ function put(names: readonly string[], value: string): void {
   replica.apply({ kind: 'txn', compares: [], success, failure: [], ownsRecords: true });
 }
 
-/** A caller whose stream is full after its first message, until it reads the rest. */
+/** A client whose stream is full after the first message, until `readRest()` is called. */
 class SlowReader {
   readonly parts: RangeResponse[] = [];
   readonly call = streamingCall(replica, this, (thrown): void => this.call.stop(thrown as QuorateError));
@@ -66,7 +66,7 @@ class SlowReader {
   }
 }
 
-test('pages wait for the reader, are of one revision, and only the last has header and count', async () => {
+test('pages respect backpressure, share one revision, and only the last has the header and count', async () => {
   const { revision } = replica.machine;
   const reader = await new SlowReader().begun();
   expect(reader.parts).toHaveLength(1);
@@ -80,29 +80,32 @@ test('pages wait for the reader, are of one revision, and only the last has head
   ]);
 });
 
-test.each([5, limits.pageItems, limits.pageItems + 1, keys.length])('a limit of %i counts the rest', async (limit) => {
-  const reader = await new SlowReader({ limit }).begun();
-  await reader.readRest();
-  expect(reader.pairs).toEqual(pairs.slice(0, limit));
-  expect(reader.parts.at(-1)).toMatchObject({ count: String(keys.length), more: limit < keys.length });
-  expect(reader.parts.at(-1)?.kvs, 'the count comes with the last keys').not.toHaveLength(0);
-});
+test.each([5, limits.pageItems, limits.pageItems + 1, keys.length])(
+  'with a limit of %i, the count includes the remaining keys',
+  async (limit) => {
+    const reader = await new SlowReader({ limit }).begun();
+    await reader.readRest();
+    expect(reader.pairs).toEqual(pairs.slice(0, limit));
+    expect(reader.parts.at(-1)).toMatchObject({ count: String(keys.length), more: limit < keys.length });
+    expect(reader.parts.at(-1)?.kvs, 'the count comes with the last keys').not.toHaveLength(0);
+  },
+);
 
-test('large values make short pages', async () => {
+test('large values produce short pages', async () => {
   for (const key of ['a', 'b', 'c']) put([key], 'x'.repeat(limits.pageBytes / 2));
   const reader = await new SlowReader({ range_end: b('d') }).begun();
   await reader.readRest();
   expect(reader.parts.map(({ kvs }) => kvs.length)).toEqual([1, 1, 1]);
 });
 
-test('a compaction that passes its revision ends it', async () => {
+test("a compaction past the stream's revision ends it", async () => {
   const reader = await new SlowReader().begun();
   put(['later'], 'new');
   compact(replica, replica.machine.revision);
   expect(await reader.readRest()).toBe('REVISION_COMPACTED');
 });
 
-test('only a serializable one is answered without a quorum; the other waits until its caller goes', async () => {
+test('without a quorum, a serializable stream responds and a linearizable one waits until canceled', async () => {
   replica.quorum = false;
   const waiting = new SlowReader();
   await new SlowReader({ serializable: true }).begun();
@@ -111,7 +114,7 @@ test('only a serializable one is answered without a quorum; the other waits unti
   expect(replica.waiting).toBe(0);
 });
 
-test('reserved keys are left out for who may not see them, and one that began with them ends', async () => {
+test('reserved keys are omitted for unauthorized callers, and a stream that loses access to them ends', async () => {
   put(['/quorate/hidden'], 'x');
   const earlier = await new SlowReader().begun();
   new Users(replica).enable().change({ action: 'addRole', role: 'anonymous', grants: [parseGrant('key read *')] });

@@ -1,4 +1,4 @@
-/** Range over gRPC. What is said of etcd was seen on etcd 3.4.23, where no other version is named. */
+/** Range over gRPC. The expected behavior was observed on etcd 3.4.23, unless another version is named. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { kvService, type RangeRequestIn } from '../../../src/wire/proto/gen/etcd.js';
 import {
@@ -21,35 +21,35 @@ async function keys(more: RangeRequestIn): Promise<string> {
   return `${kvs.map(({ key }) => key.toString()).join()} of ${count}${flag ? ', more' : ''}`;
 }
 
-describe('what it answers', () => {
-  test('an empty store is at revision 1; the header names the member that answers', async () => {
+describe('a range response', () => {
+  test('of an empty store has revision 1 and the responding member in its header', async () => {
     const { header, kvs, count, more } = await api.client.call(kvService.range, { key: b('a') });
     expect(header).toEqual({ cluster_id: '77', member_id: '1', revision: '1', raft_term: '3' });
     expect([kvs, count, more]).toEqual([[], '0', false]);
   });
 
-  test('a key with all that is known of it', async () => {
+  test('includes all metadata of a key', async () => {
     await fill(api, 'a=1', 'a=2', 'b=3');
     const { kvs } = await api.client.call(kvService.range, { key: b('a') });
     expect(kvs).toEqual([{ key: b('a'), value: b('2'), create_revision: '2', mod_revision: '3', version: '2' }]);
     expect(kvs[0]?.lease).toBe('0');
   });
 
-  test('keys are bytes', async () => {
+  test('supports binary keys and values', async () => {
     await api.client.call(kvService.put, { key: Buffer.from([0xff, 0x00, 0x80]), value: Buffer.from([0xfe]) });
     const { kvs } = await api.client.call(kvService.range, { key: Buffer.from([0xff]), range_end: b('\0') });
     expect(kvs[0]?.key).toEqual(Buffer.from([0xff, 0x00, 0x80]));
     expect(kvs[0]?.value).toEqual(Buffer.from([0xfe]));
   });
 
-  test('an old revision under the current header', async () => {
+  test('for an old revision has the current revision in its header', async () => {
     await fill(api, 'a=1', 'a=2');
     const old = await api.client.call(kvService.range, { key: b('a'), revision: 2 });
     expect(shown(old.kvs)).toEqual(['a=1']);
     expect(old.header?.revision).toBe('3');
   });
 
-  test('an answer of more than a client message', async () => {
+  test('may exceed the request size limit', async () => {
     const value = Buffer.alloc(1 << 20);
     for (const key of ['k1', 'k2', 'k3', 'k4', 'k5']) await api.client.call(kvService.put, { key: b(key), value });
     const { kvs } = await api.client.call(kvService.range, keysFrom({}));
@@ -58,7 +58,9 @@ describe('what it answers', () => {
 });
 
 describe('options', () => {
-  /** As in the session with etcd that the expectations come from: created in key order, k1 changed at last. */
+  /**
+   * The same data as in the etcd session that produced the expectations: created in key order, with k1 modified last.
+   */
   beforeEach(() => fill(api, 'k1=d', 'k2=c', 'k3=b', 'k4=a', 'k5=e', 'k1=z'));
 
   test.each<[string, RangeRequestIn, string]>([
@@ -90,35 +92,35 @@ describe('options', () => {
     expect(await keys(request)).toBe(expected);
   });
 
-  test('keys only, sorted by the values that are left out', async () => {
+  test('keys_only can sort by the omitted values', async () => {
     const request = keysFrom({ keys_only: true, sort_target: Target.VALUE, sort_order: Order.DESCEND });
     const { kvs } = await api.client.call(kvService.range, request);
     expect(shown(kvs)).toEqual(['k1=', 'k5=', 'k2=', 'k3=', 'k4=']);
   });
 });
 
-describe('refusals', () => {
+describe('a range is rejected for', () => {
   const refusal = async (request: RangeRequestIn) => {
     const { code, text } = await api.client.failure(kvService.range, request);
     return `${code} ${text}`;
   };
 
-  test('no key, whatever else there is', async () => {
+  test('an empty key, before any other error', async () => {
     expect(await refusal({ range_end: b('z'), revision: 99 })).toBe('3 etcdserver: key is not provided');
   });
 
-  test('a sort that nobody knows (etcd 3.5; 3.4 overlooks an order and dies of a target)', async () => {
+  test('an unknown sort option (as in etcd 3.5; 3.4 ignores an unknown order and crashes on an unknown target)', async () => {
     expect(await refusal({ key: b('a'), sort_order: 7 as 0 })).toBe('3 etcdserver: invalid sort option');
     expect(await refusal({ key: b('a'), sort_target: 7 as 0 })).toBe('3 etcdserver: invalid sort option');
   });
 
-  test('a revision of the future, however far', async () => {
+  test('any future revision', async () => {
     const future = '11 etcdserver: mvcc: required revision is a future revision';
     expect(await refusal({ key: b('a'), revision: 2 })).toBe(future);
     expect(await refusal({ key: b('a'), revision: '9223372036854775807' })).toBe(future);
   });
 
-  test('a compacted revision, but not the one that it was compacted to', async () => {
+  test('a revision below the compacted revision', async () => {
     await fill(api, 'a=1', 'a=2', 'a=3');
     await api.client.call(kvService.compact, { revision: 3 });
     expect(await refusal({ key: b('a'), revision: 2 })).toBe(
@@ -129,7 +131,7 @@ describe('refusals', () => {
 });
 
 describe('consistency', () => {
-  test('a cut-off member answers serializable reads only', async () => {
+  test('a partitioned member serves only serializable reads', async () => {
     await fill(api, 'a=1');
     api.replica.quorum = false;
     const { kvs } = await api.client.call(kvService.range, { key: b('a'), serializable: true });
@@ -141,7 +143,7 @@ describe('consistency', () => {
     });
   });
 
-  test('no read makes an entry of the log', async () => {
+  test('reads do not append to the Raft log', async () => {
     await fill(api, 'a=1');
     const before = api.replica.submitted.length;
     await api.client.call(kvService.range, { key: b('a') });

@@ -1,4 +1,7 @@
-/** `npm run verify -- etcd-record`: asks the pinned etcd what the tests ask a member, and writes its answers into test/protocols/etcd/recorded. */
+/**
+ * `npm run verify -- etcd-record`: sends the tests' requests to the pinned etcd and writes its responses to
+ * test/protocols/etcd/recorded.
+ */
 import { buildEtcdctl } from '../../support/etcd-programs.js';
 import { compareCommands, recordingOf } from './commands/compare.js';
 import { missingEtcd, startPinnedEtcd } from './etcd-cluster.js';
@@ -12,7 +15,7 @@ import { type Store, withStore } from './store.js';
 record('gateway', await withStore(startPinnedEtcd(1), gatewayAnswers));
 record('refusals', await withStore(startPinnedEtcd(1), refusalAnswers));
 await besideOurs(async (etcd, ours) => (await fuzz(etcd, ours, { ...recordedRun, recording: true })).problems);
-// Each version of etcdctl prints in its own way, and the tests use the installed one.
+// Output differs between etcdctl versions, and the tests use the installed one.
 for (const etcdctl of [buildEtcdctl(), ...(missingEtcd() ? [] : ['etcdctl'])])
   await besideOurs(async (etcd, ours) => {
     const { transcript, differences } = await compareCommands(etcd, ours, { etcdctl, whole: false });

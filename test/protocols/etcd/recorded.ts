@@ -1,4 +1,4 @@
-/** What the pinned etcd has answered, for machines without it. `npm run verify -- etcd-record` asks it again. */
+/** Responses recorded from the pinned etcd, for hosts without it. `npm run verify -- etcd-record` updates them. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 
 export type Transcript<Answer> = [question: string, answer: Answer][];
@@ -18,7 +18,7 @@ export function recorded<Answer>(name: string): Transcript<Answer> {
   return lines.map((line) => JSON.parse(line) as [string, Answer]);
 }
 
-/** @throws when another question was recorded at that place */
+/** @throws if a different request was recorded at that position */
 export function answerAt<Answer>(transcript: Transcript<Answer>, at: number, question: string): Answer {
   const line = transcript[at];
   if (line?.[0] !== question) throw new Error(`"${question}" was not recorded here: run npm run verify -- etcd-record`);

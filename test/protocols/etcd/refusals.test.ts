@@ -4,6 +4,6 @@ import { recorded } from './recorded.js';
 import { refusalAnswers } from './refusals.js';
 import { withStore } from './store.js';
 
-test('calls that name nothing, or are wrong, are answered as by etcd', async () => {
+test('empty and invalid requests get the same responses as from etcd', async () => {
   expect(await withStore(startQuorate(1), refusalAnswers)).toEqual(recorded('refusals'));
 });

@@ -1,4 +1,7 @@
-/** Calls beside the fuzzer's: every method with requests that are empty, wrong or name nothing, and some that are right. */
+/**
+ * Requests that complement the fuzzer: every method with empty, invalid and unresolvable requests, plus a few valid
+ * ones.
+ */
 import {
   authService,
   clusterService,
@@ -22,7 +25,7 @@ const key = Buffer.from('refused');
 const other = Buffer.from('other');
 const leaderKey = { name: key, key, rev: 1, lease: 12345 };
 
-/** The calls of each row, in order. Nothing here depends on how many members there are. */
+/** Each row has a method and its requests, in order. None depends on the number of members. */
 const rows: readonly Row[] = [
   [kvService.range, {}, { key, sort_order: 1 }, { key, revision: 1 << 30 }],
   [kvService.put, {}, { key, ignore_value: true }, { key, ignore_value: true, value: key }],
@@ -80,7 +83,7 @@ const rows: readonly Row[] = [
   [authService.roleRevokePermission, {}, { role: 'nothing', key }],
 ];
 
-/** Revisions of a new store count from 1 in both. */
+/** Both stores are new, so their revisions start at 1. */
 const references = new References(0);
 
 export async function refusalAnswers({ endpoints: [endpoint = ''] }: Store): Promise<Transcript<Canonical>> {
@@ -98,7 +101,7 @@ export async function refusalAnswers({ endpoints: [endpoint = ''] }: Store): Pro
   }
 }
 
-/** Names, addresses and hashes are each store's own. */
+/** Masks names, addresses and hashes, which differ between stores. */
 function masked(answer: Canonical): Canonical {
   const fields = Object.entries(answer).filter(([name]) => name !== 'hash');
   return Object.fromEntries(fields.map(([name, value]) => [name, name === 'members' ? 'masked' : value]));

@@ -1,4 +1,7 @@
-/** What etcd has no answer to compare with: reserved keys, rights that go while a call lasts, a member that lags. */
+/**
+ * Permission cases that cannot be compared with etcd: reserved keys, permissions revoked mid-call, and a lagging
+ * member.
+ */
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { type Key, NO_LEASE } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
@@ -41,7 +44,7 @@ function put(keys: readonly string[], lease = NO_LEASE): void {
   expect(result.kind).toBe('txn');
 }
 
-/** What the member learns when it next catches up. */
+/** Applies `change` when the member next catches up. */
 function onItsWay(change: () => void): void {
   const barrier = api.replica.readBarrier.bind(api.replica);
   vi.spyOn(api.replica, 'readBarrier').mockImplementationOnce((deadline, done) =>
@@ -52,7 +55,7 @@ function onItsWay(change: () => void): void {
   );
 }
 
-test('all keys are those outside the reserved root, in pages, counts, sorts and txns', async () => {
+test('a request for all keys excludes reserved keys from pages, counts, sorts and txns', async () => {
   for (let i = 0; i < limits.pageItems; i++) put([`/a${i}`]);
   put(['z']);
   put([hidden]);
@@ -76,7 +79,7 @@ test('all keys are those outside the reserved root, in pages, counts, sorts and 
   expect(await act('get', hidden)).toBe(`7 ${denied}`);
 });
 
-test('leases and elections show no reserved key', async () => {
+test('leases and elections do not reveal reserved keys', async () => {
   const { act } = connect(users.with('key readwrite *'));
   for (const id of ['1', '2']) await act('lease-grant', id);
   put([hidden, 'a'], leaseIdOf('1'));
@@ -88,7 +91,7 @@ test('leases and elections show no reserved key', async () => {
   expect(await observed).toBe('ok /z=1');
 });
 
-test('a watch from before users were on goes on with what callers without a name may see', async () => {
+test('a watch opened before authentication was enabled continues with anonymous permissions', async () => {
   users.change({ action: 'disable' });
   users.grant('anonymous', 'key read /*');
   const [stays, goes] = [connect(), connect()];
@@ -100,7 +103,7 @@ test('a watch from before users were on goes on with what callers without a name
   expect(await goes.act('next')).toBe('14 etcdserver: user name is empty');
 });
 
-test('history that was gathered for an administrator is read again when it is none any more', async () => {
+test('history buffered for an administrator is reread after the admin permission is revoked', async () => {
   for (const key of ['a', 'b', 'c']) put([hidden, key]);
   const { name, act } = connect(users.with('key read *', 'admin'));
   const { onChanges } = WatchedRange.prototype;
@@ -115,7 +118,7 @@ test('history that was gathered for an administrator is read again when it is no
   expect(events).toEqual(['a=1', 'b=1', 'c=1']);
 });
 
-test('a watch of the future keeps its start when its range narrows', async () => {
+test('a watch from a future revision keeps its start when its range narrows', async () => {
   const { name, act } = connect(users.with('key read *', 'admin'));
   await act('watch', '*', String(api.replica.machine.revision + 2));
   users.revoke(name, 'admin');
@@ -123,7 +126,7 @@ test('a watch of the future keeps its start when its range narrows', async () =>
   expect(await act('next')).toBe('#0 due=1');
 });
 
-test('one watch is cancelled, and the other goes on', async () => {
+test('revoking a grant cancels only the affected watch', async () => {
   const { name, act } = connect(users.with('key read a', 'key read b'));
   for (const key of ['a', 'b']) await act('watch', key);
   users.revoke(name, 'key read a');
@@ -132,7 +135,7 @@ test('one watch is cancelled, and the other goes on', async () => {
   expect(await act('next')).toBe('#1 b=1');
 });
 
-test('a watch waits for a grant that is on its way, and those behind it keep their order', async () => {
+test('a watch waits for a grant that is still replicating, and later requests keep their order', async () => {
   const { name, secret } = users.with('key read b');
   onItsWay(() => users.grant(name, 'key read a'));
   const body = ['a', 'c', 'b'].map((key) => JSON.stringify({ create_request: { key: btoa(key) } })).join('');
@@ -154,14 +157,14 @@ test('a watch waits for a grant that is on its way, and those behind it keep the
   ).toEqual(['0', '-1', '1']);
 });
 
-test('a stream of watches waits for a login that is on its way', async () => {
+test('a watch stream waits for a token that is still replicating', async () => {
   const { name } = users.with('key read a');
   const token = { user: name, name: 't', sha256: tokenHash('new'), grants: [], expiresAtMs: Date.now() + 60_000 };
   onItsWay(() => users.change({ action: 'addToken', ...token }));
   expect(await connect({ secret: 'new' }).act('watch', 'a')).toBe('#0 created');
 });
 
-test('who waits for a lock or an election, or observes, is sent away when the grant goes', async () => {
+test('lock waiters, candidates and observers are denied when their grant is revoked', async () => {
   const { name, wire, act } = connect(users.with('key read l/*', 'key write l/*'));
   for (const id of ['1', '2', '3']) await act('lease-grant', id);
   await act('lock', 'l', '1');
@@ -176,7 +179,7 @@ test('who waits for a lock or an election, or observes, is sent away when the gr
   expect(api.replica.hub.size).toBe(0);
 });
 
-test('a password or permission past its limit does not reach the log', async () => {
+test('an oversized password or permission does not reach the log', async () => {
   const { name, act } = connect(users.with('admin'));
   expect(await act('user-add', 'bob', 'x'.repeat(1_025))).toBe(
     '3 etcdserver: password must have at most 1024 characters',

@@ -1,24 +1,24 @@
 import { until } from '../../support/until.js';
 
-/** What the comparisons need to know of a key-value store that speaks etcd's API. */
+/** A key-value store that speaks etcd's API, as the comparisons see it. */
 export interface Store {
   readonly name: string;
   /** host:port of every member. */
   readonly endpoints: readonly string[];
-  /** Of their processes, in the same order. */
+  /** The members' pids, in the same order. */
   readonly pids: readonly number[];
-  /** The end of what its processes have printed. */
+  /** The tail of its processes' output. */
   readonly output: string;
   stop(): Promise<void>;
 }
 
-/** Stops the store when it has been used, whatever happens. */
+/** Runs `use` and then stops the store, even on failure. */
 export async function withStore<T>(starting: Promise<Store>, use: (store: Store) => Promise<T>): Promise<T> {
   const store = await starting;
   return use(store).finally(() => store.stop());
 }
 
-/** The process of the member that leads. */
+/** Returns the pid of the leader. */
 export function leaderPid({ endpoints, pids }: Store): Promise<number> {
   return until('a member leads', async () => pids[(await Promise.all(endpoints.map(leads))).indexOf(true)]);
 }

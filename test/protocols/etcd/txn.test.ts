@@ -1,4 +1,4 @@
-/** Txn over gRPC. What is said of etcd was seen on etcd 3.4.23. */
+/** Txn over gRPC. The expected behavior was observed on etcd 3.4.23. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type CompareIn, kvService, leaseService, type RequestOpIn } from '../../../src/wire/proto/gen/etcd.js';
 import {
@@ -20,8 +20,8 @@ const nested = (success: RequestOpIn[], compare: CompareIn[] = [], failure: Requ
   request_txn: { compare, success, failure },
 });
 
-describe('answers', () => {
-  test('in operation order, with the revision that was there before the first change and after it', async () => {
+describe('a txn', () => {
+  test('returns responses in operation order, with the old revision before the first change and the new one after it', async () => {
     await fill(api, 'a=1');
     const { header, succeeded, responses } = await txn(api, [
       rangeOp('a'),
@@ -57,14 +57,14 @@ describe('answers', () => {
     expect(shown(old?.response_range?.kvs ?? [])).toEqual(['a=1']);
   });
 
-  test('a range before the first change has the revision before it, inside a nested txn too', async () => {
+  test('gives a range before the first change the old revision, also in a nested txn', async () => {
     const { responses } = await txn(api, [nested([rangeOp('a'), putOp('a'), rangeOp('a')])]);
     const [before, , after] = responses[0]?.response_txn?.responses ?? [];
     expect(before?.response_range?.header).toEqual({ revision: '1' });
     expect(after?.response_range?.header).toEqual({ revision: '2' });
   });
 
-  test('the other branch when a compare does not hold', async () => {
+  test('runs the failure branch if a compare fails', async () => {
     const exists = { target: Target.VERSION, result: Result.GREATER, key: b('a'), version: 0 };
     const first = await txn(api, [putOp('then')], [exists], [putOp('a')]);
     expect([first.succeeded, first.responses.length]).toEqual([false, 1]);
@@ -72,11 +72,11 @@ describe('answers', () => {
     expect(stored(api)).toEqual(['a=', 'then=']);
   });
 
-  test('an empty txn succeeds', async () => {
+  test('succeeds if it is empty', async () => {
     expect(await txn(api, [])).toMatchObject({ succeeded: true, responses: [], header: { revision: '1' } });
   });
 
-  test('nested ones are decided on the state before all of them', async () => {
+  test('evaluates nested compares against the state before the txn', async () => {
     const missing = { target: Target.VERSION, result: Result.EQUAL, key: b('a'), version: 0 };
     const { responses } = await txn(api, [putOp('a', '1'), nested([putOp('b')], [missing], [putOp('c')])]);
     expect(responses[1]?.response_txn?.succeeded).toBe(true);
@@ -129,7 +129,7 @@ describe('compares', () => {
   });
 });
 
-describe('refused whole', () => {
+describe('validation of a whole txn', () => {
   const future = { code: 11, text: 'etcdserver: mvcc: required revision is a future revision' };
   const compacted = { code: 11, text: 'etcdserver: mvcc: required revision has been compacted' };
   const keyNotFound = { code: 3, text: 'etcdserver: key not found' };
@@ -138,7 +138,7 @@ describe('refused whole', () => {
   const duplicate = { code: 3, text: 'etcdserver: duplicate key given in txn request' };
   const noLease = { code: 5, text: 'etcdserver: requested lease not found' };
 
-  test('a range at a future or compacted revision, before and after a put, nested too', async () => {
+  test('rejects a range at a future or compacted revision, before or after a put, also when nested', async () => {
     await fill(api, 'a=1', 'a=2', 'a=3');
     await api.client.call(kvService.compact, { revision: 3 });
     expect(await refusedTxn(api, [putOp('b'), rangeOp('a', { revision: 99 })])).toEqual(future);
@@ -148,16 +148,16 @@ describe('refused whole', () => {
     expect(await refusedTxn(api, [putOp('b'), rangeOp('a', { revision: -5 })])).toEqual(compacted);
   });
 
-  test('not for what the branch not taken asks for', async () => {
+  test('ignores the revisions in the branch that is not taken', async () => {
     expect((await txn(api, [putOp('b')], [], [rangeOp('a', { revision: 99 })])).header?.revision).toBe('2');
   });
 
-  test('read-only ones likewise', async () => {
+  test('applies to read-only txns too', async () => {
     expect(await refusedTxn(api, [rangeOp('a', { revision: 99 })])).toEqual(future);
     expect(await refusedTxn(api, [rangeOp('a', { revision: -5 })])).toEqual(compacted);
   });
 
-  test('puts that lone puts are refused for', async () => {
+  test('rejects the same puts as a standalone Put', async () => {
     expect(await refusedTxn(api, [putOp('b'), putOp('a', '', { lease: 77 })])).toEqual(noLease);
     expect(await refusedTxn(api, [putOp('a', '', { ignore_value: true })])).toEqual(keyNotFound);
     expect(await refusedTxn(api, [putOp('a', 'x', { ignore_value: true })])).toMatchObject({
@@ -165,21 +165,21 @@ describe('refused whole', () => {
     });
   });
 
-  test('the key counts before the lease, and all puts before all ranges', async () => {
+  test('checks the key before the lease, and all puts before all ranges', async () => {
     expect(await refusedTxn(api, [putOp('a', '', { ignore_value: true, lease: 99 })])).toEqual(keyNotFound);
     expect(await refusedTxn(api, [rangeOp('a', { revision: 99 }), putOp('a', '', { lease: 77 })])).toEqual(noLease);
     const inner = nested([rangeOp('a', { revision: 99 })]);
     expect(await refusedTxn(api, [inner, nested([putOp('a', '', { lease: 77 })])])).toEqual(noLease);
   });
 
-  test('no key anywhere, and an operation that is none', async () => {
+  test('rejects an empty key anywhere, and an empty operation', async () => {
     for (const operation of [putOp(''), rangeOp(''), deleteOp('', 'z'), nested([putOp('')])])
       expect(await refusedTxn(api, [operation])).toEqual(noKey);
     expect(await refusedTxn(api, [], [{ target: Target.VERSION }])).toEqual(noKey);
     expect(await refusedTxn(api, [{}])).toEqual(keyNotFound);
   });
 
-  test('more than 128 in a list; inside a nested one what the longest list around it leaves', async () => {
+  test("rejects more than 128 operations, where a nested txn gets what its parent's longest list leaves", async () => {
     expect((await txn(api, many(128, putOp))).responses).toHaveLength(128);
     expect(await refusedTxn(api, many(129, putOp))).toEqual(tooMany);
     expect(await refusedTxn(api, many(129, rangeOp))).toEqual(tooMany);
@@ -190,7 +190,7 @@ describe('refused whole', () => {
     expect((await txn(api, [...many(127, rangeOp), nested([])])).responses).toHaveLength(128);
   });
 
-  test('the same key twice', async () => {
+  test('rejects duplicate keys', async () => {
     expect(await refusedTxn(api, [putOp('a'), putOp('a')])).toEqual(duplicate);
     expect(await refusedTxn(api, [putOp('b'), deleteOp('a', 'c')])).toEqual(duplicate);
     expect(await refusedTxn(api, [putOp('a'), nested([], [], [putOp('a')])])).toEqual(duplicate);
@@ -198,7 +198,7 @@ describe('refused whole', () => {
     expect((await txn(api, [putOp('a')], [], [putOp('a')])).succeeded).toBe(true);
   });
 
-  test('more than 1.5 MiB in all', async () => {
+  test('rejects more than 1.5 MiB in total', async () => {
     const half = 'x'.repeat(800_000);
     expect(await refusedTxn(api, [putOp('a', half), putOp('b', half)])).toEqual({
       code: 3,
@@ -206,14 +206,14 @@ describe('refused whole', () => {
     });
   });
 
-  test('a write among the keys of the native API, on whatever branch', async () => {
+  test('rejects a write to native keys in any branch', async () => {
     const failure = await refusedTxn(api, [nested([], [], [putOp('/quorate/x')])]);
     expect(failure).toMatchObject({ code: 3, text: expect.stringMatching(/^etcdserver: /) });
   });
 });
 
-describe('reads', () => {
-  test('a txn that changes nothing makes no entry of the log, nested or not', async () => {
+describe('a read-only txn', () => {
+  test('does not append to the Raft log, even if nested', async () => {
     await fill(api, 'a=1');
     const before = api.replica.submitted.length;
     const { responses } = await txn(api, [rangeOp('a'), nested([rangeOp('a')])]);
@@ -222,7 +222,7 @@ describe('reads', () => {
     expect(api.replica.submitted).toHaveLength(before);
   });
 
-  test('a cut-off member answers it if all of its ranges are serializable', async () => {
+  test('is served by a partitioned member if all its ranges are serializable', async () => {
     await fill(api, 'a=1');
     api.replica.quorum = false;
     const serializable = rangeOp('a', { serializable: true });
@@ -232,7 +232,7 @@ describe('reads', () => {
     expect(failure).toMatchObject({ code: 14, text: 'etcdserver: request timed out' });
   });
 
-  test('one with compares alone is never answered from an old state, though etcd may do so', async () => {
+  test('with only compares is always linearizable, unlike in etcd', async () => {
     api.replica.quorum = false;
     const request = { compare: [{ target: Target.VERSION, result: Result.EQUAL, key: b('a'), version: 0 }] };
     const failure = await api.client.failureWithin(1_500, kvService.txn, request);

@@ -1,4 +1,4 @@
-/** etcd's API on a fake member with timing of the test's choice, and a client that speaks to it as any etcd client would. */
+/** The etcd API on a fake member with configurable timing, and a plain gRPC client for it. */
 import {
   type CallOptions,
   Client,
@@ -87,7 +87,7 @@ export class EtcdPort {
     });
   }
 
-  /** "code text" of the call's failure. */
+  /** Makes a call that must fail and returns "code message". */
   async failure<Req extends object>(
     method: Method<Req, object, object, object>,
     request: Req,
@@ -112,7 +112,7 @@ export class EtcdPort {
     return Number(header?.revision);
   }
 
-  /** The keys from here to the end, with their values. */
+  /** Returns all keys as `key=value`. */
   async keys(): Promise<string[]> {
     const { kvs } = await this.call(kvService.range, { key: Buffer.of(0), range_end: Buffer.of(0) });
     return kvs.map(({ key, value }) => `${key}=${value}`);
@@ -152,7 +152,7 @@ export class EtcdPort {
     return new Received(call);
   }
 
-  /** The status of a stream that is sent bytes which are no message. */
+  /** Sends undecodable bytes on a stream and returns its status. */
   garbage(path: string): Promise<string> {
     const call = this.client.makeBidiStreamRequest(path, bytes, bytes, new Metadata());
     this.open.add(call);
@@ -160,12 +160,12 @@ export class EtcdPort {
     return new Received(call).end();
   }
 
-  /** Calls that the member has not answered yet. */
+  /** The number of calls that are still open on the member. */
   get openCalls(): number {
     return this.calls.open.size;
   }
 
-  /** As a member that stops does. */
+  /** Ends all streams, as on member shutdown. */
   stopStreams(): void {
     this.calls.stopStreams(stoppingError());
   }
@@ -182,10 +182,10 @@ export function statusText({ code, details }: ServiceError): string {
   return `${code} ${details}`;
 }
 
-/** What a stream has said so far. */
+/** The messages received on a stream so far. */
 export class Received<Message> {
   readonly messages: Message[] = [];
-  /** "code text" of its end; "end" for one without an error. */
+  /** "code message" if the stream ended with an error, or "end" if it ended normally. */
   ended: string | undefined;
 
   constructor(private readonly call: ClientReadableStream<Message>) {
@@ -198,9 +198,9 @@ export class Received<Message> {
     });
   }
 
-  /** The next messages, as many as asked for, in order. */
+  /** Waits for the next `count` messages and removes them from the buffer. */
   async take(count: number): Promise<Message[]> {
-    await until(`${count} messages are there`, () => this.messages.length >= count);
+    await until(`${count} messages have arrived`, () => this.messages.length >= count);
     return this.messages.splice(0, count);
   }
 
@@ -221,7 +221,7 @@ export class Received<Message> {
   }
 }
 
-/** A text that stands for itself as key; ranges as "a..b", prefixes as "a*". */
+/** Parses a single key ("a"), a range ("a..b") or a prefix ("a*"). */
 function rangeOf(keys: string): { key: Buffer; range_end?: Buffer } {
   const [key = '', end] = keys.split('..');
   if (end !== undefined) return { key: Buffer.from(key), range_end: end === '' ? Buffer.of(0) : Buffer.from(end) };
@@ -245,7 +245,7 @@ export class WatchClient extends Received<WatchResponse> {
     this.send({ create_request: { ...rangeOf(keys), ...options } });
   }
 
-  /** Creates a watch and takes the answer, which must be the next message. */
+  /** Creates a watch and consumes the confirmation, which must be the next message. */
   async created(keys: string, options: WatchCreateRequestIn = {}): Promise<string> {
     this.create(keys, options);
     const [answer] = await this.take(1);
@@ -265,19 +265,19 @@ export class WatchClient extends Received<WatchResponse> {
     this.duplex.end();
   }
 
-  /** The next messages in short. */
+  /** Returns the next `count` messages in their short form. */
   async next(count: number): Promise<string[]> {
     return (await this.take(count)).map(short);
   }
 }
 
-/** Compacts at once; `revision` must not be in the future. */
+/** Compacts synchronously. `revision` must not be in the future. */
 export function compact(replica: FakeReplica, revision: number): void {
   const { result } = replica.apply({ kind: 'compact', revision: revisionOf(revision) });
   if (result.kind === 'error') throw new Error(result.message);
 }
 
-/** A message on one line: "0@5 a=1 -b", "1@7 created"; what stands in brackets is the version before. */
+/** Formats a message on one line, such as "0@5 a=1 -b" or "1@7 created". Previous values are in brackets. */
 export function short(message: WatchResponse | undefined): string {
   if (!message) return 'nothing';
   const words = [`${message.watch_id}@${message.header?.revision ?? '?'}`];

@@ -1,4 +1,4 @@
-/** What etcd's watches do with much: large revisions, slow callers, members that have lost their leader. */
+/** etcd watches under stress: large revisions, slow clients and leader loss. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { keyOfText, NO_LEASE } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
@@ -20,7 +20,7 @@ describe('over the wire', () => {
 
   afterEach(() => etcd.stop());
 
-  /** One revision of about so many bytes. */
+  /** Writes about `bytes` bytes in a single revision. */
   function putMuch(bytes: number, prefix = 'k', value = Buffer.alloc(1 << 16, '.')): void {
     const success: Operation[] = [];
     for (let i = 0; i * value.length < bytes; i++) {
@@ -30,7 +30,7 @@ describe('over the wire', () => {
     etcd.replica.apply({ kind: 'txn', compares: [], success, failure: [] });
   }
 
-  it('a revision stays whole, however large', async () => {
+  it('a revision is sent in one message, however large', async () => {
     const watch = etcd.watch();
     await watch.created('k*');
     putMuch(5 << 20);
@@ -41,7 +41,7 @@ describe('over the wire', () => {
     expect(message?.fragment).toBe(false);
   });
 
-  it('unless the caller takes fragments: all but the last say that more follows', async () => {
+  it('a revision is fragmented on request, with the fragment flag on all but the last message', async () => {
     const watch = etcd.watch();
     await watch.created('k*', { fragment: true });
     putMuch(5 << 20);
@@ -54,7 +54,7 @@ describe('over the wire', () => {
       const { length } = WatchResponse.encode(message);
       expect(length).toBeLessThan(limits.watchFragmentBytes);
     }
-    // As full as they may be.
+    // Each fragment is as full as the limit allows.
     expect(messages[0]?.events.length).toBe(31);
     await etcd.put('k', 'small');
     expect(await watch.next(1)).toEqual(['0@3 k=small']);
@@ -73,7 +73,7 @@ describe('over the wire', () => {
     ]);
   });
 
-  it('a caller that does not read holds up neither the member nor other callers, and misses nothing (etcd #17529)', async () => {
+  it('a client that does not read blocks neither the member nor other clients, and misses nothing (etcd #17529)', async () => {
     const slow = etcd.watch();
     const quick = etcd.watch();
     await slow.created('k');
@@ -94,7 +94,7 @@ describe('over the wire', () => {
     expect(events('1')[299]?.prev_kv?.mod_revision).toBe('300');
   });
 
-  it('a stream that needs a leader is refused where there has been none for long', async () => {
+  it('a stream that requires a leader is rejected after a long time without one', async () => {
     etcd.replica.loseLeader();
     const watch = etcd.watch({ hasleader: 'true' });
     expect(await watch.end()).toBe('14 etcdserver: no leader');
@@ -102,7 +102,7 @@ describe('over the wire', () => {
     await etcd.watch({ hasleader: 'false' }).created('a');
   });
 
-  it('a stream that needs a leader ends when the member has lost it, and only such a stream', async () => {
+  it('only streams that require a leader end when the member loses it', async () => {
     const watch = etcd.watch({ hasleader: 'true' });
     const other = etcd.watch();
     await watch.created('a');
@@ -129,11 +129,11 @@ describe('over the wire', () => {
     await until('no watch is left', () => etcd.replica.hub.size === 0);
   });
 
-  it('bytes that are no request end the stream with an error that says so', async () => {
+  it('undecodable bytes end the stream with a descriptive error', async () => {
     expect(await etcd.garbage('/etcdserverpb.Watch/Watch')).toMatch(/^3 etcdserver: cannot decode the request/);
   });
 
-  it('many keys deleted at once come in one message with what they were', async () => {
+  it('a large range deletion arrives in one message, with previous values', async () => {
     for (let i = 0; i < 30; i++) putMuch(700, `${i}-`, Buffer.from('before!'));
     const watch = etcd.watch();
     await watch.created('..', { prev_kv: true });
@@ -157,7 +157,7 @@ describe('over the wire', () => {
   });
 });
 
-describe('a stream whose caller is slow', () => {
+describe('a stream with a slow client', () => {
   let replica: FakeReplica;
   let stream: TestStream;
   let watches: EtcdWatchStream;
@@ -203,7 +203,7 @@ describe('a stream whose caller is slow', () => {
 
   const heard = (): string[] => stream.messages.splice(0).map((message) => short(WatchResponse.decode(message)));
 
-  it('is sent no more than its queue and what was on its way', async () => {
+  it('buffers no more than its queue limit plus the data in flight', async () => {
     stream.capacity = 10_000;
     create('a');
     create('b');
@@ -224,14 +224,14 @@ describe('a stream whose caller is slow', () => {
       stream.drain();
       await turns(3);
     }
-    // What is gathered for a message on the way back is bounded, too.
+    // The events gathered for a catch-up message are bounded too.
     expect(stream.peak).toBeLessThan(10_000 + limits.watchHeldBytes);
     expect(revisions[0]).toEqual(Array.from({ length: 200 }, (_, i) => 2 * i + 2));
     expect(revisions[1]).toEqual(Array.from({ length: 200 }, (_, i) => 2 * i + 3));
     expect(heldUp).toBe(false);
   });
 
-  it('hears of a compaction that overtook it, when it reads on', async () => {
+  it('learns of a compaction that overtook it when it resumes reading', async () => {
     stream.capacity = 10;
     create('a');
     put('a', '.'.repeat(5_000));
@@ -244,7 +244,7 @@ describe('a stream whose caller is slow', () => {
     expect(heard()).toEqual(['0@0 canceled compacted 3']);
   });
 
-  it('is told of progress only when it has read everything', async () => {
+  it('gets a progress notification only after it has read all events', async () => {
     create('a');
     put('a', '1');
     stream.capacity = 1;
@@ -260,7 +260,7 @@ describe('a stream whose caller is slow', () => {
     expect(heard()).toEqual(['0@4 a=3', '-1@4']);
   });
 
-  it('is answered in order what it asked while nothing could be said', async () => {
+  it('gets responses in order to requests sent during backpressure', async () => {
     stream.capacity = 1;
     create('a');
     create('b');
@@ -276,7 +276,7 @@ describe('a stream whose caller is slow', () => {
     expect(told).toEqual(['1@1 created', '1@2 b=1', '-1@2']);
   });
 
-  it('still gets what was gathered when a compaction ends the watch', async () => {
+  it('still gets its buffered events when a compaction ends the watch', async () => {
     holdClock();
     for (const value of ['1', '2', '3']) put('a', value.repeat(5_000));
     const { history } = replica.hub;
@@ -300,7 +300,7 @@ describe('a stream whose caller is slow', () => {
     expect(heard()).toEqual(['0@4 created', `0@2 a=${'1'.repeat(5_000)}`, '0@0 canceled compacted 4']);
   });
 
-  it('gets a large revision before the next one, though it is encoded in turns', async () => {
+  it('gets a large revision before the next one, although it is encoded over several turns', async () => {
     for (let i = 0; i < 700; i++) put(`a${String(i).padStart(3, '0')}`, 'before');
     create('a', { range_end: Buffer.from('b'), prev_kv: true });
     create('a', { range_end: Buffer.from('b') });
@@ -327,7 +327,7 @@ describe('a stream whose caller is slow', () => {
     expect(messages.at(-1)).toMatchObject({ watch_id: '-1', header: { revision: '703' } });
   });
 
-  it('gets the rest of a revision in fragments as it reads', async () => {
+  it('gets the remaining fragments of a revision as it reads', async () => {
     create('a', { range_end: Buffer.from('b'), fragment: true });
     stream.capacity = 1_000;
     const [lease, no] = [NO_LEASE, { prevKv: false, ignoreValue: false, ignoreLease: false }];
@@ -350,7 +350,7 @@ describe('a stream whose caller is slow', () => {
     expect(seen).toEqual(['1 ', '2 a0 ...', '2 a1 ...', '2 a2 ...', '2 a3 ...', '2 a4 ...', '2 a5', '3 a']);
   });
 
-  it('serves its watches in turn', async () => {
+  it('serves its watches round-robin', async () => {
     stream.capacity = 1;
     for (const key of ['a', 'b', 'c']) {
       create(key);

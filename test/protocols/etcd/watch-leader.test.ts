@@ -3,12 +3,12 @@ import { checkLeader, LeaderMonitor } from '../../../src/protocols/etcd/watch-le
 import { FakeReplica } from '../../support/fake-replica.js';
 
 /** etcd ends streams after three election timeouts without a leader. */
-describe('streams that need a leader', () => {
+describe('streams that require a leader', () => {
   let replica: FakeReplica;
   let monitor: LeaderMonitor;
   const lost = vi.fn();
 
-  /** @param hasLeader what the caller says in its metadata */
+  /** @param hasLeader the values of the `hasleader` metadata key */
   function caller(...hasLeader: string[]) {
     return { replica, metadata: { get: (key: string) => (key === 'hasleader' ? hasLeader : []) }, fail: lost };
   }
@@ -25,14 +25,14 @@ describe('streams that need a leader', () => {
     replica.hub.close();
   });
 
-  /** A second passes, and nothing was heard of a leader for so long. */
+  /** Advances one second, with the last leader contact this long ago. */
   function second(leaderContactAgeMs: number): void {
     replica.leader = undefined;
     replica.leaderContactAgeMs = leaderContactAgeMs;
     vi.advanceTimersByTime(1_000);
   }
 
-  it('end when there has been none for three seconds, once', () => {
+  it('end once, after three seconds without a leader', () => {
     monitor.watch(caller('true'));
     second(1_400);
     second(2_400);
@@ -45,7 +45,7 @@ describe('streams that need a leader', () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 
-  it('hear nothing once they have ended, and others never do', () => {
+  it('are not monitored after they end, and other streams never are', () => {
     monitor.watch(caller('true')).cancel();
     monitor.watch(caller());
     expect(vi.getTimerCount()).toBe(0);
@@ -53,7 +53,7 @@ describe('streams that need a leader', () => {
     expect(lost).not.toHaveBeenCalled();
   });
 
-  it('begin during an election, too, as calls do, and have as long as the others', () => {
+  it('can start during an election and get the same grace period', () => {
     second(500);
     expect(checkLeader(caller('true'))).toBe(true);
     monitor.watch(caller('true'));
@@ -63,7 +63,7 @@ describe('streams that need a leader', () => {
     expect(lost).toHaveBeenCalledOnce();
   });
 
-  it('are refused where there has been none for long', () => {
+  it('are rejected after a long time without a leader', () => {
     replica.loseLeader();
     expect(() => monitor.watch(caller('true'))).toThrow('etcdserver: no leader');
   });

@@ -1,6 +1,7 @@
 /**
- * Streams with several watches against a model: random changes, compactions, slow callers, cancels and progress requests. etcd's published guarantees
- * (ordered, unique, reliable, atomic, resumable, bookmarkable) are checked on every message.
+ * Model-based test of multiplexed watches with random changes, compactions, slow clients, cancellations and progress
+ * requests. Every message is checked against etcd's documented guarantees: ordered, unique, reliable, atomic, resumable
+ * and bookmarkable.
  */
 import { describe, expect, it } from 'vitest';
 import { type Key, keyOfText, NO_LEASE } from '../../../src/base/ids.js';
@@ -14,7 +15,7 @@ import { streamingCall } from '../../support/streaming-call.js';
 import { TestStream, turns } from '../quorate/watch-fixture.js';
 import { compact } from './watch-fixture.js';
 
-/** One event as the model and a message show it. */
+/** An event in the form shared by the model and the messages. */
 interface Told {
   readonly revision: number;
   readonly text: string;
@@ -22,17 +23,17 @@ interface Told {
 
 interface Model {
   readonly start: number;
-  /** Exclusive; undefined: one key. */
+  /** The start of the key range. `end` is exclusive, or undefined for a single key. */
   readonly key: string;
   readonly end: string | undefined;
   readonly puts: boolean;
   readonly deletes: boolean;
   readonly previous: boolean;
   readonly told: Told[];
-  /** Progress said that everything up to here was told. */
+  /** The revision up to which all events must have been delivered. */
   bookmark: number;
   over: 'cancelled' | 'compacted' | undefined;
-  /** A revision of which fragments are still to come. */
+  /** The revision whose remaining fragments are still pending. */
   open: number | undefined;
 }
 
@@ -180,7 +181,7 @@ class World {
       else if (watch.previous && original?.before !== undefined)
         expect(revision).toBeLessThanOrEqual(this.replica.machine.compactedRevision);
     }
-    // Told whole: the next message is about a later revision, unless this one is a fragment.
+    // Revisions are atomic, so the next message has a later revision unless this one is a fragment.
     const last = watch.told.at(-1)?.revision ?? 0;
     watch.bookmark = Math.max(watch.bookmark, message.fragment ? last - 1 : last);
     this.complete(watch, message.fragment ? last - 1 : header);
@@ -193,7 +194,7 @@ class World {
     this.complete(watch, revision);
   }
 
-  /** Everything up to here was told, each once and in order. */
+  /** Asserts that all events up to `upTo` were delivered exactly once and in order. */
   complete(watch: Model, upTo: number): void {
     const due = this.history.filter(
       ({ revision, key, deleted }) =>
@@ -239,5 +240,5 @@ async function run(seed: number, steps: number): Promise<void> {
 }
 
 describe('streams of many watches', () => {
-  it.each(Array.from({ length: 8 }, (_, i) => i + 1))('keep what etcd guarantees (seed %i)', (seed) => run(seed, 400));
+  it.each(Array.from({ length: 8 }, (_, i) => i + 1))("uphold etcd's guarantees (seed %i)", (seed) => run(seed, 400));
 });

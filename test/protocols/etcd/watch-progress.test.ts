@@ -1,4 +1,4 @@
-/** Progress of etcd's watches: never ahead of events, whatever a watch is doing (etcd #15220, #20221). */
+/** Progress notifications of etcd watches must never overtake events (etcd #15220, #20221). */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { keyOfText, NO_LEASE } from '../../../src/base/ids.js';
 import { EtcdWatchStream } from '../../../src/protocols/etcd/watch-stream.js';
@@ -17,7 +17,7 @@ afterEach(async () => {
   await etcd.stop();
 });
 
-/** A member whose history is read only when the test says so. */
+/** Returns a replica whose history reads block until `release` is called. */
 function slowHistory(): { replica: FakeReplica; release: () => void } {
   const replica = new FakeReplica({ recentBytes: 0 });
   const { history } = replica.hub;
@@ -56,7 +56,7 @@ describe('a progress request', () => {
     expect(await watch.next(1)).toEqual(['-1@2']);
   });
 
-  it('waits for watches that catch up', async () => {
+  it('waits for watches that are catching up', async () => {
     const { replica, release } = slowHistory();
     etcd = await EtcdPort.start({}, replica);
     const watch = etcd.watch();
@@ -74,7 +74,7 @@ describe('a progress request', () => {
     expect(await watch.next(1)).toEqual(['-1@4']);
   });
 
-  it('waits no longer for a watch that is cancelled', async () => {
+  it('stops waiting for a canceled watch', async () => {
     const { replica } = slowHistory();
     etcd = await EtcdPort.start({}, replica);
     const watch = etcd.watch();
@@ -97,7 +97,7 @@ describe('a progress request', () => {
     expect(await watch.next(1)).toEqual(['-1@2']);
   });
 
-  it('says nothing to a stream with a watch from a revision that is still to come', async () => {
+  it('is not answered while a watch starts at a future revision', async () => {
     etcd = await EtcdPort.start();
     const watch = etcd.watch();
     await watch.created('a', { start_revision: 3 });
@@ -111,7 +111,7 @@ describe('a progress request', () => {
 });
 
 describe('progress_notify', () => {
-  it('tells a quiet watch under its own id, and only those that ask for it', async () => {
+  it('notifies only idle watches that request it, under their own ID', async () => {
     etcd = await EtcdPort.start({ progressMs: 50 });
     const watch = etcd.watch();
     await watch.created('a');
@@ -121,7 +121,7 @@ describe('progress_notify', () => {
     expect(await watch.next(2)).toEqual(['1@2', '1@2']);
   });
 
-  it('is left out in an interval with an event', async () => {
+  it('is skipped in an interval with an event', async () => {
     holdClock();
     etcd = await EtcdPort.start();
     const { replica } = etcd;
@@ -149,14 +149,14 @@ describe('progress_notify', () => {
     expect(fail).not.toHaveBeenCalled();
   });
 
-  it('says nothing while the watch catches up, or before the revision that it begins with', async () => {
+  it('is silent while the watch catches up or before its start revision', async () => {
     const { replica, release } = slowHistory();
     etcd = await EtcdPort.start({ progressMs: 20 }, replica);
     const watch = etcd.watch();
     await etcd.put('a', '1');
     await watch.created('a', { start_revision: 2, progress_notify: true });
     await watch.created('a', { start_revision: 4, progress_notify: true });
-    // This one tells that intervals have gone by.
+    // This watch shows when intervals have passed.
     const other = etcd.watch();
     await other.created('a', { progress_notify: true });
     await other.take(3);

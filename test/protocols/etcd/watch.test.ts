@@ -1,4 +1,7 @@
-/** `etcdserverpb.Watch` over the wire. Rules are those of etcd's API guarantees and of its server as it answers (3.4 and 3.5). */
+/**
+ * `etcdserverpb.Watch` over gRPC. The rules come from etcd's API guarantees and the observed behavior of etcd 3.4 and
+ * 3.5.
+ */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { kvService } from '../../../src/wire/proto/gen/etcd.js';
 import { _etcdserverpb_WatchCreateRequest_FilterType as FilterType } from '../../../src/wire/proto/gen/etcdserverpb/WatchCreateRequest.js';
@@ -19,7 +22,7 @@ const noPut = { filters: [NOPUT] };
 const noDelete = { filters: [NODELETE] };
 
 describe('a watch', () => {
-  it('is answered with the current revision, then gets one message a revision', async () => {
+  it('is confirmed with the current revision and then gets one message per revision', async () => {
     await etcd.put('a', 'before');
     watch.create('a');
     expect(await watch.next(1)).toEqual(['0@2 created']);
@@ -30,7 +33,7 @@ describe('a watch', () => {
     expect(await watch.next(3)).toEqual(['0@3 a=1', '0@5 a=2', '0@6 -a']);
   });
 
-  it('says everything about a key that is put, and of one that is deleted only key and revision', async () => {
+  it('reports all fields for a put, and only the key and revision for a delete', async () => {
     await etcd.grant('77');
     await watch.created('a');
     await etcd.put('a', '1');
@@ -47,7 +50,7 @@ describe('a watch', () => {
     expect(deleted?.prev_kv ?? null).toBeNull();
   });
 
-  it('gets a revision whole and in operation order, and a range deletion in key order', async () => {
+  it('gets a revision atomically in operation order, and a range deletion in key order', async () => {
     await watch.created('t*');
     const put = (key: string) => ({ request_put: { key: Buffer.from(key), value: Buffer.from('1') } });
     await etcd.call(kvService.txn, { success: [put('t3'), put('x'), put('t1'), put('t2')] });
@@ -55,14 +58,14 @@ describe('a watch', () => {
     expect(await watch.next(2)).toEqual(['0@2 t3=1 t1=1 t2=1', '0@3 -t1 -t2 -t3']);
   });
 
-  it('follows a key, a range, all keys from one on, or all', async () => {
+  it('covers a key, a range, an open-ended range or all keys', async () => {
     for (const keys of ['b', 'a..c', 'b..', '..']) await watch.created(keys);
     for (const key of ['a', 'b', 'c']) await etcd.put(key);
     const heard = (await watch.next(8)).sort();
     expect(heard).toEqual(['0@3 b=', '1@2 a=', '1@3 b=', '2@3 b=', '2@4 c=', '3@2 a=', '3@3 b=', '3@4 c=']);
   });
 
-  it('goes on when the caller sends nothing more', async () => {
+  it('continues after the client half-closes', async () => {
     await watch.created('a');
     watch.halfClose();
     await etcd.put('a', '1');
@@ -79,8 +82,8 @@ describe('a watch', () => {
   });
 });
 
-describe('ids', () => {
-  it('count from 0 and are not used again; callers may choose their own', async () => {
+describe('watch IDs', () => {
+  it('count up from 0, are not reused, and may be chosen by the client', async () => {
     expect(await watch.created('a')).toBe('0');
     expect(await watch.created('a', { watch_id: 2 })).toBe('2');
     expect(await watch.created('a', { watch_id: '-9223372036854775808' })).toBe('-9223372036854775808');
@@ -90,7 +93,7 @@ describe('ids', () => {
     expect(await watch.created('a')).toBe('3');
   });
 
-  it('are refused when they are taken, and free again after a cancel', async () => {
+  it('are rejected while in use, and free again after a cancel', async () => {
     await watch.created('a', { watch_id: 7 });
     watch.create('b', { watch_id: 7 });
     const refused = '-1@1 created canceled "mvcc: duplicate watch ID provided on the WatchStream"';
@@ -102,21 +105,21 @@ describe('ids', () => {
     expect(await watch.next(1)).toEqual(['7@2 b=1']);
   });
 
-  it('are answered in the order of the requests', async () => {
+  it('are confirmed in request order', async () => {
     for (let i = 0; i < 50; i++) watch.create(i % 7 === 3 ? 'b..a' : 'a');
     const answers = await watch.take(50);
     let next = 0;
     for (const [i, { watch_id }] of answers.entries()) expect(watch_id).toBe(i % 7 === 3 ? '-1' : String(next++));
   });
 
-  it('that are not there are cancelled without a word, and so is a request that asks for nothing', async () => {
+  it('that are unknown are ignored in a cancel, as is an empty request', async () => {
     watch.cancelWatch('5');
     watch.send({});
     watch.create('a');
     expect(await watch.next(1)).toEqual(['0@1 created']);
   });
 
-  it('hear nothing after a cancel', async () => {
+  it('get no events after a cancel', async () => {
     await watch.created('a');
     await watch.created('a');
     watch.cancelWatch('0');
@@ -126,7 +129,7 @@ describe('ids', () => {
     expect(etcd.replica.hub.size).toBe(1);
   });
 
-  it('belong to their stream', async () => {
+  it('are scoped to their stream', async () => {
     const other = etcd.watch();
     expect([await watch.created('a'), await other.created('a')]).toEqual(['0', '0']);
     other.cancel();
@@ -136,14 +139,14 @@ describe('ids', () => {
 });
 
 describe('a range', () => {
-  it('that is empty is refused, whatever the id', async () => {
+  it('that is empty is rejected, regardless of the ID', async () => {
     await watch.created('a', { watch_id: 7 });
     for (const keys of ['b..a', 'b..b']) watch.create(keys, { watch_id: 7 });
     const refused = '-1@1 created canceled "mvcc: watcher range is empty"';
     expect(await watch.next(2)).toEqual([refused, refused]);
   });
 
-  it('without a key begins with the least one', async () => {
+  it('without a key starts at the smallest key', async () => {
     await watch.created('');
     await watch.created('..b');
     await etcd.put('a', '1');
@@ -161,7 +164,7 @@ describe('a start revision', () => {
     await etcd.delete('a');
   });
 
-  it('in the past brings everything from there on, in one message that says how far it goes', async () => {
+  it('in the past replays the history in one message whose header has the current revision', async () => {
     watch.create('a', { start_revision: 2 });
     expect(await watch.next(2)).toEqual(['0@5 created', '0@5 a=1 a=2 -a']);
     watch.create('a', { start_revision: 4 });
@@ -172,7 +175,7 @@ describe('a start revision', () => {
     expect((await watch.next(3)).sort()).toEqual(['0@6 a=3', '1@6 a=3', '2@6 a=3']);
   });
 
-  it('in the future brings nothing before it (etcd #20221)', async () => {
+  it('in the future delivers no earlier events (etcd #20221)', async () => {
     watch.create('a', { start_revision: 8 });
     watch.create('a', { start_revision: '9223372036854775807' });
     expect(await watch.next(2)).toEqual(['0@5 created', '1@5 created']);
@@ -180,7 +183,7 @@ describe('a start revision', () => {
     expect(await watch.next(2)).toEqual(['0@8 a=8', '0@9 a=9']);
   });
 
-  it('that is compacted ends the watch, after it was created; the stream lives on', async () => {
+  it('that is compacted creates and then cancels the watch, and the stream stays open', async () => {
     compact(etcd.replica, 4);
     watch.create('a', { start_revision: 3 });
     expect(await watch.next(2)).toEqual(['0@5 created', '0@0 canceled compacted 4']);
@@ -188,14 +191,14 @@ describe('a start revision', () => {
     expect(await watch.next(2)).toEqual(['1@5 created', '1@5 a=2 -a']);
   });
 
-  it('at the compacted revision still brings a deletion made there (etcd #18089, #19179)', async () => {
+  it('equal to the compacted revision still delivers a deletion at that revision (etcd #18089, #19179)', async () => {
     await etcd.put('b', '2');
     compact(etcd.replica, 5);
     watch.create('a..c', { start_revision: 5 });
     expect(await watch.next(2)).toEqual(['0@6 created', '0@6 -a b=2']);
   });
 
-  it('that is compacted leaves the id taken until it is cancelled', async () => {
+  it('that is compacted keeps the watch ID in use until the client cancels it', async () => {
     compact(etcd.replica, 5);
     watch.create('a', { start_revision: 2, watch_id: 7 });
     await watch.take(2);
@@ -208,7 +211,7 @@ describe('a start revision', () => {
     await watch.created('a', { watch_id: 7 });
   });
 
-  it('that is negative is refused, and takes no id', async () => {
+  it('that is negative is rejected without using an ID', async () => {
     watch.create('b', { start_revision: -1 });
     expect(await watch.next(1)).toEqual([expect.stringMatching(/^-1@5 created canceled.*has been compacted/)]);
     watch.create('b', {});
@@ -217,7 +220,7 @@ describe('a start revision', () => {
 });
 
 describe('filters', () => {
-  it('leave out puts, deletions or both, and then say nothing at all', async () => {
+  it('drop puts, deletions or both, without sending empty messages', async () => {
     for (const options of [noPut, noDelete, { filters: [NOPUT, NODELETE] }]) await watch.created('a', options);
     await watch.created('a');
     await etcd.put('a', '1');
@@ -225,7 +228,7 @@ describe('filters', () => {
     expect((await watch.next(4)).sort()).toEqual(['0@3 -a', '1@2 a=1', '3@2 a=1', '3@3 -a']);
   });
 
-  it('go for what is caught up with, too', async () => {
+  it('also apply to historical events', async () => {
     await etcd.put('a', '1');
     await etcd.delete('a');
     watch.create('a', { ...noPut, start_revision: 1 });
@@ -234,7 +237,7 @@ describe('filters', () => {
 });
 
 describe('prev_kv', () => {
-  it('shows the version before, where there was one', async () => {
+  it('includes the previous version if there is one', async () => {
     await watch.created('a', { prev_kv: true });
     await watch.created('a');
     await etcd.put('a', '1');
@@ -246,7 +249,7 @@ describe('prev_kv', () => {
     expect(heard.filter((text) => text.startsWith('1'))).toEqual(['1@2 a=1', '1@3 a=2', '1@4 -a', '1@5 a=3']);
   });
 
-  it('shows it whole', async () => {
+  it('includes all fields of the previous version', async () => {
     await etcd.put('a', '1');
     await etcd.put('a', '2');
     await watch.created('a', { prev_kv: true });
@@ -262,7 +265,7 @@ describe('prev_kv', () => {
     });
   });
 
-  it('of history shows what is not compacted', async () => {
+  it('of historical events is included unless it is compacted', async () => {
     for (const value of ['1', '2', '3', '4']) await etcd.put('a', value);
     compact(etcd.replica, 4);
     watch.create('a', { start_revision: 4, prev_kv: true });

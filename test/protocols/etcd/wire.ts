@@ -1,4 +1,4 @@
-/** Calls of etcd's API as a plain gRPC client makes them: the message that came back, or code and text. */
+/** A plain gRPC client for the etcd API. Each call yields either the response or a code and message. */
 import { Client, type ClientDuplexStream, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { secureChannel } from '../../../src/client/grpc-js-transport.js';
 import type { Message, Method } from '../../../src/wire/proto/schema.js';
@@ -14,7 +14,7 @@ export interface Failure {
 export type Answer<Res> = { readonly response: Res } | Failure;
 
 export class Wire {
-  /** Goes with every call. */
+  /** Metadata sent with every call. */
   readonly metadata = new Metadata();
   private readonly client: Client;
 
@@ -41,7 +41,7 @@ export class Wire {
         try {
           if (error) resolve(failureOf(error));
           else if (answer) resolve({ response: response.decode(answer) });
-          else reject(new Error(`${path} was answered with nothing`));
+          else reject(new Error(`${path} returned no response`));
         } catch (thrown) {
           reject(thrown);
         }
@@ -63,7 +63,7 @@ export class Wire {
   }
 }
 
-/** A conversation; `ended` says how it ended. */
+/** A bidirectional stream. `ended` holds its final status. */
 export class WireStream<Req extends object> {
   ended: Failure | undefined;
 

@@ -39,10 +39,10 @@ describe.skipIf(missingJava)("Spring Cloud's and Netflix's clients, with a passw
     await expect.poll(() => greeter.must('GET call')).toBe(`hello from port ${port}\n`);
   });
 
-  it('notice a change with the next poll, by the delta alone', async () => {
+  it('see a change on the next poll, from the delta alone', async () => {
     const from = stage.java.output.length;
     await stage.root.registry.setStatus(db('a'), 'DRAINING', { operator: 'ann' });
-    // One poll may have been under way.
+    // One poll may already have been in flight.
     const next = netflix.polls().length + 1;
     await expect.poll(() => netflix.polls()[next]).toContain('DB/a OUT_OF_SERVICE');
     expect(await springFinds('db')).toEqual([]);
@@ -64,7 +64,7 @@ describe.skipIf(missingJava)("Spring Cloud's and Netflix's clients, with a passw
     await expect.poll(() => stage.rest().listed()).toEqual(both);
   });
 
-  it('keep the right list while each member in turn leads and is killed', async () => {
+  it('keep a correct list while each member in turn becomes leader and is killed', async () => {
     for (const { name } of stage.cluster.members) {
       await expect.poll(() => stage.root.cluster.transferLeadership(name).then(() => true)).toBe(true);
       await stage.cluster.kill(name);

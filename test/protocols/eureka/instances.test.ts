@@ -6,7 +6,7 @@ import { limit, ref, startMember } from './member.js';
 import { instance } from './rest.js';
 
 describe('a registration', () => {
-  it('comes back in the types that clients read, under both base paths', async () => {
+  it('is returned with the types that clients expect, under both base paths', async () => {
     const { rest } = await startMember();
     const sent = instance('web', 'h1:web:8080', {
       port: { $: '8080', '@enabled': 'true' },
@@ -46,7 +46,7 @@ describe('a registration', () => {
     ]);
   });
 
-  it('keeps any name, takes a missing id from the host, and passes on no class', async () => {
+  it('preserves any name, defaults the ID to the host name, and drops custom classes', async () => {
     const { rest } = await startMember();
     await rest.register('Büro 1', 'a/b ü');
     await rest.register('delta', '', { status: 'odd', dataCenterInfo: { '@class': 'com.example.Own', name: 'Own' } });
@@ -55,7 +55,7 @@ describe('a registration', () => {
     expect(await rest.status(`PUT apps/b%C3%BCro%201/${encodeURIComponent('a/b ü')}`)).toBe(200);
   });
 
-  it('only renews when it is the same or older, and keeps its lease when it is newer', async () => {
+  it('only renews the lease if it is not newer, and keeps the lease if it is', async () => {
     const { rest, replica } = await startMember();
     await rest.register('WEB', 'a');
     const { revision } = replica.machine;
@@ -69,7 +69,7 @@ describe('a registration', () => {
     expect(replica.machine.leaseIds()).toHaveLength(1);
   });
 
-  it('may be XML, compressed, or saved as UTF-16', async () => {
+  it('may be XML, compressed or UTF-16', async () => {
     const { rest } = await startMember();
     const metadata = { '9x': '<a & "b">', a_b: '😀', '@x': '1', $: '2', 'a:b c': '3' };
     await rest.register('WEB', 'a', { metadata });
@@ -83,7 +83,7 @@ describe('a registration', () => {
     );
   });
 
-  it('is refused with a sentence when it is wrong or too large', async () => {
+  it('is rejected with an explanation if it is invalid or too large', async () => {
     const { rest, replica } = await startMember();
     const wrong = (more: object) => ({ instance: instance('WEB', 'a', more) });
     const large = ' '.repeat(limits.eurekaBodyBytes + 1);
@@ -119,7 +119,7 @@ describe('a registration', () => {
 });
 
 describe('a heartbeat', () => {
-  it('keeps the instance for its duration', async () => {
+  it('keeps the instance for its lease duration', async () => {
     const { rest, replica } = await startMember();
     await rest.register('WEB', 'a', { leaseInfo: { durationInSecs: 10 } });
     replica.advance(9_000);
@@ -133,7 +133,7 @@ describe('a heartbeat', () => {
     expect(await rest.listed()).toEqual([]);
   });
 
-  it('gets an empty 404 when the client has to register, as do other calls for nothing', async () => {
+  it('gets an empty 404 if the client must register again, as do other requests for unknown instances', async () => {
     const { rest, native } = await startMember();
     await rest.register('WEB', 'a');
     await native('db', 'd');
@@ -153,7 +153,7 @@ describe('a heartbeat', () => {
     }
   });
 
-  it('that a cancel overtakes does not make the client register again', async () => {
+  it('that races with a cancel does not make the client register again', async () => {
     const { rest } = await startMember();
     await rest.register('WEB', 'a');
     const wait = vi.spyOn(BatchWindow.prototype, 'next');
@@ -163,7 +163,7 @@ describe('a heartbeat', () => {
     expect(await rest.status('PUT apps/WEB/a')).toBe(404);
   });
 
-  it('gets 503 from a member that may be behind', async () => {
+  it('gets 503 from a member that may be stale', async () => {
     const { rest, replica } = await startMember();
     await rest.register('WEB', 'a');
     limit('eurekaWaitMs', 10);
@@ -174,7 +174,7 @@ describe('a heartbeat', () => {
     expect((await rest.ask('PUT apps/WEB/a')).text).toBe('');
   });
 
-  it('brings back an instance that self-preservation has kept', async () => {
+  it('revives an instance that self-preservation has kept', async () => {
     const { rest, replica } = await startMember();
     for (const id of 'abc') await rest.register('WEB', id);
     replica.advance(91_000);
@@ -186,10 +186,10 @@ describe('a heartbeat', () => {
   });
 });
 
-describe('an override', () => {
+describe('a status override', () => {
   const out = 'PUT apps/WEB/a/status?value=OUT_OF_SERVICE';
 
-  it("is the operator's mark, and outlives registrations", async () => {
+  it("is an operator's override and survives re-registration", async () => {
     const { rest, registry } = await startMember();
     await rest.register('WEB', 'a');
     await rest.must(out);
@@ -206,7 +206,7 @@ describe('an override', () => {
     expect(await rest.listed()).toEqual(['WEB/a UP']);
   });
 
-  it('that ends without a value has the instance say its status again', async () => {
+  it('that is removed without a value makes the instance report its status again', async () => {
     const { rest } = await startMember();
     await rest.register('WEB', 'a');
     await rest.must(out);
@@ -229,7 +229,7 @@ describe('an override', () => {
   });
 });
 
-it('metadata of callers at once add up, until the next registration', async () => {
+it('concurrent metadata updates accumulate until the next registration', async () => {
   const { rest } = await startMember();
   await rest.register('WEB', 'a', { metadata: { a: '0' } });
   await Promise.all([...'bcd'].map((key) => rest.must(`PUT apps/WEB/a/metadata?${key}=1`)));

@@ -1,4 +1,4 @@
-/** The Java programs. All are in the data centre MyOwn, and know only the loopback addresses that they are given. */
+/** Runs the Java programs. All use the data center MyOwn and know only the loopback addresses that they are given. */
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -18,7 +18,7 @@ export const missingJava = missingTool('mvn', 'maven');
 if (missingJava) console.warn(missingJava);
 
 export class Java extends Programs {
-  /** @param directory for files of arguments, which keep passwords off the command line */
+  /** @param directory holds argument files, which keep passwords off the command line */
   constructor(private readonly directory: string) {
     super();
   }
@@ -39,7 +39,7 @@ export class Java extends Programs {
     }
   }
 
-  /** The example, as GREETER/h1:greeter:PORT. */
+  /** Starts the example application as GREETER/h1:greeter:PORT. */
   greeter(port: number, urls: readonly string[]): Promise<ChildProcess> {
     return this.spring(example, 'example.Greeter', port, urls, {
       'eureka.instance.instance-id': `h1:greeter:${port}`,
@@ -50,12 +50,13 @@ export class Java extends Programs {
 
   server(port: number, peers: readonly string[]): Promise<ChildProcess> {
     return this.spring(tools, 'verify.Server', port, peers, {
-      // Eureka takes a peer with its own host name for itself.
+      // Eureka treats a peer with its own host name as itself.
       'eureka.instance.hostname': 'localhost',
       'eureka.client.register-with-eureka': false,
       'eureka.client.fetch-registry': false,
       'eureka.server.use-read-only-response-cache': false,
-      // Its other cache can miss a change that comes while a list is written, and would keep that list for three minutes.
+      // The read-write cache can miss a change made while a list is generated, and would serve that list for three
+      // minutes.
       'eureka.server.response-cache-auto-expiration-in-seconds': 1,
       'eureka.server.enable-self-preservation': false,
       'eureka.server.eviction-interval-timer-in-ms': 1_000,
@@ -63,7 +64,7 @@ export class Java extends Programs {
     });
   }
 
-  /** Netflix's client, as NETFLIX/n; `polls` has what it knew after each. */
+  /** Starts Netflix's client as NETFLIX/n. `polls` returns its registry after each poll. */
   async netflix(urls: readonly string[]) {
     const program = this.run(tools, 'verify.NetflixClient', {
       'eureka.name': 'netflix',

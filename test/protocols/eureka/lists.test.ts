@@ -6,7 +6,7 @@ import type { Rest } from './rest.js';
 const delta = async (rest: Rest) =>
   (await rest.instances('apps/delta')).map((each) => `${each.actionType} ${each.instanceId}`);
 
-it('are arrays even when empty, XML unless JSON is asked for, and compressed on request', async () => {
+it('lists are arrays even when empty, default to XML, and are compressed on request', async () => {
   const { rest, native } = await startMember();
   expect(await rest.applications()).toEqual({ versions__delta: '1', apps__hashcode: '', application: [] });
   await native('db', 'd', { metadata: { '<': '\0]]>', '@class': 'x' } });
@@ -24,7 +24,7 @@ it('are arrays even when empty, XML unless JSON is asked for, and compressed on 
   }
 });
 
-it('select by VIP address, with a hash of their own', async () => {
+it('lists by VIP address have their own hash code', async () => {
   const { rest } = await startMember();
   await rest.register('WEB', 'a', { vipAddress: 'shop,web', status: 'DOWN' });
   await rest.register('WEB', 'b', { secureVipAddress: 'shop' });
@@ -34,7 +34,7 @@ it('select by VIP address, with a hash of their own', async () => {
   expect((await rest.applications('vips/sho')).apps__hashcode).toBe('');
 });
 
-it('have the native instances of their namespace, each under a name of its own', async () => {
+it('lists include the native instances of their namespace, each with a unique ID', async () => {
   const { rest, native } = await startMember();
   await native('db', 'd', { zone: 'eu-1' });
   await native('Db', 'd', { status: 'DRAINING' });
@@ -50,7 +50,7 @@ it('have the native instances of their namespace, each under a name of its own',
   expect(await rest.listed()).toEqual(['DB/d UP']);
 });
 
-it('a delta has each recent change once, and the hash of everything', async () => {
+it('a delta has each recent change once, and the hash code of the full registry', async () => {
   const { rest } = await startMember();
   for (const id of 'abc') await rest.register('WEB', id);
   const { versions__delta: version } = await rest.applications('apps/delta');
@@ -80,14 +80,14 @@ it('the delta does not keep the large metadata of a removed instance', async () 
   expect(JSON.stringify(await rest.applications('apps/delta'))).not.toContain('xxx');
 });
 
-it('a client that comes to a member which has not seen a removal learns of it by the hash', async () => {
+it('a client that switches to a member without a removal in its delta detects it by the hash code', async () => {
   const first = await startMember();
   await first.rest.register('WEB', 'a');
   await first.rest.applications();
   await first.rest.must('DELETE apps/WEB/a');
   await first.rest.register('WEB', 'b');
   const second = await startMember({}, first.replica);
-  // With a and b the client counts two.
+  // The client counts a and b, so its hash code does not match.
   expect(await delta(second.rest)).toEqual(['ADDED b']);
   const { versions__delta } = await first.rest.applications('apps/delta');
   expect(await second.rest.applications('apps/delta')).toMatchObject({ versions__delta, apps__hashcode: 'UP_1_' });

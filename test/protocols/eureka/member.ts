@@ -8,14 +8,14 @@ import { startApi } from '../../server/api-client.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { Rest } from './rest.js';
 
-/** Until the test ends. */
+/** Overrides a limit until the test ends. */
 export function limit(name: keyof typeof limits, value: number): void {
   const before = limits[name];
   Object.assign(limits, { [name]: value });
   onTestFinished(() => void Object.assign(limits, { [name]: before }));
 }
 
-/** A client port that goes with the test. Two on one replica are like two members. */
+/** Starts an API server that stops after the test. Two servers on one replica act as two members. */
 export async function startMember(options: Partial<ApiOptions> = {}, replica = new FakeReplica()) {
   limit('eurekaBatchIdleMs', 1);
   replica.level = KNOWN_LEVEL;

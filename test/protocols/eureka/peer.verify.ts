@@ -10,7 +10,7 @@ const [port = 0, greeterPort = 0] = await freePorts(2);
 const eureka = new Rest(`http://127.0.0.1:${port}/eureka/`);
 const lasting = { leaseInfo: { durationInSecs: 3_600 }, metadata: { 'a_b.c': 'ü <&>' } };
 
-/** Without what each server has for itself. */
+/** Returns a server's instances without server-specific fields. */
 async function contents(rest: Rest) {
   const entries = (await rest.instances()).map(
     ({ leaseInfo: _lease, lastUpdatedTimestamp: _at, actionType: _action, sid: _sid, ...info }) => [
@@ -21,11 +21,11 @@ async function contents(rest: Rest) {
   return Object.fromEntries(entries);
 }
 
-describe.skipIf(missingJava)('a real Eureka as a peer lists the same', () => {
+describe.skipIf(missingJava)('a real Eureka peer lists the same instances', () => {
   let stage: Stage;
   let server: ChildProcess;
 
-  /** Waits until both have these with that VIP address, and are equal in all else. */
+  /** Waits until both servers list these instances for the VIP address and agree on everything else. */
   async function bothList(address: string, ...expected: string[]): Promise<void> {
     const compare = async () => {
       expect(await eureka.listed(`vips/${address}`)).toEqual(expected);
@@ -44,12 +44,12 @@ describe.skipIf(missingJava)('a real Eureka as a peer lists the same', () => {
   });
   afterAll(() => stage?.clear());
 
-  it('of what each had before they met', async () => {
+  it('after both started with their own data', async () => {
     await stage.native('n1');
     const { sid } = await stage.rest().instance('apps/DB/n1');
     for (const name of stage.cluster.started) await stage.cluster.kill(name);
     server = await stage.java.server(port, stage.urls);
-    // As from another peer, so that Eureka does not send it.
+    // Marked as replication, so that Eureka does not forward it.
     const quietly = eureka.with({ 'x-netflix-discovery-replication': 'true' });
     await quietly.register('DB', 'early', lasting);
     await quietly.register('DB', 'copy-of-one-that-is-gone', { ...lasting, sid });
@@ -97,7 +97,7 @@ describe.skipIf(missingJava)('a real Eureka as a peer lists the same', () => {
       .poll(() => new Rest(`http://127.0.0.1:${greeterPort}/`).must('GET instances/netflix'))
       .toBe('["http://127.0.0.1:1"]');
     const listed = await eureka.listed();
-    // Eureka evicts after twice the lease.
+    // Eureka evicts an instance after twice its lease duration.
     for (const end = Date.now() + 2_500 * leaseSeconds; Date.now() < end; await pause(250))
       expect([await eureka.listed(), await stage.rest().listed()]).toEqual([listed, listed]);
     for (const program of [spring, netflix.program]) await stage.java.end(program);
@@ -119,7 +119,7 @@ describe.skipIf(missingJava)('a real Eureka as a peer lists the same', () => {
     stage.cluster.boot(killed);
   });
 
-  it('after it was down and has lost everything', async () => {
+  it('after it was down and lost all data', async () => {
     await stage.java.end(server);
     await stage.native('n3');
     await stage.root.registry.setStatus(db('n2'), 'DRAINING', { operator: 'ann' });

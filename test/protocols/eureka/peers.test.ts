@@ -1,4 +1,4 @@
-/** Against a peer that only listens; `npm run verify -- eureka` has a real one. */
+/** Tests against a passive fake peer. `npm run verify -- eureka` uses a real one. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -44,7 +44,7 @@ async function start(listed: readonly object[] = []) {
   );
   await logged('replicating with');
   let fences = 0;
-  /** Since it was last asked. */
+  /** Returns the tasks that the peer has received since the previous call. */
   const heard = async () => {
     const id = `fence${++fences}`;
     await member.native('fence', id);
@@ -69,7 +69,7 @@ async function batch(rest: Rest, ...replicationList: unknown[]): Promise<number[
   return responseList.map(({ statusCode }: { statusCode: number }) => statusCode);
 }
 
-it('answers each task of a batch, those of one instance in order', async () => {
+it('responds to each task of a batch, in order per instance', async () => {
   const { rest, native } = await startMember();
   await native('web', 'n');
   const beats = [999, 1_000, 1_001].map((lastDirtyTimestamp) => task('Heartbeat', 'a', { lastDirtyTimestamp }));
@@ -97,7 +97,7 @@ it('keeps added metadata when a peer repeats a registration', async () => {
   expect((await rest.instance('apps/WEB/a')).metadata).toEqual({ colour: 'red' });
 });
 
-it('asks for an instance whose override it has missed, or the end of that', async () => {
+it('requests a new registration if it missed the start or end of an override', async () => {
   const { rest } = await startMember();
   const beat = task('Heartbeat', 'a', overridden);
   expect(await batch(rest, registration('a'), beat, registration('a', overridden), beat)).toEqual([200, 404, 200, 200]);
@@ -106,7 +106,7 @@ it('asks for an instance whose override it has missed, or the end of that', asyn
   expect(await rest.listed()).toEqual(['WEB/a UP']);
 });
 
-it("reads the peer's list once, and has it drop copies of what is gone", async () => {
+it("reads the peer's list once and cancels the peer's stale copies", async () => {
   const listed = [instance('WEB', 'a', overridden), instance('WEB', 'gone', { sid: 'quorate-77' }), { app: 'BAD' }];
   const { rest, peer, heard, logged, audited } = await start(listed);
   expect(await rest.listed()).toEqual(['WEB/a OUT_OF_SERVICE']);
@@ -116,7 +116,7 @@ it("reads the peer's list once, and has it drop copies of what is gone", async (
   expect(await audited.told()).toContain('member: service register default/web a ok');
 });
 
-it('never passes on what came from a peer, nor that its instance has expired here', async () => {
+it("never forwards changes from a peer, or the local expiry of a peer's instance", async () => {
   const { rest, heard, replica } = await start();
   await rest.register('WEB', 'own');
   expect(await heard()).toEqual(['Register own']);
@@ -133,7 +133,7 @@ it('never passes on what came from a peer, nor that its instance has expired her
   expect([await rest.listed('vips/web'), await heard()]).toEqual([[], []]);
 });
 
-it('passes on no override that two members have taken in the same millisecond', async () => {
+it('does not forward an override that two members applied in the same millisecond', async () => {
   const { rest, heard, replica } = await start();
   await rest.register('WEB', 'own');
   await heard();
@@ -142,7 +142,7 @@ it('passes on no override that two members have taken in the same millisecond', 
   expect(await heard()).toEqual([]);
 });
 
-it("sends what is done here to a peer's instances", async () => {
+it("forwards local changes to a peer's instances", async () => {
   const { rest, heard, registry } = await start([instance('WEB', 'a', overridden), instance('WEB', 'moves')]);
   await registry.setStatus(ref('web', 'a'), 'UP', { operator: 'ann' });
   expect(await heard()).toEqual(['DeleteStatusOverride a']);
@@ -154,14 +154,14 @@ it("sends what is done here to a peer's instances", async () => {
   expect(await heard()).toEqual(['Register moves']);
 });
 
-it('renews its instances there, and registers those that the peer has lost', async () => {
+it('renews its instances on the peer and re-registers those that the peer has lost', async () => {
   const { rest, peer } = await start();
   await rest.register('WEB', 'a', { leaseInfo: { durationInSecs: 1 } });
   await until('it has registered again', () => peer.tasks.length >= 3);
   expect(peer.tasks.slice(0, 3)).toEqual(['Register a', 'Heartbeat a', 'Register a']);
 });
 
-it('tells a peer that was down how things stand, and logs no password', async () => {
+it('sends the current state to a peer that was down, and logs no password', async () => {
   const { rest, peer, heard, logged } = await start([instance('WEB', 'cancelled')]);
   await rest.register('WEB', 'old');
   await heard();
@@ -175,7 +175,7 @@ it('tells a peer that was down how things stand, and logs no password', async ()
   expect((await heard()).sort()).toEqual(['Cancel cancelled', 'Register new', 'Register old']);
 });
 
-it("goes on sending when there is no room for the peer's instances", async () => {
+it("keeps replicating when the quota leaves no room for the peer's instances", async () => {
   const listed: object[] = [];
   const { rest, peer, logged, replica } = await start(listed);
   peer.status = 503;
@@ -189,7 +189,7 @@ it("goes on sending when there is no room for the peer's instances", async () =>
   await until('the list is tried again', () => peer.reads > 2);
 });
 
-it('revives what the guard has held while the peer was away', async () => {
+it('revives instances that self-preservation kept while the peer was down', async () => {
   const { rest, peer, logged, heard, replica, registry } = await start([...'abc'].map((id) => instance('WEB', id)));
   peer.status = 503;
   replica.advance(91_000);
@@ -200,7 +200,7 @@ it('revives what the guard has held while the peer was away', async () => {
   expect(await registry.listInstances('default', 'web')).toMatchObject(Array(3).fill({ health: 'PASSING' }));
 });
 
-it('is silent as a follower, and as the new leader sends what has just changed', async () => {
+it('sends nothing as a follower, and sends recent changes on becoming leader', async () => {
   const { rest, peer, heard, replica } = await start();
   replica.leader = 2 as MemberId;
   for (const id of 'ab') await rest.register('WEB', id);
@@ -211,7 +211,7 @@ it('is silent as a follower, and as the new leader sends what has just changed',
 });
 
 it.each(['ann:SECRET@localhost/eureka', 'http://ann:SECRET@a/eureka/,http://b/eureka/'])(
-  'refuses the peer %s without repeating it',
+  'rejects the peer URL %s without echoing it',
   (url) => {
     const members = [{ name: 'n1', client: '127.0.0.1:1', peer: '127.0.0.1:2' }];
     const parse = () =>

@@ -1,4 +1,4 @@
-/** Calls of Eureka's API, to Quorate or to a real server. */
+/** A client for Eureka's REST API, on Quorate or a real server. */
 import type { InstanceInfo } from '../../../src/protocols/eureka/instance-info.js';
 
 export interface Applications {
@@ -45,7 +45,7 @@ export class Rest {
     return (await this.ask(route, content)).status;
   }
 
-  /** @throws Error unless it succeeds */
+  /** @throws if the response is not a success */
   async must(route: string, content?: object | string): Promise<string> {
     const { status, text } = await this.ask(route, content);
     if (status >= 300) throw new Error(`${route}: ${status} ${text}`);

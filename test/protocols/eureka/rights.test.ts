@@ -1,4 +1,4 @@
-/** What test/server/auth/table does not say. */
+/** Eureka permission cases that test/server/auth/table does not cover. */
 import { expect, it } from 'vitest';
 import { PasswordHasher } from '../../../src/server/auth/password-hasher.js';
 import { Audited } from '../../server/audit/fixture.js';
@@ -6,7 +6,7 @@ import { Users } from '../../support/users.js';
 import { startMember } from './member.js';
 import { instance } from './rest.js';
 
-it('lists, deltas and hashes are of what the caller may read', async () => {
+it('lists, deltas and hash codes cover only what the caller may read', async () => {
   const { rest, replica, native } = await startMember();
   await rest.register('WEB', 'a');
   await native('Web', 'other');
@@ -27,7 +27,7 @@ it('lists, deltas and hashes are of what the caller may read', async () => {
   expect((await reader.applications('apps/delta')).apps__hashcode).toBe('UP_2_');
 });
 
-it('takes Basic authentication, and audits changes and refusals but no heartbeats', async () => {
+it('accepts Basic authentication, and audits changes and denials but not heartbeats', async () => {
   const audited = new Audited();
   const { users, audit, replica } = audited;
   const { rest } = await startMember({ audit }, replica);

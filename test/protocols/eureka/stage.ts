@@ -5,7 +5,7 @@ import { Rest } from './rest.js';
 
 const password = 'not-a-secret';
 
-/** A cluster with users on, where `app` has these grants, and Java programs beside it. */
+/** Starts a cluster with authentication enabled and a user `app` with these grants, and builds the Java programs. */
 export async function setStage(grants: readonly string[], settings = '') {
   await Java.build();
   const cluster = await TestCluster.start({ settings, timers: 'default' });

@@ -28,7 +28,7 @@ describe("a registration under another team's service", () => {
     expect(replica.machine.revision).toBe(revision);
   });
 
-  it('is rejected for a service with capitals, with an escaped name, or with only settings or a grant', async () => {
+  it('is rejected for a service with uppercase letters, an escaped name, or only settings or a grant', async () => {
     const { enable, team, native, rest, registry } = await start();
     await native('Orders', 'o');
     await rest.register('MY APP', 'm');

@@ -1,13 +1,13 @@
 import { defineConfig } from 'vitest/config';
 
-/** `npm run verify -- eureka`: no part of `npm test`, since it needs Java and Maven. */
+/** Config for `npm run verify -- eureka`. These tests are not part of `npm test`, because they need Java and Maven. */
 export default defineConfig({
   test: {
     include: ['test/protocols/eureka/*.verify.ts'],
     globalSetup: 'test/support/build.ts',
     fileParallelism: false,
     reporters: 'verbose',
-    // Each step goes on from the one before.
+    // Each test builds on the previous one.
     bail: 1,
     testTimeout: 400_000,
     hookTimeout: 900_000,

@@ -1,4 +1,4 @@
-/** Prometheus itself, as Debian packages it, with the client port as its discovery. */
+/** Tests Debian's Prometheus with HTTP service discovery on the client port. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -59,7 +59,7 @@ describe.skipIf(missing !== undefined)('Prometheus', () => {
       40_000,
     );
 
-  test('discovers instances, takes labels from them, and keeps them while no member can answer', async () => {
+  test('discovers instances with their labels, and keeps them while no member can respond', async () => {
     register(api.replica, { zone: 'a', metadata: { team: 'blue' }, ports: { metrics: 9_100 } });
     register(api.replica, { id: 'i2', address: '::1' });
     register(api.replica, { id: 'other', namespace: 'test' });

@@ -1,4 +1,4 @@
-/** Targets for Prometheus, in the shape of https://prometheus.io/docs/prometheus/latest/http_sd/. */
+/** Prometheus HTTP service discovery: https://prometheus.io/docs/prometheus/latest/http_sd/. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type Api, startApi } from '../../server/api-client.js';
 import { get, HttpStream } from '../../server/http/http-client.js';
@@ -22,11 +22,11 @@ async function groups(query = ''): Promise<Group[]> {
   return JSON.parse(text) as Group[];
 }
 
-test('nothing registered is an empty list', async () => {
+test('an empty registry returns an empty list', async () => {
   expect(await groups()).toEqual([]);
 });
 
-test('an instance is a target with all that is known of it', async () => {
+test('an instance becomes a target with its fields as labels', async () => {
   const ports = { metrics: 9_100, 'admin-http': 8_080 };
   const metadata = { 'team.name': 'blue "1"', tier: 'ü' };
   register(api.replica, { zone: 'a', version: '1.2', weight: 7, ports, metadata });
@@ -54,14 +54,14 @@ test('an instance is a target with all that is known of it', async () => {
   ]);
 });
 
-test('instances that are not usable are targets too, and say so', async () => {
+test('unusable instances are included and labeled as such', async () => {
   register(api.replica, { status: 2 });
   expect(await groups()).toMatchObject([
     { labels: { __meta_quorate_status: 'DRAINING', __meta_quorate_usable: 'false' } },
   ]);
 });
 
-test('IPv6 addresses come in brackets', async () => {
+test('IPv6 addresses are bracketed', async () => {
   register(api.replica, { address: '2001:db8::1' });
   expect(await groups()).toMatchObject([{ targets: ['[2001:db8::1]:5000'] }]);
 });
@@ -76,7 +76,7 @@ describe('the query', () => {
   });
   const ids = async (query: string) => (await groups(query)).map(({ labels }) => labels.__meta_quorate_id).sort();
 
-  test('names namespaces and services; none: all', async () => {
+  test('filters by namespace and service, and defaults to all', async () => {
     expect(await ids('')).toEqual(['d2', 'i1', 'p1', 't1']);
     expect(await ids('?namespace=prod')).toEqual(['d2', 'i1']);
     expect(await ids('?service=compute')).toEqual(['i1', 'p1', 't1']);
@@ -85,12 +85,12 @@ describe('the query', () => {
     expect(await ids('?service=nobody')).toEqual([]);
   });
 
-  test('names the port to scrape; who has none of that name is left out', async () => {
+  test('selects a named port and omits instances without it', async () => {
     expect(await groups('?port=metrics')).toMatchObject([{ targets: ['10.0.0.1:9100'] }]);
     expect(await groups('?port=constructor')).toEqual([]);
   });
 
-  test('is refused with a sentence when it is wrong', async () => {
+  test('is rejected with an explanation if it is invalid', async () => {
     for (const query of ['?service=a/b', '?namespace=', '?services=db'])
       expect(await get(api.server.port, `/sd/prometheus${query}`)).toMatchObject({ status: 400 });
     expect((await get(api.server.port, '/sd/prometheus?services=db')).text).toContain(
@@ -99,7 +99,7 @@ describe('the query', () => {
   });
 });
 
-test('many instances come whole, as of one moment', async () => {
+test('a large list is complete and from a single revision', async () => {
   for (let i = 0; i < 350; i++) register(api.replica, { id: `i${i}` });
   api.replica.quorum = false;
   const asked = groups();
@@ -113,7 +113,7 @@ test('many instances come whole, as of one moment', async () => {
 });
 
 describe('without a leader', () => {
-  test('there is no list rather than an old one: Prometheus goes on with the targets that it has', async () => {
+  test('a request waits instead of returning a stale list', async () => {
     api.replica.quorum = false;
     const stream = new HttpStream(api.server.port, '/sd/prometheus', {}, 'GET').end();
     await until('it waits', () => api.replica.waiting === 1);
@@ -121,7 +121,7 @@ describe('without a leader', () => {
     await until('it waits no longer', () => api.replica.waiting === 0);
   });
 
-  test('it is told so in time', async () => {
+  test('a request times out with 503', async () => {
     api.replica.quorum = false;
     const { status, text } = await get(api.server.port, '/sd/prometheus');
     expect(status).toBe(503);

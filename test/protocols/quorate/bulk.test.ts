@@ -33,7 +33,7 @@ describe('Bulk.Write', () => {
     return collected;
   }
 
-  test('acknowledges packets in order, with the revision after their last operation; the half-close ends the stream', async () => {
+  test('acknowledges packets in order with the revision of their last operation, and ends on half-close', async () => {
     const { messages, error } = await send(
       { stream: 's', first: 1, operations: [put('a', '1'), put('b', '2')] },
       { stream: 's', first: 3, operations: [{ action: BulkAction.DELETE, key: Buffer.from('a') }] },
@@ -47,7 +47,7 @@ describe('Bulk.Write', () => {
     expect(api.replica.machine.status().keys).toBe(1);
   });
 
-  test('tells refused operations by number, those of the protocol and those of the machine, and does the rest', async () => {
+  test('reports operations rejected by validation or by the state machine, and applies the rest', async () => {
     const operations = [
       put('a'),
       put(''),
@@ -84,7 +84,7 @@ describe('Bulk.Write', () => {
     expect(messages[0]?.header?.revision).toBe(4);
   });
 
-  test('what is sent again in another call is not applied again, and answered as before', async () => {
+  test('deduplicates packets resent on another call and returns the same response', async () => {
     const packet = { stream: 's', first: 1, operations: [put('a'), put('')] };
     const first = await send(packet);
     const again = await send(packet, { stream: 's', first: 3, acknowledged: 2, operations: [put('b')] });
@@ -92,7 +92,7 @@ describe('Bulk.Write', () => {
     expect(again.messages[1]?.header?.revision).toBe(3);
   });
 
-  test('a gap and a stream that is not known end the call', async () => {
+  test('ends the call on a sequence gap or an unknown stream', async () => {
     await send({ stream: 's', first: 1, operations: [put('a')] });
     const gap = await send({ stream: 's', first: 3, operations: [put('b')] });
     expect(gap.error).toMatchObject({ code: Code.ABORTED, reason: 'STREAM_GAP', metadata: { last: '1' } });
@@ -127,14 +127,14 @@ describe('Bulk.Write', () => {
     expect(api.replica.submitted).toEqual([]);
   });
 
-  test('one operation that is too large is refused alone', async () => {
+  test('rejects only the operation that is too large', async () => {
     const operations = [put('a', Buffer.alloc(limits.bulkBytes)), put('b')];
     const { messages } = await send({ stream: 's', first: 1, operations });
     expect(messages[0]?.refusals).toMatchObject([{ number: 1, reason: 'REQUEST_TOO_LARGE' }]);
     expect(messages[0]?.header?.revision).toBe(2);
   });
 
-  test('a caller that goes away leaves nothing behind', async () => {
+  test('releases pending writes when the client cancels', async () => {
     api.replica.quorum = false;
     const stream = api.client.bidi(bulkService.write);
     const collected = collect(stream);
@@ -145,7 +145,7 @@ describe('Bulk.Write', () => {
     await until('it is gone', () => api.replica.waiting === 0);
   });
 
-  test('reads no further while too much is under way', async () => {
+  test('stops reading while too many packets are in flight', async () => {
     api.replica.quorum = false;
     const stream = api.client.bidi(bulkService.write);
     const collected = collect(stream);
@@ -159,10 +159,10 @@ describe('Bulk.Write', () => {
   });
 });
 
-describe('a packet on its way into the log', () => {
+describe('a packet being encoded for the log', () => {
   const encoded = (request: BulkWriteRequestIn) => BulkWriteRequest.encode(request);
 
-  test('is copied where nothing is to be added', () => {
+  test('is copied unchanged if nothing needs to be added', () => {
     const request = encoded({ stream: 's', first: 5, acknowledged: 2, operations: [put('a', '1'), put('b', '2')] });
     const { first, last, command } = readPacket(request, 7);
     expect([first, last]).toEqual([5, 6]);
@@ -177,7 +177,7 @@ describe('a packet on its way into the log', () => {
     });
   });
 
-  test('keeps the order when fields come between the operations', () => {
+  test('keeps its order when other fields are interleaved with the operations', () => {
     const part = (request: BulkWriteRequestIn) => encoded(request);
     const request = Buffer.concat([
       part({ operations: [put('a')] }),
@@ -192,13 +192,13 @@ describe('a packet on its way into the log', () => {
     ]);
   });
 
-  test('cannot pretend to be refused, or to have a hash', () => {
+  test('cannot set the internal rejection or hash fields', () => {
     const operation = Buffer.from([0x3a, 8, 0x12, 1, 0x6b, 0x4a, 3, 0x0a, 1, 0x58]);
     const request = Buffer.concat([encoded({ stream: 's', first: 1 }), operation]);
     expect(decodeBulk(readPacket(request, 7).command).command.operations).toMatchObject([{ kind: 'put', key: 'k' }]);
   });
 
-  test('that is no such message is refused as a whole', () => {
+  test('that is truncated is rejected entirely', () => {
     const request = encoded({ stream: 's', first: 1, operations: [put('a', '1')] });
     expect(() => readPacket(request.subarray(0, request.length - 1), 7)).toThrow('truncated');
   });

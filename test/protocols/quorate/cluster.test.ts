@@ -17,7 +17,7 @@ afterEach(() => api.stop());
 const { status, listMembers, transferLeadership, compact, snapshot } = clusterService;
 
 describe('status', () => {
-  test('says what the member is and how far', async () => {
+  test("reports the member's identity and progress", async () => {
     await api.client.call(configService.put, { namespace: 'n', key: 'k' });
     api.replica.leaderContactAgeMs = 12.4;
     const { machine } = api.replica;
@@ -39,13 +39,13 @@ describe('status', () => {
     });
   });
 
-  test('is answered without a leader and without a quorum', async () => {
+  test('works without a leader or a quorum', async () => {
     api.replica.quorum = false;
     api.replica.leader = undefined;
     expect(await api.client.call(status, {})).toMatchObject({ role: 'FOLLOWER', leaderId: 0, leaderName: '' });
   });
 
-  test('has the hash of the state on request', async () => {
+  test('includes the state hash on request', async () => {
     const { stateHash, stateHashIndex } = await api.client.call(status, { withStateHash: true });
     expect(stateHash).toBe(createHash('sha256').update('first second').digest('hex'));
     expect(stateHashIndex).toBe(api.replica.machine.appliedIndex);
@@ -63,12 +63,12 @@ test('members are listed with the leader', async () => {
   expect(leaderId).toBe(1);
 });
 
-describe('transfer of leadership', () => {
-  test('goes to the member named', async () => {
+describe('a leadership transfer', () => {
+  test('goes to the named member', async () => {
     expect(await api.client.call(transferLeadership, { to: 'n3' })).toMatchObject({ leaderId: 3, leaderName: 'n3' });
   });
 
-  test('without a name goes where the member chooses', async () => {
+  test('without a name lets the member choose the target', async () => {
     let asked: MemberId | undefined | 'nobody' = 'nobody';
     api.replica.onTransfer = (to) => {
       asked = to;
@@ -86,7 +86,7 @@ describe('transfer of leadership', () => {
     });
   });
 
-  test('that does not happen is TRANSFER_FAILED', async () => {
+  test('that fails is TRANSFER_FAILED', async () => {
     api.replica.onTransfer = () => Promise.reject(new QuorateError('TRANSFER_FAILED', 'not in time'));
     expect(await api.client.failure(transferLeadership, {})).toMatchObject({
       code: Code.FAILED_PRECONDITION,
@@ -96,12 +96,12 @@ describe('transfer of leadership', () => {
 });
 
 describe('an upgrade', () => {
-  test('answers with the level that the cluster has then', async () => {
+  test("returns the cluster's resulting feature level", async () => {
     expect((await api.client.call(clusterService.upgrade, {})).level).toBe(api.replica.machine.level);
     expect(await api.client.call(status, {})).toMatchObject({ level: 1, knownLevel: KNOWN_LEVEL });
   });
 
-  test('that a member stands in the way of is LEVEL_NOT_KNOWN', async () => {
+  test('that a member blocks is LEVEL_NOT_KNOWN', async () => {
     api.replica.refusedLevel = new QuorateError('LEVEL_NOT_KNOWN', 'n3 cannot be reached');
     expect(await api.client.failure(clusterService.upgrade, {})).toMatchObject({
       code: Code.FAILED_PRECONDITION,
@@ -115,7 +115,7 @@ describe('compaction', () => {
     for (let i = 0; i < 5; i++) await api.client.call(configService.put, { namespace: 'n', key: 'k' });
   });
 
-  test('forgets revisions below the one given', async () => {
+  test('discards revisions below the given one', async () => {
     expect((await api.client.call(compact, { revision: 3 })).compactedRevision).toBe(3);
     expect((await api.client.call(status, {})).compactedRevision).toBe(3);
     expect(await api.client.failure(compact, { revision: 2 })).toMatchObject({
@@ -124,7 +124,7 @@ describe('compaction', () => {
     });
   });
 
-  test('at 0 takes the current revision', async () => {
+  test('at 0 uses the current revision', async () => {
     const { revision } = api.replica.machine;
     expect((await api.client.call(compact, {})).compactedRevision).toBe(revision);
   });
@@ -133,13 +133,13 @@ describe('compaction', () => {
     [{ revision: 1_000 }, Code.OUT_OF_RANGE, 'REVISION_IN_FUTURE'],
     [{ revision: -1 }, Code.INVALID_ARGUMENT, 'INVALID_FIELD'],
     [{ requestId: 'x'.repeat(129) }, Code.INVALID_ARGUMENT, 'INVALID_FIELD'],
-  ])('%j is refused', async (request, code, reason) => {
+  ])('with %j is rejected', async (request, code, reason) => {
     expect(await api.client.failure(compact, request)).toMatchObject({ code, reason });
   });
 });
 
 describe('snapshot', () => {
-  test('is the image and its hash', async () => {
+  test('streams the state followed by its hash', async () => {
     const { messages, error } = await collect(api.client.serverStream(snapshot, {}));
     expect(error).toBeUndefined();
     const image = Buffer.concat(messages.map(({ chunk }) => chunk));
@@ -148,7 +148,7 @@ describe('snapshot', () => {
     expect(api.replica.openImages).toBe(0);
   });
 
-  test('is made when the member is up to date', async () => {
+  test('is taken only after the member has caught up', async () => {
     const openSnapshot = vi.spyOn(api.replica, 'openSnapshot');
     api.replica.quorum = false;
     const saved = collect(api.client.serverStream(snapshot, {}));
@@ -158,7 +158,7 @@ describe('snapshot', () => {
     expect((await saved).messages).toHaveLength(3);
   });
 
-  test('waits for a caller that reads slowly, and ends with it', async () => {
+  test('applies backpressure to a slow reader and is released on cancel', async () => {
     const chunk = Buffer.alloc(256 * 1024, 7);
     let taken = 0;
     const chunks = {
@@ -178,7 +178,7 @@ describe('snapshot', () => {
     stream.on('error', () => {});
     await once(stream, 'data');
     stream.pause();
-    // Nobody reads on: what is taken from the image stands still when buffers and windows are full.
+    // The client stops reading, so the snapshot stalls once buffers and flow control windows are full.
     let seen = -1;
     await until('the image is read no further', async () => {
       const before = taken;
@@ -192,7 +192,7 @@ describe('snapshot', () => {
     expect(taken).toBeLessThan(200);
   });
 
-  test('whose image cannot be read is an error, not a short image', async () => {
+  test('that cannot be read ends with an error instead of being truncated', async () => {
     const openSnapshot = api.replica.openSnapshot.bind(api.replica);
     api.replica.openSnapshot = async () => ({
       ...(await openSnapshot()),

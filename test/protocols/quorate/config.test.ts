@@ -14,7 +14,7 @@ const name = { namespace: 'prod', key: 'db/url' };
 const put = (request: object) => api.client.call(configService.put, { ...name, ...request });
 const get = (request: object = {}) => api.client.call(configService.get, { ...name, ...request });
 
-test('a document that was put is read with everything that is known about it', async () => {
+test('a document is read back with all its metadata', async () => {
   const before = Date.now();
   const { version, header } = await put({
     value: Buffer.from('postgres://a'),
@@ -39,7 +39,7 @@ test('a document that was put is read with everything that is known about it', a
   expect(document?.publishedAtMs).toBeGreaterThanOrEqual(before);
 });
 
-test('every response says who answered and at which revision', async () => {
+test('every response header has the responding member and the revision', async () => {
   const first = await put({ value: Buffer.from('1') });
   const second = await put({ value: Buffer.from('2') });
   expect(first.header).toMatchObject({ clusterId: 77, memberId: 1, term: 3 });
@@ -66,7 +66,7 @@ describe('preconditions', () => {
     expect((await get()).document?.value.toString()).toBe('1');
   });
 
-  test('hold for a publication as a whole', async () => {
+  test('apply to a publish request as a whole', async () => {
     await put({ value: Buffer.from('1') });
     const other = { namespace: 'prod', key: 'other', put: { value: Buffer.from('x') } };
     const failed = await api.client.failure(configService.publish, {
@@ -83,7 +83,7 @@ describe('preconditions', () => {
   });
 });
 
-test('a repeated request id gives the first answer and changes nothing', async () => {
+test('a repeated request ID returns the first response and changes nothing', async () => {
   const first = await put({ value: Buffer.from('1'), requestId: 'r1' });
   const again = await put({ value: Buffer.from('1'), requestId: 'r1' });
   expect(again).toEqual(first);
@@ -91,7 +91,7 @@ test('a repeated request id gives the first answer and changes nothing', async (
 });
 
 describe('versions', () => {
-  test('go on over a deletion, and each can be read', async () => {
+  test('continue across a deletion, and each can be read', async () => {
     await put({ value: Buffer.from('one') });
     expect((await api.client.call(configService.delete, { ...name, author: 'bob' })).version).toBe(2);
     expect(await api.client.failure(configService.get, name)).toMatchObject({
@@ -108,7 +108,7 @@ describe('versions', () => {
     });
   });
 
-  test('an older one can be published again', async () => {
+  test('can be restored by a rollback', async () => {
     await put({ value: Buffer.from('one'), contentType: 'a/b' });
     await put({ value: Buffer.from('two') });
     const { version } = await api.client.call(configService.rollback, { ...name, toVersion: 1, comment: 'back' });
@@ -121,7 +121,7 @@ describe('versions', () => {
     });
   });
 
-  test('history is newest first, bounded, and can be continued', async () => {
+  test('history is newest first, limited and paginated', async () => {
     for (let i = 1; i <= 5; i++) await put({ value: Buffer.from(`v${i}`) });
     const { versions } = await api.client.call(configService.history, { ...name, limit: 2 });
     expect(versions.map(({ version }) => version)).toEqual([5, 4]);
@@ -134,14 +134,14 @@ describe('versions', () => {
     expect((await api.client.call(configService.history, { ...name, beforeVersion: 1 })).versions).toEqual([]);
   });
 
-  test('history of one document shows nothing of another whose key continues it like a version', async () => {
+  test('history excludes another document whose key looks like a version suffix', async () => {
     await put({ value: Buffer.from('a') });
     await api.client.call(configService.put, { namespace: 'prod', key: 'db/url/0000000001', value: Buffer.from('b') });
     const { versions } = await api.client.call(configService.history, name);
     expect(versions.map(({ key, version }) => [key, version])).toEqual([['db/url', 1]]);
   });
 
-  test('history ends at about a megabyte of values', async () => {
+  test('history is limited to about a megabyte of values', async () => {
     for (let i = 0; i < 5; i++) await put({ value: Buffer.alloc(400_000, i) });
     const { versions } = await api.client.call(configService.history, name);
     expect(versions.map(({ version }) => version)).toEqual([5, 4]);
@@ -149,7 +149,7 @@ describe('versions', () => {
     expect(all).toHaveLength(5);
   });
 
-  test('history of what never existed is NOT_FOUND', async () => {
+  test('history of a document that never existed is NOT_FOUND', async () => {
     expect(await api.client.failure(configService.history, name)).toMatchObject({
       code: Code.NOT_FOUND,
       reason: 'CONFIG_NOT_FOUND',
@@ -177,7 +177,7 @@ describe('lists', () => {
     });
   }
 
-  test('are in key order and bounded by the prefix', async () => {
+  test('are in key order and limited to the prefix', async () => {
     expect((await list()).documents.map(({ key }) => key)).toEqual(['a', 'b/1', 'b/2', 'b/3', 'c']);
     const { documents, nextPageToken } = await list({ prefix: 'b/' });
     expect(documents.map(({ key, value }) => [key, value.toString()])).toEqual([
@@ -188,7 +188,7 @@ describe('lists', () => {
     expect(nextPageToken).toBe('');
   });
 
-  test('show the state of the first page on every page', async () => {
+  test("use the first page's revision for every page", async () => {
     const first = await list({ pageSize: 2 });
     publish('prod', 'b/15', 'new');
     publish('prod', 'c', 'changed');
@@ -201,7 +201,7 @@ describe('lists', () => {
     expect(third.header?.revision).toBe(first.header?.revision);
   });
 
-  test('read each document of an old state once', async () => {
+  test('read each document of an old revision once', async () => {
     const { nextPageToken } = await list({ pageSize: 1 });
     for (const key of ['b/1', 'b/2', 'b/3', 'c']) publish('prod', key, 'changed');
     const { reads } = api.replica;
@@ -209,7 +209,7 @@ describe('lists', () => {
     expect(api.replica.reads).toBe(reads + 4);
   });
 
-  test('leave values out on request', async () => {
+  test('omit values on request', async () => {
     const { documents } = await list({ keysOnly: true });
     expect(documents.every(({ value }) => value.length === 0)).toBe(true);
     expect(documents).toHaveLength(5);
@@ -224,7 +224,7 @@ describe('lists', () => {
     expect(second.nextPageToken).toBe('');
   });
 
-  test('end with REVISION_COMPACTED when the revision of the first page is forgotten', async () => {
+  test("fail with REVISION_COMPACTED if the first page's revision is compacted", async () => {
     const first = await list({ pageSize: 2 });
     publish('prod', 'd', 'x');
     api.replica.apply({ kind: 'compact', revision: api.replica.machine.revision });
@@ -232,7 +232,7 @@ describe('lists', () => {
     expect(failed).toMatchObject({ code: Code.OUT_OF_RANGE, reason: 'REVISION_COMPACTED' });
   });
 
-  test('give way to other work between documents', async () => {
+  test('yield to the event loop between documents', async () => {
     let turn = 0;
     let counting = true;
     const count = (): void => {
@@ -254,7 +254,7 @@ describe('lists', () => {
     expect(turns.size).toBeGreaterThan(3);
   });
 
-  test('refuse a token of another list', async () => {
+  test('reject the page token of another list', async () => {
     const { nextPageToken } = await list({ pageSize: 2 });
     const failed = await api.client.failure(configService.list, {
       namespace: 'prod',
@@ -265,7 +265,7 @@ describe('lists', () => {
   });
 });
 
-describe('bad input', () => {
+describe('invalid input', () => {
   const value = Buffer.from('x');
   const many = Array.from({ length: 129 }, (_, i) => ({ namespace: 'n', key: `k${i}`, put: { value } }));
   const { put: onPut, get: onGet, list, publish, history, rollback, delete: onDelete } = configService;
@@ -328,7 +328,7 @@ describe('bad input', () => {
     expect(api.replica.submitted).toEqual([]);
   });
 
-  test('names the field of the change', async () => {
+  test('is reported with the field of the offending change', async () => {
     const failed = await api.client.failure(publish, {
       changes: [
         { ...name, put: { value } },
@@ -340,7 +340,7 @@ describe('bad input', () => {
   });
 });
 
-test('a publication of 128 changes, and a value of exactly 1 MiB, pass', async () => {
+test('does not include a publish of 128 changes or a value of exactly 1 MiB', async () => {
   const changes = Array.from({ length: 128 }, (_, i) => ({ namespace: 'n', key: `k${i}`, put: { value: null } }));
   const given = changes.map(({ namespace, key }) => ({ namespace, key, put: {} }));
   expect((await api.client.call(configService.publish, { changes: given })).versions).toHaveLength(128);

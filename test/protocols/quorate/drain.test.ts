@@ -27,7 +27,7 @@ async function registered(id = name.id): Promise<void> {
   await api.client.call(register, { instance: { ...name, id, address: '10.0.0.1', port: 80 }, ttlMs: 60_000 });
 }
 
-/** A watch of a subscriber that has its snapshot. */
+/** Opens a subscriber's watch and waits for its initial snapshot. */
 async function subscribed(subscriber: string, request: WatchRegistryRequestIn = {}) {
   const messages: WatchRegistryResponse[] = [];
   const stream = api.client.serverStream(watch, { namespace: 'prod', services: ['compute'], subscriber, ...request });
@@ -42,7 +42,7 @@ const say = (subscriber: string, revision: number | undefined, more: object = {}
   api.client.call(acknowledge, { subscriber, revision, ...more });
 
 describe('a drain', () => {
-  test('without subscribers answers at once, and the instance is DRAINING at the revision of the answer', async () => {
+  test('without subscribers returns immediately, with the revision at which the instance became DRAINING', async () => {
     await registered();
     const answer = await api.client.call(drain, name);
     expect(answer).toMatchObject({ subscribers: 0, acknowledged: 0, missing: [], silentMembers: [] });
@@ -50,7 +50,7 @@ describe('a drain', () => {
     expect(instances).toMatchObject([{ status: 2, revision: answer.header?.revision }]);
   });
 
-  test('answers when the last subscriber has acknowledged', async () => {
+  test('returns when the last subscriber has acknowledged', async () => {
     await registered();
     const [a, b] = [await subscribed('a'), await subscribed('b', { selector: { statuses: [1] } })];
     let answered = false;
@@ -67,7 +67,7 @@ describe('a drain', () => {
     expect(await answer).toMatchObject({ subscribers: 2, acknowledged: 2, missing: [] });
   });
 
-  test('does not wait for who selects other instances, once it is up to date with those', async () => {
+  test('does not wait for an up-to-date subscriber that selects other instances', async () => {
     await registered();
     const elsewhere = await subscribed('elsewhere', { selector: { zones: ['far'] } });
     await subscribed('other', { services: ['other'] });
@@ -75,7 +75,7 @@ describe('a drain', () => {
     expect(await api.client.call(drain, name)).toMatchObject({ subscribers: 1, acknowledged: 1 });
   });
 
-  test('says who was missing when its time is up', async () => {
+  test('reports the missing subscribers on timeout', async () => {
     await registered();
     await subscribed('slow');
     const began = performance.now();
@@ -87,12 +87,12 @@ describe('a drain', () => {
     expect(performance.now() - began).toBeGreaterThanOrEqual(59);
   });
 
-  test('asked again waits again', async () => {
+  test('waits again when it is repeated', async () => {
     await registered();
     const messages = await subscribed('slow');
     await api.client.call(drain, { ...name, waitMs: 1 });
     const again = api.client.call(drain, name);
-    // The last one may still be on its way when the test ends.
+    // The last acknowledgment may still be in flight when the test ends.
     const acknowledging = setInterval(() => void say('slow', messages.at(-1)?.header?.revision).catch(() => {}), 5);
     expect(await again).toMatchObject({ subscribers: 1, acknowledged: 1 });
     clearInterval(acknowledging);
@@ -106,7 +106,7 @@ describe('a drain', () => {
     expect(await answer).toMatchObject({ subscribers: 0, missing: [] });
   });
 
-  test('of an unknown instance, and with a wait that is none, is refused', async () => {
+  test('is rejected for an unknown instance or an invalid wait time', async () => {
     expect(await api.client.failure(drain, name)).toMatchObject({
       code: Code.NOT_FOUND,
       reason: 'INSTANCE_NOT_FOUND',
@@ -116,7 +116,7 @@ describe('a drain', () => {
   });
 });
 
-test('a subscriber that no watch has is not known', async () => {
+test('a subscriber without a watch is unknown', async () => {
   expect(await say('nobody', 1)).toMatchObject({ known: false });
   for (const subscriber of ['', 'a b', 'x'.repeat(129)])
     expect(await api.client.failure(acknowledge, { subscriber, revision: 1 })).toMatchObject({
@@ -124,7 +124,7 @@ test('a subscriber that no watch has is not known', async () => {
     });
 });
 
-test('a watch whose subscriber has a bad name is refused', async () => {
+test('a watch with an invalid subscriber name is rejected', async () => {
   const stream = api.client.serverStream(watch, { namespace: 'prod', subscriber: 'no blanks' });
   streams.push(stream);
   const error = await new Promise<Error>((resolve) => stream.on('error', resolve));

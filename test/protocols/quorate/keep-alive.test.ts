@@ -29,7 +29,7 @@ describe('over gRPC', () => {
   });
   afterEach(() => api.stop());
 
-  test('every request is answered in order; 0 for a lease that is gone; the half-close ends the stream', async () => {
+  test('responds in order, with TTL 0 for an unknown lease, and ends on half-close', async () => {
     const stream = api.client.bidi(registryService.keepAlive);
     const collected = collect(stream);
     for (const lease of ['a1', 'bad', 'a2', 'a1']) stream.write({ lease });
@@ -65,7 +65,7 @@ describe('over gRPC', () => {
     expect((await collected).error).toMatchObject({ code: Code.INVALID_ARGUMENT, reason: 'INVALID_FIELD' });
   });
 
-  test('tell an owner whose instance has a newer registration, or is gone', async () => {
+  test('notifies an owner whose instance was taken over or removed', async () => {
     api.replica.level = since.instanceTakeover;
     const instance = { namespace: 'prod', service: 'compute', id: 'c-1' };
     const join = () =>
@@ -80,7 +80,7 @@ describe('over gRPC', () => {
     const { lease: old } = await join();
     expect(await ask([{ lease: old, instance }])).toEqual([[5_000, false]]);
     const { lease: newest } = await join();
-    // The second says no instance, as clients of the first version.
+    // The second request omits the instance, as clients of the first release do.
     expect(await ask([{ lease: old, instance }, { lease: old }, { lease: newest, instance }])).toEqual([
       [5_000, true],
       [5_000, false],
@@ -97,7 +97,7 @@ describe('over gRPC', () => {
     ]);
   });
 
-  test('a caller that goes away leaves nothing behind', async () => {
+  test('releases pending keep-alives when the client cancels', async () => {
     api.replica.quorum = false;
     const stream = api.client.bidi(registryService.keepAlive);
     const collected = collect(stream);
@@ -110,7 +110,7 @@ describe('over gRPC', () => {
   });
 });
 
-/** A stream that keeps what is written, and says how much room it has. */
+/** A fake stream that records writes and has a configurable capacity. */
 class Recorder {
   readonly caller = { principal: ANONYMOUS };
   readonly leases: string[] = [];
@@ -161,7 +161,7 @@ describe('batches', () => {
   const batches = () => replica.submitted.map((command) => (command as LeaseKeepAliveCommand).ids.length);
   const request = (i: number): KeepAliveRequest => ({ lease: (i + 1).toString(16), instance: null });
 
-  test('hold what arrived in one turn, from all streams', async () => {
+  test('combine the requests of all streams from one event loop turn', async () => {
     const streams = [open(), open(), open()];
     for (const [i, { conversation }] of streams.entries()) conversation.onMessage(request(i));
     await until('all are answered', () => streams.every(({ recorder }) => recorder.leases.length === 1));
@@ -171,7 +171,7 @@ describe('batches', () => {
     expect(batches()).toEqual([3, 1]);
   });
 
-  test('hold what arrived within a moment of the last one', async () => {
+  test('combine requests that arrive shortly after the previous batch', async () => {
     const { recorder, conversation } = open();
     conversation.onMessage(request(0));
     await until('it is answered', () => recorder.leases.length === 1);
@@ -183,7 +183,7 @@ describe('batches', () => {
     expect(batches()).toEqual([1, 2]);
   });
 
-  test('are bounded', async () => {
+  test('are limited in size', async () => {
     const { recorder, conversation } = open();
     const count = limits.keepAlivesPerCommand + 1;
     for (let i = 0; i < count; i++) conversation.onMessage(request(i));
@@ -192,7 +192,7 @@ describe('batches', () => {
     expect(recorder.leases).toEqual(Array.from({ length: count }, (_, i) => request(i).lease));
   });
 
-  test('that fail end their streams, and only these', async () => {
+  test('that fail end only their own streams', async () => {
     const failing = open();
     const other = open();
     failing.conversation.onMessage(request(0));
@@ -207,7 +207,7 @@ describe('batches', () => {
     expect(other.recorder.ended).toBeUndefined();
   });
 
-  test('have five seconds', async () => {
+  test('have a five-second deadline', async () => {
     const { conversation } = open();
     let deadline = 0;
     replica.submit = (_command, _id, deadlineMs) => {
@@ -221,7 +221,7 @@ describe('batches', () => {
     expect(deadline - before).toBeLessThan(limits.keepAliveDeadlineMs + 1_000);
   });
 
-  test('a stream is read no further while too much of it is unanswered', async () => {
+  test('a stream is paused while too many of its requests are pending', async () => {
     replica.quorum = false;
     const { recorder, conversation } = open();
     for (let i = 0; i < limits.keepAlivesPerStream; i++) conversation.onMessage(request(i));
@@ -231,7 +231,7 @@ describe('batches', () => {
     expect(recorder.paused).toBe(false);
   });
 
-  test('a caller that does not read its answers is not read from either', async () => {
+  test('a stream is paused while its client does not read the responses', async () => {
     const { recorder, conversation } = open();
     recorder.room = 1;
     conversation.onMessage(request(0));

@@ -12,8 +12,8 @@ afterEach(() => api.stop());
 const { addMember, promoteMember, removeMember, replaceMember } = clusterService;
 const newcomer = { name: 'n4', clientAddress: '127.0.0.1:7104', peerAddress: '127.0.0.1:7204' };
 
-describe('changes of the membership', () => {
-  test('are asked for by name or id', async () => {
+describe('membership changes', () => {
+  test('identify members by name or ID', async () => {
     await api.client.call(addMember, newcomer);
     await api.client.call(addMember, { ...newcomer, stayLearner: true });
     await api.client.call(promoteMember, { name: 'n2' });
@@ -31,7 +31,7 @@ describe('changes of the membership', () => {
     ]);
   });
 
-  test('are checked before the leader is asked', async () => {
+  test('are validated before they go to the leader', async () => {
     const wrong = [
       [addMember, { ...newcomer, name: '' }, 'INVALID_NAME'],
       [addMember, { ...newcomer, clientAddress: 'nowhere' }, 'INVALID_FIELD'],
@@ -46,7 +46,7 @@ describe('changes of the membership', () => {
     expect(api.replica.changes).toEqual([]);
   });
 
-  test('without a name mean nobody, also while a member has none', async () => {
+  test('with an empty name do not match an unnamed member', async () => {
     const [one, two] = api.replica.members;
     Object.assign(api.replica, { members: [one, { ...two, name: '', clientAddress: '', learner: true }] });
     for (const method of [removeMember, promoteMember])
@@ -59,7 +59,7 @@ describe('changes of the membership', () => {
     expect(members[1]).toMatchObject({ id: 2, name: '', clientAddress: '', peerAddress: two?.peerAddress });
   });
 
-  test('that are refused are answered with the reason', async () => {
+  test('that are rejected return the reason', async () => {
     api.replica.onChange = () => Promise.reject(new QuorateError('QUORUM_AT_RISK', 'n3 does not answer'));
     expect(await api.client.failure(removeMember, { name: 'n2' })).toMatchObject({
       reason: 'QUORUM_AT_RISK',

@@ -6,16 +6,16 @@ import { refusal } from '../../support/refusal.js';
 const position = { revision: revision(42), key: 'db/url' };
 const token = pageToken('prod/db', position);
 
-test('a token gives back the position it was made for', () => {
+test('a page token round-trips its position', () => {
   expect(parsePageToken('prod/db', token, '')).toEqual(position);
   expect(token).toMatch(/^[A-Za-z0-9_-]+$/);
 });
 
-test('a token of another list is refused', () => {
+test('a page token of another list is rejected', () => {
   expect(refusal(() => parsePageToken('prod/', token, '')).reason).toBe('INVALID_PAGE_TOKEN');
 });
 
-test('a token with any one character changed is refused', () => {
+test('a page token with any single character changed is rejected', () => {
   for (let i = 0; i < token.length - 1; i++) {
     const other = token[i] === 'A' ? 'B' : 'A';
     const changed = token.slice(0, i) + other + token.slice(i + 1);
@@ -23,6 +23,9 @@ test('a token with any one character changed is refused', () => {
   }
 });
 
-test.each(['x', '!!!', 'AAAA', Buffer.from('1 0 0 a').toString('base64url')])('%j is no token', (text) => {
-  expect(refusal(() => parsePageToken('prod/db', text, '')).reason).toBe('INVALID_PAGE_TOKEN');
-});
+test.each(['x', '!!!', 'AAAA', Buffer.from('1 0 0 a').toString('base64url')])(
+  '%j is not a valid page token',
+  (text) => {
+    expect(refusal(() => parsePageToken('prod/db', text, '')).reason).toBe('INVALID_PAGE_TOKEN');
+  },
+);

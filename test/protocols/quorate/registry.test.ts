@@ -21,7 +21,7 @@ const registerIt = (change: InstanceIn = {}, request: object = {}) =>
 const listed = async (request: object = {}) =>
   (await api.client.call(listInstances, { namespace: 'prod', service: 'compute', ...request })).instances;
 
-test('an instance is registered under a new lease and found with its defaults', async () => {
+test('an instance is registered with a new lease and listed with its defaults', async () => {
   const before = Date.now();
   const { lease, ttlMs, header } = await registerIt();
   expect(ttlMs).toBe(5_000);
@@ -38,7 +38,7 @@ test('an instance is registered under a new lease and found with its defaults', 
   expect(found?.registeredAtMs).toBeGreaterThanOrEqual(before);
 });
 
-test('several instances hang on one lease and go with it', async () => {
+test('several instances can share a lease and expire with it', async () => {
   const { lease } = await registerIt();
   await registerIt({ id: 'c-2' }, { lease, ttlMs: 0 });
   expect((await listed()).map((found) => found.lease)).toEqual([lease, lease]);
@@ -77,7 +77,7 @@ describe('deregister', () => {
 });
 
 describe('status', () => {
-  test('is changed with its time, and nothing else', async () => {
+  test('changes together with its timestamp, and nothing else changes', async () => {
     await registerIt({ metadata: { b: '2', a: '1' }, zone: 'z' });
     const [before] = await listed();
     const { header } = await api.client.call(setStatus, { ...name, status: 2 });
@@ -87,7 +87,7 @@ describe('status', () => {
     expect(after).toEqual({ ...before, status: 2, statusChangedAtMs, revision: header?.revision });
   });
 
-  test('that an operator has set stays through new registrations, until an operator ends it', async () => {
+  test('set by an operator survives re-registration until an operator clears it', async () => {
     api.replica.level = since.statusOverrides;
     const { lease } = await registerIt();
     const set = { ...name, reason: 'new kernel', operatorName: 'ann' };
@@ -112,7 +112,7 @@ describe('status', () => {
     expect(await listed()).toMatchObject([{ status: 2, mark: { operatorName: 'ann' } }]);
   });
 
-  test('of an owner asks for the lease that the instance hangs on', async () => {
+  test('cannot be set with both a lease and an operator name', async () => {
     api.replica.level = since.statusOverrides;
     const { lease } = await registerIt();
     await registerIt();
@@ -131,7 +131,7 @@ describe('status', () => {
 });
 
 describe('lists', () => {
-  test('are in id order and filtered by the selector', async () => {
+  test('are in ID order and filtered by the selector', async () => {
     await registerIt({ id: 'b', zone: 'z1' });
     await registerIt({ id: 'a', zone: 'z2', metadata: { lang: 'ts' } });
     await registerIt({ id: 'c', zone: 'z1', status: 2 });
@@ -155,7 +155,7 @@ describe('lists', () => {
     ]);
   });
 
-  test('longer than what one turn reads are whole and of one revision', async () => {
+  test('that span several event loop turns are complete and from one revision', async () => {
     const count = 1_201;
     for (let i = 0; i < count; i++) registerDirectly(`i-${String(i).padStart(5, '0')}`);
     const { machine } = api.replica;
@@ -172,7 +172,7 @@ describe('lists', () => {
     expect(header?.revision).toBe(revision);
   });
 
-  test('longer than a message are refused with what to do', async () => {
+  test('that exceed the message size are rejected with advice', async () => {
     for (let i = 0; i < 300; i++) registerDirectly(`i-${i}`, { metadata: { text: 'x'.repeat(15_000) } });
     const request = { namespace: 'prod', service: 'compute' };
     expect(await api.client.failure(listInstances, request)).toMatchObject({
@@ -187,7 +187,7 @@ describe('lists', () => {
     const pageOf = (pageSize: number, pageToken = '', more: object = {}) =>
       api.client.call(listInstances, { ...request, pageSize, pageToken, ...more });
 
-    /** All pages, while something is registered, and something is changed before each. */
+    /** Reads all pages while instances are registered or changed between them. */
     const readPages = async (pageSize: number, more: object = {}) => {
       const ids: string[][] = [];
       const revisions = new Set<number | undefined>();
@@ -200,13 +200,13 @@ describe('lists', () => {
         checksum = (checksum + page.checksum) % 2 ** 48;
         token = page.nextPageToken;
         registerDirectly(`z-${api.replica.machine.revision}`);
-        // Of the next page, or of one that was read.
+        // Changes an instance on either the next page or one already read.
         registerDirectly(`i-${2 * ids.length}`, { zone: 'changed' });
       }
       return { ids, revisions, checksum };
     };
 
-    test('have all instances as of one revision, whatever happens meanwhile', async () => {
+    test('return all instances from one revision despite concurrent changes', async () => {
       for (let i = 0; i < 9; i++) registerDirectly(`i-${i}`, { zone: i % 2 === 0 ? 'even' : 'odd' });
       const { checksum, header } = await api.client.call(listInstances, request);
       const all = await readPages(4);
@@ -216,7 +216,7 @@ describe('lists', () => {
       expect((await readPages(1, { selector: { zones: ['even'] } })).ids).toEqual([['i-0'], ['i-8']]);
     });
 
-    test('end where a message would grow too long', async () => {
+    test('end a page before it exceeds the message size', async () => {
       const count = 300;
       for (let i = 0; i < count; i++) registerDirectly(`i-${i}`, { metadata: { text: 'x'.repeat(15_000) } });
       const { ids, revisions } = await readPages(1_000);
@@ -225,7 +225,7 @@ describe('lists', () => {
       expect(revisions.size).toBe(1);
     });
 
-    test('are refused when their revision is gone, and with the token of another list', async () => {
+    test('reject a compacted revision and the page token of another list', async () => {
       for (let i = 0; i < 3; i++) registerDirectly(`i-${i}`);
       const { nextPageToken } = await pageOf(2);
       const failure = (change: object) =>
@@ -247,7 +247,7 @@ describe('lists', () => {
   }
 });
 
-describe('bad input', () => {
+describe('invalid input', () => {
   const fails = (change: InstanceIn, request: object = {}) =>
     api.client.failure(register, { instance: { ...instance, ...change }, ttlMs: 5_000, ...request });
 

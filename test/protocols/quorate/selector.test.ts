@@ -79,11 +79,11 @@ test.each<InstanceSelectorIn>([
   { expressions: ['a in b'] },
   { expressions: ['!a=b'] },
   { expressions: [`a=${'b'.repeat(1_024)}`] },
-])('%j is refused', (selector) => {
+])('%j is rejected', (selector) => {
   expect(refusal(() => selects(selector, up)).reason).toBe('INVALID_FIELD');
 });
 
-test('selectors that select the same are known to, and others are not', () => {
+test('equivalent selectors have the same canonical text, and others do not', () => {
   const text = (selector: InstanceSelectorIn) =>
     selectorText(InstanceSelector.decode(InstanceSelector.encode(selector)));
   expect(text({})).toBe('');

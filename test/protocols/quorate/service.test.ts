@@ -23,7 +23,7 @@ const add = (id: string, change: InstanceIn = {}) =>
 
 const byDefault = { off: false, percent: 50, atLeast: 3, windowMs: 30_000, holdMs: 600_000 };
 
-test('a service that nobody knows has the default settings and no instances', async () => {
+test('an unknown service has default settings and no instances', async () => {
   expect(await get()).toMatchObject({
     settings: { ...name, guard: byDefault, policy: 'weighted_round_robin', checks: [], version: 0 },
     statuses: {},
@@ -33,7 +33,7 @@ test('a service that nobody knows has the default settings and no instances', as
   });
 });
 
-test('settings are found with their version and with defaults for what was not said', async () => {
+test('settings are returned with their version and with defaults for omitted fields', async () => {
   const checks = [{ http: { path: '/up' }, fall: 1 }];
   expect((await put({ guard: { percent: 20 }, policy: 'least_request', checks }, { ifVersion: 0 })).version).toBe(1);
   expect((await get()).settings).toMatchObject({
@@ -52,12 +52,12 @@ test('settings are found with their version and with defaults for what was not s
   expect((await get()).settings).toMatchObject({ guard: byDefault, checks: [], version: 2 });
 });
 
-test('a repeat with the same request id changes the settings once', async () => {
+test('a retry with the same request ID changes the settings once', async () => {
   await put({}, { requestId: 'r1' });
   expect((await put({}, { requestId: 'r1' })).version).toBe(1);
 });
 
-test('how a service is: instances by status and health, those that have ended, and since when the guard holds some', async () => {
+test('a service reports instance counts by status and health, ended instances, and when self-preservation began', async () => {
   await put({ checks: [{ tcp: {} }], guard: { atLeast: 2 } });
   for (const id of ['a', 'b', 'c']) await add(id);
   await api.client.call(setStatus, { namespace: 'prod', service: 'compute', id: 'a', status: 2, reason: 'deploy' });
@@ -74,7 +74,7 @@ test('how a service is: instances by status and health, those that have ended, a
   expect(await get()).toMatchObject({ statuses: {}, ended: 1 });
 });
 
-test('numbers that are kept up to date are those that counting gives', async () => {
+test('incrementally maintained counts match a full recount', async () => {
   const services = ['compute', 'compute2'];
   const ids = ['a', 'b', 'c', 'd', 'e'];
   const pick = <T>(list: readonly T[], turn: number): T => list[turn % list.length] as T;
@@ -93,11 +93,11 @@ test('numbers that are kept up to date are those that counting gives', async () 
       expect(found.header?.revision).toBe(header?.revision);
     }
   }
-  // They are followed, and by nobody whom callers would count.
+  // The internal watch that maintains the counts is not counted as a client watch.
   expect(api.replica.hub.size).toBe(0);
 });
 
-test('a status comes with its reason and time', async () => {
+test('a status is returned with its reason and time', async () => {
   await add('a');
   const before = Date.now();
   const ref = { namespace: 'prod', service: 'compute', id: 'a' };
@@ -120,7 +120,7 @@ test.each<[string, ServiceSettingsIn]>([
   ['settings.guard.hold_ms', { guard: { holdMs: 86_400_001 } }],
   ['settings.policy', { policy: 'best' }],
   ['settings.checks[0]', { checks: [{}] }],
-])('a bad %s is refused', async (field, settings) => {
+])('an invalid %s is rejected', async (field, settings) => {
   expect(await api.client.failure(putService, { settings: { ...name, ...settings } })).toMatchObject({
     code: Code.INVALID_ARGUMENT,
     metadata: { field },

@@ -28,7 +28,7 @@ function watch(request: Parameters<typeof openConfig>[1] = {}, capacity?: number
   return opened;
 }
 
-/** Messages in short: "snapshot@3 a=1", "changes@4 b=2 c-", "progress@4"; flags follow the kind. */
+/** Formats messages briefly, such as "snapshot@3 a=1", "changes@4 b=2 c-" or "progress@4", including their flags. */
 function short(messages: readonly WatchConfigResponse[]): string[] {
   return messages.map(({ header, snapshot, changes, progress }) => {
     const at = `@${header?.revision}`;
@@ -41,7 +41,7 @@ function short(messages: readonly WatchConfigResponse[]): string[] {
 }
 
 describe('a new watch', () => {
-  it('begins with a snapshot, then carries all changes of a revision in one message', async () => {
+  it('starts with a snapshot, then sends all changes of a revision in one message', async () => {
     publish(replica, { a: '1', b: '1' });
     publish(replica, { b: undefined, c: '1' }, 'ns');
     publish(replica, { a: 'elsewhere' }, 'other');
@@ -53,7 +53,7 @@ describe('a new watch', () => {
     expect(short(take())).toEqual(['snapshot@4 a=1 c=1', 'changes@5 a=2 c-', 'changes@7 b=2']);
   });
 
-  it('tells everything about a document', async () => {
+  it('includes all fields of a document', async () => {
     publish(replica, { a: '1' });
     const { take } = watch({ key: 'a' });
     await turns();
@@ -76,7 +76,7 @@ describe('a new watch', () => {
     });
   });
 
-  it('has an empty snapshot of a document that does not exist yet', async () => {
+  it('gets an empty snapshot for a document that does not exist yet', async () => {
     const { take } = watch({ key: 'a' });
     await turns();
     publish(replica, { a: '1' });
@@ -94,7 +94,7 @@ describe('a new watch', () => {
     expect(short(take())).toEqual(['snapshot@2 a=1']);
   });
 
-  it('ends with NO_QUORUM when nobody confirms that', async () => {
+  it('ends with NO_QUORUM if no quorum confirms that the member is up to date', async () => {
     replica.quorum = false;
     const { stream } = watch();
     await vi.advanceTimersByTimeAsync(limits.watchBarrierMs);
@@ -102,7 +102,7 @@ describe('a new watch', () => {
     expect(replica.hub.size).toBe(0);
   });
 
-  it('refuses bad names and revisions', () => {
+  it('rejects invalid names and revisions', () => {
     const reason = (request: Parameters<typeof openConfig>[1]) => {
       try {
         watch(request);
@@ -123,7 +123,7 @@ describe('selection', () => {
   it('of a key, a prefix and a namespace', async () => {
     const [key, prefix, all] = [watch({ key: 'a' }), watch({ prefix: 'a/' }), watch()];
     await turns();
-    // The history of "a" is a prefix of the history of "a/0000000001".
+    // The history key of "a" is a prefix of the history key of "a/0000000001".
     publish(replica, { a: '1', 'a/0000000001': '2', 'a/b': '3', ab: '4' });
     const changes = (opened: Opened<WatchConfigResponse>) => short(opened.take()).slice(1);
     expect(changes(key)).toEqual(['changes@2 a=1']);
@@ -131,7 +131,7 @@ describe('selection', () => {
     expect(changes(all)).toEqual(['changes@2 a=1 a/0000000001=2 a/b=3 ab=4']);
   });
 
-  it('of a prefix that looks like a version does not show the document before it', async () => {
+  it('of a prefix that looks like a version suffix excludes the parent document', async () => {
     publish(replica, { a: '1', 'a/00': '1' });
     const { take } = watch({ prefix: 'a/0' });
     await turns();
@@ -140,7 +140,7 @@ describe('selection', () => {
     expect(short(take())).toEqual(['snapshot@2 a/00=1', 'changes@4 a/00=2']);
   });
 
-  it('says nothing when an old version is pruned', async () => {
+  it('sends nothing when an old version is pruned', async () => {
     for (let i = 1; i <= limits.keptVersions; i++) publish(replica, { a: String(i) });
     const { take } = watch();
     await turns();
@@ -150,7 +150,7 @@ describe('selection', () => {
 });
 
 describe('resuming', () => {
-  it('sends what came after the revision, each change once, and no snapshot', async () => {
+  it('sends each later change once, without a snapshot', async () => {
     for (let i = 1; i <= 50; i++) publish(replica, { a: String(i) });
     const { take } = watch({ afterRevision: 11 });
     await turns();
@@ -158,7 +158,7 @@ describe('resuming', () => {
     expect(short(take())).toEqual(Array.from({ length: 41 }, (_, i) => `changes@${i + 12} a=${i + 11}`));
   });
 
-  it('needs no quorum when this member has come as far', async () => {
+  it('needs no quorum if this member has reached the revision', async () => {
     publish(replica, { a: '1' });
     replica.quorum = false;
     const { take } = watch({ afterRevision: 1 });
@@ -167,7 +167,7 @@ describe('resuming', () => {
   });
 
   // etcd #15220, #20221: on a member that lags, a watch must neither go back in time nor fail.
-  it('waits on a member that lags', async () => {
+  it('waits on a lagging member', async () => {
     replica.quorum = false;
     const { take } = watch({ afterRevision: 2 });
     await turns();
@@ -179,13 +179,13 @@ describe('resuming', () => {
     expect(short(take())).toEqual(['changes@3 a=2']);
   });
 
-  it('after a revision that does not exist is OUT_OF_RANGE', async () => {
+  it('after a future revision is OUT_OF_RANGE', async () => {
     const { stream } = watch({ afterRevision: 5 });
     await turns();
     expect(stream.error).toMatchObject({ reason: 'REVISION_IN_FUTURE', metadata: { revision: '5', current: '1' } });
   });
 
-  it('after a compacted revision is a resync on the same stream', async () => {
+  it('after a compacted revision resyncs on the same stream', async () => {
     for (let i = 1; i <= 5; i++) publish(replica, { a: String(i), b: String(i) });
     publish(replica, { b: undefined });
     compact(replica);
@@ -195,7 +195,7 @@ describe('resuming', () => {
     expect(short(take())).toEqual(['snapshot@7 resync a=5', 'changes@8 b=again']);
   });
 
-  it('right at the compacted revision goes on without a resync', async () => {
+  it('exactly at the compacted revision needs no resync', async () => {
     for (let i = 1; i <= 5; i++) publish(replica, { a: String(i) });
     compact(replica, replica.machine.revision);
     publish(replica, { a: '6' });
@@ -205,7 +205,7 @@ describe('resuming', () => {
   });
 
   // etcd #18089, #19179: the deletion at the compacted revision must not be missing.
-  it('right before the compacted revision is given what that revision deleted', async () => {
+  it("just before the compacted revision gets that revision's deletions", async () => {
     publish(replica, { a: '1', b: '1' });
     publish(replica, { b: undefined });
     compact(replica, replica.machine.revision);
@@ -219,7 +219,7 @@ describe('resuming', () => {
 describe('a large snapshot', () => {
   const text = (i: number) => String(i).padStart(100_000, '.');
 
-  it('comes in parts of one revision, and nothing that changes meanwhile is lost or doubled', async () => {
+  it('is sent in parts of one revision, without losing or duplicating concurrent changes', async () => {
     for (let i = 0; i < 20; i++) publish(replica, { [`k${i}`]: text(i) });
     const { take } = watch();
     await turns(2);
@@ -243,7 +243,7 @@ describe('a large snapshot', () => {
     for (const message of stream.messages) expect(message.length).toBeLessThan(limits.watchPartBytes + 300_000);
   });
 
-  it('begins anew when a compaction overtakes it', async () => {
+  it('restarts when a compaction overtakes it', async () => {
     for (let i = 0; i < 20; i++) publish(replica, { [`k${i}`]: text(i) });
     const { stream, take } = watch({}, 1);
     await turns();
@@ -262,7 +262,7 @@ describe('a large snapshot', () => {
     expect(last.every(({ snapshot }) => !snapshot?.resync)).toBe(true);
   });
 
-  it('is sent as fast as the consumer reads', async () => {
+  it('is sent only as fast as the consumer reads', async () => {
     for (let i = 0; i < 20; i++) publish(replica, { [`k${i}`]: text(i) });
     const { stream } = watch({}, 1);
     await turns(100);
@@ -274,7 +274,7 @@ describe('a large snapshot', () => {
 });
 
 describe('progress', () => {
-  it('is told every two seconds of quiet, with the revision delivered and the age of the last leader contact', async () => {
+  it('is sent after every two idle seconds, with the delivered revision and the age of the last leader contact', async () => {
     publish(replica, { a: '1' });
     const { take } = watch();
     await turns();
@@ -290,7 +290,7 @@ describe('progress', () => {
     expect(short(take())).toEqual(['progress@3', 'progress@3']);
   });
 
-  it('waits for quiet', async () => {
+  it('is not sent while changes flow', async () => {
     const { take } = watch();
     await turns();
     for (let i = 0; i < 10; i++) {
@@ -300,7 +300,7 @@ describe('progress', () => {
     expect(short(take()).filter((line) => line.startsWith('progress'))).toEqual([]);
   });
 
-  it('is not told before the snapshot is complete, nor to a full stream', async () => {
+  it('is not sent before the snapshot is complete, or to a full stream', async () => {
     replica.quorum = false;
     const waiting = watch();
     await vi.advanceTimersByTimeAsync(limits.watchProgressMs * 1.5);
@@ -314,7 +314,7 @@ describe('progress', () => {
     expect(short(full.take())).toEqual(['snapshot@1']);
   });
 
-  it('stops the clock with the last stream', async () => {
+  it('stops its timer when the last stream closes', async () => {
     const { cancel } = watch();
     await turns();
     expect(vi.getTimerCount()).toBe(1);
@@ -324,7 +324,7 @@ describe('progress', () => {
 });
 
 describe('a slow consumer', () => {
-  /** A stream that is live and full. */
+  /** Opens a stream that has caught up and whose queue is full. */
   async function full(): Promise<Opened<WatchConfigResponse>> {
     const opened = watch();
     await turns();
@@ -334,7 +334,7 @@ describe('a slow consumer', () => {
     return opened;
   }
 
-  it('gets the newest value per key over all that it missed, and is told so; then every change again', async () => {
+  it('gets the latest value per key, marked as conflated, and then every change again', async () => {
     const { stream, take } = await full();
     for (let i = 0; i < 500; i++) publish(replica, { a: String(i), [`k${i % 3}`]: String(i), gone: String(i) });
     publish(replica, { gone: undefined });
@@ -351,7 +351,7 @@ describe('a slow consumer', () => {
     expect(short(take())).toEqual(['changes@504 a=x', 'changes@505 a=y']);
   });
 
-  it('that was held up for a moment only misses nothing', async () => {
+  it('misses nothing after only a brief stall', async () => {
     const { stream, take } = await full();
     for (let i = 0; i < 50; i++) publish(replica, { a: String(i) });
     stream.capacity = Number.POSITIVE_INFINITY;
@@ -361,7 +361,7 @@ describe('a slow consumer', () => {
     expect(short(take()).slice(1)).toEqual(Array.from({ length: 50 }, (_, i) => `changes@${i + 3} a=${i}`));
   });
 
-  it('of a snapshot is not slow for that alone', async () => {
+  it('is not treated as slow only because its snapshot took long', async () => {
     for (let i = 0; i < 12; i++) publish(replica, { [`k${i}`]: '.'.repeat(100_000) });
     const { stream, take } = watch({}, 1);
     await turns();
@@ -379,7 +379,7 @@ describe('a slow consumer', () => {
     expect(short(take())).toEqual(Array.from({ length: 5 }, (_, i) => `changes@${i + 14} a=${i}`));
   });
 
-  it('is owed every change while it resumes, and the newest once it had arrived', async () => {
+  it('gets every change while it resumes, and conflated changes only after it has caught up', async () => {
     for (let i = 0; i < 20; i++) publish(replica, { a: String(i) });
     const { stream, take } = watch({ afterRevision: 1 }, 1);
     for (let i = 0; i < 30; i++) {
@@ -398,7 +398,7 @@ describe('a slow consumer', () => {
     expect(short(take())).toEqual(['changes@22 a=late0', 'changes@26 conflated a=late4']);
   });
 
-  it('is told of one revision as it was, without calling it conflated', async () => {
+  it('gets a single missed revision unchanged and not marked as conflated', async () => {
     const { stream, take } = await full();
     publish(replica, { a: '2', b: '2' });
     await vi.advanceTimersByTimeAsync(limits.watchSlowMs);
@@ -407,7 +407,7 @@ describe('a slow consumer', () => {
     expect(short(take()).slice(1)).toEqual(['changes@3 a=2 b=2']);
   });
 
-  it('gets a resync when what it missed is compacted', async () => {
+  it('gets a resync if the revisions that it missed are compacted', async () => {
     const { stream, take } = await full();
     for (let i = 0; i < 100; i++) publish(replica, { a: String(i), [`k${i}`]: 'x'.repeat(500) });
     for (let i = 0; i < 99; i++) publish(replica, { [`k${i}`]: undefined });
@@ -421,7 +421,7 @@ describe('a slow consumer', () => {
     expect(short(take())).toEqual(['changes@202 a=y']);
   });
 
-  it('never makes the stream hold more than its queue and one message of bounded size', async () => {
+  it('never makes the stream buffer more than its queue plus one bounded message', async () => {
     const opened = watch({}, limits.watchQueueBytes);
     await turns();
     const value = (i: number) => String(i).padStart(200_000, '.');
@@ -451,7 +451,7 @@ describe('a slow consumer', () => {
     expect(opened.stream.peak).toBeLessThan(limits.watchQueueBytes + limits.watchMessageBytes + 200_000);
   });
 
-  it('of a large document that changes often gets the newest only', async () => {
+  it('of a large, frequently changed document gets only the latest version', async () => {
     const { stream, take } = await full();
     for (let i = 0; i < 10; i++) publish(replica, { a: String(i).padStart(700_000, '.') });
     await vi.advanceTimersByTimeAsync(limits.watchSlowMs);
@@ -462,7 +462,7 @@ describe('a slow consumer', () => {
   });
 });
 
-describe('streams of equal selections', () => {
+describe('streams with the same selection', () => {
   it('share one encoding of a change', async () => {
     const [a, b, c] = [watch(), watch(), watch({ key: 'a' })];
     await turns();
@@ -473,8 +473,8 @@ describe('streams of equal selections', () => {
   });
 });
 
-describe('cancelling', () => {
-  it('stops everything at any point of a stream', async () => {
+describe('canceling', () => {
+  it('stops a stream at any stage', async () => {
     for (let i = 0; i < 10; i++) publish(replica, { [`k${i}`]: '.'.repeat(200_000) });
     for (let turn = 0; turn < 15; turn++) {
       const { stream, cancel } = watch(turn % 2 ? { afterRevision: 2 } : {}, turn % 3 ? 1 : undefined);

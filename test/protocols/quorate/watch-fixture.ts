@@ -1,4 +1,4 @@
-/** Watch streams of the native API on a fake member, with a consumer that reads when the test says so. */
+/** Native watch streams on a fake member, with a consumer whose reads the test controls. */
 import { createHash } from 'node:crypto';
 import { expect, vi } from 'vitest';
 import type { QuorateError } from '../../../src/base/errors.js';
@@ -23,10 +23,10 @@ import {
 import type { FakeReplica } from '../../support/fake-replica.js';
 import { streamingCall } from '../../support/streaming-call.js';
 
-/** A stream whose queue is as full as the test lets it become. */
+/** A stream with a configurable queue capacity. */
 export class TestStream implements MessageStream {
   readonly messages: Buffer[] = [];
-  /** Bytes after which it is full; infinite: the consumer reads everything at once. */
+  /** The queue capacity in bytes. Infinity models a consumer that reads everything immediately. */
   capacity = Number.POSITIVE_INFINITY;
   queued = 0;
   peak = 0;
@@ -55,7 +55,7 @@ export class TestStream implements MessageStream {
     this.error = error;
   }
 
-  /** The consumer reads what is queued. */
+  /** Simulates the consumer reading all queued messages. */
   drain(): void {
     this.queued = 0;
     if (!this.full) return;
@@ -70,7 +70,7 @@ export interface Opened<Response> extends Running {
   take(): Response[];
 }
 
-/** What the streams threw after they had begun; a test ends with none. */
+/** Errors that streams threw after they started. It must be empty at the end of a test. */
 export const failures: unknown[] = [];
 
 function opened<Response>(running: Running, stream: TestStream, decode: (bytes: Buffer) => Response): Opened<Response> {
@@ -97,17 +97,17 @@ export function openRegistry(replica: FakeReplica, request: WatchRegistryRequest
   return opened(running, stream, (bytes) => WatchRegistryResponse.decode(bytes));
 }
 
-/** Timers and clock stand still until the test moves them; turns of the event loop go on. */
+/** Freezes timers and the clock until the test advances them. Event loop turns keep running. */
 export function holdClock(): void {
   vi.useFakeTimers({ toFake: ['performance', 'setInterval', 'clearInterval', 'setTimeout', 'clearTimeout'] });
 }
 
-/** Enough turns of the event loop for everything that is under way. */
+/** Runs enough event loop turns for pending work to finish. */
 export async function turns(count = 30): Promise<void> {
   for (let i = 0; i < count; i++) await new Promise((resolve) => setImmediate(resolve));
 }
 
-/** Publishes in one revision: a text per key, undefined deletes. */
+/** Publishes documents in one revision. An undefined value deletes the document. */
 export function publish(
   replica: FakeReplica,
   documents: Record<string, string | undefined>,

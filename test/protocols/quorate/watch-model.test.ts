@@ -1,6 +1,6 @@
 /**
- * Random writes, compactions, slow consumers and reconnects: whatever a stream sends, a client that applies it must hold exactly the state of the
- * member at the revision that the message names, and every message in between must be what changed.
+ * Model-based test with random writes, compactions, slow consumers and reconnects. After applying a message, a client
+ * must have exactly the member's state at that message's revision, and each message must contain only actual changes.
  */
 import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -27,7 +27,7 @@ const keys = ['a', 'a/1', 'a/0000000001', 'b', 'b/x', 'c'];
 const services = ['web', 'web2', 'db'];
 const statuses = [InstanceStatus.UP, InstanceStatus.DRAINING];
 
-/** What a client holds: the revision of each item by name. */
+/** A client's state: the revision of each item by name. */
 type Held = Map<string, number>;
 
 interface Told {
@@ -36,17 +36,17 @@ interface Told {
   readonly more: boolean;
   readonly conflated: boolean;
   readonly set: readonly (readonly [string, number])[];
-  /** Must have been held. */
+  /** Items that the client must have had. */
   readonly removed: readonly string[];
-  /** May have been held: the newest version of a document tells a deletion even to a client that never had it. */
+  /** Items that the client may have had. A document's deletion is sent even to a client that never saw the document. */
   readonly deleted: readonly string[];
-  /** Of instances only. */
+  /** Set for instance watches only. */
   readonly checksum?: number | undefined;
 }
 
-/** One kind of watch: how to open it, what it should show, and how to read its messages. */
+/** One kind of watch: how to open it, what it selects, and how to decode its messages. */
 interface Subject {
-  /** A selector says what is shown: nothing else may cause a message. */
+  /** Whether the watch has a selector, in which case only selected items may cause a message. */
   readonly selective: boolean;
   readonly summed: boolean;
   open(afterRevision: number | undefined, stream: TestStream): Opened<Told>;
@@ -152,7 +152,7 @@ class Client {
     return new Map([...expected].sort());
   }
 
-  /** Revisions after `from` up to `to` that changed what is selected. */
+  /** Returns the revisions after `from`, up to `to`, that changed the selection. */
   private between(from: number, to: number): number[] {
     const found: number[] = [];
     for (let revision = from + 1; revision <= to; revision++) {
@@ -311,7 +311,7 @@ function ofRegistry({ header, snapshot, changes, checksum }: WatchRegistryRespon
 
 const shares = new Map<string, bigint>();
 
-/** By the words of ListInstancesResponse.checksum. */
+/** Computes the checksum as documented for ListInstancesResponse.checksum. */
 function checksumOf(held: Held): number {
   let sum = 0n;
   for (const [name, revision] of held) {

@@ -38,7 +38,7 @@ function watch(request: Parameters<typeof openRegistry>[1] = {}, stream = new Te
   return opened;
 }
 
-/** Messages in short: "snapshot@3 web/1", "changes@4 +web/2 -web/1"; flags follow the kind. */
+/** Formats messages briefly, such as "snapshot@3 web/1" or "changes@4 +web/2 -web/1", including their flags. */
 function short(messages: readonly WatchRegistryResponse[]): string[] {
   return messages.map(({ header, snapshot, changes, progress }) => {
     const at = `@${header?.revision}`;
@@ -57,7 +57,7 @@ const onlyUp = { statuses: [InstanceStatus.UP] };
 const { UP, DRAINING } = InstanceStatus;
 
 describe('a new watch', () => {
-  it('begins with the instances, then tells of each that comes, changes and goes', async () => {
+  it('starts with a snapshot, then reports each added, changed and removed instance', async () => {
     register(replica, 'web', '1');
     const { take } = watch();
     await turns();
@@ -68,7 +68,7 @@ describe('a new watch', () => {
     expect(short(take())).toEqual(['snapshot@2 web/1', 'changes@3 +web/2', 'changes@4 +web/1', 'changes@5 -web/1']);
   });
 
-  it('tells everything about an instance', async () => {
+  it('includes all fields of an instance', async () => {
     const { take } = watch();
     await turns();
     register(replica, 'web', '1', { port: 81, metadata: { k: 'v' }, status: DRAINING, weight: 7 });
@@ -89,7 +89,7 @@ describe('a new watch', () => {
     expect(updated?.lease).toMatch(/^[0-9a-f]+$/);
   });
 
-  it('follows the services named and no others', async () => {
+  it('covers only the named services', async () => {
     const { take } = watch({ services: ['web', 'db', 'web'] });
     register(replica, 'web', '1');
     register(replica, 'db', '1');
@@ -98,7 +98,7 @@ describe('a new watch', () => {
     expect(short(take())).toEqual(['snapshot@3 db/1 web/1', 'changes@6 +db/2', 'changes@7 +web/2']);
   });
 
-  it('hears of instances whose lease ran out', async () => {
+  it('reports instances whose lease expired', async () => {
     register(replica, 'web', '1');
     const { take } = watch();
     await turns();
@@ -106,7 +106,7 @@ describe('a new watch', () => {
     expect(short(take())).toEqual(['snapshot@2 web/1', 'changes@3 -web/1']);
   });
 
-  it('refuses bad names and more than 128 services', () => {
+  it('rejects invalid names and more than 128 services', () => {
     const services = Array.from({ length: limits.servicesPerWatch + 1 }, (_, i) => `s${i}`);
     expect(() => watch({ services })).toThrow(expect.objectContaining({ reason: 'INVALID_FIELD' }));
     expect(() => watch({ services: ['a/b'] })).toThrow(expect.objectContaining({ reason: 'INVALID_NAME' }));
@@ -116,7 +116,7 @@ describe('a new watch', () => {
     );
   });
 
-  it('shows many instances in parts', async () => {
+  it('splits a large snapshot into parts', async () => {
     const metadata = { text: '.'.repeat(4_000) };
     for (let i = 0; i < 300; i++) register(replica, 'web', String(i), { metadata });
     const { take } = watch();
@@ -129,7 +129,7 @@ describe('a new watch', () => {
 });
 
 describe('a selector', () => {
-  it('turns a change into removed when the instance was shown and no longer matches, and only then', async () => {
+  it('reports a removal only when a previously selected instance stops matching', async () => {
     register(replica, 'web', '1');
     register(replica, 'web', '2', { status: DRAINING });
     const { take } = watch({ selector: onlyUp });
@@ -144,7 +144,7 @@ describe('a selector', () => {
     expect(short(take())).toEqual(['snapshot@3 web/1', 'changes@4 -web/1', 'changes@6 +web/2', 'changes@8 -web/2']);
   });
 
-  it('by zone and metadata', async () => {
+  it('filters by zone and metadata', async () => {
     const { take } = watch({ selector: { zones: ['a', 'b'], metadata: { tier: 'gold' } } });
     await turns();
     register(replica, 'web', '1', { zone: 'a', metadata: { tier: 'gold', x: 'y' } });
@@ -153,7 +153,7 @@ describe('a selector', () => {
     expect(short(take()).slice(1)).toEqual(['changes@2 +web/1']);
   });
 
-  it('knows on resume what was shown at the revision', async () => {
+  it('resumes from the selection at the resume revision', async () => {
     register(replica, 'web', '1');
     register(replica, 'web', '2', { status: DRAINING });
     register(replica, 'web', '3');
@@ -166,7 +166,7 @@ describe('a selector', () => {
     expect(short(take())).toEqual(['changes@4 +web/3', 'changes@5 -web/1', 'changes@8 -web/3']);
   });
 
-  it('gets a resync when the state at the revision is compacted', async () => {
+  it('causes a resync if the state at the resume revision is compacted', async () => {
     register(replica, 'web', '1');
     register(replica, 'web', '1', { status: DRAINING });
     register(replica, 'web', '2');
@@ -178,7 +178,7 @@ describe('a selector', () => {
     expect(short(take())).toEqual(['snapshot@4 resync web/2', 'changes@6 -web/2']);
   });
 
-  it('is part of what makes streams share an encoding', async () => {
+  it('must be equal for streams to share an encoded message', async () => {
     const streams = [
       watch({ selector: onlyUp }),
       watch({ selector: { statuses: [UP], zones: [] } }),
@@ -197,7 +197,7 @@ describe('a selector', () => {
     expect(streams[1]?.stream.messages.length).toBe(2);
   });
 
-  it('is minded by a stream also when another one has encoded the change', async () => {
+  it('is tracked by a stream even if another stream encoded the change', async () => {
     const [first, second] = [watch({ selector: onlyUp }), watch({ selector: onlyUp })];
     await turns();
     register(replica, 'web', '1');
@@ -208,7 +208,7 @@ describe('a selector', () => {
 });
 
 describe('a slow consumer', () => {
-  it('holds after a resync what that showed, and nothing from before', async () => {
+  it('has exactly the resynced state after a resync', async () => {
     const { stream, take } = await full({ selector: onlyUp });
     for (let i = 0; i < 50; i++) register(replica, 'web', 'stays', { metadata: { i: String(i) } });
     deregister(replica, 'web', 'shown');
@@ -236,7 +236,7 @@ describe('a slow consumer', () => {
     ['without a selector', undefined],
     ['with a selector', onlyUp],
   ] as const)
-    it(`hears of what went only if it was shown, ${name}`, async () => {
+    it(`is told of a removal only if it had the instance, ${name}`, async () => {
       const { stream, take } = await full({ selector });
       register(replica, 'web', 'shown', { zone: 'b' });
       deregister(replica, 'web', 'shown');

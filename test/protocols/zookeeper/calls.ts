@@ -1,4 +1,4 @@
-/** ZooKeeper's calls as plain data, so that the same ones can go to two servers and be printed. */
+/** ZooKeeper requests as plain data, so that they can be sent to two servers and printed. */
 
 import { type Stat, ZnodeCode } from '../../../src/core/model/znode.js';
 import { type Acl, OPEN_ACL } from '../../../src/core/model/znode-acl.js';
@@ -21,7 +21,7 @@ export interface Call {
   readonly path?: string;
   readonly data?: string | null;
   readonly acl?: Acl;
-  /** Of a create, or the kind of a watch. */
+  /** The create mode, or the watch type. */
   readonly mode?: number;
   readonly ttlMs?: number;
   readonly version?: number;
@@ -29,7 +29,7 @@ export interface Call {
   readonly scheme?: string;
   readonly parts?: readonly Call[];
   readonly since?: number;
-  /** Of setWatches, in its order. */
+  /** The path lists of setWatches, in wire order. */
   readonly lists?: readonly (readonly string[])[];
 }
 

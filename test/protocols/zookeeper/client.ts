@@ -13,17 +13,20 @@ export function dial(address: string): Socket {
   return connect(Number(address.split(':')[1]), '127.0.0.1').on('error', () => {});
 }
 
-/** What a four-letter word is answered with. */
+/** Sends a four-letter word and returns the response. */
 export function say(address: string, word: string): Promise<string> {
   const socket = dial(address);
   socket.write(word);
   return text(socket);
 }
 
-/** One connection of a session. Every call checks that its reply came in order, whole, and with no lower zxid than those before. */
+/**
+ * One connection of a session. Every request checks that its reply arrives in order, is fully parsed, and has no lower
+ * zxid than earlier replies.
+ */
 export class Client {
   readonly events: string[] = [];
-  /** For each reply, how many events had come before it. */
+  /** For each reply, the number of events received before it. */
   readonly eventsBefore: number[] = [];
   readonly closed: Promise<unknown>;
 
@@ -42,12 +45,12 @@ export class Client {
     return new Client(wire, await wire.handshake(terms, zxid), zxid);
   }
 
-  /** At a server that may not be ready yet. */
+  /** Opens a session, retrying until the server is ready. */
   static openPatiently(...given: Parameters<typeof Client.open>): Promise<Client> {
-    return until('it gives a session', () => Client.open(...given).catch(() => undefined), 60_000, 100);
+    return until('the server creates a session', () => Client.open(...given).catch(() => undefined), 60_000, 100);
   }
 
-  /** The same session on a new connection. */
+  /** Resumes the session on a new connection. */
   moveTo(address: string): Promise<Client> {
     return Client.open(address, this.terms, this.zxid);
   }
@@ -75,7 +78,7 @@ export class Client {
     return answer;
   }
 
-  /** The events of all that was acknowledged so far, since the last time. */
+  /** Syncs, then returns the events received since the previous call. */
   async news(): Promise<string[]> {
     await this.must('sync');
     this.eventsBefore.length = 0;

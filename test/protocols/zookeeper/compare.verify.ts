@@ -1,4 +1,7 @@
-/** The same random rounds on a real ZooKeeper and on three members. ZOOKEEPER_ROUNDS says how many, ZOOKEEPER_SEED the first. */
+/**
+ * Runs the same random rounds on real ZooKeeper and on three members. ZOOKEEPER_ROUNDS sets the number of rounds and
+ * ZOOKEEPER_SEED the first seed.
+ */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { TestCluster } from '../../support/cluster.js';
 import { RandomRound, recordedRound } from './random-round.js';
@@ -10,7 +13,7 @@ const steps = 100;
 
 if (missingZooKeeper) console.warn(missingZooKeeper);
 
-describe.skipIf(missingZooKeeper)('beside a real ZooKeeper', () => {
+describe.skipIf(missingZooKeeper)('comparison with real ZooKeeper', () => {
   let real: RealZooKeeper;
   let cluster: TestCluster;
   beforeAll(async () => {
@@ -19,7 +22,7 @@ describe.skipIf(missingZooKeeper)('beside a real ZooKeeper', () => {
   });
   afterAll(() => Promise.all([real?.stop(), cluster?.stop()]));
 
-  test('the recorded round is what it answers; `-- -u` records anew', async () => {
+  test('the recorded round matches its responses (`-- -u` records it again)', async () => {
     const { lines } = await new RandomRound(real.endpoints, recordedRound.seed).play(recordedRound.steps);
     await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot(recordedRound.file);
   });
@@ -29,6 +32,6 @@ describe.skipIf(missingZooKeeper)('beside a real ZooKeeper', () => {
     const [theirs, ours] = await Promise.all([play(real), play(cluster)]);
     expect(ours.lines).toEqual(theirs.lines);
     const late = ours.eventsBefore.filter((events, at) => events < (theirs.eventsBefore[at] ?? 0));
-    expect(late, 'replies that have overtaken an event').toEqual([]);
+    expect(late, 'replies that overtook an event').toEqual([]);
   });
 });

@@ -7,7 +7,7 @@ import { FakeReplica } from '../../support/fake-replica.js';
 import { Users } from '../../support/users.js';
 import { Client } from './client.js';
 
-/** A member in this process, which ends with the test. */
+/** Starts an in-process member that stops after the test. */
 export async function startMember(options: Partial<ApiOptions> = {}, replica = new FakeReplica()) {
   const users = new Users(replica);
   const warnings: string[] = [];

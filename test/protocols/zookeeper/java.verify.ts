@@ -1,4 +1,4 @@
-/** zkCli, Curator's recipes and a Kafka broker on three members. */
+/** Tests zkCli, Curator's recipes and a Kafka broker against three members. */
 import type { ChildProcess } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -86,18 +86,22 @@ describe.skipIf(missing)('Java', () => {
     for (const [, shown] of dialogue) expect(output).toContain(shown);
   });
 
-  test("Curator's latch, mutex, caches and discovery outlast the leader", async () => {
+  test("Curator's latch, mutex, caches and discovery survive a leader failure", async () => {
     const leader = await cluster.leader();
     const addresses = [leader, ...cluster.others(leader)].map((name) => cluster.member(name).client);
     const recipes = programs.start('java', [...java, 'verify.Recipes', ...addresses]);
-    await until('they hold', () => recipes.exitCode !== null || /^ready$/m.test(programs.output), patienceMs);
+    await until(
+      'the recipes are ready',
+      () => recipes.exitCode !== null || /^ready$/m.test(programs.output),
+      patienceMs,
+    );
     await cluster.kill(leader);
     await once(addresses[1] ?? '', (client) => client.must('create', '/killed'));
-    await until('they are through', () => recipes.exitCode !== null, patienceMs);
+    await until('the recipes have finished', () => recipes.exitCode !== null, patienceMs);
     expect(recipes.exitCode).toBe(0);
   });
 
-  test('Kafka moves over from a real ZooKeeper with its topics, and outlasts the leader', async () => {
+  test('Kafka migrates from real ZooKeeper with its topics, and survives a leader failure', async () => {
     const real = await RealZooKeeper.start(1);
     onTestFinished(() => real.stop());
     const broker = `127.0.0.1:${await freePorts(1)}`;

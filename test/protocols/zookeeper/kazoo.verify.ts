@@ -1,4 +1,4 @@
-/** kazoo's own tests, unchanged, as Debian ships them. PYTEST_ADDOPTS='-k lock' runs some. */
+/** Runs kazoo's own test suite unchanged, as Debian ships it. PYTEST_ADDOPTS='-k lock' selects a subset. */
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:http';

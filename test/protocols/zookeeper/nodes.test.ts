@@ -6,13 +6,13 @@ import { Mode } from './calls.js';
 import { startMember } from './fixture.js';
 import { RandomRound, recordedRound } from './random-round.js';
 
-test('a random round is answered as a real ZooKeeper has answered it', async () => {
+test('a random round gets the responses recorded from real ZooKeeper', async () => {
   const { address } = await startMember();
   const { lines } = await new RandomRound([address], recordedRound.seed).play(recordedRound.steps);
   expect(`${lines.join('\n')}\n`).toBe(await readFile(recordedRound.file, 'utf8'));
 });
 
-test('writes in a row share a command, and a read sees those before it and none after it', async () => {
+test('consecutive writes share a command, and a read sees exactly the writes before it', async () => {
   const { open, replica } = await startMember();
   const client = await open();
   const create = () => client.must('create', '/n', { mode: Mode.sequential });
@@ -22,7 +22,7 @@ test('writes in a row share a command, and a read sees those before it and none 
   expect(replica.submitted.filter(({ kind }) => kind === 'znodeWrite')).toHaveLength(2);
 });
 
-test("checkWatches finds the caller's own watch, and leaves it", async () => {
+test("checkWatches finds only the caller's own watch and does not remove it", async () => {
   const { open } = await startMember();
   const [watching, other] = [await open(), await open()];
   await watching.must('exists', '/', { watch: true });
@@ -30,7 +30,7 @@ test("checkWatches finds the caller's own watch, and leaves it", async () => {
   expect(await Promise.all(codes)).toEqual(['ok', 'ok', 'noWatcher']);
 });
 
-test('keys are znodes, with the parents that they imply', async () => {
+test('keys appear as znodes, with implicit parents', async () => {
   const { open, replica } = await startMember();
   for (const name of ['/old/a', 'bare', '/odd//a', '/odd/', '/zookeeper/config']) replica.apply(put(name, 'v'));
   replica.apply(publish([document('prod/app', 'v')]));
@@ -50,7 +50,7 @@ test('keys are znodes, with the parents that they imply', async () => {
   expect(await client.code('exists', '/old')).toBe('noNode');
 });
 
-test('containers and TTL nodes go by the cluster clock once they have no children', async () => {
+test('childless containers and TTL nodes expire by the cluster clock', async () => {
   const { open, replica } = await startMember();
   const client = await open({ timeoutMs: 300_000 });
   const after = async (ms: number) => {
@@ -70,7 +70,7 @@ test('containers and TTL nodes go by the cluster clock once they have no childre
   expect(await after(1)).toBe('unused');
 });
 
-test('with the quota used up a create is refused, and the delete behind it is done', async () => {
+test('with the quota exhausted, a create is rejected and a pipelined delete succeeds', async () => {
   const { open, replica } = await startMember();
   const client = await open();
   await client.must('create', '/a');

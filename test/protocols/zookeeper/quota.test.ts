@@ -23,7 +23,7 @@ test('the first session is rejected if indexing the existing keys would use up t
   expect(replica.isFull).toBe(false);
 });
 
-test('a multi that exceeds the quota is rejected whole, and pipelined writes only as far as they do not fit', async () => {
+test('a multi over the quota is rejected entirely, and pipelined writes only once they no longer fit', async () => {
   const { open, replica } = await startMember();
   const client = await open();
   await client.must('create', '/old');

@@ -33,7 +33,7 @@ const oddEndings = [
   '/a b',
 ];
 
-/** Calls on few names below one node, so that they meet. */
+/** Generates requests on a few paths under one node, so that they collide. */
 export class RandomCalls {
   constructor(
     readonly random: Random,
@@ -41,7 +41,8 @@ export class RandomCalls {
   ) {}
 
   pick<T>(items: readonly T[]): T {
-    return present(items.map((item) => ({ item }))[Math.floor(this.random() * items.length)], 'there is one').item;
+    return present(items.map((item) => ({ item }))[Math.floor(this.random() * items.length)], 'the list is not empty')
+      .item;
   }
 
   some<T>(most: number, make: () => T): T[] {
@@ -53,7 +54,10 @@ export class RandomCalls {
     return this.top + Array.from({ length: this.pick([1, 1, 1, 2, 2, 3]) }, name).join('');
   }
 
-  /** Nothing follows a setAcl: while that is under way ZooKeeper checks writes against the old ACL. */
+  /**
+   * Returns a burst of requests that ends at any setAcl, because ZooKeeper checks writes against the old ACL while a
+   * setAcl is in flight.
+   */
   burst(): Call[] {
     const calls = this.some(6, () => this.next());
     const last = calls.findIndex(({ op }) => op === 'setAcl');
@@ -70,7 +74,7 @@ export class RandomCalls {
       () => ({ op: this.pick(['exists', 'getData'] as const), path, watch }),
       () => ({ op: this.pick(['getChildren', 'getChildren2'] as const), path, watch }),
       () => ({ op: this.pick(['getAcl', 'getAllChildrenNumber', 'getEphemerals', 'whoAmI'] as const), path }),
-      // No checkWatches: ZooKeeper 3.8.0 answers it by the watches of all clients.
+      // checkWatches is omitted, because ZooKeeper 3.8.0 evaluates it against the watches of all clients.
       () => ({ op: 'removeWatches', path, mode: this.pick([1, 2, 3]) }),
       () => ({
         op: 'multiRead',
@@ -79,14 +83,19 @@ export class RandomCalls {
     ])();
   }
 
-  /** It ends with a change that lasts: a multi without any takes a zxid only in ZooKeeper. */
+  /**
+   * Returns a multi that ends with a real change, because a multi without changes consumes a zxid only in ZooKeeper.
+   */
   private multi(): Call {
     const check = (): Call => ({ op: 'check', path: this.anyPath(), version: this.version() });
     const parts = this.some(3, () => (this.random() < 0.2 ? check() : this.write(false)));
     return { op: 'multi', parts: [...parts, { op: 'setData', path: this.top }] };
   }
 
-  /** @param mayContradict a create's mode may not go with its operation. No client does that, and in a multi ZooKeeper checks it only in part. */
+  /**
+   * @param mayContradict allows a create mode that does not match its operation. No client sends that, and ZooKeeper
+   * checks it only partly within a multi.
+   */
   private write(mayContradict: boolean): Call {
     const path = this.anyPath();
     const data = this.pick([null, '', 'one', 'another']);

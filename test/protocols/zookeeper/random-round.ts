@@ -7,11 +7,14 @@ import { RandomCalls } from './random-calls.js';
 
 const writers = [0, 1, 2];
 
-/** Sessions that send bursts of calls without waiting, move to other servers and end, beside one with lasting watches. A seed gives the same round on any server. */
+/**
+ * A random workload in which sessions pipeline requests, move between servers and end, while one session holds
+ * persistent watches. A seed produces the same round on any server.
+ */
 export class RandomRound {
-  /** Calls with their answers, and events. Zxids and sessions are numbered as they appear. */
+  /** The transcript of requests, responses and events. Zxids and session IDs are numbered in order of appearance. */
   readonly lines: string[] = [];
-  /** For each call of a burst, how many events had come before its reply. */
+  /** For each request of a burst, the number of events received before its reply. */
   readonly eventsBefore: number[] = [];
   private readonly clients: Client[] = [];
   private readonly numbers = new Map<unknown, number>([['', 0]]);
@@ -35,7 +38,7 @@ export class RandomRound {
         if (chance < 0.03) await this.replace(who);
         else if (chance < 0.1) await this.move(who, this.calls.pick(zxids));
         else await this.burst(who, this.calls.burst());
-        // The ephemerals of a session go in no order.
+        // A session's ephemeral nodes are deleted in no particular order.
         await this.noteEvents(chance < 0.03);
         zxids.push(this.client(0).zxid);
       }
@@ -102,5 +105,5 @@ export class RandomRound {
   }
 }
 
-/** What a real ZooKeeper has answered in it is kept in the file. */
+/** The round whose responses from real ZooKeeper are stored in the file. */
 export const recordedRound = { seed: 0, steps: 120, file: `${import.meta.dirname}/recorded-round.txt` };

@@ -1,4 +1,4 @@
-/** Debian's ZooKeeper on free loopback ports. */
+/** Runs Debian's ZooKeeper on free loopback ports. */
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -12,7 +12,7 @@ export const zookeeperJar = '/usr/share/java/zookeeper.jar';
 export const missingZooKeeper = existsSync(zookeeperJar)
   ? undefined
   : 'NOT TRIED WITH ZooKeeper: it is not installed (Debian: zookeeper)';
-/** For a quick start, not for speed. */
+/** JVM flags that favor startup time over throughput. */
 export const lightJava = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xmx512m'];
 
 const properties = ['-Dzookeeper.extendedTypesEnabled=true', '-Dznode.container.checkIntervalMs=3600000'];

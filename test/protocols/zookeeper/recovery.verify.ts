@@ -1,4 +1,4 @@
-/** The tree and its sessions on each way by which a member gets its data from elsewhere than the log. */
+/** The tree and its sessions must survive every way in which a member gets data other than from the log. */
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { TestCluster } from '../../support/cluster.js';
 import { quorate } from '../../support/command.js';
@@ -50,7 +50,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
-test('a member that catches up by an image', async () => {
+test('a member that catches up from a Raft snapshot has the tree and sessions', async () => {
   const leader = cluster.pinned(await cluster.leader());
   await until('the log is trimmed', async () => (await leader.cluster.status()).firstIndex > 1);
   cluster.boot('n3');
@@ -59,12 +59,12 @@ test('a member that catches up by an image', async () => {
   expect(await quorate(cluster, 'status', '--hash')).toMatchObject({ code: 0 });
 });
 
-test('a cluster that is restored from a backup', async () => {
+test('a cluster restored from a backup has the tree and sessions', async () => {
   expect(await quorate(cluster, 'snapshot', 'save', 'saved')).toMatchObject({ code: 0 });
   await expectAllIn('saved');
 });
 
-test('a cluster that is rescued from a directory', async () => {
+test('a cluster rescued from a data directory has the tree and sessions', async () => {
   await cluster.kill('n1');
   expect(await quorate(cluster, 'data', 'rescue', 'data/n1', 'rescued')).toMatchObject({ code: 0 });
   await expectAllIn('rescued');

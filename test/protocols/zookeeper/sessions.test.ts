@@ -15,7 +15,7 @@ function skip(ms: number): void {
   spy.mockImplementation(() => now() + ms);
 }
 
-test('an expired session loses its ephemerals and its connection, and is told so when it comes back', async () => {
+test('an expired session loses its ephemeral nodes and connection, and is reported as expired on reconnect', async () => {
   const { open, replica, address } = await startMember();
   const [brief, other] = [await open({ timeoutMs: 1 }), await open({ timeoutMs: 2 ** 30 })];
   expect([brief.terms.timeoutMs, other.terms.timeoutMs]).toEqual([4_000, 300_000]);
@@ -28,7 +28,7 @@ test('an expired session loses its ephemerals and its connection, and is told so
   expect((await brief.moveTo(address)).terms).toEqual({ timeoutMs: 0, id: '', password: Buffer.alloc(16) });
 });
 
-test('a wrong password and a zxid from the future take no session, and write nothing', async () => {
+test('a wrong password or a future zxid gets no session and writes nothing', async () => {
   const { open, replica } = await startMember();
   const owner = await open();
   for (const refused of [await open({ id: owner.terms.id }), await open(owner.terms, 99)]) {
@@ -39,7 +39,7 @@ test('a wrong password and a zxid from the future take no session, and write not
   expect(await owner.code('ping')).toBe('ok');
 });
 
-test('after a move no write of the earlier connection is applied, and lasting watches go on', async () => {
+test('after a session moves, writes from its old connection are not applied, and persistent watches continue', async () => {
   const { open, replica, address } = await startMember();
   const before = await open();
   await before.must('setData');
@@ -55,7 +55,7 @@ test('after a move no write of the earlier connection is applied, and lasting wa
   expect(after.events).toEqual(['created /a', 'children /', 'created /a/b']);
 });
 
-test('a watch that reconnects hears of a child that was put as a key before its parent got a record', async () => {
+test('a reconnecting watch sees a child that was put as a key before its parent had a record', async () => {
   const { open, replica, address } = await startMember();
   replica.apply(put('/a', ''));
   const [before, other] = [await open(), await open()];
@@ -67,7 +67,7 @@ test('a watch that reconnects hears of a child that was put as a key before its 
   expect(after.events).toEqual(['children /a']);
 });
 
-test('a member that cannot renew a session answers no ping', async () => {
+test('a member that cannot renew a session does not answer pings', async () => {
   const { open, replica } = await startMember();
   const [client, patient] = [await open({ timeoutMs: 30_000 }), await open({ timeoutMs: 300_000 })];
   replica.quorum = false;
@@ -80,7 +80,7 @@ test('a member that cannot renew a session answers no ping', async () => {
   expect(await ping).toBe('ok');
 });
 
-test('a member that is cut off sends a client away while it can still save its session', async () => {
+test('a partitioned member disconnects a client in time to save its session', async () => {
   const { open, replica, warnings } = await startMember();
   const client = await open({ timeoutMs: 300_000 });
   replica.quorum = false;
@@ -91,7 +91,7 @@ test('a member that is cut off sends a client away while it can still save its s
   expect(warnings).toEqual([expect.stringContaining('the session could not be renewed by a quorum')]);
 });
 
-test('an event is not held back before the next ping is due', async () => {
+test('an event is not delayed before the next ping is due', async () => {
   const { open, replica } = await startMember();
   const client = await open({ timeoutMs: 30_000 });
   const openedAt = performance.now();
@@ -105,7 +105,7 @@ test('an event is not held back before the next ping is due', async () => {
   expect(client.events).toEqual(['created /a']);
 });
 
-test('a write that has waited through a long election is answered', async () => {
+test('a write that waits through a long election gets its reply', async () => {
   const { open, replica } = await startMember();
   const client = await open({ timeoutMs: 30_000 });
   replica.quorum = false;
@@ -116,7 +116,7 @@ test('a write that has waited through a long election is answered', async () => 
   expect(await created).toBe('ok');
 });
 
-test('a member that stops answers the write under way, and leaves the session', async () => {
+test('a stopping member replies to the write in flight and keeps the session', async () => {
   const { open, replica, api } = await startMember();
   const client = await open();
   replica.quorum = false;

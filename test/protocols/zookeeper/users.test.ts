@@ -35,7 +35,7 @@ const rows: readonly (readonly [Call, string])[] = [
   [{ op: 'createTtl', path: '/app/b', mode: Mode.ttl, ttlMs: 1 }, 'write /app/b'],
 ];
 
-test('every operation that is about a node has a row', () => {
+test('every operation on a node has a row in the permission table', () => {
   const others = Object.keys(Op).filter((op) => !rows.some(([call]) => call.op === op));
   expect(others.sort().join(' ')).toBe(
     'auth checkWatches closeSession error getEphemerals ping reconfig removeWatches restore setWatches setWatches2 sync whoAmI',
@@ -55,7 +55,7 @@ test.each(rows)('%j needs key %s', async (call, grant) => {
   expect(await codeFor(having(`key ${grant}`))).toBe('ok');
 });
 
-test('lists and events have only what may be read, for as long as it may', async () => {
+test('child lists and events include only nodes that are currently readable', async () => {
   const { showing, users, replica, address } = await withUsers();
   const { name, secret } = users.with('key readwrite /app/*');
   const client = await showing(secret);
@@ -71,7 +71,7 @@ test('lists and events have only what may be read, for as long as it may', async
   expect(await say(address, 'stat')).toContain('authentication is enabled');
 });
 
-test('watches that are set again before the login get what they have missed after it', async () => {
+test('watches restored before the login get their missed events after it', async () => {
   const { showing, users, replica, address } = await withUsers();
   const { secret } = users.with('key read /app/*');
   const before = await showing(secret);
@@ -87,7 +87,7 @@ test('watches that are set again before the login get what they have missed afte
   expect(await after.news()).toEqual([`deleted ${path}`, 'created /app/b', 'created /app/c']);
 });
 
-test('a multiRead looks at each child once, however often it names the parent', async () => {
+test('a multiRead authorizes each child once, however often it names the parent', async () => {
   const client = await (await withUsers()).having('key read /app/*');
   const needs = vi.spyOn(need, 'keys');
   onTestFinished(() => needs.mockRestore());
@@ -96,7 +96,7 @@ test('a multiRead looks at each child once, however often it names the parent', 
   expect(needs.mock.calls.filter(([, path]) => path === '/app')).toHaveLength(1);
 });
 
-test('a write is not applied whose grant is revoked on its way', async () => {
+test('a write is not applied if its grant is revoked in flight', async () => {
   const { showing, users, replica } = await withUsers();
   const { name, secret } = users.with('key write *');
   const client = await showing(secret);
@@ -110,7 +110,7 @@ test('a write is not applied whose grant is revoked on its way', async () => {
   expect(replica.machine.status().keys).toBe(3);
 });
 
-test('a digest logs a user in, stays out of the log, and the audit has its writes', async () => {
+test("a digest logs a user in and stays out of the log, and the user's writes are audited", async () => {
   const audited = new Audited();
   const { open, having, showing, users, api, replica } = await withUsers({ audit: audited.audit }, audited.replica);
   const { name } = users.with('key readwrite *');

@@ -1,6 +1,9 @@
 import { defineConfig } from 'vitest/config';
 
-/** `npm run verify -- zookeeper`: no part of `npm test`, since it needs ZooKeeper, kazoo and Maven. */
+/**
+ * Config for `npm run verify -- zookeeper`. These tests are not part of `npm test`, because they need ZooKeeper, kazoo
+ * and Maven.
+ */
 export default defineConfig({
   test: {
     include: ['test/protocols/zookeeper/*.verify.ts'],

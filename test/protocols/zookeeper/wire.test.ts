@@ -14,7 +14,7 @@ import { startMember } from './fixture.js';
 
 const hex = (digits: string) => Buffer.from(digits.replaceAll(' ', ''), 'hex');
 
-test.each([1, 3, 7, 100])('messages are put together from pieces of %i bytes', (size) => {
+test.each([1, 3, 7, 100])('messages are reassembled from chunks of %i bytes', (size) => {
   const bytes = hex('00000005 00000001 61 00000007 00000003 626364'.repeat(2));
   const frames = new Frames();
   const messages = [];
@@ -25,7 +25,7 @@ test.each([1, 3, 7, 100])('messages are put together from pieces of %i bytes', (
   expect(messages.map((message) => message.text())).toEqual(['a', 'bcd', 'a', 'bcd']);
 });
 
-test('a handshake without the read-only flag is answered without it', async () => {
+test('a handshake without the read-only flag gets a response without it', async () => {
   const socket = dial((await startMember()).address);
   socket.write(hex(`0000002c ${'00'.repeat(12)} 00001770 ${'00'.repeat(8)} 00000010 ${'00'.repeat(16)}`));
   const [answer] = await once(socket, 'data');
@@ -33,7 +33,7 @@ test('a handshake without the read-only flag is answered without it', async () =
 });
 
 test.each(['ffffffff', '00100000', '00000000', '00000003 000000'])(
-  'the frame %s ends its connection',
+  'the frame %s closes its connection',
   async (frame) => {
     const { open, address, warnings } = await startMember();
     const client = await open();
@@ -46,7 +46,7 @@ test.each(['ffffffff', '00100000', '00000000', '00000003 000000'])(
   },
 );
 
-test('a broken body is refused and the connection goes on; an unknown operation ends it', async () => {
+test('a malformed body is rejected without closing the connection, and an unknown operation closes it', async () => {
   const client = await (await startMember()).open();
   const codes = await Promise.all([
     client.wire.call(Op.getData, (out) => out.int(2 ** 30)),
@@ -58,7 +58,7 @@ test('a broken body is refused and the connection goes on; an unknown operation 
   await client.closed;
 });
 
-test('paths, multis and replies have their limits', async () => {
+test('paths, multis and replies are limited', async () => {
   const client = await (await startMember()).open();
   for (const path of ['', 'a', '/.', '//a', '/\x1f', '/😀', '/'.padEnd(limits.znodePathBytes + 1, 'a')])
     expect(await client.code('create', path), path).toBe('badArguments');
@@ -72,7 +72,7 @@ test('paths, multis and replies have their limits', async () => {
   expect(await client.code('multiRead', '', { parts: Array(5_000).fill({ op: 'getData' }) })).toBe('marshallingError');
 });
 
-test('who reads no replies is served no further until it does', async () => {
+test('a client that does not read its replies is paused until it does', async () => {
   const { open, api } = await startMember();
   const [deaf, other] = [await open(), await open()];
   await deaf.must('setData', '/', { data: 'x'.repeat(500_000) });
@@ -85,7 +85,7 @@ test('who reads no replies is served no further until it does', async () => {
   expect(new Set(await Promise.all(replies))).toEqual(new Set(['ok']));
 });
 
-test('who reads no events, or watches too much, is dropped', async () => {
+test('a client that does not read its events, or has too many watches, is disconnected', async () => {
   const { open, replica, warnings, address } = await startMember({ limits: { watchMemoryBytes: 16 << 20 } });
   const [deaf, greedy] = [await open(), await open()];
   const long = (at: number) => `/${at}`.padEnd(limits.znodePathBytes, 'a');
@@ -105,7 +105,7 @@ test('who reads no events, or watches too much, is dropped', async () => {
   expect(await say(address, 'mntr')).toContain('zk_watch_count\t0\n');
 });
 
-test('watches beyond the share of a connection drop it, and no other', async () => {
+test("watches beyond a connection's share close only that connection", async () => {
   const { open, warnings } = await startMember({ limits: { watchMemoryBytes: 24_000 } });
   const [modest, greedy] = [await open(), await open()];
   await modest.must('addWatch', '/'.padEnd(4_000, 'a'));
@@ -115,7 +115,7 @@ test('watches beyond the share of a connection drop it, and no other', async () 
   expect(warnings).toEqual([expect.stringContaining('limits.watchMemory')]);
 });
 
-test('four-letter words, on a port of its own', async () => {
+test('four-letter words work on the dedicated port', async () => {
   const zookeeper = `127.0.0.1:${await freePorts(1)}`;
   const { replica } = await startMember({ zookeeper });
   expect(await text(dial(zookeeper).end('ruok\n'))).toBe('imok');

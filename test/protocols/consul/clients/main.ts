@@ -1,8 +1,9 @@
 /**
- * Tries clients of Consul, unchanged: npm's consul, python-consul and Go's own. Exits with 1 when one of them is not content. Go is needed, and
- * python-consul is left out where python3 has none.
+ * Tests unmodified Consul clients for Node, Python and Go, and exits with 1 if any fails. Requires Go. Skips
+ * python-consul if it is not installed.
  *
- *   npm run verify -- consul [--against consul]     CONSUL_HTTP_ADDR names a server that runs already
+ * Usage: npm run verify -- consul [--against consul]
+ * Set CONSUL_HTTP_ADDR to use a server that is already running.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,7 +15,7 @@ import type { Server } from '../server.js';
 
 const { values } = parseArgs({
   options: {
-    /** `consul`: a real one in the place of ours, which shows whether a client is asked for too much. */
+    /** `consul` runs the tests against real Consul, to validate the tests themselves. */
     against: { type: 'string', default: 'quorate' },
   },
 });

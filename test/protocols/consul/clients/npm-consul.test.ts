@@ -1,10 +1,10 @@
-/** What programs do with the npm client consul, unchanged. */
+/** Typical uses of the unmodified npm package consul. */
 import Consul from 'consul';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { until } from '../../../support/until.js';
 import { serverUnderTest } from './server-under-test.js';
 
-/** The client makes undefined of the answer `false`. */
+/** The client returns undefined for a `false` response. */
 describe('the npm client consul', () => {
   const server = serverUnderTest();
   let consul: Consul;
@@ -20,7 +20,7 @@ describe('the npm client consul', () => {
     consul.destroy();
   });
 
-  /** All that a watch tells. */
+  /** Starts a watch and collects its results. */
   function watch<T>(method: (options: never) => Promise<T>, options: Record<string, string>): (T | undefined)[] {
     const seen: (T | undefined)[] = [];
     const watching = consul.watch({ method, options, backoffFactor: 10 });
@@ -43,7 +43,7 @@ describe('the npm client consul', () => {
     expect(await consul.kv.get('npm/a/b')).toBeUndefined();
   });
 
-  test('writes only over what it has read', async () => {
+  test('supports check-and-set', async () => {
     expect(await consul.kv.set({ key: 'npm/cas', value: '1', cas: 0 })).toBe(true);
     expect(await consul.kv.set({ key: 'npm/cas', value: '2', cas: 0 })).toBeFalsy();
     const { ModifyIndex = 0 } = (await consul.kv.get('npm/cas')) ?? {};
@@ -72,8 +72,8 @@ describe('the npm client consul', () => {
     }
   });
 
-  test('does several operations at once', async () => {
-    // As text, for the types of the client tell of other operations than it sends.
+  test('runs a transaction', async () => {
+    // Parsed from text, because the client's type definitions do not match the operations that it sends.
     const operations = JSON.parse(`[
       { "KV": { "Verb": "set", "Key": "npm/t1", "Value": "b25l" } },
       { "KV": { "Verb": "set", "Key": "npm/t2", "Value": "dHdv" } },

@@ -10,7 +10,7 @@ if (python === undefined) console.warn('NOT TRIED WITH python-consul: python3 ca
 describe.skipIf(python === undefined)('python-consul', () => {
   const server = serverUnderTest();
 
-  test('does all that its users do', async () => {
+  test('handles keys, locks, services and cluster queries', async () => {
     const program = path.join(import.meta.dirname, 'python_consul.py');
     const { code, output } = await runTool(python ?? '', [program], {
       ...process.env,

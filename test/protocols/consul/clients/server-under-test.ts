@@ -4,7 +4,7 @@ import type { Server } from '../server.js';
 
 const startMs = 60_000;
 
-/** The server that the clients are tried on, host:port: that of CONSUL_HTTP_ADDR, which Consul's own clients read, or a member that is started for them. */
+/** Provides the address of the server under test: CONSUL_HTTP_ADDR if set, or else a member started for the tests. */
 export function serverUnderTest(): { readonly address: string } {
   const server = { address: process.env.CONSUL_HTTP_ADDR ?? '' };
   let own: Server | undefined;

@@ -1,4 +1,4 @@
-/** The same permissions twice: as Consul's policies and as Quorate's grants. */
+/** The same permissions expressed as Consul policies and as Quorate grants. */
 import { randomUUID } from 'node:crypto';
 import * as z from 'zod';
 import type { QuorateClient } from '../../../../src/client/index.js';
@@ -34,7 +34,10 @@ export async function consulTokens(server: ConsulAgent, admin: string): Promise<
   return { admin, broad: await create('broad'), narrow: await create('narrow'), unknown };
 }
 
-/** Enables authentication. All tokens belong to one user, because a session is its user's, which Consul has no rule for. */
+/**
+ * Enables authentication. All tokens belong to one user, because Quorate ties a session to its user and Consul does
+ * not.
+ */
 export async function quorateTokens({ auth }: QuorateClient): Promise<Deployment['tokens']> {
   const user = 'operator';
   await auth.addUser(user, { roles: ['root'] });

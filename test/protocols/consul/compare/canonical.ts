@@ -1,12 +1,12 @@
-/** Answers without what differs from server to server: ids, indexes, addresses, times. One line for each value. */
+/** Canonicalizes responses to one line per value, masking server-specific IDs, indexes, addresses and times. */
 import type { Answer } from './http.js';
 import { isList, isObject, type Json, LongNumber, parseJson } from './json.js';
 import type { Memory } from './memory.js';
 
-/** Names of values, such as `status` or `body[0].Key`. */
+/** Maps a value's path, such as `status` or `body[0].Key`, to its text. */
 export type Canonical = ReadonlyMap<string, string>;
 
-/** Of these the value counts, of the next ones that they are there. */
+/** Headers that are compared by value. The lists below are compared less strictly. */
 const headers = [
   'content-type',
   'allow',
@@ -20,7 +20,7 @@ const present = ['x-consul-lastcontact', 'x-consul-contenthash'];
 
 const indexes = new Set(['CreateIndex', 'ModifyIndex']);
 
-/** @param path of the call */
+/** @param path the request path */
 export function canonical(answer: Answer, path: string, memory: Memory): Canonical {
   const lines = new Map([['status', String(answer.status)]]);
   for (const name of headers) {
@@ -50,7 +50,7 @@ function addBody(lines: Map<string, string>, { headers, body }: Answer, path: st
     if (order !== '') lines.set('keys by ModifyIndex', order);
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
-    lines.set('body', `no JSON: ${memory.mask(body)}`);
+    lines.set('body', `not JSON: ${memory.mask(body)}`);
   }
 }
 
@@ -71,7 +71,7 @@ function inOrder(value: Json, kind: string, memory: Memory): Json {
   return keyed.sort((a, b) => (a.key < b.key ? -1 : Number(a.key > b.key))).map(({ item }) => item);
 }
 
-/** `a b = c`: b and c were written at once, after a. */
+/** Describes the write order of keys. `a b = c` means that b and c were written together, after a. */
 function orderOfKeys(value: Json): string {
   const keys: { key: string; index: number }[] = [];
   const collect = (item: Json) => {
@@ -90,12 +90,12 @@ function orderOfKeys(value: Json): string {
 class Lines {
   constructor(
     private readonly lines: Map<string, string>,
-    /** Of the call: things of the same name in answers of other calls are others. */
+    /** The kind of request. Items with the same name are tracked separately for each kind. */
     private readonly kind: string,
     private readonly memory: Memory,
   ) {}
 
-  /** `null` and an empty object are as good as nothing, except alone; an empty list is not. */
+  /** `null` and an empty object count as absent, unless they are the whole body. An empty list does not. */
   add(name: string, value: Json, owner = ''): void {
     if (value instanceof LongNumber) this.lines.set(name, this.memory.mask(value.digits));
     else if (typeof value === 'string') this.lines.set(name, JSON.stringify(this.memory.mask(value)));
@@ -123,7 +123,7 @@ class Lines {
   }
 }
 
-/** What tells an item from others in answers of the same call. */
+/** Returns a key that identifies an item across responses to the same request. */
 function identityOf(value: { readonly [name: string]: Json }): string {
   const node = isObject(value.Node) ? value.Node.Node : value.Node;
   return [value.Key, node, value.CheckID, value.ServiceID, value.ID]

@@ -1,4 +1,4 @@
-/** The servers that the checks of the scripts probe. */
+/** The target servers that the scripts' health checks probe. */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import { createSecureServer } from 'node:http2';

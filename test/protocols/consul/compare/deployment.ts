@@ -10,7 +10,7 @@ export type Caller = (typeof callers)[number];
 
 export type Endpoint = Pick<Server, 'url' | 'settled'>;
 
-/** Its own `url` is that of host a. */
+/** A deployment whose `url` is the endpoint of host a. */
 export interface Deployment extends Server {
   readonly secondHost?: Endpoint;
   /** Undefined without ACLs. */

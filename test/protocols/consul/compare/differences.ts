@@ -1,21 +1,21 @@
-/** Where two answers differ, and which of that is on purpose. */
+/** Finds the differences between two responses, and which of them are intentional. */
 import type { Canonical } from './canonical.js';
 import { type Expected, expected } from './expected.js';
 import { knownText } from './texts.js';
 
-/** One line for each value: its name, and what it is on either server. */
+/** Returns one line per differing value, with its name and its value on each server. */
 export function differences(first: Canonical, second: Canonical, exactTexts = false): string[] {
   const statuses = [first.get('status'), second.get('status')];
-  // The rest of two such responses has nothing in common.
+  // Responses with different statuses are not worth comparing further.
   if (statuses[0] !== statuses[1]) return [`status: ${statuses.join(' | ')}`];
   const names = new Set([...first.keys(), ...second.keys()]);
   const failed = Number(statuses[0]) >= 400;
   const differs = (name: string) => {
     const [a, b] = [first.get(name), second.get(name)];
     if (a === b) return false;
-    // Of a refusal clients read status and text.
+    // Clients read only the status and the body of an error.
     if (failed && name.startsWith('header x-consul-')) return false;
-    // What an error says counts as far as clients read it.
+    // Error messages are compared only as far as clients match on them.
     return !(name === 'body' && failed && !exactTexts && knownText(a) === knownText(b));
   };
   return [...names]
@@ -24,9 +24,9 @@ export function differences(first: Canonical, second: Canonical, exactTexts = fa
 }
 
 /**
- * The entry of expected.ts that explains a difference, if there is one.
- * @param call as it stands in the script
- * @param bodies of the two responses
+ * Returns the entry of expected.ts that explains a difference, or undefined.
+ * @param call the line of the script
+ * @param bodies the bodies of both responses
  */
 export function explanation(
   call: string,

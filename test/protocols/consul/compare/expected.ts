@@ -1,12 +1,12 @@
-/** Differences from a real Consul that are on purpose. */
+/** Intentional differences from real Consul. */
 export interface Expected {
-  /** On the call as it stands in the script. */
+  /** Matches the line of the script. */
   readonly call: RegExp;
-  /** On the line that tells the difference, such as `status: 400 | 200`. */
+  /** Matches the difference line, such as `status: 400 | 200`. */
   readonly difference: RegExp;
-  /** On the body of Consul's response. */
+  /** Matches the body of Consul's response. */
   readonly consul?: RegExp;
-  /** On the body of Quorate's response. */
+  /** Matches the body of Quorate's response. */
   readonly quorate?: RegExp;
   readonly reason: string;
 }

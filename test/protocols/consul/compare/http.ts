@@ -1,9 +1,9 @@
-/** One HTTP call whose path goes out as it is written: `fetch` would tidy it. */
+/** Sends an HTTP request with its path unchanged, because `fetch` would normalize it. */
 import { type Agent, request } from 'node:http';
 
 export interface Answer {
   readonly status: number;
-  /** Names in lower case. */
+  /** Header names are lowercase. */
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: string;
   readonly tookMs: number;
@@ -18,7 +18,7 @@ export interface Request {
 
 const answerMs = 30_000;
 
-/** @throws when the server does not answer */
+/** @throws if the server does not respond */
 export function send(agent: Agent, url: string, { method, path, body, headers }: Request): Promise<Answer> {
   const { hostname, port } = new URL(url);
   const began = performance.now();
@@ -41,7 +41,7 @@ export function send(agent: Agent, url: string, { method, path, body, headers }:
         );
       },
     );
-    call.on('timeout', () => call.destroy(new Error(`no answer within ${answerMs} ms`)));
+    call.on('timeout', () => call.destroy(new Error(`no response within ${answerMs} ms`)));
     call.on('error', reject);
     call.end(bytes);
   });

@@ -1,4 +1,4 @@
-/** Runs this program again in network, mount and PID namespaces of its own. */
+/** Re-executes this program in its own network, mount and PID namespaces. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';

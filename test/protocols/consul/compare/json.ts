@@ -1,7 +1,7 @@
-/** JSON whose numbers keep all their digits: flags are 64 bits wide. */
+/** JSON parsing that preserves all digits of numbers, because Consul's flags have 64 bits. */
 export type Json = string | boolean | null | LongNumber | readonly Json[] | { readonly [name: string]: Json };
 
-/** A number as it was written. */
+/** A number kept as its source text. */
 export class LongNumber {
   constructor(readonly digits: string) {}
 }
@@ -26,7 +26,7 @@ export function isList(value: Json | undefined): value is readonly Json[] {
   return Array.isArray(value);
 }
 
-/** The first field of this name, wherever it stands. */
+/** Returns the first field with this name at any depth. */
 export function findField(value: Json, name: string): Json | undefined {
   if (isList(value)) return firstOf(value, name);
   if (!isObject(value)) return undefined;

@@ -1,9 +1,10 @@
 /**
- * Sends the same HTTP calls to a real Consul and to Quorate, and compares the responses: in each setup first its scripts in `calls`, then random calls.
- * Exits with 1 when responses differ, and with 2 when the comparison cannot run (test/protocols/consul/judge/build.mjs builds Consul).
+ * Sends the same HTTP requests to real Consul and to Quorate and compares the responses. Each setup runs its scripts in
+ * `calls` and then random requests. Exits with 1 if responses differ, and with 2 if the comparison cannot run.
+ * test/protocols/consul/judge/build.mjs builds Consul.
  *
- *   npm run verify -- consul-compare [--setup one-host,two-hosts,acl] [--only AREA] [--short] [--calls 2000] [--seed N] [--all] [--trace]
- *                             [--url http://127.0.0.1:PORT | --against consul]
+ * Usage: npm run verify -- consul-compare [--setup one-host,two-hosts,acl] [--only AREA] [--short]
+ * [--calls 2000] [--seed N] [--all] [--trace] [--url http://127.0.0.1:PORT | --against consul]
  */
 import { readdir, readFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
@@ -20,23 +21,23 @@ import { longTexts } from './variables.js';
 
 const { values } = parseArgs({
   options: {
-    /** Several with commas; by default all that can run here. */
+    /** Comma-separated setups. Defaults to all that can run on this host. */
     setup: { type: 'string' },
-    /** An area, which is a file in the setup's folder of `calls`, or `random`; several with commas. */
+    /** Comma-separated areas: script names in the setup's `calls` directory, or `random`. */
     only: { type: 'string' },
-    /** Without what takes long. */
+    /** Skips the slow calls. */
     short: { type: 'boolean', default: false },
-    /** Random calls in each setup. */
+    /** The number of random calls per setup. */
     calls: { type: 'string', default: '2000' },
     seed: { type: 'string', default: String(Math.floor(Math.random() * 1_000_000)) },
-    /** Also reports differences that are on purpose, and in the wording of errors. */
+    /** Also reports intentional differences and differences in error wording. */
     all: { type: 'boolean', default: false },
     /** Prints every call. */
     trace: { type: 'boolean', default: false },
-    /** The server under test, on one host; without it one is started. */
+    /** The URL of a running single-host server to test. By default a cluster is started. */
     url: { type: 'string' },
     members: { type: 'string', default: '3' },
-    /** `consul`: a second Consul in the place of ours, on one host, which shows what cannot be compared. */
+    /** `consul` compares against a second Consul on one host, which reveals nondeterministic responses. */
     against: { type: 'string', default: 'quorate' },
   },
 });

@@ -1,4 +1,4 @@
-/** What one server has shown, so that its ids and indexes can be compared with those of another. */
+/** Tracks the IDs and indexes that one server has returned, so that they can be compared with another server's. */
 
 const uuid = /\b[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}\b/g;
 
@@ -8,10 +8,13 @@ export class Memory {
   private call = 0;
   private caller = '';
 
-  /** @param texts what stands for texts of this server alone */
+  /** @param texts placeholders for server-specific strings */
   constructor(private readonly texts: readonly (readonly [text: string | RegExp, by: string])[]) {}
 
-  /** Ids are named after the call that showed them first: one that only one server shows changes no other names. */
+  /**
+   * Starts a call. IDs are named after the call that first returned them, so an ID that only one server returns does
+   * not shift other names.
+   */
   begin(call: number, caller = ''): void {
     this.call = call;
     this.caller = caller;
@@ -30,7 +33,7 @@ export class Memory {
     });
   }
 
-  /** Indexes count other things on each server; how they move is the same. */
+  /** Describes how an index changed since it was last seen. Absolute values differ between the servers. */
   compareIndex(name: string, index: number): string {
     // Callers with different permissions have seen different things.
     const key = `${this.caller} ${name}`;

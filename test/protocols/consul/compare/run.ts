@@ -1,4 +1,4 @@
-/** The same calls to two servers, one after the other, and where the answers differ. */
+/** Sends the same calls to two servers, one call at a time, and reports differing responses. */
 import type { Deployment } from './deployment.js';
 import { differences, explanation } from './differences.js';
 import type { Expected } from './expected.js';
@@ -6,16 +6,16 @@ import type { Round } from './random/rounds.js';
 import type { Call } from './script.js';
 import { type Heard, Side } from './side.js';
 
-/** Characters of a body that are told. */
+/** How many characters of a response body are printed. */
 const toldLength = 600;
-/** Of what a server printed before it went. */
+/** How many characters of a crashed server's output are printed. */
 const toldOutput = 4_000;
 
 export interface CompareOptions {
-  /** What calls may name with a `$`. */
+  /** Variables that calls can reference with `$`. */
   readonly variables: Readonly<Record<string, string>>;
   readonly tell: (line: string) => void;
-  /** Also differences that are on purpose, and in the wording of errors. */
+  /** Also reports intentional differences and differences in error wording. */
   readonly all?: boolean;
   /** Prints every call with the two status codes. */
   readonly trace?: boolean;
@@ -23,7 +23,7 @@ export interface CompareOptions {
 
 export interface Comparison {
   readonly calls: number;
-  /** One text for each call whose answers differ. */
+  /** One report for each call whose responses differ. */
   readonly differences: readonly string[];
   /** An entry of expected.ts, once for each call that it applied to. */
   readonly explained: readonly Expected[];
@@ -41,7 +41,7 @@ export class Comparer {
 
   static async of(servers: readonly [Deployment, Deployment], options: CompareOptions): Promise<Comparer> {
     const [first, second] = await Promise.all(servers.map((server) => Side.meet(server, options.variables)));
-    if (!first || !second) throw new Error('two servers are compared');
+    if (!first || !second) throw new Error('a comparison needs two servers');
     return new Comparer([first, second], options);
   }
 
@@ -49,7 +49,7 @@ export class Comparer {
     return { calls: this.calls, differences: this.found, explained: this.explained };
   }
 
-  /** @param area is reported with each difference */
+  /** @param area the label printed with each difference */
   async run(area: string, calls: readonly Call[]): Promise<void> {
     for (const call of calls) await this.compare(area, call);
   }
@@ -95,8 +95,8 @@ export class Comparer {
 }
 
 /**
- * A server that does not answer one call may answer the next one.
- * @throws when nobody listens there any more
+ * Returns the response or the error, because a server that fails one call may still handle the next.
+ * @throws if the server is no longer listening
  */
 async function hear(side: Side, call: Call, number: number): Promise<Heard | Error> {
   try {
@@ -104,7 +104,7 @@ async function hear(side: Side, call: Call, number: number): Promise<Heard | Err
   } catch (error) {
     const { name, output } = side.server;
     if (error instanceof Error && 'code' in error && error.code === 'ECONNREFUSED')
-      throw new Error(`${name} has gone; the call was ${call.text}\n${output.slice(-toldOutput)}`, { cause: error });
+      throw new Error(`${name} is down; the call was ${call.text}\n${output.slice(-toldOutput)}`, { cause: error });
     return error instanceof Error ? error : new Error(String(error));
   }
 }

@@ -1,37 +1,37 @@
-/** Calls as text; calls/one-host/keys.txt describes the syntax. */
+/** Parses request scripts. calls/one-host/keys.txt describes the syntax. */
 import { type Caller, callers, type Host, hosts } from './deployment.js';
 
 export interface Call {
-  /** As it stands in the script. */
+  /** The original line of the script. */
   readonly text: string;
   readonly host: Host;
   readonly caller: Caller;
   readonly method: string;
-  /** With its query, sent as it is. */
+  /** The path and query, sent unchanged. */
   readonly path: string;
   readonly body: string;
   readonly headers: Readonly<Record<string, string>>;
-  /** Only in the whole comparison. */
+  /** Slow calls are skipped with --short. */
   readonly slow: boolean;
-  /** The value of this field of the answer is remembered under the name. */
+  /** Stores this field of the response in the variable `name`. */
   readonly captures?: { readonly name: string; readonly field: string };
   readonly mode: Mode;
 }
 export type Mode =
   | { readonly kind: 'once' }
-  /** Again until the body of the answer contains the text, for what takes its time. */
+  /** Repeats the request until the response body contains the text. */
   | { readonly kind: 'until'; readonly text: string }
-  /** Again as long as it does. */
+  /** Repeats the request while the response body contains the text. */
   | { readonly kind: 'while'; readonly text: string }
-  /** Begun, and answered while the next calls run. */
+  /** Sends the request without waiting for its response. */
   | { readonly kind: 'open'; readonly name: string }
-  /** The answer of an open one. */
+  /** Waits for the response to an earlier `open` request. */
   | { readonly kind: 'answer'; readonly name: string };
 
 const prefixes =
   /^(?:(slow): |on (\w+): |as (\w+): |(until|while) "([^"]*)": |open (\w+): |(\w+) = (\w+) of |\(([\w-]+): ([^)]*)\) )/;
 
-/** @throws when a line means nothing */
+/** @throws if a line is invalid */
 export function parseScript(text: string): Call[] {
   return text
     .split('\n')
@@ -56,7 +56,7 @@ export function parseCall(text: string): Call {
   const [, answered] = /^answer (\w+)$/.exec(rest) ?? [];
   if (answered !== undefined) return { ...call, mode: { kind: 'answer', name: answered } };
   const [, method, path, body] = /^([A-Z]+) (\/\S*)(?: (.*))?$/.exec(rest) ?? [];
-  if (method === undefined || path === undefined) throw new Error(`no call: ${text}`);
+  if (method === undefined || path === undefined) throw new Error(`invalid call: ${text}`);
   return { ...call, method, path, body: body ?? '' };
 }
 

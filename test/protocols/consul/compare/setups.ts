@@ -15,18 +15,18 @@ import type { Deployment, Endpoint, Host } from './deployment.js';
 
 export interface Setup {
   readonly sides: readonly [consul: Deployment, other: Deployment];
-  /** What calls may name with a `$`. */
+  /** Variables that calls can reference with `$`. */
   readonly variables: Readonly<Record<string, string>>;
 }
 
-/** Takes what must be stopped at the end, also if the setup fails halfway. */
+/** Registers a cleanup function, which runs even if the setup fails halfway. */
 export type Defer = (stop: () => unknown) => void;
 
 /** `servers` is the host of this process, Consul's server and Quorate's members. */
 const addresses = { a: '10.0.0.1', b: '10.0.0.2', servers: '10.0.0.200' };
 const hostProgram = fileURLToPath(new URL('host-main.ts', import.meta.url));
 
-/** Everything on loopback. */
+/** Runs both servers on loopback. */
 export async function oneHost(startOther: () => Promise<Server>, defer: Defer): Promise<Setup> {
   const [http = 0, tls = 0, loopbackOnly = 0, closed] = await freePorts(4);
   defer(await startCheckedServers('a', '127.0.0.1', { http, tls, loopbackOnly }));

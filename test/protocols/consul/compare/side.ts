@@ -1,4 +1,4 @@
-/** One of the two servers during a comparison: calls with its own ids and indexes, and answers without them. */
+/** One side of a comparison. It fills its own IDs and indexes into requests and masks them in responses. */
 import { Agent } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Canonical, canonical } from './canonical.js';
@@ -9,12 +9,15 @@ import { Memory } from './memory.js';
 import type { Call } from './script.js';
 
 const patienceMs = 20_000;
-/** The longest takes 90 s: a service that stays critical. */
+/** The slowest call takes 90 s: it waits for a critical service to be deregistered. */
 const slowGraceMs = 120_000;
 const pauseMs = 100;
-/** A server on a busy machine may be late; one that was early once does not wait. */
+/**
+ * Attempts for a blocking query. A busy host can delay a response, but one early response proves that the query does
+ * not block.
+ */
 const blockedTries = 2;
-/** Stands for what the server has not told. */
+/** Placeholder for an ID that the server has not returned. */
 const unknownId = '00000000-1111-2222-3333-444444444444';
 
 export interface Heard {
@@ -25,7 +28,7 @@ export interface Heard {
 export class Side {
   private readonly agent = new Agent({ keepAlive: true });
   private readonly variables: Map<string, string>;
-  /** By key, or by the path that was read. */
+  /** The last index seen, by key or by request path. */
   private readonly indexes = new Map<string, string>();
   private readonly open = new Map<string, { readonly path: string; readonly answer: Promise<Answer> }>();
   private readonly memory: Memory;
@@ -42,13 +45,13 @@ export class Side {
     ]);
   }
 
-  /** @param variables what calls may name with a `$` */
+  /** @param variables variables that calls can reference with `$` */
   static async meet(server: Deployment, variables: Readonly<Record<string, string>>): Promise<Side> {
     const { node, ports } = await selfOf(server);
     return new Side(server, { ...variables, node }, ports);
   }
 
-  /** @throws when the server does not answer */
+  /** @throws if the server does not respond */
   async run(call: Call, number: number): Promise<Heard> {
     this.memory.begin(number, call.caller);
     const { path, answer } = await this.answer(call);
@@ -60,7 +63,7 @@ export class Side {
     return { answer, lines };
   }
 
-  /** So that a round compares the same whether or not others ran before it. */
+  /** Resets the indexes, so that a round's result does not depend on earlier rounds. */
   forgetIndexes(): void {
     this.indexes.clear();
     this.memory.forgetIndexes();
@@ -74,7 +77,7 @@ export class Side {
     const { mode } = call;
     if (mode.kind === 'answer') {
       const open = this.open.get(mode.name);
-      if (!open) throw new Error(`nothing is open: ${call.text}`);
+      if (!open) throw new Error(`no open request has this name: ${call.text}`);
       return { path: open.path, answer: await open.answer };
     }
     const path = this.fill(call.path);
@@ -84,7 +87,7 @@ export class Side {
     const once = () => send(this.agent, this.endpoint(call).url, request);
     if (mode.kind === 'open') {
       const answer = once();
-      // It is looked at later.
+      // The result is awaited later.
       answer.catch(() => undefined);
       this.open.set(mode.name, { path, answer });
       return { path: '', answer: begun };
@@ -106,7 +109,7 @@ export class Side {
     return endpoint;
   }
 
-  /** `$name`, and `$index(KEY)` or `$index(/v1/…)`: the last one seen there. */
+  /** Substitutes `$name`, and replaces `$index(KEY)` or `$index(/v1/…)` with the last index seen there. */
   private fill(text: string): string {
     return text
       .replaceAll(/\$index\(([^)]*)\)/g, (_, of: string) => this.indexes.get(of) ?? '1')
@@ -152,7 +155,7 @@ async function repeat(once: () => Promise<Answer>, isEnough: (answer: Answer) =>
   }
 }
 
-/** How long a call waits when nothing changes; undefined for one that does not block. */
+/** Returns how long a request blocks if nothing changes, or undefined if it is not a blocking query. */
 function blockedFor(path: string): number | undefined {
   const [, amount, unit] = /[?&]wait=(\d+)(ms|s)(?:&|$)/.exec(path) ?? [];
   if (amount === undefined || !/[?&](index=[1-9]|hash=\w)/.test(path)) return undefined;
@@ -167,7 +170,7 @@ function tryJson(body: string): Json | undefined {
   }
 }
 
-/** The name under which a server registers what it is told, and the ports that it tells of itself. */
+/** Returns the node name that a server uses for this caller, and the ports that the server reports for itself. */
 async function selfOf({ url, tokens }: Deployment): Promise<{ node: string; ports: string[] }> {
   const headers = { 'X-Consul-Token': tokens?.admin ?? '' };
   const read = async (path: string) => (await fetch(`${url}/v1/${path}`, { headers })).text();

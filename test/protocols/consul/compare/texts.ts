@@ -1,4 +1,6 @@
-/** Beginnings of errors that clients look for or people know; the rest of an error may be worded in another way. */
+/**
+ * Error message fragments that clients match on or users recognize. The rest of a message may be worded differently.
+ */
 const texts = [
   /^invalid session/i,
   /Invalid Session TTL/,
@@ -22,7 +24,10 @@ const texts = [
   /^Scripts are disabled on this agent/,
 ];
 
-/** Which of them a text is, without the prefixes that Consul's RPC and Raft layers add; undefined for any other. */
+/**
+ * Returns the pattern that matches an error, ignoring the prefixes of Consul's RPC and Raft layers. Returns undefined
+ * if none matches.
+ */
 export function knownText(text: string | undefined): RegExp | undefined {
   const cause = (text ?? '').replace(/^(rpc error making call: |(raft )?apply failed: )+/, '');
   return texts.find((pattern) => pattern.test(cause));

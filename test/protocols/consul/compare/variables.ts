@@ -1,6 +1,6 @@
-/** Texts that are too long for the script. */
+/** Script variables for values that are too long to write inline. */
 
-/** Bytes that a value may have. */
+/** The maximum size of a value. */
 const valueBytes = 512 * 1024;
 const operations = 128;
 

@@ -1,4 +1,4 @@
-/** A real Consul agent on free ports: a server, or a client that joins one. Stopped by pid, whatever happens to the test. */
+/** A real Consul agent on free ports, in server or client mode. It is stopped by pid even if the test fails. */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -14,22 +14,22 @@ import { agrees } from './catalogue.js';
 const startMs = 60_000;
 const settleMs = 10_000;
 
-/** CONSUL_PROGRAM, or where judge/build.mjs leaves it. */
+/** The Consul binary: $CONSUL_PROGRAM, or the output of judge/build.mjs. */
 export const program =
   process.env.CONSUL_PROGRAM ??
   path.join(process.env.XDG_CACHE_HOME ?? path.join(homedir(), '.cache'), 'quorate-consul/consul');
 
-/** Why nothing can be compared on this machine; undefined when there is a Consul. */
+/** Returns the reason for skipping comparisons, or undefined if the Consul binary exists. */
 export function missingConsul(): string | undefined {
   if (existsSync(program)) return undefined;
-  return `NOT COMPARED WITH CONSUL: no ${program} (node test/protocols/consul/judge/build.mjs makes it, with Go)`;
+  return `NOT COMPARED WITH CONSUL: ${program} is missing (build it with node test/protocols/consul/judge/build.mjs; needs Go)`;
 }
 
 export interface AgentOptions {
   readonly name?: string;
   readonly node?: string;
   readonly address?: string;
-  /** Makes it a client agent of `server`, on the host of `machines` that has its address. */
+  /** Runs a client agent of `server` on the simulated host that has the agent's address. */
   readonly client?: { readonly server: ConsulAgent; readonly machines: Machines };
   /** Enables ACLs, with the default policy `deny`. */
   readonly managementToken?: string | undefined;
@@ -80,15 +80,15 @@ export class ConsulAgent implements Server {
       await until('the node is in the catalog', () => agent.isReady(), startMs, 100);
     } catch (error) {
       await agent.stop();
-      throw new Error(`Consul did not come up:\n${agent.output}`, { cause: error });
+      throw new Error(`Consul did not start:\n${agent.output}`, { cause: error });
     }
     return agent;
   }
 
-  /** An agent writes to the catalogue after it has answered. */
+  /** Waits for anti-entropy, because an agent updates the catalog only after it has responded. */
   async settled(): Promise<void> {
     const read = (path: string) => this.request('GET', path);
-    await until('the catalogue has what the agent was told', () => agrees(read, this.node), settleMs);
+    await until("the catalog matches the agent's state", () => agrees(read, this.node), settleMs);
   }
 
   /**
@@ -117,7 +117,7 @@ export class ConsulAgent implements Server {
 
   /** The leader registers the node with `serfHealth`; the agent's first sync adds the tagged addresses. */
   private async isReady(): Promise<boolean> {
-    if (this.child.exitCode !== null || this.child.pid === undefined) throw new Error('Consul has ended');
+    if (this.child.exitCode !== null || this.child.pid === undefined) throw new Error('Consul has exited');
     try {
       const paths = [`health/node/${this.node}`, `catalog/node/${this.node}`];
       const text = JSON.stringify(await Promise.all(paths.map((path) => this.request('GET', path))));
@@ -131,7 +131,7 @@ export class ConsulAgent implements Server {
 const commonSettings = {
   limits: { http_max_conns_per_client: 10_000 },
   disable_update_check: true,
-  // Else the output of a check whose state stays reaches the catalogue minutes later.
+  // Otherwise an output change without a status change reaches the catalog minutes later.
   check_update_interval: '0s',
   // On a busy host, the default failure detector would mark healthy agents as failed.
   gossip_lan: { probe_interval: '10s', probe_timeout: '5s' },

@@ -1,9 +1,11 @@
 /**
- * Builds a real Consul, to compare with and to try its clients on, and prints where it is. Needs Go and a good while, and none of them when it is there.
+ * Builds real Consul for comparisons and client tests, and prints its path. The first build needs Go and is slow.
  *
- *   node test/protocols/consul/judge/build.mjs [DIRECTORY]     by default ~/.cache/quorate-consul, where the comparisons look
+ * Usage: node test/protocols/consul/judge/build.mjs [DIRECTORY]
+ * The default directory, ~/.cache/quorate-consul, is where the comparisons look for it.
  *
- * go.mod names the release. Those from 1.15 on also need consul/envoyextensions and consul/troubleshoot, which this project does not use.
+ * go.mod pins the release. Releases from 1.15 on also need consul/envoyextensions and consul/troubleshoot, which this
+ * project does not use.
  */
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
@@ -27,15 +29,15 @@ function build() {
   const source = path.join(directory, 'source');
   mkdirSync(source, { recursive: true });
   for (const file of ['main.go', 'go.mod', 'go.sum']) copyFileSync(path.join(home, file), path.join(source, file));
-  // Some of its packages reach into Go's own, which newer linkers refuse unless they are told.
+  // Some Consul dependencies link to Go internals, which newer linkers reject without this flag.
   const flags = ['-trimpath', '-ldflags=-s -w -checklinkname=0'];
   const partial = `${program}.${process.pid}`;
   const { status, error } = spawnSync('go', ['build', ...flags, '-o', partial, '.'], {
     cwd: source,
     stdio: ['ignore', 'inherit', 'inherit'],
   });
-  if (error) throw new Error('Go is needed to build Consul, and cannot be started', { cause: error });
+  if (error) throw new Error('building Consul requires Go, which could not be started', { cause: error });
   if (status !== 0) process.exit(status ?? 1);
-  // Complete or not there, also when two build it at once.
+  // The rename is atomic, so concurrent builds are safe.
   renameSync(partial, program);
 }

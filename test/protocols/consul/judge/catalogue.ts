@@ -1,9 +1,9 @@
-/** Whether a Consul's catalogue has what its agent was told. */
+/** Checks whether Consul's catalog matches its agent's local state. */
 import { isDeepStrictEqual } from 'node:util';
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** What the catalogue adds to a service or check, or the agent does not pass on. */
+/** Fields that only the catalog or only the agent has. */
 const unlike = new Set([
   'CreateIndex',
   'ModifyIndex',
@@ -16,7 +16,7 @@ const unlike = new Set([
   'ServiceName',
   'ServiceTags',
 ]);
-/** Services and checks that servers write into the catalogue by themselves. */
+/** Services and checks that Consul servers add to the catalog themselves. */
 const own = new Set(['consul', 'serfHealth']);
 
 export async function agrees(read: (path: string) => Promise<unknown>, node: string): Promise<boolean> {
@@ -33,13 +33,13 @@ function hasAll(told: Readonly<Record<string, Fields>>, known: Readonly<Record<s
   if (names.length !== Object.keys(told).length) return false;
   return names.every((name) => {
     const [before, after] = [told[name], known[name]];
-    // Tags that the catalogue may override stay there.
+    // With EnableTagOverride, the catalog keeps its own tags.
     const skipsTags = after?.EnableTagOverride === true;
     return before && after && isDeepStrictEqual(plain(before, skipsTags), plain(after, skipsTags));
   });
 }
 
-/** Without what is empty: the two write that differently. */
+/** Drops empty fields, which the agent and the catalog represent differently. */
 function plain(item: Fields, skipsTags: boolean): Fields {
   const isEmpty = (value: unknown) =>
     value === null || value === '' || value === 0 || (typeof value === 'object' && Object.keys(value).length === 0);

@@ -1,4 +1,4 @@
-/** The client of Spring Cloud Consul, used as by Spring (Application.java). */
+/** Tests the Java client that Spring Cloud Consul uses, through Application.java. */
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { until } from '../../../support/until.js';
@@ -6,7 +6,7 @@ import { isMissing, Stage, tool } from './stage.js';
 
 const application = fileURLToPath(new URL('Application.java', import.meta.url));
 
-describe.skipIf(isMissing('consul-api-java'))("Spring's client for Java", () => {
+describe.skipIf(isMissing('consul-api-java'))("Spring's Java client", () => {
   let stage: Stage;
 
   beforeAll(async () => {
@@ -15,14 +15,14 @@ describe.skipIf(isMissing('consul-api-java'))("Spring's client for Java", () => 
   afterEach((context) => stage.programs.report(context));
   afterAll(() => stage?.clear());
 
-  /** Waits until the last that it said of something is this. */
+  /** Waits until the application's latest line about `what` reports `news`. */
   const says = (what: string, news: string): Promise<unknown> =>
-    until(`it says ${what}: ${news}`, () => {
+    until(`the application prints ${what}: ${news}`, () => {
       const lines = stage.programs.output.split('\n').filter((line) => line.startsWith(`${what}: `));
       return lines.at(-1) === `${what}: ${news}`;
     });
 
-  test('registers, keeps its check passing, and hears of services and keys, also after the leader was killed', async () => {
+  test('registers, keeps its check passing, and watches services and keys across a leader failure', async () => {
     const program = stage.programs.start(tool('consul-api-java'), [application, ...stage.address.split(':')]);
     await says('services', 'app-1');
     await says('configuration', '');
@@ -36,9 +36,11 @@ describe.skipIf(isMissing('consul-api-java'))("Spring's client for Java", () => 
     await says('services', 'app-1');
     await stage.call('PUT', 'kv/config/app/color', 'green');
     await says('configuration', 'config/app/color=green');
-    // Only its own next report makes it pass again.
+    // Only the application's next heartbeat can make the check pass again.
     await stage.report('app-1', 'fail');
-    await until('it reports', async () => (await stage.call('GET', 'health/service/app?passing')).includes('app-1'));
+    await until('the application sends a heartbeat', async () =>
+      (await stage.call('GET', 'health/service/app?passing')).includes('app-1'),
+    );
 
     await stage.programs.end(program);
     expect(await stage.call('GET', 'catalog/service/app')).not.toContain('app-1');

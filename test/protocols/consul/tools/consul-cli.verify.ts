@@ -41,7 +41,7 @@ describe.skipIf(missing)("Consul's CLI", () => {
     ['keyring -list', 'quorate certs'],
     ['leave', 'quorate cluster remove'],
     ['acl bootstrap', 'quorate auth'],
-  ])('consul %s fails and says %s', (command, advice) => {
+  ])('consul %s fails and suggests %s', (command, advice) => {
     expect(consul(command)).toMatchObject({ code: 1, output: expect.stringContaining(advice) });
   });
 

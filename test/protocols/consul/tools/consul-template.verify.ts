@@ -1,4 +1,4 @@
-/** consul-template, which writes files anew when services or keys change. */
+/** Tests consul-template, which re-renders files when services or keys change. */
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, test } from 'vitest';
@@ -29,15 +29,15 @@ describe.skipIf(isMissing('consul-template'))('consul-template', () => {
       );
     });
 
-  test('writes the file when a service, a key or a folder of keys changes, also after the leader was killed', async () => {
+  test('re-renders when a service, a key or a key prefix changes, even after a leader failure', async () => {
     const file = await stage.write('in', template);
     const out = path.join(stage.directory, 'out');
     stage.programs.start(tool('consul-template'), [
       ...['-consul-addr', stage.address, '-template', `${file}:${out}`],
-      // Other signals than this one do not end it.
+      // consul-template exits only on its configured kill signal.
       ...['-kill-signal', 'SIGTERM'],
     ]);
-    // It writes nothing before all is there.
+    // Nothing is rendered until all dependencies exist.
     await stage.register({ name: 'web', id: 'web-1', port: 81 });
     await stage.call('PUT', 'kv/app/limit', '10');
     await writes('web-1=127.0.0.1:81', 'limit 10', '');

@@ -1,6 +1,8 @@
 /**
- * Brings the programs that `npm run verify -- consul` tries: `node test/protocols/consul/tools/install.mjs [NAME…]`. They lie in a folder of their own, QUORATE_CONSUL_TOOLS or
- * one beside other temporary files, and nothing else of the system changes. What is there stays; remove the folder to begin anew.
+ * Installs the tools that `npm run verify -- consul` tests, into QUORATE_CONSUL_TOOLS or a temporary directory. Nothing
+ * else on the system changes. Installed tools are kept; remove the directory to start over.
+ *
+ * Usage: node test/protocols/consul/tools/install.mjs [NAME…]
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -11,9 +13,12 @@ import { fileURLToPath } from 'node:url';
 export const folder = process.env.QUORATE_CONSUL_TOOLS || path.join(tmpdir(), 'quorate-consul-tools');
 const bin = path.join(folder, 'bin');
 
-/** By name: how to put a program into `bin`, given an empty folder for all that belongs to it. */
+/** Installers by tool name. Each gets an empty working directory and puts its program into `bin`. */
 const programs = {
-  /** Debian's lacks `consul_sd_configs`. The tags leave out all other ways to find targets, and with them most of the work. */
+  /**
+   * Debian's build lacks `consul_sd_configs`. The build tags omit all other service discovery plugins, which saves most
+   * of the build time.
+   */
   prometheus(place) {
     const tags = ['-tags', 'remove_all_sd,enable_consul_sd'];
     run('go', ['install', ...tags, 'github.com/prometheus/prometheus/cmd/prometheus@v0.316.0'], place, {
@@ -25,7 +30,7 @@ const programs = {
     run('go', ['install', 'github.com/hashicorp/consul-template@v0.41.1'], place, { GOBIN: place });
     link('consul-template', path.join(place, 'consul-template'));
   },
-  /** What Spring Cloud Consul calls Consul with: `consul-api-java File.java` runs a program that uses it. */
+  /** The client library of Spring Cloud Consul. `consul-api-java File.java` runs a program against it. */
   'consul-api-java'(place) {
     const dependency =
       '<dependency><groupId>com.ecwid.consul</groupId><artifactId>consul-api</artifactId><version>1.4.5</version></dependency>';
@@ -49,9 +54,9 @@ const programs = {
     const flags = '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m';
     script('spring-cloud-consul', `exec java ${flags} -cp '${classpath}' verify.Application "$@"`);
   },
-  /** PostgreSQL itself comes from the system. */
+  /** PostgreSQL itself must be installed on the system. */
   patroni(place) {
-    // PostgreSQL does not run as root, and other users may be kept from a Python in root's home.
+    // PostgreSQL refuses to run as root, and other users may not be able to read a Python in root's home directory.
     const python = existsSync('/usr/bin/python3') ? '/usr/bin/python3' : 'python3';
     run(python, ['-m', 'venv', place], place);
     const packages = ['patroni[consul]==4.1.5', 'psycopg[binary]==3.2.13'];
@@ -59,13 +64,14 @@ const programs = {
     link('patroni', path.join(place, 'bin/patroni'));
   },
   /**
-   * Without the clients of 190 name servers that prove to own a domain: they are a third of the build, which takes a quarter of an hour. From 3.7 on the module
-   * lacks a part, and does not build by itself.
+   * Built without its 190 ACME DNS providers, which make up a third of the 15-minute build. From 3.7 on, the Go module
+   * is incomplete and does not build on its own.
    */
   traefik(place) {
     const module = 'github.com/traefik/traefik/v3';
     const { Dir } = JSON.parse(run('go', ['mod', 'download', '-json', `${module}@v3.6.12`], place));
-    // A copy: Go keeps the module from being changed, and `go install` refuses one that replaces others.
+    // Build from a copy, because Go's module cache is read-only and `go install` rejects modules with replace
+    // directives.
     const source = path.join(place, 'source');
     run('cp', ['-R', Dir, source], place);
     run('chmod', ['-R', 'u+w', source], place);
@@ -92,7 +98,7 @@ func NewDNSChallengeProviderByName(string) (challenge.Provider, error) {
 }
 `;
 
-/** What it prints; its errors are shown. */
+/** Runs a command and returns its stdout. Its stderr is passed through. */
 function run(command, args, cwd, env = {}) {
   const stdio = ['ignore', 'pipe', 'inherit'];
   const { error, status, stdout } = spawnSync(command, args, { cwd, stdio, env: { ...process.env, ...env } });
@@ -114,7 +120,7 @@ function install(names) {
   mkdirSync(bin, { recursive: true });
   for (const name of names) {
     if (existsSync(path.join(bin, name))) {
-      console.log(`${name}: is there`);
+      console.log(`${name}: already installed`);
       continue;
     }
     const place = path.join(folder, name);
@@ -134,7 +140,7 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
   const asked = process.argv.slice(2);
   const unknown = asked.filter((name) => !Object.hasOwn(programs, name));
   if (unknown.length > 0) {
-    console.error(`${unknown.join(', ')}: not among ${Object.keys(programs).join(', ')}`);
+    console.error(`unknown tool ${unknown.join(', ')}; choose from ${Object.keys(programs).join(', ')}`);
     process.exitCode = 2;
   } else install(asked.length > 0 ? asked : Object.keys(programs));
 }

@@ -1,4 +1,4 @@
-/** Patroni, which decides by a lock in the store which of several PostgreSQL servers takes writes. */
+/** Tests Patroni, which elects the PostgreSQL primary with a Consul lock. */
 import type { ChildProcess } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { chmod, chown, mkdir, readFile } from 'node:fs/promises';
@@ -8,7 +8,7 @@ import { freePort } from '../../../support/ports.js';
 import { until } from '../../../support/until.js';
 import { isMissing, Stage, tool } from './stage.js';
 
-/** Where Debian has PostgreSQL's programs, the newest last. */
+/** Debian's directory of PostgreSQL versions. The newest one is used. */
 const releases = '/usr/lib/postgresql';
 const release = existsSync(releases)
   ? readdirSync(releases)
@@ -17,24 +17,24 @@ const release = existsSync(releases)
   : undefined;
 if (release === undefined) console.warn('NOT TRIED WITH patroni: there is no PostgreSQL (Debian: postgresql)');
 
-/** PostgreSQL does not run as root. */
+/** PostgreSQL refuses to run as root. */
 const nobody = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {};
-/** The least that Patroni takes. A lock lasts so long after its holder has last been heard of. */
+/** Patroni's minimum TTL. The leader lock expires this long after its last renewal. */
 const ttlSeconds = 20;
 
 interface Server {
   readonly name: string;
   readonly folder: string;
-  /** Patroni's own API. */
+  /** The address of Patroni's REST API. */
   readonly entry: string;
   readonly settings: string;
 }
 
-/** What Patroni says of its server. */
+/** The server status that Patroni reports. */
 interface Report {
   readonly role: string;
   readonly replication_state?: string;
-  /** Grows with each new leader. */
+  /** Increases with each new primary. */
   readonly timeline?: number;
   readonly dcs_last_seen: number;
 }
@@ -60,7 +60,7 @@ describe.skipIf(release === undefined || isMissing('patroni'))('Patroni', () => 
     if (nobody.uid !== undefined) await chown(folder, nobody.uid, nobody.gid);
     const entry = `127.0.0.1:${await freePort()}`;
     const database = `127.0.0.1:${await freePort()}`;
-    // JSON is YAML.
+    // JSON is valid YAML.
     const settings = {
       ...{ scope: 'shop', name, restapi: { listen: entry, connect_address: entry } },
       consul: { host: stage.address, register_service: true, service_check_interval: '1s' },
@@ -83,13 +83,13 @@ describe.skipIf(release === undefined || isMissing('patroni'))('Patroni', () => 
     running.set(server, stage.programs.start(tool('patroni'), [server.settings], options));
   };
 
-  /** Ends a server whose Patroni cannot do so any more. */
+  /** Stops a PostgreSQL server whose Patroni process is gone. */
   const killDatabase = async ({ folder }: Server): Promise<void> => {
     const [pid] = (await readFile(`${folder}/data/postmaster.pid`, 'utf8').catch(() => '')).split('\n');
     try {
       if (pid) process.kill(Number(pid), 'SIGQUIT');
     } catch {
-      // It has ended.
+      // The process has already exited.
     }
   };
 
@@ -98,10 +98,10 @@ describe.skipIf(release === undefined || isMissing('patroni'))('Patroni', () => 
     return response && ((await response.json()) as Report);
   };
 
-  /** Waits until a server takes writes, holds the lock, and is found by the tag of leaders. */
+  /** Waits until a server accepts writes, holds the lock, and is registered with the primary tag. */
   const leads = (server: Server): Promise<unknown> =>
     until(
-      `${server.name} leads`,
+      `${server.name} is the primary`,
       async () => {
         const response = await fetch(`http://${server.entry}/primary`).catch(() => undefined);
         if (!response?.ok || (await stage.call('GET', 'kv/service/shop/leader?raw')) !== server.name) return false;
@@ -116,7 +116,7 @@ describe.skipIf(release === undefined || isMissing('patroni'))('Patroni', () => 
 
   const follows = (server: Server): Promise<unknown> =>
     until(
-      `${server.name} copies the leader`,
+      `${server.name} replicates from the primary`,
       async () => {
         const report = await reportOf(server);
         return report?.role === 'replica' && report.replication_state === 'streaming';
@@ -125,7 +125,7 @@ describe.skipIf(release === undefined || isMissing('patroni'))('Patroni', () => 
       100,
     );
 
-  test('keeps one leader while the store loses its own, and makes another when that ends or is lost', async () => {
+  test("keeps its primary when the store's leader fails, and fails over when the primary stops or crashes", async () => {
     const [first, second] = [await prepare('pg-1'), await prepare('pg-2')];
     start(first);
     await leads(first);
@@ -135,7 +135,7 @@ describe.skipIf(release === undefined || isMissing('patroni'))('Patroni', () => 
     await stage.loseLeader();
     const lostAt = Date.now() / 1000;
     await until(
-      'it has held its lock for longer than that lasts by itself',
+      'the primary has held its lock for longer than the TTL',
       async () => ((await reportOf(first))?.dcs_last_seen ?? 0) > lostAt + ttlSeconds,
       60_000,
       100,

@@ -1,4 +1,4 @@
-/** Prometheus, which takes its targets from the catalogue (`consul_sd_configs`). */
+/** Tests Prometheus service discovery from the catalog (`consul_sd_configs`). */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -48,7 +48,7 @@ describe.skipIf(isMissing('prometheus'))('Prometheus', () => {
     for (const server of servers) server.close();
   });
 
-  /** Registers a service that has something to measure. */
+  /** Starts and registers a service that exposes metrics. */
   const serve = async (id: string, tags = ['metrics']): Promise<void> => {
     const server = createServer((_request, response) => {
       response.setHeader('content-type', 'text/plain').end('up_and_running 1\n');
@@ -59,7 +59,7 @@ describe.skipIf(isMissing('prometheus'))('Prometheus', () => {
   };
 
   const measures = (...ids: string[]): Promise<unknown> =>
-    until(`it measures ${ids.join(' and ')}`, async () => {
+    until(`Prometheus scrapes ${ids.join(' and ')}`, async () => {
       const response = await fetch(`http://127.0.0.1:${entry}/api/v1/targets?state=active`).catch(() => undefined);
       if (!response?.ok) return false;
       const { data } = (await response.json()) as Targets;
@@ -67,7 +67,7 @@ describe.skipIf(isMissing('prometheus'))('Prometheus', () => {
       return found.join() === ids.map((id) => `${id} up`).join();
     });
 
-  test('measures what is registered, has the tag and passes, also after the leader was killed', async () => {
+  test('scrapes registered, tagged and passing services, even after a leader failure', async () => {
     await serve('web-1');
     await serve('other', ['internal']);
     await measures('web-1');

@@ -1,4 +1,4 @@
-/** A cluster of three members on one machine, which Consul's clients reach at one port, and the programs that use it. */
+/** A three-member cluster behind a single Consul port, and the external tools that use it. */
 
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
@@ -37,7 +37,7 @@ export class Stage {
     return stage;
   }
 
-  /** From now on the stage's own requests are an administrator's. */
+  /** Enables authentication. The fixture's own requests then use an administrator's token. */
   async enableAuthentication(): Promise<void> {
     const { auth } = this.cluster.client();
     await auth.enable('root', password);
@@ -57,7 +57,7 @@ export class Stage {
     return this.admin?.client ?? this.cluster.client();
   }
 
-  /** Calls the API as somebody beside the program under test; a key's value is sent as it is. */
+  /** Calls the Consul API independently of the tool under test. A string body is sent unchanged. */
   async call(method: string, what: string, body?: unknown): Promise<string> {
     const sent = typeof body === 'string' ? body : JSON.stringify(body);
     const response = await fetch(`http://${this.address}/v1/${what}`, {
@@ -70,7 +70,7 @@ export class Stage {
     return text;
   }
 
-  /** Registers a service on 127.0.0.1 whose health is what report() says, at first passing. */
+  /** Registers an initially passing service on 127.0.0.1. `report()` changes its health. */
   async register({ name, id, port, tags = [] }: Service): Promise<void> {
     const check = { CheckID: `service:${id}`, TTL: '10m', Status: 'passing' };
     await this.call('PUT', 'agent/service/register', {
@@ -82,7 +82,7 @@ export class Stage {
     await this.call('PUT', `agent/check/${state}/service:${id}`);
   }
 
-  /** Kills the member that leads and that all programs are connected to. */
+  /** Makes the member on the Consul port the leader, then kills it. */
   async loseLeader(): Promise<void> {
     const name = await this.answers();
     await this.client.cluster.transferLeadership(name);
@@ -93,9 +93,9 @@ export class Stage {
     });
   }
 
-  /** Waits until a member answers at the port and knows a leader; gives the member's name. */
+  /** Waits until a member responds on the Consul port and has a leader. Returns the member's name. */
   private answers(): Promise<string> {
-    return until("a member answers Consul's clients", async () => {
+    return until('a member responds on the Consul port', async () => {
       try {
         if (JSON.parse(await this.call('GET', 'status/leader')) === '') return undefined;
         const self = JSON.parse(await this.call('GET', 'agent/self')) as { Stats: { quorate: { member: string } } };
@@ -106,12 +106,12 @@ export class Stage {
     });
   }
 
-  /** For what belongs to a program; removed with the cluster. */
+  /** A directory for the tools' files, removed with the cluster. */
   get directory(): string {
     return this.cluster.directory;
   }
 
-  /** Writes a file into the directory, and gives its path. */
+  /** Writes a file into the directory and returns its path. */
   async write(name: string, text: string): Promise<string> {
     const file = path.join(this.directory, name);
     await writeFile(file, text);
@@ -128,14 +128,15 @@ export class Stage {
   }
 }
 
-/** A program that install.mjs has brought: what the system has may be old or lack a part. */
+/** Returns the path of a tool installed by install.mjs. The system's version may be outdated or lack a feature. */
 export function tool(name: string): string {
   return path.join(folder, 'bin', name);
 }
 
-/** Whether a program is missing; then its tests are left out, and this says how to get it. */
+/** Returns whether a tool is missing, and if so prints how to install it. */
 export function isMissing(name: string): boolean {
   const missing = !existsSync(tool(name));
-  if (missing) console.warn(`NOT TRIED WITH ${name}: node test/protocols/consul/tools/install.mjs ${name} brings it`);
+  if (missing)
+    console.warn(`NOT TRIED WITH ${name}: install it with node test/protocols/consul/tools/install.mjs ${name}`);
   return missing;
 }

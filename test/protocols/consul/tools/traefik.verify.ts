@@ -1,4 +1,4 @@
-/** Traefik, which finds what it sends requests to in the catalogue, and how to do so in the tags of services. */
+/** Tests Traefik, which discovers backends in the catalog and reads routing rules from service tags. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -20,7 +20,7 @@ describe.skipIf(isMissing('traefik'))('Traefik', () => {
       `--entrypoints.web.address=127.0.0.1:${entry}`,
       `${catalogue}.endpoint.address=${stage.address}`,
       ...[`${catalogue}.watch=true`, `${catalogue}.exposedbydefault=false`],
-      // It calls nobody else.
+      // Keeps Traefik from contacting the internet.
       ...[`${quiet}.checknewversion=false`, `${quiet}.sendanonymoususage=false`],
     ]);
   });
@@ -30,7 +30,7 @@ describe.skipIf(isMissing('traefik'))('Traefik', () => {
     for (const server of servers) server.close();
   });
 
-  /** Registers a service that answers requests with its id. */
+  /** Starts and registers a service that responds with its ID. */
   const serve = async (id: string, tags: readonly string[]): Promise<void> => {
     const server = createServer((_request, response) => response.end(id)).listen(0, '127.0.0.1');
     servers.push(server);
@@ -49,7 +49,7 @@ describe.skipIf(isMissing('traefik'))('Traefik', () => {
       return [...found].sort().join() === ids.join();
     });
 
-  test('sends requests to those that are registered and pass, also after the leader was killed', async () => {
+  test('routes requests to registered and passing services, even after a leader failure', async () => {
     const tags = ['traefik.enable=true', 'traefik.http.routers.shop.rule=PathPrefix(`/shop`)'];
     await serve('web-1', tags);
     await answers('web-1');

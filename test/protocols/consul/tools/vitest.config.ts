@@ -1,6 +1,9 @@
 import { defineConfig } from 'vitest/config';
 
-/** `npm run verify -- consul`: no part of `npm test`, since it needs programs that install.mjs brings. */
+/**
+ * Config for `npm run verify -- consul`. These tests are not part of `npm test`, because they need the tools from
+ * install.mjs.
+ */
 export default defineConfig({
   test: {
     include: ['test/protocols/consul/tools/*.verify.ts'],

@@ -1,4 +1,4 @@
-/** BIND, whose clients know nothing of the members: it is told of them in each of the ways that it has. */
+/** Tests BIND as a resolver in front of the members, configured with a delegation, a stub zone and a forward zone. */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { freePort } from '../../../support/ports.js';
 import { missingTool, runTool } from '../../../support/tool.js';
@@ -8,9 +8,9 @@ import { Stage } from './stage.js';
 const missing = missingTool('named', 'bind9') ?? missingTool('dig', 'bind9-dnsutils');
 if (missing !== undefined) console.warn(missing);
 
-/** Instances of a service that is told whole. */
+/** The number of instances in a large service whose answer must be complete. */
 const many = 1_500;
-/** A name server of its own for each. */
+/** Each configuration runs its own BIND instance. */
 const ways = ['delegation', 'stub', 'forward'] as const;
 type Way = (typeof ways)[number];
 
@@ -39,7 +39,7 @@ n1.test. A ${host}
     for (const way of ways) {
       const entry = await freePort();
       entries.set(way, entry);
-      // A delegation tells no port: BIND asks all name servers at the one that it is given.
+      // A delegation has no port, so BIND queries all name servers on its configured port.
       const file = await stage.write(
         `${way}.conf`,
         `options {
@@ -77,7 +77,10 @@ ${zones[way]}
     const found = ['7f000001.addr.quorate.'];
     expect(await dig(stage.dns.port, 'quorate', 'NS')).toEqual(found);
     for (const way of ways)
-      await until(`${way} tells them`, async () => (await dig(entries.get(way), 'quorate', 'NS'))[0] === found[0]);
+      await until(
+        `BIND with ${way} returns the name servers`,
+        async () => (await dig(entries.get(way), 'quorate', 'NS'))[0] === found[0],
+      );
   });
 
   test.each(ways)('resolves services by %s', async (way) => {
@@ -85,7 +88,7 @@ ${zones[way]}
     await stage.register({ namespace: 'prod', service: 'web', address: '10.1.0.1', port: 8_080 });
     const found = '0 100 8080 0a010001.addr.quorate.';
     const name = '_web._tcp.web.prod.service.quorate';
-    await until('it tells the port', async () => (await dig(entry, name, 'SRV'))[0] === found);
+    await until('BIND returns the SRV record', async () => (await dig(entry, name, 'SRV'))[0] === found);
     expect(await dig(entry, 'web.prod.1.quorate')).toEqual(['10.1.0.1']);
     expect(await dig(entry, '0a010001.addr.quorate')).toEqual(['10.1.0.1']);
     for (const type of ['A', 'SRV'])

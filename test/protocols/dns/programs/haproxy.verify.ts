@@ -1,4 +1,4 @@
-/** HAProxy, which finds its servers by DNS. */
+/** Tests HAProxy's DNS service discovery. */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { freePort } from '../../../support/ports.js';
 import { missingTool } from '../../../support/tool.js';
@@ -8,7 +8,7 @@ import { answers, Stage } from './stage.js';
 const missing = missingTool('haproxy', 'haproxy');
 if (missing !== undefined) console.warn(missing);
 
-/** Backends by the names that their servers have. */
+/** The DNS name that each backend resolves. */
 const templates = {
   srv: '_http._tcp.web.prod.service.quorate',
   service: '_web._tcp.web.prod.service.quorate',
@@ -58,9 +58,9 @@ ${sections.join('')}`,
   afterAll(() => stage?.clear());
 
   const told = (backend: Backend, expected: string): Promise<unknown> =>
-    until(`${backend} answers as ${expected}`, async () => (await answers(from(backend))) === expected);
+    until(`${backend} responds with ${expected}`, async () => (await answers(from(backend))) === expected);
 
-  test('finds instances by SRV, by a port of that name or by the service alone, and by A', async () => {
+  test('finds instances by named-port SRV, service SRV and A records', async () => {
     const first = { namespace: 'prod', service: 'web', address: '127.0.0.11', port, ports: { http: port } };
     const second = { ...first, address: '127.0.0.12' };
     await stage.serve(first);
@@ -71,17 +71,20 @@ ${sections.join('')}`,
     for (const backend of ['srv', 'service', 'plain'] as const) await told(backend, 'web.prod at 127.0.0.12');
   });
 
-  test('tells two services apart that share a name', async () => {
+  test('distinguishes two services with the same DNS name', async () => {
     await stage.serve({ namespace: 'shop', service: 'web.eu', address: '127.0.0.13', port });
     await stage.serve({ namespace: 'eu.shop', service: 'web', address: '127.0.0.14', port });
     await told('shop', 'web.eu.shop at 127.0.0.13');
     await told('euShop', 'web.eu.shop at 127.0.0.14');
   });
 
-  test('finds more instances over TCP than a datagram holds', async () => {
+  test('finds more instances over TCP than fit in a datagram', async () => {
     const all = Array.from({ length: 60 }, (_, i) => `127.0.1.${100 + i}`);
     for (const address of all) await stage.serve({ namespace: 'prod', service: 'many', address, port });
-    await until('all get requests', async () => (await answers(from('many'), 120))?.split(', ').length === all.length);
+    await until(
+      'all instances get requests',
+      async () => (await answers(from('many'), 120))?.split(', ').length === all.length,
+    );
     expect(await answers(from('many'), 1)).toContain('many.prod at 127.0.1.');
   });
 });

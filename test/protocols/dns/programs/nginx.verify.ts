@@ -1,4 +1,4 @@
-/** nginx, which looks names up for as long as their answers hold when they are in a variable. */
+/** Tests nginx, which re-resolves an upstream name after its TTL if the name is in a variable. */
 import { afterAll, afterEach, beforeAll, describe, test } from 'vitest';
 import { freePort } from '../../../support/ports.js';
 import { missingTool } from '../../../support/tool.js';
@@ -43,7 +43,7 @@ ${location('web', 'web.prod.service.quorate')}${location('shop', 'web.eu.shop.2.
 
   const told = (place: string, expected: string): Promise<unknown> =>
     until(
-      `/${place} answers as ${expected}`,
+      `/${place} responds with ${expected}`,
       async () => (await answers(`http://127.0.0.1:${entry}/${place}`)) === expected,
     );
 
@@ -58,7 +58,7 @@ ${location('web', 'web.prod.service.quorate')}${location('shop', 'web.eu.shop.2.
     await told('web', 'web.prod at 127.0.0.22');
   });
 
-  test('tells two services apart that share a name', async () => {
+  test('distinguishes two services with the same DNS name', async () => {
     await stage.serve({ namespace: 'shop', service: 'web.eu', address: '127.0.0.23', port });
     await stage.serve({ namespace: 'eu.shop', service: 'web', address: '127.0.0.24', port });
     await told('shop', 'web.eu.shop at 127.0.0.24');

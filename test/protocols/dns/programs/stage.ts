@@ -1,4 +1,4 @@
-/** A member that answers DNS queries, instances that answer HTTP requests, and a program of the system between them and the test. */
+/** Fixture with a member that serves DNS, instances that serve HTTP, and the external program under test. */
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:http';
@@ -10,7 +10,7 @@ import { Programs } from '../../../support/programs.js';
 export interface Place {
   readonly namespace: string;
   readonly service: string;
-  /** An address of loopback; it is the id of the instance, too. */
+  /** A loopback address, which is also the instance ID. */
   readonly address: string;
   readonly port: number;
   readonly ports?: Readonly<Record<string, number>>;
@@ -23,7 +23,7 @@ export class Stage {
   private constructor(
     private readonly cluster: TestCluster,
     private readonly registry: QuorateClient['registry'],
-    /** Where the member answers DNS queries. */
+    /** The member's DNS address. */
     readonly dns: { readonly host: string; readonly port: number },
   ) {}
 
@@ -33,7 +33,7 @@ export class Stage {
     return new Stage(cluster, cluster.client().registry, { host, port: Number(port) });
   }
 
-  /** Registers an instance, and answers there with "SERVICE.NAMESPACE at ADDRESS". */
+  /** Registers an instance and starts an HTTP server that responds with "SERVICE.NAMESPACE at ADDRESS". */
   async serve(place: Place): Promise<void> {
     const { namespace, service, address, port, ports = {} } = place;
     for (const each of new Set([port, ...Object.values(ports)])) {
@@ -46,7 +46,7 @@ export class Stage {
     await this.register(place);
   }
 
-  /** Registers an instance that nobody calls. */
+  /** Registers an instance without starting a server. */
   async register({ namespace, service, address, port, ports = {} }: Place): Promise<void> {
     const instance = { namespace, service, id: address, address, port, ports };
     await this.registry.grant(instance, { ttlMs: 600_000, timeoutMs: 60_000 });
@@ -56,7 +56,7 @@ export class Stage {
     await this.registry.setStatus({ namespace, service, id: address }, status);
   }
 
-  /** Writes a configuration beside the member's data, and gives its path. */
+  /** Writes a configuration file into the cluster directory and returns its path. */
   async write(name: string, text: string): Promise<string> {
     const file = path.join(this.cluster.directory, name);
     await writeFile(file, text);
@@ -77,7 +77,7 @@ export class Stage {
   }
 }
 
-/** What a URL answers to several requests, each once, in order; undefined while one fails. */
+/** Sends several requests and returns the distinct response bodies, sorted. Returns undefined if a request fails. */
 export async function answers(url: string, requests = 12): Promise<string | undefined> {
   const found = new Set<string>();
   for (let i = 0; i < requests; i++) {

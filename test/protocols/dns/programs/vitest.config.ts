@@ -1,12 +1,15 @@
 import { defineConfig } from 'vitest/config';
 
-/** `npm run verify -- dns`: no part of `npm test`, since it starts proxies and name servers of the system. */
+/**
+ * Config for `npm run verify -- dns`. These tests are not part of `npm test`, because they start external proxies and
+ * name servers.
+ */
 export default defineConfig({
   test: {
     include: ['test/protocols/dns/programs/*.verify.ts'],
     globalSetup: 'test/support/build.ts',
     fileParallelism: false,
-    // Where Debian has servers, and ordinary users do not look.
+    // Debian installs servers in sbin, which is not on an ordinary user's PATH.
     env: { PATH: `${process.env.PATH}:/usr/local/sbin:/usr/sbin` },
     testTimeout: 120_000,
     hookTimeout: 120_000,

@@ -12,7 +12,7 @@ interface Resource {
 }
 
 const maps = '/api/v1/namespaces/shop/configmaps';
-/** More than one message of RangeStream holds. */
+/** More objects than fit in one RangeStream message. */
 const creations = 1_200;
 const server = new ApiServer();
 const read = async (path: string) => JSON.parse(await server.call('GET', path)) as Resource;
@@ -21,39 +21,42 @@ await onCluster(server, async (store) => {
   await server.call('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
   const watched = await watch();
   const created = await createThroughKill(await leaderPid(store));
-  if (store.name === 'quorate') assert.equal(created.length, creations, 'creations have failed');
+  if (store.name === 'quorate') assert.equal(created.length, creations, 'some creations failed');
 
   const listed = await list();
   assert.deepEqual(
     created.filter((name) => !listed.includes(name)),
     [],
-    'objects are lost',
+    'objects were lost',
   );
-  await until('the watch has told all', () => watched.length >= listed.length);
+  await until('the watch has reported all objects', () => watched.length >= listed.length);
   assert.deepEqual(watched, listed);
-  console.log('a watch has told each once, in order');
+  console.log('the watch reported each object once, in order');
 
   await server.restart();
   assert.deepEqual(await list(), listed);
   await changeAndDelete(`${maps}/${listed[0]}`);
   const streams = await streamedRanges(store);
   const { minor } = JSON.parse(await server.call('GET', '/version')) as { minor: string };
-  assert(streams > 0 || Number.parseInt(minor, 10) < 37, 'it has not listed by RangeStream');
+  assert(streams > 0 || Number.parseInt(minor, 10) < 37, 'the API server did not use RangeStream');
   console.log(`a new API server lists, changes and deletes them; ${streams} calls of RangeStream`);
 });
 
-/** The names of the objects that are told from now on. */
+/** Starts a watch and returns the growing list of reported object names. */
 async function watch(): Promise<string[]> {
   const { resourceVersion } = (await read(maps)).metadata;
   const names: string[] = [];
   createInterface(await server.open('GET', `${maps}?watch&resourceVersion=${resourceVersion}`))
     .on('line', (line) => names.push((JSON.parse(line) as { object: Resource }).object.metadata.name))
-    // The restart cuts it.
+    // The API server restart closes the stream.
     .on('error', () => {});
   return names;
 }
 
-/** One after the other, with the kill between two: a call to the member that dies would fail on any store. */
+/**
+ * Creates objects sequentially and kills the leader between two requests, because a request in flight to a dying member
+ * would fail on any store.
+ */
 async function createThroughKill(leader: number): Promise<string[]> {
   const created: string[] = [];
   const times: number[] = [];
@@ -97,7 +100,7 @@ async function changeAndDelete(path: string): Promise<void> {
   await assert.rejects(read(path), { message: /^404/ });
 }
 
-/** Those that the living members have answered. */
+/** Returns the number of RangeStream calls that the surviving members have handled. */
 async function streamedRanges({ endpoints }: Store): Promise<number> {
   let sum = 0;
   for (const endpoint of endpoints) {

@@ -1,4 +1,7 @@
-/** `npm run verify -- patroni [--etcd]`: the primary outlives the store's leader, and is replaced when it dies itself. */
+/**
+ * `npm run verify -- patroni [--etcd]`: the primary survives the death of the store's leader, and fails over when it is
+ * killed.
+ */
 import assert from 'node:assert/strict';
 import { onCluster } from '../../../../examples/on-cluster.js';
 import { Databases } from '../../../../examples/patroni/databases.js';

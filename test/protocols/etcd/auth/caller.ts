@@ -13,7 +13,7 @@ import { until } from '../../../support/until.js';
 import type { Wire, WireStream } from '../wire.js';
 import { calls, failureText, pairOf, rangeOf } from './calls.js';
 
-/** One who acts in a scenario, with the token of its last login and one stream of watches. */
+/** An actor in a scenario, with the token of its last login and one watch stream. */
 export class Caller {
   private watches: WireStream<WatchRequestIn> | undefined;
   private readonly told: string[] = [];
@@ -43,7 +43,7 @@ export class Caller {
       case 'http':
         return this.post(first, second);
       default:
-        return present(calls[verb], `${verb} is a verb`)(this.wire, words);
+        return present(calls[verb], `${verb} is a known verb`)(this.wire, words);
     }
   }
 
@@ -59,7 +59,7 @@ export class Caller {
 
   private next(): Promise<string> {
     return until(
-      'the watches say something',
+      'the watch stream sends a message',
       () => this.told.shift() ?? (this.watches?.ended && failureText(this.watches.ended)),
     );
   }
@@ -73,12 +73,12 @@ export class Caller {
     const stream = this.wire.stream(method, (message) => told.push(shown(message)));
     stream.send(request);
     stream.halfClose();
-    const answer = await until('the stream answers', () => told[0] ?? (stream.ended && failureText(stream.ended)));
+    const answer = await until('the stream responds', () => told[0] ?? (stream.ended && failureText(stream.ended)));
     stream.cancel();
     return answer;
   }
 
-  /** The status, and the text of a refusal in the first message. */
+  /** Posts to the JSON gateway and returns the status, plus the error text of the first message if there is one. */
   private async post(path: string, body: string): Promise<string> {
     const [token] = this.wire.metadata.get('token');
     const headers: Record<string, string> = token === undefined ? {} : { authorization: String(token) };

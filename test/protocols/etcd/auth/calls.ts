@@ -1,4 +1,4 @@
-/** The verbs of scenarios.txt that are one call each. */
+/** The verbs of scenarios.txt that map to a single RPC. */
 import { type Key, keyBytes } from '../../../../src/base/ids.js';
 import { namesBelow } from '../../../../src/core/model/grant.js';
 import {
@@ -18,7 +18,7 @@ import type { Failure, Wire } from '../wire.js';
 
 type Verb = (wire: Wire, words: readonly string[]) => Promise<string>;
 
-/** @param shown what counts of the answer */
+/** @param shown extracts the part of the response that is compared */
 function verb<Req extends object, Res extends object>(
   method: Method<Req, object, object, Res>,
   request: (...words: string[]) => NoInfer<Req>,
@@ -34,7 +34,7 @@ export function failureText({ code, text }: Failure): string {
   return code === 0 ? 'ok' : `${code} ${text}`;
 }
 
-/** `a`, `a*`, `a..m`, `a..`, `*` */
+/** Parses a key range written as `a`, `a*`, `a..m`, `a..` or `*`. */
 export function rangeOf(word = ''): { key: Buffer; range_end: Buffer } {
   const [from = '', to] = word.split('..');
   const { key, end = '' } = word.endsWith('*')
@@ -52,14 +52,14 @@ const leaderOf = (name: string, id: string, rev: string) => ({
   leader: { name: bytes(name), key: bytes(`${name}/${id}`), lease: id, rev },
 });
 
-/** @param option `prev`, or a lease */
+/** @param option `prev`, or a lease ID */
 function putOf(key = '', value = '', option = '0') {
   return { key: bytes(key), value: bytes(value), ...(option === 'prev' ? { prev_kv: true } : { lease: option }) };
 }
 
 const deleteOf = (keys = '', option = '') => ({ ...rangeOf(keys), prev_kv: option === 'prev' });
 
-/** If the keys are not there, then, else. */
+/** Builds a txn that runs `success` if the keys in `absent` do not exist, and `failure` otherwise. */
 function txnOf(absent = '', success = '', failure = ''): TxnRequestIn {
   return {
     compare: absent ? [{ ...rangeOf(absent), version: 0 }] : [],

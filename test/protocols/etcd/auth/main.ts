@@ -1,9 +1,10 @@
 /**
- * Plays scenarios.txt against a real etcd and a real member.
+ * Runs scenarios.txt against real etcd and a real member.
  *
- *   npm run verify -- etcd-auth [--record] [PART OF A NAME]
+ * Usage: npm run verify -- etcd-auth [--record] [PART OF A NAME]
  *
- * ETCD names the program; without it, it is built from test/protocols/etcd/judge, which needs Go. --record writes etcd's answers into the file, and asks no member.
+ * Set ETCD to the etcd binary; otherwise it is built from test/protocols/etcd/judge with Go. --record writes etcd's
+ * responses into the file and does not test Quorate.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -39,7 +40,7 @@ try {
 }
 const steps = scenarios.flatMap((scenario) => scenario.steps);
 console.log(
-  `${scenarios.length} scenarios, ${steps.length} steps: ${steps.filter(({ here }) => here).length} differ for a reason, ${unexpected} unexpected`,
+  `${scenarios.length} scenarios, ${steps.length} steps: ${steps.filter(({ here }) => here).length} expected differences, ${unexpected} unexpected`,
 );
 process.exitCode = unexpected > 0 || steps.length === 0 ? 1 : 0;
 

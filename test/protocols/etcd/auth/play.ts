@@ -1,4 +1,4 @@
-/** Plays a scenario against a store that is new. */
+/** Runs a scenario against a fresh store. */
 import { clientTexts, type TestAuthority } from '../../../support/certificates.js';
 import { freePorts } from '../../../support/ports.js';
 import { Wire } from '../wire.js';
@@ -6,11 +6,11 @@ import { Caller } from './caller.js';
 import type { Scenario } from './script.js';
 
 export interface Stage {
-  /** host:port without TLS, and with it. */
+  /** The plain-text address (host:port). `secure` is the TLS address. */
   readonly plain: string;
   readonly secure: string;
   readonly ca: TestAuthority;
-  /** For a store whose clock does not go by itself. */
+  /** Advances the clock of a store with a manual clock. */
   advance?(ms: number): void;
 }
 
@@ -28,7 +28,7 @@ const setUp = [
   'stale: token never-issued',
 ];
 
-/** Each step with its answer. */
+/** Runs the scenario and returns each step with its response. */
 export async function play({ steps }: Scenario, stage: Stage): Promise<string[]> {
   const callers = new Map<string, Caller>();
   const [unused] = await freePorts(1);

@@ -1,15 +1,15 @@
-/** Reads and writes scenarios.txt, whose head says what its lines mean. */
+/** Reads and writes scenarios.txt. The file's header explains its syntax. */
 import { readFileSync, writeFileSync } from 'node:fs';
 
 const file = new URL('scenarios.txt', import.meta.url);
 
 export interface Step {
-  /** From 0. */
+  /** The zero-based line number. */
   readonly line: number;
   readonly text: string;
-  /** As recorded. */
+  /** The response recorded from etcd. */
   readonly etcd: string;
-  /** Where Quorate answers otherwise: what, and the row of docs/compatibility/etcd.md that says why. */
+  /** Quorate's response if it differs, and the row of docs/compatibility/etcd.md that explains why. */
   here?: { readonly answer: string; readonly row: string };
 }
 
@@ -39,7 +39,7 @@ export function record({ steps }: Scenario, played: readonly string[]): void {
   writeFileSync(file, lines.join('\n'));
 }
 
-/** In the form that play() gives. */
+/** Returns the expected transcript in the format of `play()`. */
 export function expected({ steps }: Scenario, store: 'etcd' | 'quorate'): string[] {
   return steps.map(({ text, etcd, here }) => `${text} => ${store === 'quorate' && here ? here.answer : etcd}`);
 }

@@ -1,4 +1,4 @@
-/** The same etcdctl commands against two stores, and where their outputs differ. */
+/** Runs the same etcdctl commands against two stores and reports differing output. */
 import { spawnSync } from 'node:child_process';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -16,9 +16,9 @@ const eventuallyMs = 10_000;
 const pauseMs = 200;
 
 export interface CompareOptions {
-  /** The program. */
+  /** The path of etcdctl. */
   readonly etcdctl: string;
-  /** Also what takes long. */
+  /** Includes the slow commands. */
   readonly whole: boolean;
   readonly tell?: (line: string) => void;
 }
@@ -30,16 +30,16 @@ export interface Comparison {
   readonly differences: readonly string[];
 }
 
-/** The masked output of a command, which is at that place in the run. */
+/** Returns the masked output of the command at position `at` in the run. */
 type Side = (command: Command, at: number) => Promise<string[]>;
 
-/** Name of what this version of etcdctl printed with etcd: the short script, with one member. */
+/** Returns the name of the recording for this etcdctl version. Recordings cover the short script on one member. */
 export function recordingOf(etcdctl: string): string {
   const { stdout } = spawnSync(etcdctl, ['version'], { encoding: 'utf8' });
   return `etcdctl-${/\d+\.\d+/.exec(stdout ?? '')?.[0]}`;
 }
 
-/** Why the installed etcdctl cannot be compared with a recording; undefined: it can. */
+/** Returns why the installed etcdctl has no matching recording, or undefined if it has one. */
 export function missingRecording(): string | undefined {
   if (isRecorded(recordingOf('etcdctl'))) return undefined;
   return 'NOT COMPARED WITH ETCD: no etcdctl of a version in test/protocols/etcd/recorded is installed (Debian: etcd-client)';

@@ -10,7 +10,7 @@ const known: readonly Documented[] = [
   { begins: ['member', 'add', 'n9', '--peer-urls=http://127.0.0.1:1'], reason: 'a new voter is a learner first' },
 ];
 
-/** Why the outputs of a command may differ; undefined: they may not. */
+/** Returns why a command's output is allowed to differ, or undefined if it is not. */
 export function documented({ words }: Command): string | undefined {
   return known.find(({ begins }) => begins.every((word, i) => words[i] === word))?.reason;
 }

@@ -8,13 +8,13 @@ import type { Command } from './script.js';
 export interface Output {
   readonly stdout: string;
   readonly stderr: string;
-  /** The interrupt that ends a command that goes on counts as 0. */
+  /** The exit code. A long-running command that the test interrupts counts as 0. */
   readonly exitCode: number;
 }
 
 const commandMs = 90_000;
 const linesMs = 10_000;
-/** After the lines that were waited for: a store that says more than the other shows it. */
+/** How long to keep reading after the expected lines, to catch extra output. */
 const moreMs = 200;
 
 export class Etcdctl {
@@ -35,7 +35,7 @@ export class Etcdctl {
     const child = this.spawn(words);
     const output = collect(child);
     child.stdin?.on('error', () => undefined);
-    // Interactive watches read on until they are interrupted.
+    // Interactive watches keep reading stdin until they are interrupted.
     if (mode.kind === 'lines') child.stdin?.write(stdin);
     else child.stdin?.end(stdin);
     if (mode.kind === 'background') {
@@ -66,12 +66,12 @@ export class Etcdctl {
 
   private async interruptAfter(child: ChildProcess, output: { readonly stdout: string }, lines: number): Promise<void> {
     const enough = () => output.stdout.split('\n').length > lines || child.exitCode !== null;
-    await until('enough is printed', enough, linesMs).catch(() => undefined);
+    await until('the expected lines are printed', enough, linesMs).catch(() => undefined);
     await new Promise((resolve) => setTimeout(resolve, moreMs));
     child.kill('SIGINT');
   }
 
-  /** `$follower`: id of a member that does not lead. */
+  /** Sets `$follower` to the ID of a member that is not the leader. */
   private async findFollower(): Promise<void> {
     const child = this.spawn(['endpoint', 'status', '-w', 'fields']);
     const output = collect(child);

@@ -1,8 +1,9 @@
 /**
- * Runs the whole script of etcdctl commands against the pinned etcd and against ours, three members each, and compares the outputs. Exits with 1 when one
- * differs. Without Go it runs the short script with the installed etcdctl, beside etcd's recorded outputs, and exits with 2 if there is none.
+ * Runs the full etcdctl script against the pinned etcd and against Quorate, with three members each, and exits with 1
+ * if any output differs. Without Go, it runs the short script with the installed etcdctl against recorded etcd output,
+ * and exits with 2 if there is no matching recording.
  *
- *   npm run verify -- etcd-compare [--members 3] [--against etcd] [--short]
+ * Usage: npm run verify -- etcd-compare [--members 3] [--against etcd] [--short]
  */
 import { parseArgs } from 'node:util';
 import { buildEtcdctl, canBuildEtcd } from '../../../support/etcd-programs.js';
@@ -14,7 +15,7 @@ import { type Comparison, compareCommands, missingRecording } from './compare.js
 const { values } = parseArgs({
   options: {
     members: { type: 'string', default: '3' },
-    /** `etcd`: a second etcd in the place of ours, which shows what cannot be compared. */
+    /** `etcd` compares against a second etcd, which reveals nondeterministic output. */
     against: { type: 'string', default: 'quorate' },
     short: { type: 'boolean', default: false },
   },
@@ -24,7 +25,7 @@ const isLive = canBuildEtcd();
 const missing = isLive ? undefined : missingRecording();
 if (missing === undefined) {
   const { transcript, differences } = await (isLive ? besideEtcd(Number(values.members)) : besideRecording());
-  console.log(`${transcript.length} commands, ${differences.length} with other output`);
+  console.log(`${transcript.length} commands, ${differences.length} with different output`);
   process.exitCode = differences.length === 0 ? 0 : 1;
 } else {
   console.error(missing);

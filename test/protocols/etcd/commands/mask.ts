@@ -1,7 +1,7 @@
-/** Output of etcdctl without what differs from store to store: ids, sizes, hashes, times, addresses, versions. */
+/** Masks store-specific parts of etcdctl's output: IDs, sizes, hashes, times, addresses and versions. */
 import type { Output } from './etcdctl.js';
 
-/** Fields of which only the presence can be compared. */
+/** Fields that are compared only for presence. */
 const masked = new Set([
   ...['cluster_id', 'member_id', 'raft_term', 'ClusterID', 'MemberID', 'RaftTerm', 'Endpoint'],
   ...['leader', 'dbSize', 'dbSizeQuota', 'dbSizeInUse', 'raftIndex', 'raftTerm', 'raftAppliedIndex', 'hash'],
@@ -12,7 +12,7 @@ const masked = new Set([
 const texts: readonly (readonly [RegExp, string])[] = [
   [/127\.0\.0\.1:\d+/g, '<address>'],
   [/\b[0-9a-f]{8,16}\b/g, '<id>'],
-  // Some commands print ids sixteen wide.
+  // Some commands pad IDs to 16 characters.
   [/ +<id>/g, ' <id>'],
   [/\b3\.\d+\.\d+\b/g, '<version>'],
   [/\b\d+(\.\d+)? (B|[kMG]B)\b/g, '<size>'],
@@ -20,19 +20,22 @@ const texts: readonly (readonly [RegExp, string])[] = [
   [/remaining\(<time>\)/g, 'remaining(<time>)'],
 ];
 
-/** Members stand in the order of their ids, and which of them leads is chance; etcd has no order for the keys of a lease. */
+/**
+ * Commands whose output order is arbitrary: members are sorted by ID, any of them may be the leader, and lease keys are
+ * unordered.
+ */
 const inAnyOrder = new Set(['endpoint', 'member', 'lease']);
 
-/** Lines that are equal for stores that behave the same. */
+/** Returns output lines that are equal for stores with the same behavior. */
 export function maskedLines(
   { stdout, stderr, exitCode }: Output,
   words: readonly string[],
   directory: string,
 ): string[] {
-  // Its verdict is about the machine. What counts is that it gets to one, and that no call fails.
+  // The verdict of `check` depends on the host. Compare only that there is a verdict and that no request fails.
   if (words[0] === 'check') return (stdout + stderr).match(/Throughput|too many errors|^Error.*/gm) ?? [];
   const errors = stderr.split('\n').filter((line) => /^(Error|error)/.test(line));
-  // The help that follows a wrong option says nothing of the store.
+  // Drop the usage text that follows an invalid option.
   const [answer = ''] = stdout.split(/^NAME:$/m);
   const lines = [...answer.split('\n'), ...errors]
     .filter((line) => line.trim() !== '')
@@ -46,7 +49,7 @@ function maskLine(line: string, words: readonly string[]): string[] {
   if (name !== undefined) return [`${name}: ${masked.has(name) ? presence(value ?? '') : maskText(value ?? '')}`];
   if (words[0] === 'endpoint' && words[1] === 'status' && line.includes(', ')) return [maskStatus(line, words)];
   if (words[0] === 'endpoint' && words[1] === 'hashkv') return [maskColumns(line, [1])];
-  // The members stand in the order of their ids.
+  // Members are listed in ID order, which differs between stores.
   const [, before, members] = /^(ETCD_INITIAL_CLUSTER=")(.*)"$/.exec(line) ?? [];
   if (members !== undefined) return [maskText(`${before}${members.split(',').sort().join(',')}"`)];
   return [maskText(line)];
@@ -61,7 +64,7 @@ function maskJson(line: string, anyOrder: boolean): string[] {
   }
 }
 
-/** One line per value. Numbers too long for JSON are ids, and masked. */
+/** Flattens JSON to one line per value. Numbers too large for a double are IDs and are masked. */
 function leaves(value: unknown, path: string): string[] {
   if (Array.isArray(value)) return value.flatMap((item: unknown, i) => leaves(item, `${path}[${i}]`));
   if (typeof value === 'object' && value !== null)
@@ -77,7 +80,7 @@ function presence(value: unknown): string {
   return value === 0 || value === '0' || value === '' ? String(value) : '<set>';
 }
 
-/** Its columns depend on the version of etcdctl. Whether the one member that is asked leads is chance. */
+/** Masks `endpoint status`. Its columns depend on the etcdctl version, and any queried member may be the leader. */
 function maskStatus(line: string, words: readonly string[]): string {
   const text = maskText(line).replace(/\d+/g, '<number>');
   return words.some((word) => word.startsWith('--endpoints=')) ? text.replace(/true|false/, '<leads>') : text;

@@ -1,28 +1,28 @@
-/** The script of etcdctl commands; see script.txt for the words. */
+/** Parses the etcdctl script. script.txt describes the syntax. */
 
 export interface Command {
-  /** In script.txt, from 1. */
+  /** The one-based line number in script.txt. */
   readonly line: number;
   readonly words: readonly string[];
   readonly stdin: string;
-  /** Only in the whole comparison. */
+  /** Slow commands run only in the full comparison. */
   readonly slow: boolean;
-  /** Name under which the first id of its output is remembered. */
+  /** The variable that captures the first ID in the command's output. */
   readonly captures: string | undefined;
   readonly mode: Mode;
 }
 export type Mode =
   | { readonly kind: 'once' }
-  /** It goes on by itself: interrupted when it has printed so many lines. */
+  /** A long-running command that is interrupted after this many lines. */
   | { readonly kind: 'lines'; readonly lines: number }
-  /** Again until both stores say the same, for what takes its time. */
+  /** Repeats the command until both stores print the same output. */
   | { readonly kind: 'eventually' }
-  /** Goes on until the script ends. */
+  /** Runs in the background until the script ends. */
   | { readonly kind: 'background' };
 
 const prefix = /^(?:(slow|background|eventually): |lines (\d+): |(\w+) := )/;
 
-/** @throws when a line means nothing */
+/** @throws if a line is invalid */
 export function parseScript(text: string): Command[] {
   const commands: Command[] = [];
   for (const [i, line] of text.split('\n').entries()) {
@@ -51,7 +51,7 @@ function parseCommand(text: string, line: number): Command {
   return { line, words: wordsOf(rest), stdin: '', slow, captures, mode };
 }
 
-/** Words between blanks; those with blanks, or empty ones, in single quotes. */
+/** Splits a line into arguments. Single quotes enclose empty arguments and those with spaces. */
 function wordsOf(text: string): string[] {
   return [...text.matchAll(/'([^']*)'|(\S+)/g)].map(([, quoted, plain]) => quoted ?? plain ?? '');
 }

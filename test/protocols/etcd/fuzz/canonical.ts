@@ -1,4 +1,4 @@
-/** Answers in a form in which those of two stores are equal if the stores behave the same. */
+/** Canonicalizes responses so that stores with the same behavior compare equal. */
 import type { Answer } from '../wire.js';
 import type { References } from './references.js';
 import { bytesText } from './steps.js';
@@ -6,10 +6,10 @@ import { bytesText } from './steps.js';
 export type Canonical = string | number | boolean | readonly Canonical[] | { readonly [name: string]: Canonical };
 
 const revisions = new Set(['revision', 'create_revision', 'mod_revision', 'compact_revision', 'hash_revision']);
-/** Only whether they are set can be compared. */
+/** Fields that are compared only for presence. */
 const identities = new Set(['cluster_id', 'member_id', 'raft_term']);
 const leaseIds = new Set(['lease', 'ID']);
-/** etcd gives them in no order: keys of a lease come out of a Go map, leases by the time at which they end. */
+/** Fields without a comparable order. etcd takes lease keys from a Go map and sorts leases by expiry. */
 const unordered = new Set(['keys', 'leases']);
 
 export function canonicalAnswer(answer: Answer<object>, references: References): Canonical {
@@ -17,7 +17,7 @@ export function canonicalAnswer(answer: Answer<object>, references: References):
   return { code: answer.code, text: answer.text };
 }
 
-/** Fields with zero values are left out: on the wire they are the same as absent ones. */
+/** Omits zero values, which are indistinguishable from absent fields on the wire. */
 export function canonical(message: object, references: References): { readonly [name: string]: Canonical } {
   const found: Record<string, Canonical> = {};
   for (const [name, value] of Object.entries(message)) {
@@ -44,7 +44,7 @@ function field(name: string, value: unknown, references: References): Canonical 
   return value;
 }
 
-/** The places in which two canonical values differ. */
+/** Returns the paths at which two canonical values differ. */
 export function differences(a: Canonical | undefined, b: Canonical | undefined, path = ''): string[] {
   if (typeof a === 'object' && typeof b === 'object' && Array.isArray(a) === Array.isArray(b)) {
     const names = new Set([...Object.keys(a), ...Object.keys(b)]);

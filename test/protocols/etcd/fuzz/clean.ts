@@ -1,14 +1,14 @@
-/** Makes a store as empty as a session wants it, whatever came before. */
+/** Resets a store to an empty state before a fuzz session. */
 import { kvService, leaseService } from '../../../../src/wire/proto/gen/etcd.js';
 import { until } from '../../../support/until.js';
 import type { Answer, Wire } from '../wire.js';
 
 const all = { key: Buffer.from('\0'), range_end: Buffer.from('\0') };
 
-/** No lease, no key, and all revisions compacted but the current one, which is returned. */
+/** Removes all leases and keys, compacts the history, and returns the current revision. */
 export async function clean(wire: Wire): Promise<number> {
   const { leases } = expectResponse(await wire.unary(leaseService.leaseLeases, {}));
-  // One that has run out meanwhile is as good as revoked.
+  // Errors are ignored, because a lease may have expired in the meantime.
   for (const { ID } of leases) await wire.unary(leaseService.leaseRevoke, { ID });
   await until('no lease is left', async () => {
     return expectResponse(await wire.unary(leaseService.leaseLeases, {})).leases.length === 0;

@@ -1,10 +1,10 @@
-/** Choices of a seeded random. */
+/** Random choices from a seeded generator. */
 import type { Random } from '../../../../src/base/random.js';
 
 export class Dice {
   constructor(private readonly random: Random) {}
 
-  /** An integer from 0 to below - 1. */
+  /** Returns an integer from 0 to `below` - 1. */
   below(below: number): number {
     return Math.floor(this.random() * below);
   }
@@ -19,7 +19,7 @@ export class Dice {
     return item;
   }
 
-  /** One of the entries, as often as its weight says. */
+  /** Picks an entry with a probability proportional to its weight. */
   weighted<T>(entries: readonly (readonly [weight: number, item: T])[]): T {
     let left = this.random() * entries.reduce((sum, [weight]) => sum + weight, 0);
     for (const [weight, item] of entries) {
@@ -29,7 +29,7 @@ export class Dice {
     return this.pick(entries)[1];
   }
 
-  /** Up to `most` things. */
+  /** Returns a list of random length, from zero up to the given maximum. */
   list<T>(most: number, make: () => T): T[] {
     return Array.from({ length: this.below(most + 1) }, make);
   }

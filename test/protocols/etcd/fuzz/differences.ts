@@ -6,7 +6,7 @@ import type { Step } from './steps.js';
 import type { Target } from './target.js';
 import { startsCompacted } from './watches.js';
 
-/** Seconds by which the rest of a TTL may differ: two clocks, and rounding. */
+/** Seconds by which remaining TTLs may differ, due to separate clocks and rounding. */
 const ttlTolerance = 3;
 
 interface KnownDifference {
@@ -16,55 +16,58 @@ interface KnownDifference {
 
 const known: readonly KnownDifference[] = [
   {
-    reason: 'the rest of a TTL is a time',
+    reason: 'the remaining TTL depends on timing',
     applies: (step, path, a, b) =>
       step.kind === 'timeToLive' && path === '/TTL' && Math.abs(ttlOf(a) - ttlOf(b)) <= ttlTolerance,
   },
   {
     reason:
-      'requests over 2 MiB: refused by the gRPC library of etcd with its own words; ours measures only what a write would replicate',
+      "requests over 2 MiB: etcd's gRPC library rejects them itself; Quorate limits only what a write would replicate",
     applies: (_step, _path, a) => tooLargeForGrpc.test(textOf(a)),
   },
   {
-    reason: 'keys_only: etcd leaves out the leases',
+    reason: 'keys_only: etcd omits the leases',
     applies: (step, path, a) => /\/kvs\/\d+\/lease$/.test(path) && 'via' in step && isKeysOnly(step.request, a, path),
   },
   {
-    reason: 'a write that is wrong twice: each names another of its faults',
+    reason: 'a write with two errors: each store may report a different one',
     applies: ({ kind }, _path, a, b) =>
       (kind === 'put' || kind === 'txn') && [a, b].every((answer) => wrongForTheState.test(textOf(answer))),
   },
 ];
 
 const wrongForTheState = /key not found|lease not found|required revision/;
-/** Refused by gRPC itself, before etcd sees it: over 2 MiB. */
+/** The error with which gRPC rejects a message over 2 MiB before etcd sees it. */
 const tooLargeForGrpc = /^grpc: received message larger than max/;
 
-/** Whether two answers may differ at this place. */
+/** Whether two responses may differ at this path. */
 export function allowed(step: Step, path: string, a: Canonical, b: Canonical): boolean {
   return known.some(({ applies }) => applies(step, path, a, b));
 }
 
-/** Whether a step is left out, since it shows nothing but a known difference. */
+/** Whether a step is skipped because it would only show a known difference. */
 export function avoided(step: Step, target: Target): boolean {
   if (step.kind === 'txn') return overlooksDuplicates(step.request);
   if (step.kind === 'rangeStream') return sortsWithoutOrder(step.request);
   return step.kind === 'watch' && !!step.request.progress_request && !getsProgress(step.stream, target);
 }
 
-/** etcd takes it for key order, and then sorts each message by itself. */
+/** etcd treats such a request as key order, and then sorts each streamed message separately. */
 function sortsWithoutOrder({ sort_order, sort_target }: RangeRequestIn): boolean {
   return !sort_order && !!sort_target;
 }
 
-/** Neither answers while a watch of the stream begins in the future; nor does etcd without a watch, or with one that a compaction has ended. */
+/**
+ * Whether a progress request gets a response. Neither store responds while a watch starts at a future revision. etcd
+ * also does not respond without a watch, or after a compaction has canceled one.
+ */
 function getsProgress(stream: number, target: Target): boolean {
   const records = target.streams.get(stream)?.records.filter(({ refused }) => !refused) ?? [];
   const live = records.filter(({ canceled }) => canceled === undefined);
   return live.length > 0 && live.every(({ start }) => start <= target.revision) && !records.some(startsCompacted);
 }
 
-/** Whether the answer at this path belongs to a range with keys_only. Which branch a txn took is in its answer. */
+/** Whether the response at this path belongs to a range with keys_only. The response shows which branch a txn took. */
 function isKeysOnly(request: RangeRequestIn & TxnRequestIn, answer: Canonical | undefined, path: string): boolean {
   const [, index, kind = '', rest = ''] = /^\/responses\/(\d+)\/(\w+)(.*)/.exec(path) ?? [];
   if (index === undefined) return request.keys_only === true;

@@ -1,4 +1,4 @@
-/** Which events a watch must have told by now, judged by everything that happened. */
+/** Computes the events that a watch must have received, from the session's full history. */
 
 import type { Key } from '../../../../src/base/ids.js';
 import { inRange } from '../../../../src/base/ranges.js';

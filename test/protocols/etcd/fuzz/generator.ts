@@ -1,4 +1,4 @@
-/** Random sessions: the seed and what the stores answered decide everything. */
+/** Generates random sessions. The steps depend only on the seed and the stores' responses. */
 import { seededRandom } from '../../../../src/base/random.js';
 import type { WatchRequestIn } from '../../../../src/wire/proto/gen/etcd.js';
 import { Dice } from './dice.js';
@@ -9,13 +9,13 @@ import { anyEnd, anyKey, bytes, chosenId, nearRevision, oddNumber, smallNumber }
 
 const streams = 3;
 const members = 3;
-/** Seconds: longer than any session. */
+/** TTLs in seconds that outlast any session. */
 const longTtls = ['3600', '86400', '1000000000', '9000000000'];
 const refusedTtls = ['9000000001', '9223372036854775807'];
-/** What becomes the least TTL there is. */
+/** TTLs that are raised to the minimum TTL. */
 const shortTtls = ['1', '0', '-5', '2'];
 
-/** Distinct for every session of a run, whatever the seeds of two runs. */
+/** Derives a distinct seed for each session of a run. */
 export function sessionSeed(seed: number, session: number): number {
   return Math.imul(seed, 1_000_003) + session;
 }
@@ -27,7 +27,7 @@ export function generate(seed: number, length: number): NextStep {
 class Generator {
   private readonly kv: KvRequests;
   private leases = 0;
-  /** Ids that were asked for by number. */
+  /** Lease IDs that the client chose explicitly. */
   private readonly chosen: string[] = [];
   private planned: Step[] = [];
   private made = 0;
@@ -76,7 +76,7 @@ class Generator {
     return { kind: 'grant', via, request: { TTL, ID }, lease: this.leases };
   }
 
-  /** One with the least TTL: used and gone before it could run out. */
+  /** Creates a lease with the minimum TTL, then uses and revokes it before it can expire. */
   private shortLease(via: number): Step {
     const { dice } = this;
     const grant = this.grant(via, dice.pick(shortTtls));
@@ -87,7 +87,7 @@ class Generator {
     return grant;
   }
 
-  /** One that runs out while nothing else happens. */
+  /** Creates a lease and lets it expire while nothing else happens. */
   private expiringLease(via: number): Step {
     this.leases++;
     const grant: Step = { kind: 'grant', via, request: { TTL: '2' }, lease: this.leases };
@@ -100,7 +100,7 @@ class Generator {
     return { kind: 'put', via, request: { key: anyKey(this.dice), value: bytes('leased'), lease } };
   }
 
-  /** Mostly one that was granted in this session. */
+  /** Picks a lease, usually one created in this session. */
   private anyLease(): string {
     const { dice } = this;
     if (dice.chance(0.05) || this.leases === 0) return dice.chance(0.5) ? oddNumber(dice) : smallNumber(dice);

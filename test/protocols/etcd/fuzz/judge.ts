@@ -2,7 +2,7 @@ import { answerAt, type Transcript } from '../recorded.js';
 import type { Canonical } from './canonical.js';
 import type { Step } from './steps.js';
 
-/** The store whose answers count, during a session. */
+/** The reference store of a session, whose responses are considered correct. */
 export interface Judge {
   readonly name: string;
   readonly violations: readonly string[];
@@ -10,7 +10,7 @@ export interface Judge {
   close(): void;
 }
 
-/** Answers as etcd did when the same steps were recorded. */
+/** Returns a reference store that replays recorded etcd responses. */
 export function recordedJudge(transcript: Transcript<Canonical>): Judge {
   let at = 0;
   return {

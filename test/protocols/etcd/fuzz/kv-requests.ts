@@ -1,4 +1,4 @@
-/** Random requests of the KV service. */
+/** Generates random KV requests. */
 import type {
   CompactionRequestIn,
   CompareIn,
@@ -22,7 +22,7 @@ const compareResults = [0, 1, 2, 3] as const;
 export class KvRequests {
   constructor(
     private readonly dice: Dice,
-    /** A lease, mostly one that was granted. */
+    /** Picks a lease, usually an existing one. */
     private readonly anyLease: () => string,
   ) {}
 
@@ -113,7 +113,7 @@ export class KvRequests {
     const { dice } = this;
     const key = anyKey(dice);
     const target = dice.chance(0.01) ? unknown : dice.pick(compareTargets);
-    // Now and then a value of another target than the one that is told, or none.
+    // Occasionally omit the value, or use one that does not match the compare target.
     const value = dice.chance(0.02) ? {} : this.compared(view, dice.chance(0.03) ? dice.below(5) : target);
     const result = dice.chance(0.01) ? unknown : dice.pick(compareResults);
     return {
@@ -144,7 +144,10 @@ export class KvRequests {
   }
 }
 
-/** Which of two lease ids is less is chance, since each store chooses its own: beside them only numbers that are less than all of these may stand. */
+/**
+ * Whether a lease comparison must avoid < and >. Each store picks its own lease IDs, so only comparisons with numbers
+ * smaller than all IDs are deterministic.
+ */
 function isOrderless({ lease }: CompareIn): boolean {
   return lease !== undefined && !/^-?\d$/.test(String(lease));
 }

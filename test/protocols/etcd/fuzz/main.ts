@@ -1,8 +1,8 @@
 /**
- * Sends the same random requests of KV, Lease and Watch to the pinned etcd and to ours, and compares every answer and event. Exits with 1 at the first
- * difference that is not documented. Without Go it plays the recorded sessions.
+ * Sends the same random KV, Lease and Watch requests to the pinned etcd and to Quorate, and compares every response and
+ * event. Exits with 1 at the first undocumented difference. Without Go, it replays the recorded sessions.
  *
- *   npm run verify -- etcd-fuzz [--requests 100000] [--seed N] [--session N] [--members 3] [--against etcd]
+ * Usage: npm run verify -- etcd-fuzz [--requests 100000] [--seed N] [--session N] [--members 3] [--against etcd]
  */
 import { parseArgs } from 'node:util';
 import { canBuildEtcd } from '../../../support/etcd-programs.js';
@@ -17,7 +17,7 @@ const { values } = parseArgs({
     seed: { type: 'string', default: String(Math.floor(Math.random() * 1_000_000)) },
     session: { type: 'string' },
     members: { type: 'string', default: '3' },
-    /** `etcd`: a second etcd in the place of ours, which shows what the comparison cannot compare. */
+    /** `etcd` compares against a second etcd, which reveals nondeterministic responses. */
     against: { type: 'string', default: 'quorate' },
   },
 });

@@ -1,4 +1,4 @@
-/** Txns that change a key twice without etcd noticing. */
+/** Detects txns that modify a key twice without etcd noticing. */
 import type { Key } from '../../../../src/base/ids.js';
 import { inRange } from '../../../../src/base/ranges.js';
 import type { RequestOpIn, TxnRequestIn } from '../../../../src/wire/proto/gen/etcd.js';
@@ -9,9 +9,9 @@ interface Span {
 }
 
 /**
- * Whether etcd may overlook that a txn puts and deletes a key: it takes the end of a delete "from a key on" (one zero byte) for a key, and does not hold
- * the deletes of a nested txn against the puts of one before it. What it then does goes as far as a panic (a put that keeps the value of a key
- * which the txn has deleted).
+ * Whether etcd may fail to notice that a txn both puts and deletes a key. etcd treats the open range end (one zero
+ * byte) of a delete as a literal key, and does not check a nested txn's deletes against the puts of an earlier nested
+ * txn. The result can be a panic, when a put with ignore_value follows the delete.
  */
 export function overlooksDuplicates(txn: TxnRequestIn): boolean {
   const operations = [...(txn.success ?? []), ...(txn.failure ?? [])];

@@ -1,18 +1,18 @@
-/** The numbers of one store behind the names of revisions and leases in steps. */
+/** Maps the symbolic revisions and leases in steps to one store's actual numbers. */
 
-/** For a lease whose grant was refused: nobody has it. */
+/** Base of the unused IDs that stand in for leases whose creation was rejected. */
 const nobodysLease = 7_770_000;
 
 export class References {
   private readonly idOfLease = new Map<number, string>();
   private readonly leaseOfId = new Map<string, number>();
 
-  /** @param base revision of the store when the session began */
+  /** @param base the store's revision at the start of the session */
   constructor(readonly base: number) {}
 
   granted(lease: number, id: string): void {
     this.idOfLease.set(lease, id);
-    // An id that was chosen again keeps its first name: events of both leases may still be on their way.
+    // A reused ID keeps its first name, because events of both leases may still be in flight.
     if (!this.leaseOfId.has(id)) this.leaseOfId.set(id, lease);
   }
 
@@ -20,13 +20,13 @@ export class References {
     return this.idOfLease.get(lease) ?? String(nobodysLease + lease);
   }
 
-  /** Name of a lease id; an id that no grant of the session has is its own name. */
+  /** Returns the symbolic name of a lease ID, or the ID itself if the session did not create it. */
   leaseName(id: string): string {
     const lease = this.leaseOfId.get(id);
     return lease === undefined ? id : `#${lease}`;
   }
 
-  /** Revisions since the session began. */
+  /** Converts a revision to an offset from the start of the session. */
   relative(revision: string | number): number {
     return Number(revision) - this.base;
   }
@@ -35,11 +35,11 @@ export class References {
     return Number(revision) > 0 ? `@${this.relative(revision)}` : String(revision);
   }
 
-  /** The request with this store's numbers. */
+  /** Replaces the symbolic names in a request with this store's numbers. */
   resolve<T extends object>(request: T): T {
     const copy: Record<string, unknown> = {};
     for (const [name, value] of Object.entries(request)) {
-      // An empty end that is sent all the same would mean "to the end of the key space" to etcd.
+      // etcd would read an explicitly encoded empty range end as "to the end of the keyspace".
       if (name === 'range_end' && Buffer.isBuffer(value) && value.length === 0) continue;
       copy[name] = this.resolveValue(value);
     }

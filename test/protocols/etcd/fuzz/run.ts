@@ -1,4 +1,4 @@
-/** Random sessions on two stores until one differs or enough requests were made. */
+/** Runs random sessions on two stores until they differ or the request count is reached. */
 import { record, recorded } from '../recorded.js';
 import type { Store } from '../store.js';
 import { Wire } from '../wire.js';
@@ -7,18 +7,18 @@ import { type Connected, type Difference, type Pair, Session } from './session.j
 import { shrink } from './shrink.js';
 import { type Step, show } from './steps.js';
 
-/** Steps of a session. */
+/** Steps per session. */
 const sessionLength = 300;
 const shrinkMs = 60_000;
-/** Sessions in a row that a slow machine may spoil. */
+/** How many consecutive sessions may be retried because the host stalled. */
 const mostStalls = 5;
-/** Steps told before the one that differs. */
+/** How many steps are printed before the one that differs. */
 const told = 15;
 
 export interface FuzzOptions {
   readonly requests: number;
   readonly seed: number;
-  /** Only this session. */
+  /** Runs only this session. */
   readonly session?: number;
   readonly tell?: (line: string) => void;
   readonly shrinking?: boolean;
@@ -27,11 +27,11 @@ export interface FuzzOptions {
 
 export interface FuzzResult {
   readonly requests: number;
-  /** Sentences about the difference; none when there was none. */
+  /** Lines that describe the difference. Empty if there was none. */
   readonly problems: readonly string[];
 }
 
-/** The sessions whose answers are recorded. */
+/** The run whose responses are recorded. */
 export const recordedRun = { requests: 600, seed: 1 } as const;
 const recordingOf = (session: number) => `fuzz-${session}`;
 
@@ -66,16 +66,16 @@ async function sessions(pairOf: (session: number) => Pair, options: FuzzOptions)
     );
     stalls = stalled ? stalls + 1 : 0;
     if (stalled && only === undefined && stalls < mostStalls) {
-      tell(`session ${session} is run again: the machine was too slow`);
+      tell(`retrying session ${session}: the host was too slow`);
       session--;
       continue;
     }
     requests += steps.length;
     if (difference) {
-      const again = `again: npm run verify -- etcd-fuzz --seed ${seed} --session ${session}`;
+      const again = `to reproduce: npm run verify -- etcd-fuzz --seed ${seed} --session ${session}`;
       const found = { steps, difference };
       const short = options.shrinking ? await shrink(stores, found, shrinkMs) : undefined;
-      const shortest = short ? ['the least that shows it:', ...report(short.steps, short.difference)] : [];
+      const shortest = short ? ['minimized steps:', ...report(short.steps, short.difference)] : [];
       return { requests, problems: [`session ${session}; ${again}`, ...report(steps, difference), ...shortest] };
     }
     if (options.recording) record(recordingOf(session), transcript);
@@ -90,7 +90,7 @@ function report(steps: readonly Step[], { step, what, answers }: Difference): st
   return [...last.map((shown, i) => `  ${step - last.length + 1 + i}: ${show(shown)}`), what, ...answers];
 }
 
-/** Elections and the like may explain a difference. */
+/** Returns the tail of a store's log, because events such as elections may explain a difference. */
 function printed({ name, output }: Store): string {
   return `${name} printed: ${output.slice(-3_000)}`;
 }

@@ -1,4 +1,4 @@
-/** The same steps on two stores, and the first difference. */
+/** Runs the same steps on two stores and finds the first difference. */
 import type { Transcript } from '../recorded.js';
 import type { Wire } from '../wire.js';
 import { type Canonical, differences } from './canonical.js';
@@ -14,40 +14,40 @@ export interface Connected {
   readonly wires: readonly Wire[];
 }
 
-/** etcd or its recorded answers, and the store that is compared with it. */
+/** The reference (etcd or a recording of it) and the store under test. */
 export type Pair = readonly [Connected | Transcript<Canonical>, Connected];
 
-/** What steps are chosen by. Revisions since the session began. */
+/** The session state that the step generator sees. Revisions are relative to the start of the session. */
 export interface SessionView {
   readonly revision: number;
   readonly compacted: number;
-  /** Ids of watches that live, per stream. */
+  /** Returns the IDs of a stream's active watches. */
   liveWatches(stream: number): readonly string[];
 }
 
 export interface Difference {
-  /** Index of the step after which it was seen. */
+  /** The index of the step after which the difference appeared. */
   readonly step: number;
   readonly what: string;
   readonly answers: readonly string[];
 }
 
-/** Gives the next step, or undefined at the end. */
+/** Returns the next step, or undefined at the end. */
 export type NextStep = (view: SessionView) => Step | undefined;
 
 export interface SessionResult {
   readonly steps: readonly Step[];
-  /** What the first store answered. */
+  /** The reference store's responses. */
   readonly transcript: Transcript<Canonical>;
   readonly difference: Difference | undefined;
   /**
-   * The difference says nothing: a store had no quorum or did not answer in time, or the machine stood still while there was a lease with the shortest
-   * TTL, which may have run out in one store only.
+   * Whether the difference is inconclusive: a store had no quorum or timed out, or the host stalled while a short lease
+   * existed, which may have expired in only one store.
    */
   readonly stalled: boolean;
 }
 
-/** From the grant of a lease that lasts two seconds to its revocation, and how long they may take. */
+/** The number of steps from creating a two-second lease to revoking it. They must finish within `stallMs`. */
 const shortLeaseSteps = 4;
 const stallMs = 1_500;
 /** The codes UNAVAILABLE and DEADLINE_EXCEEDED. */
@@ -114,7 +114,7 @@ export class Session {
     this.transcript.push([step.kind, a]);
     const path = differences(a, b).find((found) => !allowed(step, found, a, b));
     if (path !== undefined)
-      return this.difference(`the ${step === settle ? 'events' : 'answers'} differ at ${path}`, a, b);
+      return this.difference(`the ${step === settle ? 'events' : 'responses'} differ at ${path}`, a, b);
     return this.violation();
   }
 
@@ -122,7 +122,7 @@ export class Session {
     const [ofFirst = '', ofSecond = ''] = [this.first.violations[0], this.second.violations[0]];
     return ofFirst === '' && ofSecond === ''
       ? undefined
-      : this.difference('a watch broke the rules', ofFirst, ofSecond);
+      : this.difference('a watch violated the protocol', ofFirst, ofSecond);
   }
 
   private difference(what: string, a: Canonical, b: Canonical): Difference {
@@ -143,7 +143,10 @@ function isShortGrant(step: Step): boolean {
   return step.kind === 'grant' && 'TTL' in step.request && Number(step.request.TTL) <= 2;
 }
 
-/** Cancelling and compacting race with events that are on their way, and so does progress. */
+/**
+ * Whether events must be drained before this step. Cancellation, compaction and progress requests race with events in
+ * flight.
+ */
 function needsRest(step: Step): boolean {
   if (step.kind === 'watch') return !step.request.create_request;
   return step.kind === 'compact';

@@ -1,4 +1,4 @@
-/** Finds a short sequence of steps that still shows a difference, by leaving out ever smaller parts. */
+/** Minimizes a failing step sequence by removing ever smaller chunks. */
 import { type Difference, type Pair, Session } from './session.js';
 import type { Step } from './steps.js';
 
@@ -7,7 +7,7 @@ export interface Shrunk {
   readonly difference: Difference;
 }
 
-/** @param budgetMs no new attempt is begun after this */
+/** @param budgetMs no new attempt starts after this time */
 export async function shrink(stores: Pair, found: Shrunk, budgetMs: number): Promise<Shrunk> {
   const end = performance.now() + budgetMs;
   let best: Shrunk = { ...found, steps: found.steps.slice(0, found.difference.step + 1) };
@@ -22,7 +22,7 @@ export async function shrink(stores: Pair, found: Shrunk, budgetMs: number): Pro
   return best;
 }
 
-/** Plays steps again. */
+/** Replays steps and returns the first difference. */
 export async function replay(stores: Pair, steps: readonly Step[]): Promise<Difference | undefined> {
   let next = 0;
   return (await Session.run(stores, () => steps[next++])).difference;

@@ -1,6 +1,7 @@
 /**
- * What the fuzzer does to both stores. A step is data, so that it can be printed, recorded and played again. In 64-bit fields `@5` stands for the fifth
- * revision of the session and `#2` for the lease of the session's second grant: each store has its own numbers for them.
+ * The steps that the fuzzer runs on both stores. Steps are plain data, so they can be printed, recorded and replayed.
+ * In 64-bit fields, `@5` means the session's fifth revision and `#2` its second lease, because each store has its own
+ * numbers.
  */
 import { kvService, leaseService, type WatchRequestIn } from '../../../../src/wire/proto/gen/etcd.js';
 import type { Method } from '../../../../src/wire/proto/schema.js';
@@ -21,16 +22,16 @@ export const calls = {
 export type CallName = keyof typeof calls;
 
 export type Step =
-  /** `lease`: number of this grant. */
+  /** `lease` is the ordinal of the lease that this step creates. */
   | { readonly kind: CallName; readonly via: number; readonly request: object; readonly lease?: number }
   | { readonly kind: 'keepAlive' | 'rangeStream'; readonly via: number; readonly request: object }
   | { readonly kind: 'watch'; readonly stream: number; readonly request: WatchRequestIn }
-  /** All watches have told all there is; then their events are compared. */
+  /** Waits until all watches have caught up, then compares their events. */
   | { readonly kind: 'settle' }
-  /** Waits until a lease has run out. */
+  /** Waits until a lease has expired. */
   | { readonly kind: 'expire'; readonly lease: number };
 
-/** One line, in which bytes are texts; fields with zero values are left out. */
+/** Formats a value on one line, with bytes as text and zero values omitted. */
 export function show(value: unknown): string {
   return JSON.stringify(value, (name, field: unknown) => {
     if (isBytesJson(field)) return field.data.length === 0 ? undefined : bytesText(Buffer.from(field.data));
@@ -39,7 +40,10 @@ export function show(value: unknown): string {
   });
 }
 
-/** Printable and short, also for values of a megabyte; equal texts mean equal bytes, as good as. */
+/**
+ * Formats bytes as short printable text. Long values are abbreviated with a hash, so equal text almost always means
+ * equal bytes.
+ */
 export function bytesText(bytes: Uint8Array): string {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (buffer.length <= 64) return buffer.toString('latin1');
@@ -48,7 +52,7 @@ export function bytesText(bytes: Uint8Array): string {
   return `${buffer.toString('latin1', 0, 8)}… ${buffer.length} bytes, ${hash.toString(16)}`;
 }
 
-/** How JSON sees a Buffer. */
+/** Matches the JSON form of a Buffer. */
 function isBytesJson(value: unknown): value is { readonly type: 'Buffer'; readonly data: number[] } {
   return typeof value === 'object' && value !== null && 'type' in value && value.type === 'Buffer' && 'data' in value;
 }

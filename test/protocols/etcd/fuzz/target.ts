@@ -1,4 +1,4 @@
-/** One store during a session: calls with its own numbers, and answers without them. */
+/** One store in a fuzz session. It fills its own numbers into requests and masks them in responses. */
 import { setTimeout as delay } from 'node:timers/promises';
 import {
   kvService,
@@ -21,11 +21,11 @@ const answerMs = 10_000;
 const expiryMs = 20_000;
 const settleMs = 5_000;
 /**
- * A watch that starts in the past is behind for up to 100 ms in etcd, and compacting cancels it then. If there is nothing for it to tell, nobody sees
- * when it has caught up.
+ * In etcd, a watch that starts at a past revision is unsynced for up to 100 ms, and a compaction in that window cancels
+ * it. If the watch has no events, there is no way to see when it has caught up.
  */
 const catchUpMs = 300;
-/** Also those of keys that no watch of the session is for. */
+/** A watch on all keys, including those that no other watch of the session covers. */
 const everything = { key: Buffer.from('\0'), range_end: Buffer.from('\0'), prev_kv: true };
 const anyKey = { key: Buffer.from('a') };
 
@@ -33,12 +33,12 @@ export class Target {
   readonly streams = new Map<number, WatchStream>();
   private readonly keepAlives: (WireStream<LeaseKeepAliveRequestIn> | undefined)[] = [];
   private keepAliveAnswers: Canonical[] = [];
-  /** How many events of each watch were compared. */
+  /** How many events of each watch have been compared. */
   private readonly compared = new Map<WatchRecord, number>();
   private readonly all: WatchStream;
   /** The member that the last call went to. */
   private lastVia = 0;
-  /** Highest revision that an answer has shown, since the session began. */
+  /** The highest revision seen in a response, relative to the start of the session. */
   revision = 0;
   compacted = 0;
 
@@ -67,7 +67,7 @@ export class Target {
     return [this.all, ...this.streams.values()].flatMap(({ violations }) => violations);
   }
 
-  /** @throws when the store cannot be talked to at all */
+  /** @throws if the store is unreachable */
   async run(step: Step): Promise<Canonical> {
     switch (step.kind) {
       case 'keepAlive':
@@ -86,13 +86,15 @@ export class Target {
     }
   }
 
-  /** Waits until the stream of everything has told the last revision. */
+  /** Waits until the watch on all keys has reached the latest revision and the other watches have caught up. */
   private async settle(): Promise<void> {
-    await until('all is told', () => (this.history.at(-1)?.revision ?? 0) >= this.revision, settleMs).catch(
-      () => undefined,
-    );
     await until(
-      'all watches have told all',
+      'the latest revision is reported',
+      () => (this.history.at(-1)?.revision ?? 0) >= this.revision,
+      settleMs,
+    ).catch(() => undefined);
+    await until(
+      'all watches have caught up',
       () => this.records.every((record) => this.isComplete(record)),
       settleMs,
     ).catch(() => undefined);
@@ -109,7 +111,7 @@ export class Target {
     return !startsCompacted(record) && record.events.length >= expectedEvents(record, this.history).length;
   }
 
-  /** What each watch has told since the last time. */
+  /** Returns each watch's events since the previous comparison. */
   private news(): Canonical {
     return [...this.all.records, ...this.records].map((record) => {
       const events = record.events.slice(this.compared.get(record)).map(({ text }) => text);
@@ -118,7 +120,7 @@ export class Target {
     });
   }
 
-  /** Its messages as one, as clients join them: where one ends is the server's choice. */
+  /** Merges the streamed messages as clients do, because the server chooses where to split them. */
   private async rangeStream(via: number, request: object): Promise<Canonical> {
     await this.freshen(via);
     const parts: (RangeResponse | null)[] = [];
@@ -147,7 +149,10 @@ export class Target {
     return made;
   }
 
-  /** A member that did not take the last call may lag behind it; a linearizable read makes it catch up, so that serializable ones can be compared. */
+  /**
+   * Makes a member catch up with a linearizable read if the previous request went elsewhere, so that serializable reads
+   * are comparable.
+   */
   private async freshen(via: number): Promise<void> {
     if (via % this.wires.length === this.lastVia % this.wires.length) return;
     this.lastVia = via;
@@ -161,7 +166,7 @@ export class Target {
     const wanted = this.keepAliveAnswers.length + 1;
     stream.send(this.references.resolve(request));
     await until(
-      'a keep-alive is answered',
+      'a keep-alive gets a response',
       () => this.keepAliveAnswers.length >= wanted || stream.ended !== undefined,
       answerMs,
     ).catch(() => undefined);
@@ -194,7 +199,7 @@ export class Target {
       const answer = canonicalAnswer(await ask(), this.references);
       return typeof answer === 'object' && 'TTL' in answer && answer.TTL === '-1' ? answer : undefined;
     };
-    const answer = await until('a lease has run out', isGone, expiryMs).catch(() => 'it does not run out');
+    const answer = await until('the lease has expired', isGone, expiryMs).catch(() => 'the lease did not expire');
     this.note(answer);
     return answer;
   }

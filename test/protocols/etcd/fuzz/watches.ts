@@ -1,4 +1,4 @@
-/** One store's watch streams during a session, and what came out of them. */
+/** One store's watch streams in a fuzz session, and the messages they received. */
 import { type WatchRequestIn, type WatchResponse, watchService } from '../../../../src/wire/proto/gen/etcd.js';
 import { until } from '../../../support/until.js';
 import type { Wire, WireStream } from '../wire.js';
@@ -8,33 +8,33 @@ import type { References } from './references.js';
 type CreateRequest = NonNullable<WatchRequestIn['create_request']>;
 
 export interface TestEvent {
-  /** Since the session began. */
+  /** Relative to the start of the session. */
   readonly revision: number;
   readonly key: string;
   readonly isDelete: boolean;
-  /** All of it, as told. */
+  /** The complete event in canonical form. */
   readonly text: Canonical;
 }
 
-/** One watch, from its created message on. */
+/** The history of one watch, starting with its `created` message. */
 export interface WatchRecord {
   readonly stream: number;
   readonly id: string;
   readonly request: CreateRequest;
   readonly created: Canonical;
-  /** First revision that it must tell. */
+  /** The first revision that the watch must report. */
   readonly start: number;
-  /** Compacted revision when it was created. */
+  /** The compacted revision when the watch was created. */
   readonly compacted: number;
   readonly refused: boolean;
   readonly fromPast: boolean;
-  /** performance.now() milliseconds. */
+  /** A performance.now() timestamp. */
   readonly createdAt: number;
   readonly events: TestEvent[];
   canceled: Canonical | undefined;
 }
 
-/** It is cancelled instead of told anything. */
+/** Whether the watch starts at a compacted revision, and is therefore canceled without events. */
 export function startsCompacted({ start, compacted }: WatchRecord): boolean {
   return start < compacted;
 }
@@ -44,13 +44,13 @@ const answerMs = 10_000;
 export class WatchStream {
   private readonly stream: WireStream<WatchRequestIn>;
   readonly records: WatchRecord[] = [];
-  /** The watch that has an id now. */
+  /** The current watch for each ID. */
   private readonly recordOfId = new Map<string, WatchRecord>();
   private readonly canceledIds = new Set<string>();
   private readonly asked: { readonly request: CreateRequest; readonly compacted: number }[] = [];
   private readonly progress: Canonical[] = [];
   private lastFragment: WatchResponse | undefined;
-  /** What no etcd may do, whatever the other store did. */
+  /** Protocol violations, which are errors regardless of what the other store does. */
   readonly violations: string[] = [];
 
   constructor(
@@ -65,7 +65,7 @@ export class WatchStream {
     return [...this.recordOfId.keys()];
   }
 
-  /** @param compacted the compacted revision now, since the session began */
+  /** @param compacted the current compacted revision, relative to the start of the session */
   async create(request: CreateRequest, compacted: number): Promise<Canonical> {
     const wanted = this.records.length + 1;
     this.asked.push({ request, compacted });
@@ -75,20 +75,20 @@ export class WatchStream {
     return record ? { created: record.created, ...(record.refused ? { refused: record.canceled ?? '' } : {}) } : '';
   }
 
-  /** All events must have been told before. */
+  /** Cancels a watch. All pending events must have been received first. */
   async cancel(id: string): Promise<Canonical> {
     const record = this.recordOfId.get(id);
     this.send({ cancel_request: { watch_id: id } });
     if (!record) return 'nothing';
-    await this.wait('a watch is cancelled', () => record.canceled !== undefined);
+    await this.wait('a watch is canceled', () => record.canceled !== undefined);
     return record.canceled ?? '';
   }
 
-  /** All events must have been told before. */
+  /** Requests a progress notification. All pending events must have been received first. */
   async askProgress(): Promise<Canonical> {
     const wanted = this.progress.length + 1;
     this.send({ progress_request: {} });
-    await this.wait('progress is told', () => this.progress.length >= wanted);
+    await this.wait('a progress notification arrives', () => this.progress.length >= wanted);
     return this.progress[wanted - 1] ?? '';
   }
 
@@ -102,7 +102,7 @@ export class WatchStream {
 
   private async wait(what: string, probe: () => boolean): Promise<void> {
     await until(what, () => probe() || this.stream.ended !== undefined, answerMs).catch(() => {
-      this.violations.push(`waited ${answerMs} ms in vain until ${what}`);
+      this.violations.push(`timed out after ${answerMs} ms waiting until ${what}`);
     });
     const { ended } = this.stream;
     if (ended) this.violations.push(`the stream ended with ${ended.code} ${ended.text}`);
@@ -119,7 +119,7 @@ export class WatchStream {
   private onCreated(message: WatchResponse): void {
     const asked = this.asked.shift();
     if (!asked) {
-      this.violations.push('created without being asked');
+      this.violations.push('a watch was created without a request');
       return;
     }
     const now = this.references.relative(message.header?.revision ?? 0);
@@ -138,7 +138,7 @@ export class WatchStream {
     };
     this.records.push(record);
     if (record.refused) return;
-    if (this.recordOfId.has(message.watch_id)) this.violations.push(`watch id ${message.watch_id} was given twice`);
+    if (this.recordOfId.has(message.watch_id)) this.violations.push(`watch ID ${message.watch_id} was assigned twice`);
     this.recordOfId.set(message.watch_id, record);
     this.canceledIds.delete(message.watch_id);
   }
@@ -148,9 +148,9 @@ export class WatchStream {
     if (record) {
       record.canceled = canonical(message, this.references);
       this.canceledIds.add(message.watch_id);
-      // One that etcd ends by itself while its caller cancels it may be told to be cancelled twice.
+      // If etcd cancels a watch while the client does too, the cancellation may be reported twice.
     } else if (!this.canceledIds.has(message.watch_id))
-      this.violations.push(`an unknown watch ${message.watch_id} was cancelled`);
+      this.violations.push(`an unknown watch ${message.watch_id} was canceled`);
     this.recordOfId.delete(message.watch_id);
   }
 
@@ -181,7 +181,7 @@ export class WatchStream {
   }
 }
 
-/** Since the session began; undefined: from now on. */
+/** Returns the start revision relative to the start of the session, or undefined for "from now on". */
 function startOf({ start_revision: start }: CreateRequest): number | undefined {
   if (typeof start !== 'string') return undefined;
   if (start.startsWith('@')) return Number(start.slice(1));

@@ -1,4 +1,6 @@
-/** The keys, values and numbers of random requests: few, so that requests meet, and among them all that lie on an edge. */
+/**
+ * Keys, values and numbers for random requests. The sets are small, so that requests collide, and include edge cases.
+ */
 
 import type { Key } from '../../../../src/base/ids.js';
 import { prefixEnd } from '../../../../src/base/ranges.js';
@@ -6,7 +8,8 @@ import type { Dice } from './dice.js';
 import type { SessionView } from './session.js';
 
 /**
- * At most twelve: up to there etcd's sort (Go's) keeps equal items in their order, beyond it does not, and which of them a limit lets through is chance.
+ * At most twelve keys. Go's sort is stable only up to that size, so with more keys a limit would select arbitrary ones
+ * among equals.
  */
 const keys = ['a', 'a/', 'a/1', 'a/2', 'ab', 'b', 'b/1', 'c\0', 'c', '\xff', '\xff\xff', '\0'].map(bytes);
 const values = ['', '0', '1', '2', '10', 'x', 'xy', '\xff', 'longer than the others'].map(bytes);
@@ -17,12 +20,12 @@ export function bytes(text: string): Buffer {
   return Buffer.from(text, 'latin1');
 }
 
-/** Now and then none. */
+/** Picks a key, occasionally the empty one. */
 export function anyKey(dice: Dice): Buffer {
   return dice.chance(0.01) ? bytes('') : dice.pick(keys);
 }
 
-/** Of a range: the one key, all from it on, a prefix, up to another key (also upside down). */
+/** Picks a range end: a single key, an open range, a prefix, or another key (possibly before the start). */
 export function anyEnd(dice: Dice, key: Buffer): Buffer {
   return dice.weighted([
     [6, () => bytes('')],
@@ -33,14 +36,14 @@ export function anyEnd(dice: Dice, key: Buffer): Buffer {
   ])();
 }
 
-/** Once in a while about as large as a request may be. */
+/** Picks a value, occasionally one near the request size limit. */
 export function anyValue(dice: Dice): Buffer {
   if (!dice.chance(0.001)) return dice.pick(values);
   const size = dice.pick([100 * kib, 1_000 * kib, 1_535 * kib, 1_537 * kib, 1_800 * kib, 2_200 * kib]);
   return Buffer.alloc(size, dice.pick(['v', 'w']));
 }
 
-/** Of a read: mostly now, sometimes what was, is compacted or is to come. */
+/** Picks a read revision: usually the current one, sometimes a past, compacted or future one. */
 export function anyRevision(dice: Dice, view: SessionView): string {
   return dice.weighted([
     [10, () => '0'],
@@ -50,13 +53,13 @@ export function anyRevision(dice: Dice, view: SessionView): string {
   ])();
 }
 
-/** Between a little before the compacted and a little after the current revision. */
+/** Picks a revision from just before the compacted one to just after the current one. */
 export function nearRevision(dice: Dice, view: SessionView): string {
   const from = Math.max(-1, view.compacted - 2);
   return `@${from + dice.below(view.revision - from + 3)}`;
 }
 
-/** A small number, most of them sensible for versions and limits. */
+/** Picks a small number, usually one that is valid as a version or limit. */
 export function smallNumber(dice: Dice): string {
   return dice.pick(['0', '0', '1', '1', '2', '3', '5', '100', '-1']);
 }
@@ -65,7 +68,7 @@ export function oddNumber(dice: Dice): string {
   return dice.pick(['-1', String(lastInt64), String(-lastInt64 - 1n), '9007199254740993']);
 }
 
-/** A lease id that a client chose: any int64. */
+/** Picks a client-chosen lease ID, which may be any int64. */
 export function chosenId(dice: Dice): string {
   if (dice.chance(0.1)) return oddNumber(dice);
   if (dice.chance(0.3)) return String(1 + dice.below(4));

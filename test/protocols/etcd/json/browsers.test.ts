@@ -1,4 +1,4 @@
-/** The gateway for web pages: WebSocket and CORS. */
+/** Browser support in the JSON gateway: WebSocket and CORS. */
 import { once } from 'node:events';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { type ClientOptions, WebSocket } from 'ws';
@@ -30,7 +30,7 @@ async function open(path: string, first: object, options: ClientOptions = {}, pr
 }
 
 describe('a WebSocket', () => {
-  test('carries a watch both ways, which ends with it', async () => {
+  test('carries a bidirectional watch, which ends when the socket closes', async () => {
     const { socket, next } = await open('/v3/watch', watchOfA);
     expect(await next()).toMatchObject({ result: { created: true } });
     await fill(api, 'a=1');
@@ -43,7 +43,7 @@ describe('a WebSocket', () => {
     await until('the watch is gone', () => api.replica.hub.size === 0);
   });
 
-  test('answers the last of a flood of pings, and not each', async () => {
+  test('coalesces a flood of pings and answers the last one', async () => {
     const { socket } = await open('/v3/watch', watchOfA);
     const pongs: string[] = [];
     socket.on('pong', (data) => pongs.push(data.toString()));
@@ -52,19 +52,19 @@ describe('a WebSocket', () => {
     expect(pongs.length).toBeLessThan(1_000);
   });
 
-  test('tells of progress as often as the settings say', async () => {
+  test('sends progress notifications at the configured interval', async () => {
     const { next } = await open('/v3/watch', { create_request: { key: 'YQ', progress_notify: true } });
     await next();
     expect(await next()).toEqual({ result: { header: expect.objectContaining({ revision: '1' }) } });
   });
 
-  test('carries a stream of one request', async () => {
+  test('carries a server-streaming RPC', async () => {
     await fill(api, 'a/1=me');
     const { next } = await open('/v3/election/observe', { name: 'YQ' });
     expect(await next()).toMatchObject({ result: { kv: { value: 'bWU=' } } });
   });
 
-  test('goes on when a slow reader reads again', async () => {
+  test('resumes after backpressure', async () => {
     const { socket, texts, next } = await open('/v3/watch', watchOfA);
     await next();
     socket.pause();
@@ -84,7 +84,7 @@ describe('a WebSocket', () => {
       expect(await next()).toEqual({ result: { header: expect.anything(), created: true } });
   });
 
-  test('tells why it ends', async () => {
+  test('reports why it closes', async () => {
     const wrong = await open('/v3/election/observe', { name: 5 });
     expect([await wrong.next(), await wrong.closed]).toMatchObject([{ error: { code: 3 } }, 1000]);
     const large = await open('/v3/watch', { text: 'x'.repeat(limits.httpBodyBytes) });
@@ -95,18 +95,18 @@ describe('a WebSocket', () => {
     expect(await next()).toMatchObject({ error: { code: 14, message: 'etcdserver: server stopped' } });
   });
 
-  test('is refused to other pages, and where there is no stream', async () => {
+  test('is rejected for other origins and for unary methods', async () => {
     await expect(open('/v3/watch', {}, { origin: 'https://example.org' })).rejects.toThrow('403');
     await expect(open('/v3/kv/put', {})).rejects.toThrow('405');
   });
 
-  test("is the only upgrade: Java's offer of HTTP/2 is passed over", async () => {
+  test("is the only upgrade, so Java's h2c offer is ignored", async () => {
     const stream = new HttpStream(api.server.port, '/v3/watch', { connection: 'Upgrade', upgrade: 'h2c' });
     expect(await stream.end(JSON.stringify(watchOfA)).message(0)).toMatchObject({ result: { created: true } });
   });
 });
 
-describe('a page of another site', () => {
+describe('a cross-origin page', () => {
   async function ask(method: string, path: string, from = origin) {
     const headers = { origin: from, 'access-control-request-headers': 'authorization' };
     const response = await fetch(`http://127.0.0.1:${api.server.port}${path}`, { method, headers });
@@ -116,7 +116,7 @@ describe('a page of another site', () => {
     ];
   }
 
-  test('that the settings name may read the answers of the gateway, failures too', async () => {
+  test('from an allowed origin may read gateway responses, including errors', async () => {
     expect(await ask('OPTIONS', '/v3/kv/put')).toEqual([200, origin, 'authorization']);
     expect(await ask('POST', '/v3/kv/put')).toEqual([400, origin, null]);
     expect(await ask('GET', '/version')).toEqual([200, origin, null]);

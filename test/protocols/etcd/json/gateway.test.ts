@@ -1,4 +1,4 @@
-/** etcd's JSON gateway. Statuses, bodies and the ends of streams were seen at etcd 3.4. */
+/** etcd's JSON gateway. Statuses, bodies and stream endings were observed on etcd 3.4. */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -36,8 +36,8 @@ const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const put = (key: string, value: string): Promise<Answer> =>
   call('/v3/kv/put', { key: base64(key), value: base64(value) });
 
-describe('a call', () => {
-  test.each(['/v3', '/v3beta'])('under %s is answered in JSON', async (prefix) => {
+describe('a request', () => {
+  test.each(['/v3', '/v3beta'])('under %s gets a JSON response', async (prefix) => {
     expect(await call(`${prefix}/kv/put`, '{"key":"Zm9v","value":"YmFy"}')).toEqual({
       status: 200,
       type: 'application/json',
@@ -53,7 +53,7 @@ describe('a call', () => {
     );
   });
 
-  test('keeps all digits of a lease that comes as a bare number', async () => {
+  test('keeps all digits of a lease ID sent as a bare number', async () => {
     const id = '7587848390000000001';
     expect(JSON.parse((await call('/v3/lease/grant', `{"TTL":60,"ID":${id}}`)).text)).toMatchObject({
       ID: id,
@@ -85,7 +85,7 @@ describe('a call', () => {
     ['/v3/election/leader', '{}', 500, 2, 'election: no leader'],
     ['/v3/kv/range', '{bad', 400, 3, "invalid character 'b' looking for beginning of object key string"],
     ['/v3/kv/range', '{"key":"***"}', 400, 3, 'illegal base64 data at input byte 0'],
-  ])('of %s with %j is refused with status %i and code %i', async (path, body, status, code, text) => {
+  ])('to %s with %j is rejected with status %i and code %i', async (path, body, status, code, text) => {
     const answer = await call(path, body);
     expect(answer).toMatchObject({ status, type: 'application/json' });
     const { message } = JSON.parse(answer.text) as { message: string };
@@ -93,13 +93,13 @@ describe('a call', () => {
     expect(answer.text).toBe(JSON.stringify({ error: message, message, code }));
   });
 
-  test('without a quorum ends at the time that the caller gives, with 503', async () => {
+  test("without a quorum returns 503 at the caller's deadline", async () => {
     api.replica.quorum = false;
     const answer = await call('/v3/kv/range', '{"key":"Zm9v"}', { 'grpc-timeout': '200m' });
     expect(answer).toMatchObject({ status: 503, text: expect.stringContaining('"code":14') as string });
   });
 
-  test('may ask for a leader in a header, as over gRPC', async () => {
+  test('may require a leader with a header, as over gRPC', async () => {
     const request = [
       `/v3/kv/range`,
       '{"key":"Zm9v","serializable":true}',
@@ -111,7 +111,7 @@ describe('a call', () => {
     expect([status, JSON.parse(text)]).toEqual([503, expect.objectContaining({ message: 'etcdserver: no leader' })]);
   });
 
-  test('that its caller gives up waits no longer', async () => {
+  test('stops waiting when its client disconnects', async () => {
     api.replica.quorum = false;
     const stream = open('/v3/kv/put').end('{"key":"Zm9v"}');
     await until('the put waits', () => api.replica.waiting === 1);
@@ -119,13 +119,13 @@ describe('a call', () => {
     await until('it waits no longer', () => api.replica.waiting === 0);
   });
 
-  test('with a body over the limit is refused, and others go on', async () => {
+  test('with an oversized body is rejected without affecting others', async () => {
     const answer = await call('/v3/kv/put', Buffer.alloc(limits.httpBodyBytes + 1, ' ').toString());
     expect(answer).toMatchObject({ status: 429, text: expect.stringContaining('request is too large') as string });
     expect((await put('a', 'b')).status).toBe(200);
   });
 
-  test('with a value over the limit of a command is refused as over gRPC', async () => {
+  test('with a value over the command size limit is rejected as over gRPC', async () => {
     const { status, text } = await call('/v3/kv/put', { key: 'Zm9v', value: Buffer.alloc(2 << 20).toString('base64') });
     expect([status, JSON.parse(text)]).toEqual([
       400,
@@ -133,13 +133,13 @@ describe('a call', () => {
     ]);
   });
 
-  test('goes over a connection again and again, also many at a time', async () => {
+  test('may reuse a connection and be pipelined', async () => {
     const request = 'POST /v3/kv/put HTTP/1.1\r\nhost: x\r\ncontent-length: 14\r\n\r\n{"key":"Zm9v"}';
     const pieces = [Buffer.from(request.repeat(3)), Buffer.from(request)];
     const seen = await exchange(api.server.port, pieces, (bytes) => bytes.toString().split('200 OK').length > 4);
     const revisions = [...seen.toString().matchAll(/"revision":"(\d+)"/g)].map(([, revision]) => revision);
     expect(revisions).toEqual(['2', '3', '4', '5']);
-    // Ten minutes: etcd keeps such connections for ever.
+    // Ten minutes, because etcd never closes idle connections.
     expect(seen.toString()).toContain('Keep-Alive: timeout=600');
   });
 });
@@ -158,13 +158,13 @@ describe('the paths', () => {
       expect((await call(path)).status, path).toBe(404);
   });
 
-  test('may have a query after them', async () => {
+  test('may have a query string', async () => {
     expect((await call('/v3/kv/range?x=1', '{"key":"Zm9v"}')).status).toBe(200);
   });
 });
 
 describe('a stream', () => {
-  test('of a watch has each message as a line and a chunk of its own', async () => {
+  test('of a watch sends each message as its own line and chunk', async () => {
     const value = 'x'.repeat(100_000);
     const stream = open('/v3/watch').end('{"create_request":{"key":"Zm9v"}}');
     expect(await stream.chunk(0)).toBe(`{"result":{"header":${JSON.stringify(header(1))},"created":true}}\n`);
@@ -177,7 +177,7 @@ describe('a stream', () => {
     await until('the watch is gone', () => api.replica.hub.size === 0);
   });
 
-  test('has whole messages in its chunks on the wire', async () => {
+  test('never splits a message across HTTP chunks', async () => {
     await put('foo', 'x'.repeat(5_000));
     const body = '{"create_request":{"key":"Zm9v","start_revision":1}}';
     const request = `POST /v3/watch HTTP/1.1\r\nhost: x\r\ncontent-length: ${body.length}\r\n\r\n${body}`;
@@ -196,7 +196,7 @@ describe('a stream', () => {
     }
   });
 
-  test('of a watch takes more messages while it runs, and outlives the end of what the caller says', async () => {
+  test('of a watch accepts more requests while it runs, and stays open after the request body ends', async () => {
     const stream = open('/v3/watch').write('{"create_request":{"key":"Zm9v"}}');
     expect(await stream.message(0)).toMatchObject({ result: { created: true } });
     stream.write('{"createRequest":{"key":"YmFy"').write('}} {"cancel_request":{"watch_id":0}}');
@@ -207,7 +207,7 @@ describe('a stream', () => {
     expect(await stream.message(3)).toMatchObject({ result: { watch_id: '1', events: [{ kv: { key: 'YmFy' } }] } });
   });
 
-  test('of keep-alives ends with what the caller says', async () => {
+  test('of keep-alives ends with the request body', async () => {
     await call('/v3/lease/grant', '{"TTL":60,"ID":77}');
     const stream = open('/v3/lease/keepalive').end('{"ID":77}{"ID":"77"}{"ID":78}');
     await stream.untilEnd();
@@ -223,7 +223,7 @@ describe('a stream', () => {
     ]);
   });
 
-  test('that begins with what is no message is refused with 500', async () => {
+  test('that starts with an invalid message is rejected with 500', async () => {
     const text = "invalid character 'b' looking for beginning of object key string";
     expect(await call('/v3/watch', '{bad')).toEqual({
       status: 500,
@@ -232,14 +232,14 @@ describe('a stream', () => {
     });
   });
 
-  test('takes what is no message later as the end of what the caller says', async () => {
+  test('treats a later invalid message as the end of the request stream', async () => {
     await call('/v3/lease/grant', '{"TTL":60,"ID":77}');
     const stream = open('/v3/lease/keepalive').end('{"ID":77}{bad');
     await stream.untilEnd();
     expect(stream.chunks).toHaveLength(1);
   });
 
-  test('of a snapshot comes whole', async () => {
+  test('of a snapshot is delivered completely', async () => {
     const { status, text } = await call('/v3/maintenance/snapshot');
     const blobs = text
       .trim()
@@ -249,13 +249,13 @@ describe('a stream', () => {
     expect(Buffer.concat(blobs.map((blob) => Buffer.from(blob, 'base64'))).toString()).toMatch(/^first second/);
   });
 
-  test('that fails before its first message has the failure as its status', async () => {
+  test('that fails before its first message returns the error as its HTTP status', async () => {
     api.replica.openSnapshot = () => Promise.reject(new TypeError('a slip'));
     const { status, text } = await call('/v3/maintenance/snapshot');
     expect([status, JSON.parse(text)]).toEqual([500, expect.objectContaining({ code: 13 })]);
   });
 
-  test('whose caller does not read is held up, and goes on when it does', async () => {
+  test('applies backpressure while its client is not reading', async () => {
     const chunk = Buffer.alloc(256 * 1024, 'x');
     let given = 0;
     const image = await api.replica.openSnapshot();
@@ -281,7 +281,7 @@ describe('a stream', () => {
     socket.destroy();
   });
 
-  test('ends with the failure when the member stops', async () => {
+  test('ends with an error when the member stops', async () => {
     const stream = open('/v3/watch').end('{"create_request":{"key":"Zm9v"}}');
     await stream.chunk(0);
     await api.server.stop(1_000);

@@ -1,6 +1,4 @@
-/**
- * The proto3 JSON mapping. Numbers and bytes are read as by etcd 3.7; the words of refusals are those of 3.4.
- */
+/** The proto3 JSON mapping. Numbers and bytes are parsed as in etcd 3.7; the error messages are those of etcd 3.4. */
 import { describe, expect, test } from 'vitest';
 import { limits } from '../../../../src/base/limits.js';
 import { readMessage } from '../../../../src/protocols/etcd/json/json-read.js';
@@ -33,7 +31,7 @@ describe('a request', () => {
     },
   );
 
-  test('may name fields as on the wire and in camel case, which wins', () => {
+  test('accepts proto and camelCase field names, and camelCase wins', () => {
     const text = '{"key":"Zm9v","range_end":"YQ==","rangeEnd":"Yg==","min_mod_revision":"1","maxModRevision":2}';
     expect(range(text)).toMatchObject({
       key: foo,
@@ -62,14 +60,14 @@ describe('a request', () => {
     expect(readMessage(MemberRemoveRequest, '{"ID":18446744073709551615}').ID).toBe('18446744073709551615');
   });
 
-  test('may give an enum by name or by number, also an unknown number', () => {
+  test('accepts an enum by name or by number, even an unknown number', () => {
     expect(range('{"sort_order":"DESCEND"}').sort_order).toBe(2);
     expect(range('{"sort_order":"descend"}').sort_order).toBe(2);
     expect(range('{"sortOrder":2}').sort_order).toBe(2);
     expect(range('{"sort_order":9}').sort_order).toBe(9);
   });
 
-  test('may give a name that its enum does not have, which is passed over', () => {
+  test('ignores an unknown enum name', () => {
     for (const name of ['WAT', '1', ''])
       expect(range(`{"sort_order":"${name}","sort_target":"MOD"}`)).toMatchObject({ sort_order: 0, sort_target: 3 });
     const filters = (json: string) =>
@@ -78,23 +76,23 @@ describe('a request', () => {
     expect(() => filters('"WAT"')).toThrow('cannot unmarshal string');
   });
 
-  test('may have bytes in both alphabets, with line breaks', () => {
+  test('accepts standard and URL-safe base64, with line breaks', () => {
     const bytes = Buffer.from([0xfb, 0xff, 0xbf]);
     for (const text of ['+/+/', '-_-_', '+/\\n+/'])
       expect(readMessage(PutRequest, `{"value":"${text}"}`).value).toEqual(bytes);
   });
 
-  test('has the last of what is there twice, and of a oneof the field that is declared last', () => {
+  test('uses the last duplicate field, and the last-declared field of a oneof', () => {
     expect(range('{"key":"YQ==","key":"Zm9v"}').key).toEqual(foo);
     const text = '{"success":[{"request_range":{"key":"Zm9v"},"requestPut":{"key":"Zm9v"}}]}';
     expect(readMessage(TxnRequest, text).success[0]?.request).toBe('request_put');
   });
 
-  test('ends where its first value ends', () => {
+  test('ignores everything after its first JSON value', () => {
     expect(range('{"key":"Zm9v"}garbage').key).toEqual(foo);
   });
 
-  test('keeps the oneof field that is set to zero', () => {
+  test('keeps a oneof field that is set to zero', () => {
     const [compare] = readMessage(TxnRequest, '{"compare":[{"key":"Zm9v","version":0}]}').compare;
     expect(compare).toMatchObject({ target_union: 'version', version: '0' });
   });
@@ -125,7 +123,7 @@ describe('a request', () => {
     ['[]', 'json: cannot unmarshal array into Go value of type map[string]json.RawMessage'],
     ['"x"', 'json: cannot unmarshal string into Go value of type map[string]json.RawMessage'],
     ['5', 'json: cannot unmarshal number into Go value of type map[string]json.RawMessage'],
-  ])('of %s is refused in the words of etcd', (text, message) => {
+  ])("of %s is rejected with etcd's message", (text, message) => {
     if (message === undefined) expect(range(text).key.toString()).toBe('foof');
     else expect(() => range(text)).toThrow(new JsonError(message));
   });
@@ -134,27 +132,27 @@ describe('a request', () => {
     ['{"success":{}}', 'json: cannot unmarshal object into Go value of type []json.RawMessage'],
     ['{"success":[5]}', 'json: cannot unmarshal number into Go value of type map[string]json.RawMessage'],
     ['{"compare":"x"}', 'json: cannot unmarshal string into Go value of type []json.RawMessage'],
-    // etcd itself crashes over this one.
+    // This input crashes etcd itself.
     ['{"success":[null]}', 'json: cannot unmarshal null into Go value of type map[string]json.RawMessage'],
-  ])('of a txn of %s too', (text, message) => {
+  ])("for a txn of %s is rejected with etcd's message", (text, message) => {
     expect(() => readMessage(TxnRequest, text)).toThrow(new JsonError(message));
   });
 
-  test('inside inside inside is refused before it costs', () => {
+  test('with excessive nesting is rejected early', () => {
     expect(() => range('['.repeat(1_000_000))).toThrow(new JsonError('exceeded max depth'));
     expect(() => range(`{"unknown":${'{"a":'.repeat(limits.jsonDepth)}`)).toThrow(new JsonError('exceeded max depth'));
   });
 });
 
-test('strings are read with all their escapes, and control characters are refused', () => {
+test('supports all string escapes and rejects control characters', () => {
   expect(parseJson('"a\\"\\\\\\u00e9\\n"')).toBe('a"\\é\n');
   expect(parseJson('"\\\\"')).toBe('\\');
   expect(() => parseJson('"a\nb"')).toThrow(JsonError);
   expect(() => parseJson('"\\x"')).toThrow(JsonError);
 });
 
-describe('an answer', () => {
-  test('has the names of the wire in their order, strings for 64 bits, base64 for bytes', () => {
+describe('a response', () => {
+  test('uses proto field names in order, strings for 64-bit integers and base64 for bytes', () => {
     const bytes = RangeResponse.encode({
       header: { cluster_id: '14841639068965178418', member_id: 5, revision: '9223372036854775807', raft_term: 2 },
       kvs: [{ key: foo, create_revision: 2, mod_revision: 3, version: 2, value: Buffer.from('bar'), lease: '-5' }],
@@ -167,7 +165,7 @@ describe('an answer', () => {
     );
   });
 
-  test('leaves out what is zero and shows messages that are empty', () => {
+  test('omits zero values and keeps empty messages', () => {
     expect(writeMessage(RangeResponse, RangeResponse.encode({ header: {}, count: 0, more: false }))).toBe(
       '{"header":{}}',
     );
@@ -175,7 +173,7 @@ describe('an answer', () => {
     expect(writeMessage(TxnResponse, txn)).toBe('{"responses":[{"response_put":{}}]}');
   });
 
-  test('has enums by name, 32 bits as a number, and lists of texts', () => {
+  test('writes enums by name, 32-bit integers as numbers, and string lists', () => {
     const alarms = AlarmResponse.encode({ alarms: [{ memberID: 0, alarm: 1 }] });
     expect(writeMessage(AlarmResponse, alarms)).toBe('{"alarms":[{"alarm":"NOSPACE"}]}');
     expect(writeMessage(HashResponse, HashResponse.encode({ hash: 3_059_728_876 }))).toBe('{"hash":3059728876}');
@@ -185,7 +183,7 @@ describe('an answer', () => {
     );
   });
 
-  test('shows a deletion by its type and a put by none', () => {
+  test('has a type for delete events and omits it for puts', () => {
     const bytes = WatchResponse.encode({
       events: [
         { type: 1, kv: { key: foo } },
@@ -199,7 +197,7 @@ describe('an answer', () => {
 });
 
 describe('a stream of messages', () => {
-  test('is cut where they end, however the bytes come', () => {
+  test('is split at message boundaries, however the bytes are chunked', () => {
     const stream = '{"create_request":{"key":"Zm9v"}}\n {"a":"}\\"{é"}[[]]{"cancel_request":{"watch_id":"1"}} ';
     const whole = [
       '{"create_request":{"key":"Zm9v"}}',
@@ -221,13 +219,13 @@ describe('a stream of messages', () => {
     expect(readMessage(WatchRequest, whole[3] ?? '')).toMatchObject({ cancel_request: { watch_id: '1' } });
   });
 
-  test('shows what is left over at its end', () => {
+  test('exposes trailing incomplete data', () => {
     const texts = new JsonTexts();
     texts.push(Buffer.from('{} {bad'));
     expect([texts.next(), texts.next(), texts.rest()]).toEqual(['{}', undefined, '{bad']);
   });
 
-  test('may not have a message without end', () => {
+  test('rejects a message that exceeds the size limit', () => {
     const texts = new JsonTexts();
     texts.push(Buffer.from('{"a":"'));
     texts.push(Buffer.alloc(limits.httpBodyBytes, 'a'));

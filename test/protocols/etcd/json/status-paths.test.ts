@@ -1,4 +1,4 @@
-/** What load balancers and client libraries ask before anything else. */
+/** The version and health endpoints that load balancers and client libraries probe. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type Api, startApi } from '../../../server/api-client.js';
 import { get, HttpStream, post } from '../../../server/http/http-client.js';
@@ -12,7 +12,7 @@ afterEach(() => api.stop());
 
 const read = (path: string) => get(api.server.port, path);
 
-test('the version is plain numbers', async () => {
+test('/version returns plain version numbers', async () => {
   const { status, type, text } = await read('/version');
   expect([status, type]).toEqual([200, 'application/json']);
   const version = JSON.parse(text) as { etcdserver: string; etcdcluster: string };
@@ -21,22 +21,22 @@ test('the version is plain numbers', async () => {
 });
 
 describe('health', () => {
-  test('is good with a leader that answers', async () => {
+  test('is true with a responsive leader', async () => {
     expect(await read('/health')).toMatchObject({ status: 200, text: '{"health":"true","reason":""}' });
   });
 
-  test('is bad without a leader', async () => {
+  test('is false without a leader', async () => {
     api.replica.leader = undefined;
     expect(await read('/health')).toMatchObject({ status: 503, text: '{"health":"false","reason":"RAFT NO LEADER"}' });
   });
 
-  test('needs no leader if asked so', async () => {
+  test('needs no leader with serializable=true', async () => {
     api.replica.leader = undefined;
     api.replica.quorum = false;
     expect(await read('/health?serializable=true')).toMatchObject({ status: 200 });
   });
 
-  test('is forgotten when its caller goes', async () => {
+  test('stops waiting when its client disconnects', async () => {
     api.replica.quorum = false;
     const stream = new HttpStream(api.server.port, '/health', {}, 'GET').end();
     await until('it waits', () => api.replica.waiting === 1);
@@ -45,14 +45,14 @@ describe('health', () => {
   });
 });
 
-test('a member that runs is live, with and without a leader', async () => {
+test('a running member is live, with or without a leader', async () => {
   api.replica.leader = undefined;
   expect(await read('/livez')).toMatchObject({ status: 200, text: 'ok\n' });
   expect((await read('/livez?verbose')).text).toBe('[+]serializable_read ok\nok\n');
 });
 
 describe('readiness', () => {
-  test('needs a leader that answers', async () => {
+  test('requires a responsive leader', async () => {
     expect(await read('/readyz')).toMatchObject({ status: 200, text: 'ok\n' });
     api.replica.leader = undefined;
     expect(await read('/readyz')).toMatchObject({
@@ -61,7 +61,7 @@ describe('readiness', () => {
     });
   });
 
-  test('can leave out a check, or make only one', async () => {
+  test('can exclude a check or run a single one', async () => {
     api.replica.leader = undefined;
     expect((await read('/readyz?exclude=nothing&exclude=linearizable_read')).status).toBe(200);
     expect((await read('/readyz?exclude=serializable_read')).status).toBe(503);
@@ -69,19 +69,19 @@ describe('readiness', () => {
     expect((await read('/readyz/linearizable_read')).status).toBe(503);
   });
 
-  test('is that of a learner too, which says what it is when asked', async () => {
+  test('includes learners, except for the non_learner check', async () => {
     Object.assign(api.replica, { members: api.replica.members.map((member) => ({ ...member, learner: true })) });
     expect((await read('/readyz')).status).toBe(200);
     expect((await read('/readyz/non_learner')).status).toBe(503);
   });
 
-  test('ends while the member recovers, which is still live', async () => {
+  test('fails while the member recovers, although it is live', async () => {
     api.replica.recovering = true;
     expect((await read('/readyz')).status).toBe(503);
     expect((await read('/livez')).status).toBe(200);
   });
 });
 
-test('other methods are refused with those that there are', async () => {
+test('other HTTP methods get 405', async () => {
   expect(await post(api.server.port, '/version')).toMatchObject({ status: 405, text: 'Method Not Allowed\n' });
 });

@@ -5,7 +5,7 @@ export interface Request {
   /** `METHOD path` */
   readonly route: string;
   readonly body?: string;
-  /** Undefined: `application/json`. An empty string sends no header. */
+  /** Defaults to `application/json`. An empty string sends no header. */
   readonly contentType?: string;
 }
 

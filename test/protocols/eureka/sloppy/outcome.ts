@@ -8,7 +8,7 @@ export const recordingFile = path.join(import.meta.dirname, 'eureka.jsonl');
 
 export interface Outcome {
   readonly statuses: readonly number[];
-  /** The fields in which the listed instance differs from a well-formed registration. Null: none is listed. */
+  /** The fields in which the listed instance differs from a well-formed registration, or null if none is listed. */
   readonly listed: Readonly<Record<string, unknown>> | null;
 }
 

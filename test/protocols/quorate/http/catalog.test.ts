@@ -24,7 +24,7 @@ async function open() {
   return { catalog, parsed, heard, ports };
 }
 
-it('parses an instance once, however often it has changed since the last look', async () => {
+it('parses an instance once, however often it changed since the last read', async () => {
   const { catalog, parsed, heard, ports } = await open();
   const last = 2 * maxUnparsed + 5;
   for (let port = 1; port <= last; port++) register(replica, { port });
@@ -34,7 +34,7 @@ it('parses an instance once, however often it has changed since the last look', 
   expect(parsed).toHaveBeenCalledOnce();
 });
 
-it('lets only so many instances wait, and loses none', async () => {
+it('bounds the number of unparsed instances without losing any', async () => {
   const { parsed, heard, ports } = await open();
   for (let port = 2; port <= 2 * maxUnparsed; port++) register(replica, { id: `i${port}`, port });
   await heard();
@@ -42,7 +42,7 @@ it('lets only so many instances wait, and loses none', async () => {
   expect(new Set(ports()).size).toBe(2 * maxUnparsed);
 });
 
-it('does not bring back an instance that went before anybody looked', async () => {
+it('does not resurrect an instance that was removed before it was read', async () => {
   const { catalog, heard, ports } = await open();
   register(replica, { id: 'i2', port: 2 });
   deregister(replica, 'i1');
@@ -54,7 +54,7 @@ it('does not bring back an instance that went before anybody looked', async () =
   expect(catalog.services.size).toBe(0);
 });
 
-it('is told of a service again after each taking, and of the revision at which an instance went', async () => {
+it('reports a changed service again after each take, with the revision of a removal', async () => {
   const touched = new ChangeTracker(replica.hub, replica.machine.revision, () => {});
   onTestFinished(() => touched.close());
   const taken = async () => {

@@ -9,18 +9,18 @@ describe('documents', () => {
   const route = '/documents/{namespace}/{key...}';
   const name = { namespace: 'prod', key: 'db/url' };
 
-  it.each([{ text: '\ufeffä\r\n"' }, { text: '' }, { hex: 'fffe00' }])('keep their bytes: %j', async (value) => {
+  it.each([{ text: '\ufeffä\r\n"' }, { text: '' }, { hex: 'fffe00' }])('preserve their bytes: %j', async (value) => {
     await http.call(`PUT ${route}`, { ...name, value });
     expect((await http.call(`GET ${route}`, name)).value).toEqual(value);
   });
 
-  it('are published once for a request id, and only over the version that is named', async () => {
+  it('are published once per request ID, and only over the expected version', async () => {
     const first = { ...name, value: { text: 'a' }, ifVersion: 0, requestId: 'r1' };
     expect(await http.call(`PUT ${route}`, first)).toEqual(await http.call(`PUT ${route}`, first));
     await expect(http.call(`PUT ${route}`, { ...first, requestId: 'r2' })).rejects.toMatchObject({ status: 412 });
   });
 
-  it('are deleted and rolled back under the name of the user', async () => {
+  it('are deleted and rolled back with the user as author', async () => {
     publish('prod', 'db/url');
     const user = http.as(users.enable().with('config write prod').secret);
     await user.call(`DELETE ${route}`, { ...name, comment: 'unused', author: 'somebody else' });
@@ -32,7 +32,7 @@ describe('documents', () => {
     ]);
   });
 
-  it('that changed last are looked for once, until one changes', async () => {
+  it('are scanned for recent changes once, until one changes', async () => {
     for (let n = 0; n < 300; n++) publish('prod', `d${n}`);
     const walks = vi.spyOn(replica.machine, 'keysAt');
     const latest = async () => (await http.call('GET /changes', {})).changes[0];
@@ -42,7 +42,7 @@ describe('documents', () => {
     expect(await latest()).toMatchObject({ key: 'd7' });
   });
 
-  it('are listed page by page', async () => {
+  it('are listed with pagination', async () => {
     for (const namespace of ['a', 'b', 'c']) publish(namespace, 'x');
     const first = await http.call('GET /documents', { limit: 2 });
     const second = await http.call('GET /documents', { limit: 2, pageToken: first.nextPageToken });
@@ -52,7 +52,7 @@ describe('documents', () => {
 });
 
 describe('keys', () => {
-  it('are listed page by page, each once, however long they are', async () => {
+  it('are paginated without duplicates, however long they are', async () => {
     const all = ['k', 'ka', `kb${'x'.repeat(30_000)}`, 'kä'];
     for (const key of [...all, 'j', 'l']) put(key);
     let page = await http.call('GET /keys', { prefix: 'k', limit: 1 });
@@ -65,7 +65,7 @@ describe('keys', () => {
     expect(keys.map(({ key }) => key)).toEqual(all.map((text) => ({ text })));
   });
 
-  it('show their lease and earlier values, and lists cut values between characters', async () => {
+  it('show their lease and earlier values, and lists truncate values at character boundaries', async () => {
     await api.client.call(leaseService.leaseGrant, { ID: 255, TTL: 60 });
     put('other');
     put(Buffer.of(0xff), 'old');
@@ -83,7 +83,7 @@ describe('keys', () => {
   });
 });
 
-it('finds names of each kind, the nearest first', async () => {
+it('search finds names of every kind, best match first', async () => {
   for (let n = 1_500; n > 0; n--) put(`cart/${n}`);
   register(replica, { service: 'cart' });
   register(replica, { id: 'cart-1' });
@@ -99,7 +99,7 @@ it('finds names of each kind, the nearest first', async () => {
   ]);
 });
 
-it('leaves out of every list what the caller may not read', async () => {
+it('every list omits what the caller may not read', async () => {
   for (const namespace of ['hidden', 'open']) {
     publish(namespace, 'a');
     register(replica, { namespace });

@@ -7,7 +7,7 @@ import { api, compute, http, publish, replica, users, withMember } from './membe
 
 withMember();
 
-it('begins with a reset, tells many changes as one, and says why it ends', async () => {
+it('starts with a reset, coalesces changes, and reports why it ends', async () => {
   register(replica, { service: 'old' });
   const events = await http.events();
   await Promise.all([events.next('reset'), events.next('heartbeat'), events.next('cluster')]);
@@ -26,7 +26,7 @@ it('begins with a reset, tells many changes as one, and says why it ends', async
   expect((await events.next('end')).reason).toBe('MEMBER_STOPPING');
 });
 
-it('resumes after the last id, and goes on with the others', async () => {
+it('resumes after Last-Event-ID and continues with live events', async () => {
   publish('prod', 'seen');
   const id = String(replica.machine.revision);
   publish('prod', 'missed');
@@ -44,10 +44,10 @@ it.each(['1', '999', 'nonsense'])('resets when it cannot resume after %s', async
   expect(await (await http.with({ 'last-event-id': id }).events()).next('reset')).toEqual({ revision });
 });
 
-it('resets once for floods of documents, and tells of services meanwhile', async () => {
+it('resets once for a flood of document changes, and keeps reporting services', async () => {
   const events = await http.events(replica.machine.revision);
   const flood = () => {
-    // On a busy machine the hub hands a flood out in parts, and the first may be told as changes.
+    // On a busy host the hub delivers a flood in parts, and the first part may be reported as changes.
     for (let n = 0; n <= 2 * limits.eventDocuments; n++) publish('prod', `d${n}`);
   };
   flood();
@@ -57,12 +57,12 @@ it('resets once for floods of documents, and tells of services meanwhile', async
   register(replica);
   const told = await events.next('changes', ({ services }) => services.length > 0);
   expect(told.services).toMatchObject([compute]);
-  // Who resumes after it must still hear of the documents.
+  // A client that resumes from this event must still learn of the documents.
   expect(told.revision).toBeLessThan(flooded);
   expect(events.has('reset')).toBe(false);
 });
 
-it('tells what the caller may read, and resets when that changes', async () => {
+it('reports only what the caller may read, and resets when its permissions change', async () => {
   const { name, secret } = users.enable().with('config read open', 'config read hidden', 'service read open');
   const events = await http.as(secret).events(replica.machine.revision);
   users.revoke(name, 'config read hidden');
@@ -79,7 +79,7 @@ it('tells what the caller may read, and resets when that changes', async () => {
   expect(events.has('reset')).toBe(false);
 });
 
-it('names the namespaces whose rules changed to who may read in them', async () => {
+it('reports changed namespace settings to callers who may read in that namespace', async () => {
   const admin = http.as(users.enable().with('admin').secret);
   const events = await http.as(users.with('config read open/a').secret).events(replica.machine.revision);
   for (const namespace of ['hidden', 'open'])
@@ -87,13 +87,13 @@ it('names the namespaces whose rules changed to who may read in them', async () 
   expect(await events.next('changes')).toMatchObject({ namespaces: ['open'], documents: [] });
 });
 
-it('writes nothing to a reader that does not read, and then the newest', async () => {
+it('writes nothing to a stalled reader, and then sends the latest state', async () => {
   const write = vi.spyOn(EventStream.prototype, 'write');
   onTestFinished(() => write.mockRestore());
   const slow = await http.events();
   slow.response.pause();
   const [stream] = write.mock.contexts;
-  // Comments, which readers pass over, fill the buffers of the system sooner than changes would.
+  // SSE comments, which readers ignore, fill the socket buffers faster than changes would.
   if (stream instanceof EventStream) stream.write(Buffer.alloc(2 ** 24, `:${' '.repeat(2 ** 16 - 2)}\n`));
   const quick = await http.events();
   for (const version of [1, 2, 3]) {
@@ -108,12 +108,12 @@ it('writes nothing to a reader that does not read, and then the newest', async (
   ]);
 });
 
-it('is refused by a member that has lost its data and catches up', async () => {
+it('is rejected by a member that is catching up after losing its data', async () => {
   replica.isBehind = true;
   expect((await http.events()).response.statusCode).toBe(503);
 });
 
-it('gathers for longer in a storm of changes, and says of which kind subscribers have changed', async () => {
+it('batches for longer during a burst of changes, and reports which kind of subscribers changed', async () => {
   const events = await http.events();
   const begun = performance.now();
   for (let n = 0; n < 300; n++) publish('prod', 'a');

@@ -1,4 +1,4 @@
-/** A fake member for each test of a file. */
+/** Provides a fake member for each test in a file. */
 import { afterEach, beforeEach } from 'vitest';
 import { keyOf, type LeaseId, NO_LEASE } from '../../../../src/base/ids.js';
 import { changeOf, contentOf } from '../../../../src/protocols/quorate/config/publish.js';

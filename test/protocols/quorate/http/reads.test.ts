@@ -20,7 +20,7 @@ const read = (path: string, known?: string, method = 'GET') =>
 const publish = (value: string, contentType = 'text/plain') =>
   api.client.call(configService.put, { namespace: 'prod', key: 'db/url', value: Buffer.from(value), contentType });
 
-/** A read that waits for news, with its watch in place. */
+/** Starts a long poll and resolves once its watch is registered. */
 async function waiting(path: string, known?: string): Promise<{ readonly answer: Promise<Response> }> {
   const before = api.replica.hub.size;
   const answer = read(path, known);
@@ -29,7 +29,7 @@ async function waiting(path: string, known?: string): Promise<{ readonly answer:
 }
 
 describe('a document', () => {
-  it('is given as it was published', async () => {
+  it('is returned as it was published', async () => {
     await publish('postgres://db-1/app');
     const response = await read('config/prod/db/url');
     expect(response.status).toBe(200);
@@ -44,7 +44,7 @@ describe('a document', () => {
     expect([head.status, head.headers.get('content-length'), await head.text()]).toEqual([200, '19', '']);
   });
 
-  it('is data for a browser, whatever it calls itself', async () => {
+  it('is sandboxed in browsers, whatever its content type', async () => {
     await publish('<script>alert(1)</script>', 'text/html');
     const { headers } = await read('config/prod/db/url');
     expect(headers.get('content-security-policy')).toBe('sandbox');
@@ -52,7 +52,7 @@ describe('a document', () => {
     expect((await read('config/prod/db/url')).headers.get('content-type')).toBe('application/octet-stream');
   });
 
-  it('that there is not is a failure with its reason', async () => {
+  it('that does not exist returns 404 with a reason', async () => {
     const response = await read('config/prod/db/url');
     expect(response.status).toBe(404);
     expect(await response.json()).toEqual({
@@ -62,7 +62,7 @@ describe('a document', () => {
     });
   });
 
-  it('that the caller has already is not sent again', async () => {
+  it('returns 304 for a matching ETag', async () => {
     await publish('one');
     for (const known of ['"1"', 'W/"1"', '"7", "1"', '*']) {
       const response = await read('config/prod/db/url', known);
@@ -72,7 +72,7 @@ describe('a document', () => {
     expect(await (await read('config/prod/db/url', '"1"')).text()).toBe('two');
   });
 
-  it('is waited for: a change, the first version, its deletion', async () => {
+  it('can be long-polled for its creation, a change and its deletion', async () => {
     const first = await waiting('config/prod/db/url?wait=60s');
     await publish('one');
     expect(await (await first.answer).text()).toBe('one');
@@ -85,13 +85,13 @@ describe('a document', () => {
     expect(api.replica.hub.size).toBe(0);
   });
 
-  it('that does not change in that time is told so', async () => {
+  it('returns 304 or 404 when a long poll times out', async () => {
     await publish('one');
     expect((await read('config/prod/db/url?wait=10ms', '"1"')).status).toBe(304);
     expect((await read('config/prod/other?wait=10ms')).status).toBe(404);
   });
 
-  it('is no longer waited for when the caller is gone, or the member stops', async () => {
+  it('stops being long-polled when the client disconnects or the member stops', async () => {
     const gone = new AbortController();
     const path = `http://127.0.0.1:${api.server.port}/api/v1/config/prod/db/url?wait=60s`;
     const answer = fetch(path, { signal: gone.signal }).catch(() => 'gone');
@@ -106,7 +106,7 @@ describe('a document', () => {
 });
 
 describe('a service', () => {
-  it('has its instances, or those that may be called', async () => {
+  it('lists all instances, or only the usable ones', async () => {
     register(api.replica, { id: 'i1', zone: 'a' });
     register(api.replica, { id: 'i2', status: 3 });
     const response = await read('services/prod/compute');
@@ -123,7 +123,7 @@ describe('a service', () => {
     expect(usable.instances.map(({ id }) => id)).toEqual(['i1']);
   });
 
-  it('without instances is an empty list, and may be waited for', async () => {
+  it('without instances is an empty list and can be long-polled', async () => {
     const nobody = await read('services/prod/compute');
     expect(await nobody.json()).toEqual({ namespace: 'prod', service: 'compute', instances: [] });
     const change = await waiting('services/prod/compute?wait=60s', nobody.headers.get('etag') ?? '');
@@ -143,12 +143,12 @@ test.each([
   ['services/prod/compute?wait=30', 400, 'INVALID_FIELD'],
   ['services/prod/compute?wait=11m', 400, 'INVALID_FIELD'],
   ['services/prod/compute?usable=maybe', 400, 'INVALID_FIELD'],
-])('%s is refused', async (path, status, reason) => {
+])('rejects %s', async (path, status, reason) => {
   const response = await read(path);
   expect([response.status, await response.json()]).toMatchObject([status, { reason }]);
 });
 
-test('nothing is written this way', async () => {
+test('the read endpoints reject writes', async () => {
   const response = await read('config/prod/db/url', undefined, 'PUT');
   expect([response.status, response.headers.get('allow')]).toEqual([405, 'GET, HEAD']);
 });

@@ -30,19 +30,19 @@ it.each([
   ['PUT /documents/a/b', Buffer.from('{"value":{"text":"ä"}}', 'latin1'), /Windows-1252/],
   ['POST /session', '{"password":secret}', /^the request body is not valid JSON$/],
   ['POST /session', ' '.repeat(70_000), /not exceed 65536 bytes/],
-])('says what is wrong with %s (%#)', async (line, body, message) => {
+])('explains the error in %s (%#)', async (line, body, message) => {
   const response = await send(line, body);
   expect([response.status, await response.json()]).toMatchObject([400, { message: expect.stringMatching(message) }]);
   expect(replica.submitted).toEqual([]);
 });
 
-it('takes the largest document, from a file in UTF-16 too', async () => {
+it('accepts the largest document, even in a UTF-16 body', async () => {
   const body = `\ufeff${JSON.stringify({ value: { text: '"['.repeat(2 ** 19) } })}`;
   await send('PUT /documents/a/b', Buffer.from(body, 'utf16le'));
   expect(replica.machine.config('a', 'b')?.value.length).toBe(2 ** 20);
 });
 
-it('describes every route, and refers only to schemas that it has', async () => {
+it('the OpenAPI document describes every route and has no dangling references', async () => {
   const file = await http.call('GET /openapi.json', {});
   const text = JSON.stringify(file);
   expect(new Set(text.match(/"operationId":"\w+"/g)).size).toBe(routeNames.length);
@@ -50,7 +50,7 @@ it('describes every route, and refers only to schemas that it has', async () => 
   for (const [, path = ''] of text.matchAll(/"\$ref":"#\/(.*?)"/g)) expect(file).toHaveProperty(path.split('/'));
 });
 
-it('asks the members once for many callers, and needs no majority', async () => {
+it('queries the members once for concurrent requests, and needs no quorum', async () => {
   replica.quorum = false;
   const asked = vi.spyOn(replica, 'diskBytes');
   const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
@@ -67,7 +67,7 @@ it('asks the members once for many callers, and needs no majority', async () => 
 it.each([
   [10, { state: 'upToDate', behind: 0 }],
   [900, { state: 'behind', behind: 900 }],
-])('judges a member that lacks %i entries', async (lacks, judged) => {
+])('rates the health of a member that is %i entries behind', async (lacks, judged) => {
   const status = replica.status();
   vi.spyOn(replica, 'status').mockReturnValue({ ...status, commitIndex: index(status.appliedIndex + lacks) });
   expect((await http.call('GET /cluster', {})).members[0]).toMatchObject(judged);
@@ -84,7 +84,7 @@ describe('a login', () => {
     return response.headers.get('set-cookie') ?? '';
   }
 
-  it('is a cookie that no script reads, until the logout', async () => {
+  it('is an HttpOnly cookie that lasts until logout', async () => {
     const cookie = await logIn(api);
     expect(cookie).toMatch(/^quorate-\w+=qs_\S+; Path=\/api\/v1; Max-Age=86400; HttpOnly; SameSite=Lax$/);
     const browser = http.with({ cookie: `a=b; ${pairOf(cookie)}` });
@@ -99,13 +99,13 @@ describe('a login', () => {
     expect(await browser.call('GET /session', {})).toMatchObject({ cluster: 'shop', may: { status: false } });
   });
 
-  it('is Secure for a page that came over TLS', async () => {
+  it('is Secure for a page served over TLS', async () => {
     const cookie = await logIn(api, { origin: `https://${http.endpoint}` });
     expect(cookie).toMatch(/^__Secure-.*; Secure$/);
     expect((await http.with({ cookie: pairOf(cookie) }).call('GET /session', {})).user).toBe('root');
   });
 
-  it('is kept apart from one at a cluster of the same name on another port', async () => {
+  it('is separate from a login to a cluster of the same name on another port', async () => {
     const other = await startApi();
     onTestFinished(other.stop);
     new Users(other.replica);
@@ -113,7 +113,7 @@ describe('a login', () => {
     expect((await http.with({ cookie }).call('GET /session', {})).user).toBe('root');
   });
 
-  it('is asked for without the prompt of the browser', async () => {
+  it("is requested without triggering the browser's password prompt", async () => {
     await logIn(api);
     for (const { status, headers } of [
       await send('GET /events'),
@@ -126,7 +126,7 @@ describe('a login', () => {
       ]);
   });
 
-  it('is of no use to other pages', async () => {
+  it('cannot be used by cross-origin pages', async () => {
     const browser = http.with({ cookie: pairOf(await logIn(api)) });
     const foreign: Record<string, string>[] = [
       { origin: 'http://127.0.0.1:1' },
@@ -144,7 +144,7 @@ describe('a login', () => {
   });
 });
 
-it('tells a token what it and its user both may', async () => {
+it("reports the intersection of a token's and its user's permissions", async () => {
   const { name } = users.enable().with('config write prod', 'service read prod/web', 'service manage *');
   const token = users.token(name, 'ci', ['config write prod/web/', 'service manage *']);
   users.revoke(name, 'service manage *');

@@ -38,7 +38,7 @@ async function subscribe(subscriber: string, services = ['compute'], metadata = 
   await once(stream.end({ namespace: 'prod', services, subscriber }), 'data');
 }
 
-it('calls those that pass, and all when most fail', async () => {
+it('routes to passing instances, and to all if most are failing', async () => {
   for (const port of [1, 2, 3]) {
     register(replica, { id: `i${port}`, port, zone: 'a', checks: [{ tcp: {} }] });
     setHealth(`i${port}`, port === 1 ? 'FAILING' : 'PASSING');
@@ -60,7 +60,7 @@ it('calls those that pass, and all when most fail', async () => {
   ]);
 });
 
-it('names the newer instance at the same address', async () => {
+it('reports the newer instance that replaces one at the same address', async () => {
   register(replica);
   register(replica, { id: 'i0' });
   expect((await details()).instance).toMatchObject({ state: 'replaced', called: false, replacedBy: 'i0' });
@@ -68,7 +68,7 @@ it('names the newer instance at the same address', async () => {
   expect((await details()).instance).toMatchObject({ state: 'usable', called: true });
 });
 
-it('keeps an instance out of service through a new registration', async () => {
+it('keeps an instance out of service across a re-registration', async () => {
   register(replica);
   await setStatus('DOWN');
   expect(await details()).toMatchObject({
@@ -80,7 +80,7 @@ it('keeps an instance out of service through a new registration', async () => {
   expect(await setStatus('UP')).toMatchObject({ status: 'UP' });
 });
 
-it('takes back the settings that it gives, and lists a service that has only those', async () => {
+it('accepts the settings that it returns, and lists a service that has only settings', async () => {
   const route = '/services/{namespace}/{service}/settings';
   await http.call(`PUT ${route}`, { ...compute, checks: [{ kind: 'http', path: '/ready' }] });
   const { version, ...settings } = await http.call(`GET ${route}`, compute);
@@ -92,7 +92,7 @@ it('takes back the settings that it gives, and lists a service that has only tho
   expect((await http.call('GET /services', {})).services).toMatchObject([{ ...compute, instances: 0 }]);
 });
 
-it('has all instances in its first answer, and every change in the next, also without a majority', async () => {
+it('returns all instances and reflects every change, and serves stale reads without a quorum', async () => {
   for (let port = 1; port <= 500; port++) register(replica, { id: `i${port}`, port });
   expect((await list()).instances).toHaveLength(500);
   deregister(replica);
@@ -101,7 +101,7 @@ it('has all instances in its first answer, and every change in the next, also wi
   expect((await http.call('GET /services', { stale: true })).services).toMatchObject([{ instances: 499 }]);
 });
 
-it('names who has not confirmed a drain, until they have', async () => {
+it('lists the subscribers that have not acknowledged a drain yet', async () => {
   const route = '/services/{namespace}/{service}/instances/{id}/drain';
   register(replica);
   await Promise.all([subscribe('web-1'), subscribe('')]);
@@ -129,7 +129,7 @@ it('counts subscribers of a whole namespace, and of a service without instances'
   ]);
 });
 
-it('lets nobody confirm for the subscriber of another user', async () => {
+it("does not let a user acknowledge for another user's subscriber", async () => {
   users.enable();
   const [owner, other] = [1, 2].map(() => Metadata.fromHttp2Headers({ token: users.with('service read *').secret }));
   await subscribe('web-1', ['compute'], owner);

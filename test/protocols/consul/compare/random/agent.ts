@@ -3,7 +3,7 @@ import type { Dice } from '../../../etcd/fuzz/dice.js';
 import { initialStatus, serviceFields, serviceIds, serviceNames, sharedCheckIds, usualName } from './names.js';
 
 export class AgentCalls {
-  /** The services that may have had another name than their usual one. */
+  /** Services that may have been registered under a different name. */
   private readonly renamed = new Set<string>();
 
   /** The services that may be in maintenance. */
@@ -34,7 +34,7 @@ export class AgentCalls {
   check(): string {
     const { dice } = this;
     const id = this.checkId();
-    // One output for each status: an output that comes without a change of status is stored late.
+    // Each status has a fixed output, because an output change without a status change is stored late.
     const [verb, status] = dice.pick([
       ['pass', 'passing'],
       ['warn', 'warning'],
@@ -65,7 +65,7 @@ export class AgentCalls {
     return `PUT /v1/agent/${target}?enable=${dice.pick(['true&reason=one', 'true&reason=two', 'true', 'false', 'false'])}`;
   }
 
-  /** The fields of a session that name its checks. */
+  /** Returns the session fields that specify its checks. */
   sessionChecks(): object {
     const id = this.checkId();
     return this.dice.weighted<object>([
@@ -95,7 +95,7 @@ export class AgentCalls {
     return [...before, `PUT /v1/agent/service/register${query} ${JSON.stringify(body)}`];
   }
 
-  /** It never expires during a run: the two servers would not agree on the moment. */
+  /** Returns a TTL check that never expires during a run, because the servers would expire it at different times. */
   private ttlCheck(): object {
     const { dice } = this;
     return {

@@ -40,7 +40,7 @@ export class CatalogCalls {
     ]);
   }
 
-  /** An operation of a txn. Its index is 0, for "does not exist", or stale. */
+  /** Returns a txn operation whose index is either 0 ("does not exist") or stale. */
   operation(): object {
     const { dice } = this;
     const verb = dice.pick(['set', 'set', 'set', 'get', 'get', 'cas', 'delete', 'delete-cas']);
@@ -57,7 +57,7 @@ export class CatalogCalls {
     ];
   }
 
-  /** The fields of a session that name its node and checks. */
+  /** Returns the session fields that specify its node and checks. */
   sessionChecks(): object {
     const { dice } = this;
     return { Node: this.node().Node, NodeChecks: dice.chance(0.7) ? [dice.pick(sharedCheckIds)] : [] };

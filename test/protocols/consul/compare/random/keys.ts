@@ -46,13 +46,13 @@ export class KeyCalls {
     return `PUT /v1/kv/${dice.pick(keys)}?${how}=${this.recentSession()}${flags} ${dice.pick(values)}`;
   }
 
-  /** @param checks the fields that name the checks of the session */
+  /** @param checks the session fields that specify its checks */
   createSession(checks: object): string {
     const { dice } = this;
     const name = `s${++this.sessions}`;
     const body = {
       Name: name,
-      // A delay would end at another moment on each server.
+      // A lock delay would end at a different time on each server.
       LockDelay: '0s',
       ...(dice.chance(0.5) && { Behavior: dice.pick(['release', 'delete']) }),
       ...(dice.chance(0.5) && { TTL: dice.pick(['1h', '3600s', '24h']) }),
@@ -71,7 +71,7 @@ export class KeyCalls {
     ]);
   }
 
-  /** An operation of a txn. */
+  /** Returns a random txn operation. */
   operation(): object {
     const { dice } = this;
     const key = { Key: dice.pick(keys) };
@@ -94,12 +94,12 @@ export class KeyCalls {
     ]);
   }
 
-  /** One of the last three; `$s0` never exists. */
+  /** Picks one of the last three sessions. `$s0` never exists. */
   private recentSession(): string {
     return `$s${Math.max(0, this.sessions - this.dice.below(3))}`;
   }
 
-  /** Mostly the one that fits. */
+  /** Picks an index for a key, usually the current one. */
   private index(key: string): string {
     return this.dice.weighted([
       [6, `$index(${key})`],

@@ -1,4 +1,4 @@
-/** The few names that random calls use, so that they often meet. All hosts and nodes use the same IDs. */
+/** A small set of names, so that random calls often collide. All hosts and nodes use the same IDs. */
 import type { Dice } from '../../../etcd/fuzz/dice.js';
 
 export const serviceNames = ['api', 'web'];
@@ -13,7 +13,7 @@ export function usualName(id: string): string {
   return id === 'i2' ? 'api' : 'web';
 }
 
-/** Mostly one that a session can depend on. */
+/** Picks a check status, usually one that a session can depend on. */
 export function initialStatus(dice: Dice): string {
   return dice.pick(['passing', 'passing', ...statuses]);
 }

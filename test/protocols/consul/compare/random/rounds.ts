@@ -1,4 +1,7 @@
-/** Random calls as lines of a script, so that one that shows a difference can be copied there. The seed decides everything. */
+/**
+ * Generates random calls as script lines, so that a failing one can be copied into a script. The seed determines all
+ * calls.
+ */
 import { seededRandom } from '../../../../../src/base/random.js';
 import { Dice } from '../../../etcd/fuzz/dice.js';
 import { type Caller, type Host, hosts } from '../deployment.js';
@@ -8,11 +11,11 @@ import { CatalogCalls } from './catalog.js';
 import { KeyCalls } from './keys.js';
 import { readServices } from './reads.js';
 
-/** Calls between two empty stores: what one difference leads to ends there. */
+/** Calls per round. Each round starts from an empty store, which limits the consequences of one difference. */
 const roundLength = 80;
 
 export interface Round {
-  /** Plays this round again, as the first one of a run. */
+  /** The seed that replays this round as the first round of a run. */
   readonly seed: number;
   readonly calls: readonly Call[];
   /** Removes everything that the calls may have written. */
