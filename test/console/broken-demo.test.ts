@@ -7,7 +7,7 @@ import { until } from '../support/until.js';
 import { describeInBrowser, press, sees } from './in-browser.js';
 
 describeInBrowser('the broken demo', (visit) => {
-  it('is mended by following what the console says, heals, and leaves nothing behind', async () => {
+  it("can be repaired by following the console's advice, and cleans up after itself", async () => {
     const temporary = await mkdtemp(path.join(tmpdir(), 'quorate-demo-test-'));
     const programs = new Programs();
     onTestFinished(async (context) => {

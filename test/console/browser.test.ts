@@ -5,7 +5,7 @@ import { foreignSite } from './foreign-site.js';
 import { describeInBrowser } from './in-browser.js';
 
 describeInBrowser('the browser of the tests', (visit) => {
-  it('notes errors, violations of the policy, requests to elsewhere, and what axe finds', async () => {
+  it('detects page errors, CSP violations, requests to other hosts and axe findings', async () => {
     const elsewhere = await foreignSite('');
     const html = `<style>p {}</style><img src="http://${elsewhere}/"><script>throw new Error('thrown')</script>`;
     const visitor = await visit([await foreignSite(html, { 'content-security-policy': "style-src 'none'" })]);

@@ -1,4 +1,4 @@
-/** Chromium for the console's tests, pictures and benchmark. It notes what no page of ours may do. */
+/** Chromium for the console's tests, screenshots and benchmark. It records behavior that no console page may show. */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import axe from 'axe-core';
@@ -6,16 +6,16 @@ import { type Browser, type BrowserContext, type BrowserContextOptions, chromium
 
 const executablePath = process.env.CHROMIUM_PROGRAM ?? onPath(['chromium', 'chromium-browser', 'google-chrome']);
 
-/** Undefined: there is a browser. Else what to say of the tests that cannot run. */
+/** The reason for skipping browser tests, or undefined if a browser is available. */
 export const missingBrowser =
   executablePath === undefined
-    ? 'THE CONSOLE IS NOT TRIED IN A BROWSER: Chromium is not installed (Debian: chromium), and CHROMIUM_PROGRAM names none'
+    ? 'THE CONSOLE IS NOT TESTED IN A BROWSER: Chromium is not installed (Debian: chromium) and CHROMIUM_PROGRAM is not set'
     : undefined;
 
-/** A name of this machine under which a page is no secure context, as on another machine without TLS. */
+/** A name for this host under which pages are not a secure context, like a remote host without TLS. */
 export const plainHost = 'quorate.internal';
 
-/** Chromium calls nobody by itself, and can look up no name but that of this machine. */
+/** Flags that disable Chromium's background traffic and all name resolution except for this host. */
 const offline = [
   '--disable-background-networking',
   '--disable-component-update',
@@ -26,7 +26,7 @@ const offline = [
   `--host-resolver-rules=MAP ${plainHost} 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost`,
 ];
 
-/** Only for what hangs: on a busy machine everything takes many times as long. */
+/** Long enough to catch only hangs, because everything is much slower on a busy host. */
 const patienceMs = 45_000;
 
 export function launchBrowser(): Promise<Browser> {
@@ -34,14 +34,14 @@ export function launchBrowser(): Promise<Browser> {
   return chromium.launch({ executablePath, args: ['--disable-gpu', ...offline] });
 }
 
-/** One person's browser: its tabs share cookies and storage. */
+/** One user's browser context. Its tabs share cookies and storage. */
 export class Visitor {
-  /** Uncaught errors, violations of the content security policy, and requests to other hosts than those given. */
+  /** Uncaught errors, Content Security Policy violations, and requests to hosts that are not allowed. */
   readonly faults: string[] = [];
 
   private constructor(readonly context: BrowserContext) {}
 
-  /** @param hosts "host:port" of all that its pages may call; paths lead to the first */
+  /** @param hosts the "host:port" addresses that pages may request; the first is the base URL */
   static async of(browser: Browser, hosts: readonly string[], options?: BrowserContextOptions): Promise<Visitor> {
     const context = await browser.newContext({
       baseURL: `http://${hosts[0]}`,
@@ -62,7 +62,7 @@ export class Visitor {
     return visitor;
   }
 
-  /** A new tab. */
+  /** Opens the URL in a new tab. */
   async open(url: string): Promise<Page> {
     const page = await this.context.newPage();
     await page.goto(url);
@@ -70,9 +70,9 @@ export class Visitor {
   }
 }
 
-/** What axe has against the page as it is now, a line for each element. */
+/** Runs axe on the page and returns one line per offending element. */
 export async function axeFindings(page: Page): Promise<string[]> {
-  // Through the debugger, since the page's policy lets no script in.
+  // Inject axe through the debugging protocol, because the page's CSP blocks other scripts.
   if (await page.evaluate('typeof axe === "undefined"')) await page.evaluate(axe.source);
   const violations = await page.evaluate<axe.Result[]>(
     'axe.run({ resultTypes: ["violations"], preload: false }).then(({ violations }) => violations)',

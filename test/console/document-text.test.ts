@@ -5,7 +5,7 @@ import { differingPart, diffRows } from '../../src/console/documents/diff-rows.j
 import { applied, editsOf, linesOf, merged } from '../../src/console/documents/edits.js';
 import { checkOf, formatOf } from '../../src/console/documents/syntax.js';
 
-describe('an edit keeps the form of a document', () => {
+describe("an edit preserves a document's encoding and line endings", () => {
   const crlf = (text: string) => text.replaceAll('\n', '\r\n');
   it.each<[string, (text: string) => Buffer]>([
     ['UTF-8, LF', (text) => Buffer.from(text)],
@@ -21,13 +21,13 @@ describe('an edit keeps the form of a document', () => {
     expect(Buffer.from(withText(content, after).bytes)).toEqual(saved(after));
   });
 
-  it('and guesses no encoding', () => {
+  it('and never guesses an encoding', () => {
     for (const bytes of [Buffer.from('größe', 'latin1'), Buffer.from('ab', 'utf16le'), [0xff, 0xfe, 0x61]])
       expect(contentOf(new Uint8Array(bytes)).text).toBeUndefined();
   });
 });
 
-describe('changes', () => {
+describe('edits', () => {
   it.each([
     ['different lines', 'A b c', 'a B c', 'A B c', 0],
     ['a removal and an insertion', 'b c', 'a b c d', 'b c d', 0],
@@ -40,14 +40,14 @@ describe('changes', () => {
     ['one line within their block', 'a X c', 'A B C', 'A X C', 1],
     ['their line within my block', 'A B C', 'a b Y', 'A B C', 1],
     ['an insertion into what was removed', 'a x b c', 'c', 'a x b c', 1],
-  ])('of two people: %s', (_what, mine, theirs, expected, lost) => {
+  ])('of two users are merged: %s', (_what, mine, theirs, expected, lost) => {
     const editsTo = (words: string) => editsOf('a\nb\nc', words.replaceAll(' ', '\n'));
     const { edits, overruled } = merged(editsTo(mine), editsTo(theirs));
     expect(applied('a\nb\nc', edits).replaceAll('\n', ' ')).toBe(expected);
     expect(overruled).toHaveLength(lost);
   });
 
-  it('lead from any text to any other, and their rows have the right numbers', () => {
+  it('transform any text into any other, with correct line numbers in the diff', () => {
     const random = seededRandom(1);
     const text = () => Array.from({ length: random() * 30 }, () => 'aaaaab'.charAt(random() * 7)).join('\n');
     for (let round = 0; round < 300; round++) {
@@ -61,20 +61,20 @@ describe('changes', () => {
     }
   });
 
-  it('are marked in whole words and characters', () => {
+  it('are highlighted in whole words and characters', () => {
     expect(differingPart('"max": 120,', '"max": 180,')).toEqual(['"max": ', '120', ',']);
     expect(differingPart('a 😀 b', 'a 😁 b')).toEqual(['a ', '😀', ' b']);
   });
 });
 
-describe('the check while typing', () => {
+describe('syntax checking while typing', () => {
   it.each([
     ['a.json', '', 'JSON'],
     ['a', 'application/ld+json; charset=utf-8', 'JSON'],
     ['a.YML', '', 'YAML'],
     ['a', 'text/x-yaml', 'YAML'],
     ['a.json', 'text/plain', undefined],
-  ])('takes %s of type "%s" for %s', (name, type, format) => expect(formatOf(name, type)).toBe(format));
+  ])('treats %s of type "%s" as %s', (name, type, format) => expect(formatOf(name, type)).toBe(format));
 
   it.each([
     ['JSON', '{\n"a": [1]\n}', undefined],
@@ -87,12 +87,12 @@ describe('the check while typing', () => {
     ['YAML', 'a:\n\tb: 1\n', 2],
     ['YAML', 'a: 1\nb: 2\na: 3\n', 3],
     ['YAML', 'a: 1\nb: *c\n', 2],
-  ] as const)('%s %j: mistake in line %s', async (format, text, line) => {
+  ] as const)('%s %j: error in line %s', async (format, text, line) => {
     const mistake = (await checkOf(format))(text);
     expect(mistake && linesOf(text.slice(0, mistake.offset)).length).toBe(line);
   });
 
-  it.each(['JSON', 'YAML'] as const)('survives %s that is nested without end', async (format) => {
+  it.each(['JSON', 'YAML'] as const)('survives deeply nested %s', async (format) => {
     expect((await checkOf(format))('['.repeat(20_000))).toBeDefined();
   });
 });

@@ -26,7 +26,7 @@ describeInBrowser('a document in the console', (visit) => {
   const open = async (url: string) => (await visit(cluster.endpoints)).open(url);
   const stored = async (name: string) => Buffer.from((await config.get(name))?.value ?? []);
 
-  it('is made, checked, reviewed, published, rolled back, deleted and brought back', async () => {
+  it('is created, checked, reviewed, published, rolled back, deleted and restored', async () => {
     const name = 'prod/shop/limits.json';
     await config.view({ namespace: 'prod', key: 'shop/limits.json' }).ready();
     const page = await open('/config');
@@ -69,7 +69,7 @@ describeInBrowser('a document in the console', (visit) => {
     expect(String(await stored(name))).toBe(limitsText(10, 1));
   });
 
-  it("never overwrites an edit, or somebody else's version", async () => {
+  it("never overwrites an edit or another user's version", async () => {
     const name = 'prod/shared.json';
     const byBen = (text: string) => config.put(name, text, { author: 'ben' });
     await byBen(limitsText(10, 1));
@@ -83,7 +83,7 @@ describeInBrowser('a document in the console', (visit) => {
     await expectAccessible(page);
     await press(page, 'Merge my changes into version 2');
 
-    // A page that is held hears of the next version only by the member's refusal.
+    // With live updates paused, the page learns of the new version only from the member's rejection.
     await press(page, /^Live/);
     await byBen(limitsText(30, 2));
     await press(page, 'Publish version 3');
@@ -100,7 +100,7 @@ describeInBrowser('a document in the console', (visit) => {
     expect(String(await stored(name))).toBe(limitsText(40, 2));
   });
 
-  it('is published once when an answer is lost and it is asked for again', async () => {
+  it('is published once if the response is lost and the request is retried', async () => {
     await config.put('prod/lost', 'old');
     const page = await open('/config/prod/lost');
     await editorOf(page).fill('mine');
@@ -121,8 +121,8 @@ describeInBrowser('a document in the console', (visit) => {
     expect((await config.history('prod/lost')).map((each) => each.text())).toEqual(['later', 'mine', 'old']);
   });
 
-  it('keeps its bytes: mark and CRLF in a long text, and the largest binary value', async () => {
-    // A browser would make another path of this name.
+  it('keeps its bytes: a BOM and CRLF in a long text, and the largest binary value', async () => {
+    // A browser would normalize this name if it appeared unescaped in a path.
     const name = 'prod/odd/../bytes/';
     const text = `${'größe '.repeat(15)}\r\n`.repeat(2_000);
     await config.put(name, savedAs('UTF-8 with a mark', text));

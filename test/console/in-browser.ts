@@ -1,21 +1,21 @@
-/** Tests of the console in a real browser. */
+/** Helpers for testing the console in a real browser. */
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect } from 'vitest';
 import { axeFindings, launchBrowser, missingBrowser, Visitor } from './browser.js';
 
 export { confirm, follow, logIn, press, review, sees } from './person.js';
 
-/** Somebody new, without cookies, whose pages may call these hosts; gone at the end of the test. */
+/** Creates a fresh browser context whose pages may request these hosts. It is closed after the test. */
 export type Visit = (hosts: readonly string[], options?: BrowserContextOptions) => Promise<Visitor>;
 
-/** As describe(), with one browser for all its tests. A test fails if one of its visitors has noted a fault. */
+/** Like describe(), with one browser for all its tests. A test fails if one of its visitors recorded a fault. */
 export function describeInBrowser(name: string, tests: (visit: Visit) => void): void {
   if (missingBrowser !== undefined) console.warn(missingBrowser);
   describe.skipIf(missingBrowser !== undefined)(name, () => {
     let browser: Promise<Browser>;
     const visitors: Visitor[] = [];
     beforeAll(() => {
-      // Not waited for: the cluster starts meanwhile.
+      // Not awaited, so that the cluster can start in parallel.
       browser = launchBrowser();
     });
     afterAll(async () => (await browser).close());

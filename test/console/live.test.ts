@@ -15,7 +15,7 @@ describeInBrowser('the console follows the cluster', (visit) => {
       .client()
       .registry.grant({ namespace: 'prod', service, id: 'a', address: '127.0.0.1', port: 1 }, { ttlMs: 3_600_000 });
 
-  it('in ten tabs without TLS, also when the first is closed, but not in one that is held', async () => {
+  it('in ten tabs without TLS, even after the first is closed, but not in a paused tab', async () => {
     await register('early');
     const visitor = await visit([cluster.member('n1').client.replace('127.0.0.1', plainHost)]);
     const first = await visitor.open('/services');
@@ -33,7 +33,7 @@ describeInBrowser('the console follows the cluster', (visit) => {
     await sees(held, 'later');
   });
 
-  it('without a SharedWorker, and resumes after its revision when the tab was hidden', async () => {
+  it('without a SharedWorker, and resumes from its revision after the tab was hidden', async () => {
     const visitor = await visit(cluster.endpoints);
     await visitor.context.addInitScript('delete window.SharedWorker');
     const page = await visitor.open('/services');
@@ -49,7 +49,7 @@ describeInBrowser('the console follows the cluster', (visit) => {
     await sees(page, 'missed');
   });
 
-  it('through the death of the leader and of the majority, and back', async () => {
+  it('through the loss of the leader and the quorum, and the recovery', async () => {
     const leader = await cluster.leader();
     const [survivor = '', third = ''] = cluster.others(leader);
     const visitor = await visit(cluster.endpoints);
@@ -89,7 +89,7 @@ describeInBrowser('the console follows the cluster', (visit) => {
     await sees(page, 'All members are up to date');
   });
 
-  it('and hands leadership over', async () => {
+  it('and transfers leadership', async () => {
     const [, successor = ''] = cluster.others(await cluster.leader());
     const page = await (await visit(cluster.endpoints)).open(`/members/${successor}`);
     await sees(page, `${successor} is up to date`);

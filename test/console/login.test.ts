@@ -21,7 +21,7 @@ describeInBrowser('the console with users on', (visit) => {
     await cluster?.stop();
   });
 
-  it('asks for a login, offers only what the user may do, and keeps an edit when the session ends', async () => {
+  it('requires a login, offers only permitted actions, and keeps an edit when the session expires', async () => {
     const visitor = await visit(cluster.endpoints);
     const page = await visitor.open('/config/prod/motto');
     await logIn(page, 'ann', 'wrong');
@@ -50,13 +50,13 @@ describeInBrowser('the console with users on', (visit) => {
     expect(await visitor.context.cookies()).toEqual([]);
   });
 
-  it('opens a link from another site logged in, and lets that site neither write, read nor frame', async () => {
+  it('stays logged in when linked from another site, which cannot write, read or frame it', async () => {
     const ours = `http://${cluster.endpoints[0]}`;
     const view = `${ours}/config/secret/key`;
     const write = `${ours}/api/v1/rollback/secret/key`;
     const site = await foreignSite(`<a href="${view}">look</a><iframe src="${view}"></iframe>
       <form method="post" enctype="text/plain" action="${write}"><button name='{"toVersion":1,"comment":"' value='"}'>win</button></form>`);
-    // To another port of the member's host the cookie is no stranger.
+    // Cookies are not isolated by port, so another port of the member's host is same-site.
     const neighbour = site.replace('localhost', '127.0.0.1');
     const page = await (await visit([...cluster.endpoints, site, neighbour])).open(`/login?next=//${site}/`);
     await logIn(page, 'root');
@@ -80,7 +80,7 @@ describeInBrowser('the console with users on', (visit) => {
     expect(await page.getByLabel('Content of key').inputValue()).toBe('first');
   });
 
-  it('lets an administrator add, change and delete a user, and shows it in the audit', async () => {
+  it('lets an administrator add, change and delete a user, and shows that in the audit log', async () => {
     const page = await (await visit(cluster.endpoints)).open('/login?next=/access');
     await logIn(page, 'root');
     await press(page, 'New user');

@@ -1,17 +1,17 @@
-/** What a person does with a page. */
+/** User actions on a page. */
 import type { Locator, Page } from 'playwright-core';
 
-/** Waits until this text is to be seen. */
+/** Waits until this text is visible. */
 export function sees(within: Page | Locator, text: string | RegExp): Promise<void> {
   return within.getByText(text).filter({ visible: true }).first().waitFor();
 }
 
-/** Presses the button of this name, once it can be pressed. */
+/** Clicks the button with this name once it is enabled. */
 export function press(within: Page | Locator, name: string | RegExp): Promise<void> {
   return within.getByRole('button', { name, exact: true }).click();
 }
 
-/** Presses a button, and then that of the dialog which it opens. */
+/** Clicks a button and then the confirmation button in the dialog that it opens. */
 export async function confirm(page: Page, name: string, inDialog = name): Promise<void> {
   await press(page, name);
   await press(page.getByRole('dialog'), inDialog);
@@ -21,7 +21,7 @@ export function follow(page: Page, name: string | RegExp): Promise<void> {
   return page.getByRole('link', { name }).first().click();
 }
 
-/** Replaces the text in the editor, and goes on to its review. */
+/** Replaces the editor's text and opens the review step. */
 export async function review(page: Page, text: string): Promise<void> {
   await page.getByLabel(/^Content of/).fill(text);
   await press(page, 'Review changes');

@@ -1,4 +1,4 @@
-/** Writes a key as a client of etcd does. */
+/** Writes a key through the etcd API. */
 export async function putKey(
   endpoint: string,
   key: string | Buffer,

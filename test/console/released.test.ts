@@ -18,7 +18,7 @@ describeInBrowser('released configuration in the console', (visit) => {
   const open = async (url: string) => (await visit(cluster.endpoints, { timezoneId: 'Asia/Tokyo' })).open(url);
   const stored = async (name: string) => (await config.get(name))?.text();
 
-  it('releases to some, edits the version for all meanwhile, and publishes over a release only when told to', async () => {
+  it('starts a canary release, edits the stable version meanwhile, and replaces a release only on confirmation', async () => {
     const name = 'prod/limit.json';
     await config.put(name, '1', { contentType: 'application/json' });
     for (const zone of ['eu', 'us']) {
@@ -65,7 +65,7 @@ describeInBrowser('released configuration in the console', (visit) => {
     expect(await stored(name)).toBe('4');
   });
 
-  it('holds the result of layers to a schema, and edits only the own part', async () => {
+  it('validates merged layers against a schema, and edits only the overrides', async () => {
     await config.put('base/all.json', { port: 80, motto: markup });
     await config.put('web/app.json', { port: 8080 });
     const page = await open('/config/web?view=schemas&pattern=*');
@@ -101,7 +101,7 @@ describeInBrowser('released configuration in the console', (visit) => {
     await sees(page.getByRole('row').filter({ hasText: markup }), 'base/all.json@1');
   });
 
-  it('seals a document, never reads it, and keeps an edit secret when the secret is deleted meanwhile', async () => {
+  it('encrypts a document, never reads it, and keeps an edit secret if the secret is deleted meanwhile', async () => {
     const name = 'prod/password';
     await giveMasterKey(cluster);
     await config.put(name, 'in the open');
@@ -127,7 +127,7 @@ describeInBrowser('released configuration in the console', (visit) => {
     expect(await config.get(name)).toMatchObject({ secret: true });
   });
 
-  it('schedules in the zone of the browser, and renews what was overtaken', async () => {
+  it("schedules in the browser's time zone, and renews an outdated proposal", async () => {
     const day = new Date(Date.now() + 2 * 86_400_000).toISOString().slice(0, 10);
     const page = await open('/config/prod/banner');
     await review(page, 'sale');
@@ -143,8 +143,8 @@ describeInBrowser('released configuration in the console', (visit) => {
     expect(await stored('prod/banner')).toBe('hello');
   });
 
-  // The last, since it turns users on.
-  it('proposes where a namespace asks for review, and lets only another approve', async () => {
+  // This test must run last, because it enables authentication.
+  it('creates a proposal if the namespace requires review, and lets only another user approve it', async () => {
     const { auth } = cluster.client();
     await auth.addRole('reviewers', ['config read bank', 'config approve bank']);
     await auth.addUser('bob', { password: 'password of bob', roles: ['reviewers'] });

@@ -27,7 +27,7 @@ describeInBrowser('services in the console', (visit) => {
   const statuses = async (service: string) =>
     (await client.registry.listInstances('prod', service)).map(({ status }) => status);
 
-  it('leads from the first steps to why an instance gets no calls, and shows it heal', async () => {
+  it('leads from the first steps to why an instance gets no traffic, and shows its recovery', async () => {
     let status = 503;
     const [port] = await freePorts(1);
     const program = createServer((_, response) => response.writeHead(status).end()).listen(port, '127.0.0.1');
@@ -66,10 +66,10 @@ describeInBrowser('services in the console', (visit) => {
     await sees(page, 'All 4 instances are usable.');
   });
 
-  it('drains until all have confirmed, and names who has not', async () => {
+  it('drains until all subscribers have acknowledged, and lists the missing ones', async () => {
     for (const id of ['i-1', 'i-2']) await register('images', id);
     const quick = client.registry.view('prod', 'images', { subscriber: 'quick' });
-    // A watch confirms what its reader has dealt with.
+    // A watch acknowledges only the events that its reader has consumed.
     const slow = client.registry.watch({ namespace: 'prod', services: ['images'], subscriber: 'slow' });
     const events = slow[Symbol.asyncIterator]();
     await Promise.all([quick.ready, events.next()]);
@@ -101,7 +101,7 @@ describeInBrowser('services in the console', (visit) => {
     expect(await statuses('images')).toEqual(['UP', 'UP']);
   });
 
-  it('takes out of service and deletes, and asks again with the same request when the answer is lost', async () => {
+  it('takes instances out of service and deletes them, and retries with the same request ID if the response is lost', async () => {
     for (const id of ['m-1', 'm-2']) await register('mail', id);
     const page = await open('/services/prod/mail');
     const dialog = page.getByRole('dialog');
@@ -123,7 +123,7 @@ describeInBrowser('services in the console', (visit) => {
     await sees(page, 'Its only instance is out of service.');
   });
 
-  it('leaves out of service what a colleague took out, before or during a drain that is undone', async () => {
+  it("keeps another operator's status override when a drain is undone", async () => {
     const takeOut = (id: string) =>
       client.registry.setStatus({ namespace: 'prod', service: 'pay', id }, 'DOWN', { operator: 'cleo' });
     for (const id of ['p-1', 'p-2', 'p-3']) await register('pay', id);
@@ -141,7 +141,7 @@ describeInBrowser('services in the console', (visit) => {
     expect(await statuses('pay')).toEqual(['DOWN', 'DOWN', 'UP']);
   });
 
-  it('publishes settings, and overwrites neither an edit nor what somebody else published', async () => {
+  it("publishes settings without overwriting an edit or another user's version", async () => {
     const page = await open('/services/prod/search?view=settings');
     await press(page, 'Add check');
     await page.getByLabel('Interval (s)').fill('0.1');
@@ -185,7 +185,7 @@ describeInBrowser('services in the console', (visit) => {
     await expectText('h1');
   });
 
-  it('keeps a long table short, still under the hand, and usable by keyboard', async () => {
+  it('virtualizes a long table, keeps its rows still under the pointer, and supports the keyboard', async () => {
     await Promise.all(Array.from({ length: 250 }, (_, n) => register(`s-${100 + n}`, 'a', { namespace: 'many' })));
     const page = await open('/services?namespace=many');
     await page.locator('[aria-rowcount="251"]').waitFor();
@@ -209,7 +209,7 @@ describeInBrowser('services in the console', (visit) => {
     await sees(page, 'n1 is the only member');
   });
 
-  it('offers only what the caller may do', async () => {
+  it('offers only the actions that the user is permitted', async () => {
     await Promise.all(['mine', 'theirs', 'secret'].map((service) => register(service, 'x-1')));
     await client.auth.addRole('team', ['service manage prod/mine', 'service read prod/theirs']);
     await client.auth.addUser('ann', { password: 'a long password', roles: ['team'] });

@@ -1,16 +1,16 @@
 import { expect, it } from 'vitest';
 import { SteadyRows } from '../../src/console/ui/steady-rows.js';
 
-/** A row is its key and a value. */
+/** Each row is a one-character key followed by a value. */
 const listOf = (...rows: string[]) => new SteadyRows(rows, (row) => row.charAt(0));
 
-it('changes values in place, whatever their new order is', () => {
+it('updates values in place, whatever their new order', () => {
   const list = listOf('a1', 'b1', 'c1');
   list.update(['c2', 'a1', 'b1'], false, 0);
   expect(list.rows).toEqual(['a1', 'b1', 'c2']);
 });
 
-it('puts a new row where it belongs, and marks it for 4 s', () => {
+it('inserts a new row in order and highlights it for 4 s', () => {
   const list = listOf('a1', 'c1');
   const rows = ['a1', 'b1', 'c1'];
   list.update(rows, false, 0);
@@ -19,7 +19,7 @@ it('puts a new row where it belongs, and marks it for 4 s', () => {
   expect([list.isNew('b'), list.settlesAt]).toEqual([false, undefined]);
 });
 
-it('lets no row come or go until the hand is away', () => {
+it('defers adding and removing rows until the pointer leaves', () => {
   const list = listOf('b1', 'c1');
   const rows = ['a1', 'c2', 'd1'];
   list.update(rows, true, 0);

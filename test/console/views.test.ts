@@ -28,7 +28,7 @@ describeInBrowser('the views of the console', (visit) => {
     for (const value of [markup, `${markup}2`]) await putKey(endpoint, markup, value);
   }
 
-  it('show markup as text, and axe finds nothing in them', async () => {
+  it('show markup as text and pass axe', async () => {
     await writeMarkupEverywhere();
     const page = await (await visit(cluster.endpoints)).open('/');
     const expectText = async (within: string) => {
@@ -46,7 +46,7 @@ describeInBrowser('the views of the console', (visit) => {
       [`/keys?key=${encoded}`, '.log'],
       ['/access'],
     ]) {
-      // As the button Forward does it: the page and axe are loaded once.
+      // Navigate as the Forward button does, so that the page and axe are loaded only once.
       await page.evaluate(`history.pushState(null, '', "${url}"); dispatchEvent(new PopStateEvent('popstate'))`);
       await expectText(within);
     }
@@ -55,7 +55,7 @@ describeInBrowser('the views of the console', (visit) => {
     await expectText('#found');
   });
 
-  it('find a key, and page through keys by the keyboard', async () => {
+  it('find a key and page through keys with the keyboard', async () => {
     const name = (n: number) => `/apps/k${String(n).padStart(3, '0')}`;
     await Promise.all(Array.from({ length: 110 }, (_, n) => putKey(endpoint, name(n), `value ${n}`)));
     await putKey(endpoint, Buffer.from('/apps/\xff', 'latin1'), Buffer.from([0xc0, 0xde]));

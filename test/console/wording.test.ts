@@ -1,4 +1,4 @@
-/** What the console says of states that are hard to bring about in a browser. */
+/** The console's wording for states that are hard to produce in a browser test. */
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { shellWord } from '../../src/base/shell-word.js';
@@ -47,24 +47,24 @@ it.each([
   [['upToDate', 'behind', 'upToDate', 'upToDate', 'silent'], /^n5 is unreachable.*tolerate one more failure/],
   [['upToDate', 'silent'], /^No quorum.*: n2 must come back/],
   [['upToDate', 'silent', 'silent', 'silent', 'silent'], /2 of n2, n3, n4 and n5 must come back/],
-] as const)('says of members that are %j whether the cluster is safe', (states, expected) => {
+] as const)('describes the fault tolerance of members that are %j', (states, expected) => {
   expect([clusterHeading, quorumText, faultToleranceText].map((text) => text(clusterOf(states))).join(' ')).toMatch(
     expected,
   );
 });
 
-it('promises no end of a lag that does not shrink', () => {
+it('gives no time estimate for a lag that is not shrinking', () => {
   expect(catchUpText(member(3, 'behind'), 450)).toContain('about 41 s remaining');
   expect(catchUpText(member(3, 'behind'), -20)).toContain('not catching up');
   expect(catchUpText(member(3, 'behind'), undefined)).toBe('');
 });
 
-it('makes one matter of alarms with one message', () => {
+it('groups alarms that have the same message', () => {
   const alarms = ['n1', 'n2'].map((name) => ({ kind: 'nospace', member: name, sinceMs: 1, message: 'full' }));
   expect(alarmsOf({ ...clusterOf(['upToDate']), alarms })).toMatchObject([{ title: 'Alarm “nospace” on n1 and n2' }]);
 });
 
-it('proposes a successor whose name and addresses are free', () => {
+it('suggests a replacement member with an unused name and addresses', () => {
   const members = [1, 2, 3].map((id) => member(id));
   expect(successorOf(member(2), members, '127.0.0.1')).toEqual({
     name: 'n4',
@@ -74,7 +74,7 @@ it('proposes a successor whose name and addresses are free', () => {
   expect(successorOf(member(1), members, 'fd00::4').client).toBe('[fd00::4]:7101');
 });
 
-it('has 60 marks at most, and never rounds the bad ones away', () => {
+it('draws at most 60 ticks and never rounds unhealthy instances away', () => {
   expect(Object.fromEntries(ticksOf({ instances: 12, states: { usable: 9, failing: 3 } }))).toEqual({
     failing: 3,
     usable: 9,
@@ -83,13 +83,13 @@ it('has 60 marks at most, and never rounds the bad ones away', () => {
   expect(Object.fromEntries(ticksOf({ instances: 10_000, states }))).toEqual({ failing: 1, draining: 1, usable: 58 });
 });
 
-it('tells how long ago up to a day, then the date', () => {
+it('shows a relative time for up to a day, and then the date', () => {
   const now = new Date(2026, 0, 2, 12).getTime();
   const said = [-1, 4, 23 * 60, 24 * 60, 48 * 60].map((minutes) => ago(now - minutes * 60_000, now));
   expect(said).toEqual(['just now', '4 min ago', '23 h ago', '1 Jan', '31 Dec 2025']);
 });
 
-it('quotes the words of a command so that a shell passes them on as they are', () => {
+it('quotes command arguments so that a shell passes them unchanged', () => {
   const words = [
     'prod/web',
     "it's",

@@ -1,4 +1,4 @@
-/** Bytes that are no calls, at both ports of running members, while others go on with their work. */
+/** Sends malformed bytes to both ports of running members while other clients keep working. */
 import { hash } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
@@ -42,10 +42,13 @@ afterEach(async () => {
 const portOf = (address: string) => Number(address.slice(address.lastIndexOf(':') + 1));
 const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 const emptySettings = Buffer.from('000000040000000000', 'hex');
-/** The same bytes in every run. */
+/** Deterministic pseudo-random bytes. */
 const noise = Buffer.concat(Array.from({ length: 3_000 }, (_, i) => hash('sha256', `noise ${i}`, 'buffer')));
 
-/** Sends bytes and waits until the port closes or resets the connection, or says GOAWAY: then it reads no further, and cuts the connection by and by. */
+/**
+ * Sends bytes and waits until the member closes or resets the connection, or sends GOAWAY. After GOAWAY the member
+ * stops reading and closes the connection later.
+ */
 async function throwUntilRefused(address: string, bytes: Buffer): Promise<void> {
   const socket = connect(portOf(address), '127.0.0.1');
   let heard = Buffer.alloc(0);
@@ -82,7 +85,7 @@ describe.each(['client', 'peer'] as const)('the %s port', (door) => {
     await Promise.all(Array.from({ length: 100 }, knock));
   });
 
-  it('serves others while hundreds of connections say nothing', async () => {
+  it('serves other clients while hundreds of connections are idle', async () => {
     const silent: Socket[] = [];
     cleanups.push(() => {
       for (const socket of silent) socket.destroy();
@@ -142,7 +145,7 @@ describe('a call to the client port', () => {
     },
   );
 
-  it('of 6 MB is RESOURCE_EXHAUSTED; the client of the product does not even send it', async () => {
+  it('of 6 MB is RESOURCE_EXHAUSTED, and the Quorate client does not even send it', async () => {
     const value = Buffer.alloc(6_000_000);
     const request = configService.put.request.encode({ namespace: 'big', key: 'k', value });
     for (const error of await atAll((client) => client.send(configService.put.path, request)))
@@ -155,7 +158,7 @@ describe('a call to the client port', () => {
     expect(await cluster.client().config.get('big/k')).toBeUndefined();
   });
 
-  it('of a few bytes that unpack to 64 MB is RESOURCE_EXHAUSTED', async () => {
+  it('that decompresses to 64 MB is RESOURCE_EXHAUSTED', async () => {
     const bytes = (buffer: Buffer) => buffer;
     const client = new Client(cluster.endpoints[0] ?? '', credentials.createInsecure(), {
       'grpc.default_compression_algorithm': 2,
@@ -217,7 +220,7 @@ describe('a stream to the peer port', () => {
       /a newer incarnation of this member is already connected/,
     ],
     ['without a handshake', () => ({}), /this is the peer port, which only members of a Quorate cluster can use/],
-  ])('%s is refused, and the log says why', async (_title, metadata, sentence) => {
+  ])('%s is rejected, and the reason is logged', async (_title, metadata, sentence) => {
     const { peer } = cluster.members[0] ?? { peer: '' };
     const { call, ended } = rawStream(peer, metadata(), cleanups);
     call.write(noise.subarray(0, 100));
@@ -235,7 +238,7 @@ describe('a stream to the peer port', () => {
     });
   });
 
-  it('of no method that exists is refused', async () => {
+  it('for an unknown method is rejected', async () => {
     const { peer } = cluster.members[0] ?? { peer: '' };
     const client = new ApiClient(portOf(peer));
     cleanups.push(() => client.close());

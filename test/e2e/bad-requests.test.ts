@@ -1,4 +1,7 @@
-/** Requests that a member must refuse, as docs/reference/errors.md says: with code and reason, without any change, and nobody else notices. */
+/**
+ * Invalid requests must be rejected with the code and reason in docs/reference/errors.md, without changing state or
+ * affecting other clients.
+ */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { Code, type Reason, reasons } from '../../src/base/errors.js';
 import { limits } from '../../src/base/limits.js';
@@ -35,7 +38,7 @@ const revision = async () => (await cluster.client('n1').config.listPage('kept')
 
 interface Refusal {
   readonly title: string;
-  /** Sends the request and returns what the refusal says. */
+  /** Sends the request and returns its error. */
   send(door: ApiClient): ReturnType<ApiClient['failure']>;
   readonly reason: Reason;
   readonly metadata: Readonly<Record<string, string>>;
@@ -161,7 +164,7 @@ describe.each(refusals)('$title', ({ send, reason, metadata }) => {
     before = await revision();
   });
 
-  it(`is refused by every member as ${reason}, and changes nothing`, async () => {
+  it(`is rejected by every member as ${reason} and changes nothing`, async () => {
     const errors = await Promise.all(protocols.map(send));
     for (const error of errors) {
       expect(error).toMatchObject({ code: reasons[reason], reason });
@@ -172,8 +175,8 @@ describe.each(refusals)('$title', ({ send, reason, metadata }) => {
   });
 });
 
-describe('the largest of all', () => {
-  it('are taken: a key of 512 characters, a value of 1 MiB, 128 changes', async () => {
+describe('requests at the size limits', () => {
+  it('are accepted: a 512-character key, a 1 MiB value and 128 changes', async () => {
     const client = cluster.client();
     const big = Buffer.alloc(limits.configValueBytes, 1);
     await client.config.put({ namespace: 'kept', key: 'k'.repeat(limits.configKeyLength) }, big);
@@ -185,7 +188,7 @@ describe('the largest of all', () => {
 });
 
 describe('a revision', () => {
-  it('in the future is refused in a watch and in a compaction', async () => {
+  it('in the future is rejected in a watch and in a compaction', async () => {
     const current = await revision();
     const metadata = { revision: String(current + far), current: String(current) };
     const compacted = await Promise.all(
@@ -199,7 +202,7 @@ describe('a revision', () => {
       expect(error).toMatchObject({ code: Code.OUT_OF_RANGE, reason: 'REVISION_IN_FUTURE', metadata });
   });
 
-  it('in the future that a read waits for ends it at its deadline, with a sentence that names the revision', async () => {
+  it('in the future makes a read time out with a message that names the revision', async () => {
     const read = { consistency: Consistency.SERIALIZABLE, minRevision: far };
     const errors = await Promise.all(protocols.map((door) => door.failureWithin(1_000, get, { ...doc, read })));
     for (const error of errors) {
@@ -208,12 +211,12 @@ describe('a revision', () => {
     }
   });
 
-  it('that is compacted is refused in a compaction and in the next page of a list; a watch gets a marked new state', async () => {
+  it("that is compacted fails a compaction and a list's next page, and makes a watch resync", async () => {
     const [door] = protocols as [ApiClient];
     const client = cluster.client();
     await client.config.publish(changes(3).map(({ key }) => ({ name: `paged/${key}`, put: 'x' })));
     const page = await client.config.listPage('paged', { pageSize: 1 });
-    // A watch may begin at the compacted revision itself, so that there must be one between.
+    // A watch may start exactly at the compacted revision, so one more revision is needed in between.
     for (const value of ['z', 'y']) await client.config.put('paged/k0', value);
     const { compactedRevision } = await client.cluster.compact();
     expect(compactedRevision).toBeGreaterThan(page.revision);
@@ -231,8 +234,8 @@ describe('a revision', () => {
   });
 });
 
-describe('a lease that is gone', () => {
-  it('is told to who keeps it alive, and the stream goes on', async () => {
+describe('an unknown lease', () => {
+  it('is reported on the keep-alive stream, which stays open', async () => {
     const { lease } = await cluster.client().registry.grant(instance, { ttlMs: 60_000 });
     const [door] = protocols as [ApiClient];
     const stream = door.bidi(registry.keepAlive);

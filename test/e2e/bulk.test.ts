@@ -1,4 +1,4 @@
-/** Bulk writes to real members that die: every operation is applied once, in order. */
+/** Bulk writes to real members that get killed. Every operation must be applied exactly once, in order. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { kvService } from '../../src/wire/proto/gen/etcd.js';
 import { Wire } from '../protocols/etcd/wire.js';
@@ -19,7 +19,7 @@ describe('bulk writes', { timeout: 120_000 }, () => {
     await cluster.stop();
   });
 
-  /** Key, value and how often it was written. */
+  /** Returns each key with its value and version. */
   async function stored(member: string): Promise<{ key: string; value: string; version: number }[]> {
     const wire = new Wire(member);
     wires.push(wire);
@@ -46,7 +46,7 @@ describe('bulk writes', { timeout: 120_000 }, () => {
     }
     expect(await bulk.end()).toMatchObject({ number: total, refused: 0 });
     expect(acknowledged).toEqual([...acknowledged].sort((a, b) => a - b));
-    // The member that was killed last is back when all are equal.
+    // Equal states imply that the last killed member is back.
     await expectEqualStates(cluster);
     const found = await stored(cluster.endpoints[0] ?? '');
     expect(found).toHaveLength(keys);
@@ -56,7 +56,7 @@ describe('bulk writes', { timeout: 120_000 }, () => {
     }
   });
 
-  it('go on elsewhere when their member stops in order, and tell refusals by number all the same', async () => {
+  it('fail over when their member shuts down, and still report rejections by number', async () => {
     const total = 20_000;
     const [first = '', second = ''] = await followersFirst();
     const refused: number[] = [];

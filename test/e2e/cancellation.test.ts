@@ -1,4 +1,4 @@
-/** Callers that go away in the middle: the member forgets them. */
+/** A member must clean up after clients that disappear mid-request. */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { status } from '@grpc/grpc-js';
@@ -12,7 +12,7 @@ import { until } from '../support/until.js';
 const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
 const each = 50;
 
-describe('watches of callers that go away', () => {
+describe('watches of departed clients', () => {
   let cluster: TestCluster;
   let local: QuorateClient;
   beforeAll(async () => {
@@ -23,7 +23,7 @@ describe('watches of callers that go away', () => {
 
   const watchers = async () => (await local.cluster.status()).watchers;
 
-  /** Opens watches of both kinds at one member through one connection, and waits until the member counts them. */
+  /** Opens config and registry watches on one connection, and waits until the member counts them. */
   async function opened(deadlineMs?: number) {
     const door = new ApiClient(Number(cluster.endpoints[0]?.split(':')[1]));
     const options = deadlineMs === undefined ? {} : { deadline: Date.now() + deadlineMs };
@@ -39,7 +39,7 @@ describe('watches of callers that go away', () => {
 
   const forgotten = () => until('the member has forgotten them', async () => (await watchers()) === 0);
 
-  it('by cancelling are forgotten', async () => {
+  it('are removed after a cancel', async () => {
     const { door, streams, ends } = await opened();
     for (const stream of streams) stream.cancel();
     for (const { error } of await Promise.all(ends)) expect(error?.code).toBe(status.CANCELLED);
@@ -47,7 +47,7 @@ describe('watches of callers that go away', () => {
     door.close();
   });
 
-  it('by dying are forgotten', async () => {
+  it('are removed after the client process dies', async () => {
     const args = [main, 'config', 'watch', 'gone', '--endpoints', cluster.endpoints[0] ?? ''];
     const children = [1, 2, 3].map(() => spawn(process.execPath, args, { stdio: 'ignore' }));
     try {
@@ -58,7 +58,7 @@ describe('watches of callers that go away', () => {
     await forgotten();
   });
 
-  it('by their deadline are forgotten', async () => {
+  it('are removed after their deadline', async () => {
     const { door, ends } = await opened(5_000);
     for (const { error } of await Promise.all(ends)) expect(error?.code).toBe(status.DEADLINE_EXCEEDED);
     await forgotten();

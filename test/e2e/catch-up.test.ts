@@ -4,7 +4,7 @@ import { expectEqualStates } from '../support/equal-states.js';
 import { until } from '../support/until.js';
 import { writeMany } from '../support/write-many.js';
 
-describe('a member that was away', () => {
+describe('a member that was down', () => {
   let cluster: TestCluster;
   beforeEach(async () => {
     cluster = await TestCluster.start({ settings: 'retention: { log: 1MiB }' });
@@ -19,11 +19,11 @@ describe('a member that was away', () => {
     await expectEqualStates(cluster);
   });
 
-  it('catches up by an image while writes go on, when the log it needs is trimmed', async () => {
+  it('catches up from a Raft snapshot under write load if the log was truncated', async () => {
     const away = cluster.others(await cluster.leader())[0] as string;
     await cluster.kill(away);
     const writer = cluster.client(...cluster.others(away));
-    // The log is cut in steps of 8 to 14 MiB, as large entries fall.
+    // The log is truncated in steps of 8 to 14 MiB, depending on entry sizes.
     await writeMany(writer, { count: 1_200, bytes: 16_000 });
     await until('the log is trimmed', async () => (await writer.cluster.status()).firstIndex > 1);
     cluster.boot(away);
@@ -33,7 +33,7 @@ describe('a member that was away', () => {
     await expectEqualStates(cluster);
   });
 
-  it('comes back with an empty directory, and does not vote before it has caught up', async () => {
+  it('restarts with an empty directory and does not vote before it has caught up', async () => {
     await writeMany(cluster.client(), { count: 200, bytes: 100 });
     const lost = cluster.others(await cluster.leader())[0] as string;
     await cluster.kill(lost);
@@ -44,7 +44,7 @@ describe('a member that was away', () => {
     await until('it is a full member again', async () => !(await cluster.client(lost).cluster.status()).recovering);
     const leader = await cluster.leader();
     await cluster.kill(leader);
-    // The survivors, one of them the member that was lost, still make a quorum.
+    // The survivors, including the recovered member, still form a quorum.
     await cluster.client(...cluster.others(leader)).config.put('test/after', 'x');
     expect(await cluster.leader()).not.toBe(leader);
   });

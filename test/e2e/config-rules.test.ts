@@ -1,4 +1,4 @@
-/** Schemas and layers, changed on two members at once. */
+/** Concurrent changes to schemas and layers through two members. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { ConfigClient } from '../../src/client/index.js';
 import { said } from '../server/config/ruled-member.js';
@@ -26,7 +26,7 @@ async function reasons(...calls: Promise<unknown>[]): Promise<string[]> {
   return (await Promise.all(calls.map(said))).map((answer) => answer.replace(/:.*/, '')).sort();
 }
 
-it('of a document and a schema that refuses it, one comes into force', async () => {
+it('only one of a document and a conflicting schema takes effect', async () => {
   for (let i = 0; i < 10; i++) {
     const [writer, ruler] = i % 2 === 0 ? [one, other] : [other, one];
     const name = `prod/race${i}`;
@@ -37,7 +37,7 @@ it('of a document and a schema that refuses it, one comes into force', async () 
   }
 });
 
-it('every result of two layers is that of one order, and half of a cycle is refused', async () => {
+it('concurrent layer changes are serialized, and one half of a cycle is rejected', async () => {
   for (let i = 1; i <= 10; i++) await Promise.all([one.put('prod/a', { a: i }), other.put('prod/b', { b: i })]);
   const history = await one.history('prod/app');
   const sums = history.map((each) => each.json() as { a: number; b: number }).map(({ a, b }) => a + b);
@@ -48,7 +48,7 @@ it('every result of two layers is that of one order, and half of a cycle is refu
   ).toEqual(['LAYER_CYCLE', 'ok']);
 });
 
-it('a leader that was killed knows schemas and layers when it is back', async () => {
+it('a killed leader still enforces schemas and layers after a restart', async () => {
   const leader = await cluster.leader();
   await cluster.kill(leader);
   cluster.boot(leader);

@@ -1,4 +1,4 @@
-/** A member that may open few files, and more connections than it has room for. */
+/** A member with a low open file limit and more connections than it can hold. */
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { connect, type Socket } from 'node:net';
@@ -21,7 +21,7 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-/** Connections that say nothing, or only `first`. */
+/** Opens connections that send nothing, or only `first`. */
 async function connectIdle(address: string, count: number, first = ''): Promise<void> {
   const [host, port] = address.split(':') as [string, string];
   const connected = Array.from({ length: count }, () => {
@@ -39,7 +39,7 @@ async function connectIdle(address: string, count: number, first = ''): Promise<
   await Promise.all(connected);
 }
 
-/** Over a connection of its own: fetch() may wait for ever for one that was closed as soon as it was there. */
+/** Fetches a page over a new connection. fetch() can hang on a connection that is closed right after it is accepted. */
 async function pageOf(url: string): Promise<string> {
   const request = get(url, { agent: false, timeout: 5_000 });
   request.once('timeout', () => request.destroy(new Error('no answer')));
@@ -49,20 +49,20 @@ async function pageOf(url: string): Promise<string> {
 }
 
 async function metric(name: string): Promise<number> {
-  // Among hundreds that come at once it may have to make way before it is heard, and ask again.
+  // During a flood this connection may be evicted before its request is read, so retry.
   const page = await until('the metrics are there', async () => {
     return await pageOf(`http://${member.client}/metrics`).catch(() => undefined);
   });
   return Number(new RegExp(`^${name.replaceAll(/[{}]/g, '\\$&')} (\\S+)$`, 'm').exec(page)?.[1]);
 }
 
-it('says at its start that there are few files', () => {
+it('warns at startup about a low open file limit', () => {
   expect(cluster.output('n1')).toMatch(
     /the open file limit is only 256, which allows 96 client connections.*ulimit -n/,
   );
 });
 
-it('goes on with 300 idle connections to each of its ports, and serves who works', async () => {
+it('keeps serving active clients with 300 idle connections to each port', async () => {
   const client = cluster.client();
   await client.config.put('app/before', '1');
   const view = client.config.view({ namespace: 'app' });
@@ -78,7 +78,7 @@ it('goes on with 300 idle connections to each of its ports, and serves who works
   for (const [number, [address, first]] of floods.entries()) {
     await connectIdle(address, 300, first);
     await client.config.put(`app/${number}`, '1');
-    // One that comes now gets in, too: it asks for something.
+    // A new client gets in too, because it sends a request.
     await cluster.client().config.put(`app/new-${number}`, '1');
   }
   await until('the watch has told everything', () => view.current.has('new-3'));

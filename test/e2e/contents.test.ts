@@ -1,4 +1,4 @@
-/** Real members that hold different things, and stops while somebody reads all of what one holds. */
+/** Divergence between real members, and shutdown while a member's state is being hashed. */
 import { crc32 } from 'node:zlib';
 import { afterEach, expect, it } from 'vitest';
 import { ExitCode } from '../../src/base/errors.js';
@@ -13,7 +13,7 @@ const marker = 'a value that is easy to find';
 let cluster: TestCluster;
 afterEach(() => cluster.stop());
 
-/** Changes a value on the disk of a member that is stopped, with the right checksum. */
+/** Modifies a value on a stopped member's disk and fixes up its checksum. */
 async function tamper(directory: string): Promise<void> {
   await withRaw(directory, async (db) => {
     for await (const [key, stored] of db.iterator({ gte: Buffer.from('M'), lt: Buffer.from('N') })) {
@@ -30,7 +30,7 @@ async function tamper(directory: string): Promise<void> {
   });
 }
 
-it('a value that was changed on the disk of one is found, and healed the way the alarm says', async () => {
+it("a value modified on one member's disk is detected, and repaired by following the alarm", async () => {
   cluster = await TestCluster.start({ limits: { comparePauseMs: 1_000 } });
   const odd = cluster.others(await cluster.leader())[0] as string;
   const client = cluster.client();
@@ -46,7 +46,7 @@ it('a value that was changed on the disk of one is found, and healed the way the
     await until('everybody tells of it', async () => (await alarmsOf(name)).some(({ member }) => member === odd));
   const readyz = async () => (await fetch(`http://${cluster.member(odd).client}/readyz`)).status;
   expect(await readyz()).toBe(503);
-  // Its callers are served by the others.
+  // The other members serve the diverged member's clients.
   expect((await cluster.client().config.get('many/key-1'))?.text()).toContain(marker);
   await cluster.signal(odd, 'SIGTERM');
   await cluster.removeData(odd);
@@ -55,7 +55,7 @@ it('a value that was changed on the disk of one is found, and healed the way the
   await until('it is ready', async () => (await readyz()) === 200);
 }, 180_000);
 
-it('a member stops with exit code 0 though the hash of its state is being computed', async () => {
+it('a member exits with 0 while its state hash is being computed', async () => {
   cluster = await TestCluster.start({ members: 1 });
   const { name } = cluster.members[0] ?? { name: '' };
   const client = cluster.client();

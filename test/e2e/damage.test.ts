@@ -1,4 +1,7 @@
-/** Bytes of a running cluster that change on the disk: never served, named in one sentence, and healed the way the sentence says. */
+/**
+ * Disk corruption in a running cluster must never be served, must produce one clear error, and must be repairable as
+ * that error says.
+ */
 import { open, readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -25,7 +28,7 @@ describe('a flipped byte', () => {
   });
   afterEach(() => cluster.stop());
 
-  /** Flips a bit of a value (or of all) in the member's files of this kind. */
+  /** Flips a bit in one value, or in all, in the member's files with this extension. */
   async function flip(extension: 'log' | 'ldb', all = false): Promise<void> {
     const directory = cluster.dataDirectory(follower);
     let flipped = 0;
@@ -48,14 +51,14 @@ describe('a flipped byte', () => {
 
   const othersThan = (member: string) => cluster.others(member).map((name) => cluster.client(name));
 
-  /** A restart turns the log file into a table. */
+  /** Restarts the member, which makes LevelDB convert its log file into a table. */
   async function restart(): Promise<void> {
     expect(await cluster.signal(follower, 'SIGTERM')).toBe(ExitCode.OK);
     cluster.boot(follower);
     await expectEqualStates(cluster);
   }
 
-  /** It begins anew by itself, also under load, and what was damaged is kept. */
+  /** Asserts that the member recovers automatically, even under load, and keeps the corrupt directory. */
   async function expectRecovery(load?: Workload): Promise<void> {
     const aside = `${cluster.dataDirectory(follower)}.damaged`;
     const saysSo = () => cluster.output(follower).includes(`moved the data directory to ${aside}`);
@@ -69,7 +72,7 @@ describe('a flipped byte', () => {
       expect((await local.config.get(`many/key-${i}`, { version: 1 }))?.text()).toBe(`${i} is ${marker} `.repeat(20));
   }
 
-  it('in a table is found when the member starts', async () => {
+  it('in a table is detected at startup', async () => {
     await restart();
     expect(await cluster.signal(follower, 'SIGTERM')).toBe(ExitCode.OK);
     await flip('ldb');
@@ -80,7 +83,7 @@ describe('a flipped byte', () => {
     expect(await load.violations(cluster.client(follower))).toEqual([]);
   });
 
-  it('in a write-ahead log costs what follows it, which the others have', async () => {
+  it('in a write-ahead log loses the later entries, which are restored from the other members', async () => {
     expect(await cluster.signal(follower, 'SIGTERM')).toBe(ExitCode.OK);
     await flip('log');
     const load = new Workload(othersThan(follower), 2);
@@ -94,7 +97,7 @@ describe('a flipped byte', () => {
     expect(await load.violations(cluster.client(follower))).toEqual([]);
   });
 
-  it('under a running member ends it at the read that meets it, and another member answers', async () => {
+  it('stops a running member on the first read that hits it, and another member responds', async () => {
     const client = cluster.client();
     const first = await client.config.listPage('many', { pageSize: 1 });
     for (let i = 0; i < 100; i++) await client.config.put(`many/key-${i}`, 'new');
@@ -102,13 +105,13 @@ describe('a flipped byte', () => {
     await flip('ldb', true);
     const printed = cluster.output(follower).length;
 
-    // The newest values are in memory; the state in which the first page was read is not.
+    // The latest values are in memory, but the revision of the first page must be read from disk.
     const pageToken = first.nextPageToken ?? '';
     const address = cluster.members.find(({ name }) => name === follower)?.client ?? '';
     const door = new ApiClient(Number(address.split(':')[1]));
     const error = await door.failure(configService.list, { namespace: 'many', pageToken });
     door.close();
-    // MEMBER_STOPPING, unless the process is gone before the answer.
+    // The reason is MEMBER_STOPPING, unless the process exits before it responds.
     expect(error.code).toBe(Code.UNAVAILABLE);
     const { documents } = await cluster.client().config.listPage('many', { pageToken });
     expect(documents.map(({ key }) => key)).toHaveLength(99);
@@ -122,7 +125,7 @@ describe('a flipped byte', () => {
 });
 
 describe('a data directory that is deleted under a running member', () => {
-  it('stops the member, and it comes back from the others', async () => {
+  it('stops the member, which then recovers from the others', async () => {
     const cluster = await TestCluster.start();
     try {
       const lost = cluster.others(await cluster.leader())[0] as string;

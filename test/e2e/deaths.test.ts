@@ -1,4 +1,4 @@
-/** How soon consumers hear of instances whose owner died without a word, with the timers that members have by default. */
+/** How quickly consumers learn of instances whose owner crashed, with the default timers. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Health } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
@@ -7,7 +7,7 @@ import { ProviderProcess } from '../support/provider-process.js';
 import { until } from '../support/until.js';
 
 const ttlMs = 2_000;
-/** What members may take beyond the TTL. */
+/** The delay allowed beyond the TTL. */
 const graceMs = 1_000;
 
 describe('an instance whose owner is killed', () => {
@@ -29,7 +29,7 @@ describe('an instance whose owner is killed', () => {
     return provider;
   }
 
-  it('is gone from every view, watch and selection of every member within its TTL and a second', async () => {
+  it('disappears from every view, watch and selection on every member within its TTL plus one second', async () => {
     const [dies] = await Promise.all([provide('dies'), provide('lives')]);
     const healths: readonly Health[] = ['PASSING'];
     for (const { name } of cluster.members) {
@@ -41,7 +41,7 @@ describe('an instance whose owner is killed', () => {
       );
     }
     for (const { looks } of onlookers) await until('it is listed', () => Object.hasOwn(looks.at(-1) ?? {}, 'dies'));
-    // What it renewed last counts from before this.
+    // The last renewal happened before this point.
     const start = performance.now();
     await dies.kill();
     const heard = await Promise.all(

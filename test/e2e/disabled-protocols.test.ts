@@ -1,4 +1,4 @@
-/** A cluster in which one member has every optional protocol switched off. */
+/** A cluster in which one member has every optional protocol disabled. */
 import { Resolver } from 'node:dns/promises';
 import { appendFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -9,7 +9,7 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.stop());
 
-/** The ports of all instances that a member tells of, in order; or the code of the failure. */
+/** Returns the sorted ports that a member resolves for the service, or the error code. */
 async function portsAt(member: string): Promise<string> {
   const resolver = new Resolver({ timeout: 1_000, tries: 2 });
   resolver.setServers([cluster.member(member).dns ?? '']);
@@ -24,7 +24,7 @@ async function portsAt(member: string): Promise<string> {
   }
 }
 
-it('every member tells resolvers of what is registered, also without a leader, and a stopped one nothing', async () => {
+it('every running member resolves registered instances, even without a leader', async () => {
   const { registry } = cluster.client();
   for (const port of [5_001, 5_002])
     await registry.grant(
@@ -44,7 +44,7 @@ it('every member tells resolvers of what is registered, also without a leader, a
   for (const name of others) expect(await cluster.signal(name, 'SIGTERM')).toBe(0);
   expect(await portsAt(last)).toBe('5002');
   expect(await portsAt(others[0] ?? '')).toMatch(/ECONNREFUSED|ETIMEOUT/);
-  // Once it was away it knows no longer whether it is up to date.
+  // After a restart without a quorum, the member cannot confirm that it is up to date.
   await cluster.kill(last);
   cluster.boot(last);
   await until('it is up again', async () => (await portsAt(last)) === 'ESERVFAIL');

@@ -17,21 +17,21 @@ describe('a drain', () => {
 
   const compute = (id: string) => ({ namespace: 'prod', service: 'compute', id, address: '127.0.0.1', port: 5_000 });
 
-  /** A client that begins with the first member. */
+  /** Returns a client that connects to the first member first. */
   function ofFirst(): QuorateClient {
     const client = connect({ endpoints: cluster.endpoints, random: () => 0 });
     clients.push(client);
     return client;
   }
 
-  /** A subscriber that has seen the instances and acts by nothing before it is asked to. */
+  /** Returns a subscriber that has read the snapshot and acknowledges nothing until it reads again. */
   async function hesitant(client: QuorateClient, subscriber: string) {
     const watch = client.registry.watch({ namespace: 'prod', services: ['compute'], subscriber });
     await watch.next();
     return watch;
   }
 
-  it('is over when the subscribers of all members act by it, and not before', async () => {
+  it('completes only when the subscribers on all members have acknowledged it', async () => {
     const { registry } = cluster.client();
     await registry.grant(compute('a'), { ttlMs: 60_000 });
     const views = await Promise.all(
@@ -52,7 +52,7 @@ describe('a drain', () => {
     const { value } = await watch.next();
     expect(value).toMatchObject({ kind: 'changes', updated: [{ id: 'a', status: 'DRAINING' }] });
     for (const view of views) await until('all views show it', () => view.current.get('a')?.status === 'DRAINING');
-    // Another linearizable round through all of it: the drain has had its chance.
+    // A linearizable read gives the drain time to complete, if it wrongly would.
     await registry.listInstances('prod', 'compute');
     expect(over).toBe(false);
     const next = watch.next();

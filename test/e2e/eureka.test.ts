@@ -1,4 +1,4 @@
-/** eureka-js-client on a real cluster, beside clients of the other protocols. */
+/** Tests eureka-js-client on a real cluster, alongside clients of the other protocols. */
 import { Resolver } from 'node:dns/promises';
 import { promisify } from 'node:util';
 import { Eureka } from 'eureka-js-client';
@@ -32,7 +32,7 @@ async function startClient(app: string, members: readonly string[], shouldUseDel
   return { stop, finds: (other: string) => client.getInstancesByAppId(other).map(({ instanceId }) => instanceId) };
 }
 
-it('native, Consul, DNS and Eureka clients see the same', async () => {
+it('native, Consul, DNS and Eureka clients see the same instances', async () => {
   const { registry } = cluster.client();
   const { client, dns = '' } = cluster.member('n2');
   const [eureka, consul, resolver] = [restOf('n1'), new Rest(`http://${client}/v1/`), new Resolver()];
@@ -56,10 +56,10 @@ it('native, Consul, DNS and Eureka clients see the same', async () => {
   await soon(usablePorts).toEqual(Array(4).fill('1'));
 });
 
-it('eureka-js-client registers, discovers, outlives the leader and deregisters', async () => {
+it('eureka-js-client registers, discovers, survives a leader failure and deregisters', async () => {
   const leader = await cluster.leader();
   const [follower = '', other = ''] = cluster.others(leader);
-  // A heartbeat of its own that arrives after its cancel would register it again.
+  // A long heartbeat interval, because a heartbeat that arrives after the cancel would register the client again.
   const web = await startClient('web', [leader, follower], false, 30_000);
   const shop = await startClient('shop', [leader, other], true);
   await soon(() => [web.finds('shop'), shop.finds('web')]).toEqual([['h1:shop:8080'], ['h1:web:8080']]);

@@ -4,7 +4,7 @@ import { expectEqualStates } from '../support/equal-states.js';
 import { until } from '../support/until.js';
 import { Workload } from '../support/workload.js';
 
-describe('fifty callers while the leader goes away', () => {
+describe('with fifty concurrent writers, when the leader', () => {
   let cluster: TestCluster;
   beforeEach(async () => {
     cluster = await TestCluster.start();
@@ -27,19 +27,19 @@ describe('fifty callers while the leader goes away', () => {
     return load;
   }
 
-  it('is killed: no call fails, every acknowledged write is there once', async () => {
+  it('is killed, no request fails and every acknowledged write is applied once', async () => {
     const load = await writeWhile((leader) => cluster.kill(leader));
     expect(load.failures).toEqual([]);
   });
 
-  it('is stopped gracefully: no call fails, every acknowledged write is there once', async () => {
+  it('is stopped gracefully, no request fails and every acknowledged write is applied once', async () => {
     const load = await writeWhile(async (leader) => {
       expect(await cluster.signal(leader, 'SIGTERM')).toBe(0);
     });
     expect(load.failures).toEqual([]);
   });
 
-  it('is killed and all others too: every acknowledged write is there after the restart, and all members are equal', async () => {
+  it('and all other members are killed, every acknowledged write survives and the members agree', async () => {
     const load = new Workload(
       cluster.members.map(({ name }) => cluster.client(name)),
       50,

@@ -80,7 +80,7 @@ it('has a fault to inject for every task', () => {
   expect(Object.keys({ ...background, ...atStart, ...serving }).sort()).toEqual([...taskNames].sort());
 });
 
-describe('an exception at the edge', () => {
+describe('an exception inside a fault boundary', () => {
   it('in a background task leaves the member serving, and is reported until the task recovers', async () => {
     const settings = `eureka: { peers: [http://127.0.0.1:${await freePort()}/eureka/] }\nretention: { deletedDocuments: 1m }`;
     const { cluster, client, address, http, resolves, register, untilFailing } = await member(
@@ -123,7 +123,7 @@ describe('an exception at the edge', () => {
     );
   });
 
-  it('while the member starts is retried', async () => {
+  it('during member startup is retried', async () => {
     const failing = [...Object.values(atStart), snapshots];
     const settings = 'snapshots: { directory: backups, every: 1h, keep: 1 }';
     const { cluster, client, resolves, register, untilFailing } = await member(failing, { settings, failing });

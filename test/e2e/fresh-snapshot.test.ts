@@ -1,4 +1,4 @@
-/** A backup that is taken right after a write holds it. */
+/** A backup taken right after a write must contain that write. */
 import path from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { writeSnapshot } from '../../src/member/backup/write.js';
@@ -16,7 +16,7 @@ async function revisionSavedAt(name: string): Promise<number> {
   return (await writeSnapshot(file, cluster.pinned(name).cluster.snapshot(), metadata)).state.revision;
 }
 
-it('at every member', async () => {
+it('a backup from any member contains the latest write', async () => {
   const writer = cluster.pinned(await cluster.leader());
   for (let round = 0; round < 3; round++)
     for (const { name } of cluster.members) {
@@ -25,7 +25,7 @@ it('at every member', async () => {
     }
 });
 
-it('and at the last one that is left', async () => {
+it('a backup from the last surviving member contains the latest write', async () => {
   const leader = await cluster.leader();
   const { revision } = await cluster.pinned(leader).config.put('last/word', 'of all');
   await Promise.all(cluster.others(leader).map((name) => cluster.kill(name)));

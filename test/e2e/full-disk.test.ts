@@ -1,4 +1,4 @@
-/** A member whose disk is full, on a small file system of its own. */
+/** A member whose data directory is on a small tmpfs that fills up. */
 import { execFile } from 'node:child_process';
 import { mkdir, mkdtemp, rmdir } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -49,7 +49,7 @@ describe.skipIf(!mountable)('a full disk', () => {
   });
 
   it.each(['a follower', 'the leader'])(
-    'of %s stops it with one sentence; the others go on, and with more room it comes back',
+    'stops %s with one error while the others continue, and it recovers with more space',
     async (role) => {
       const client = cluster.client();
       const others = cluster.client(...cluster.others(victim));

@@ -1,4 +1,4 @@
-/** The guard of services: what their consumers see when most instances are cut off at once, and that nothing else sets it off. */
+/** Self-preservation: what consumers see when most instances are cut off at once, and that nothing else triggers it. */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { GuardSettings } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
@@ -7,7 +7,7 @@ import { ProviderProcess } from '../support/provider-process.js';
 import { until } from '../support/until.js';
 
 const ttlMs = 1_500;
-/** As by default, but for a shorter window. */
+/** The default settings, with a shorter window. */
 const guard: GuardSettings = { windowMs: 2_000 };
 
 const ids = (count: number, prefix = 'i') => Array.from({ length: count }, (_, i) => `${prefix}${i}`);
@@ -20,7 +20,7 @@ const instance = (service: string, id: string) => ({
 });
 const passing = (...named: readonly string[]): Looked => Object.fromEntries(named.map((id) => [id, 'PASSING']));
 
-describe('the guard', () => {
+describe('self-preservation', () => {
   let cluster: TestCluster;
   const providers: ProviderProcess[] = [];
   const onlookers: Onlooker[] = [];
@@ -39,7 +39,7 @@ describe('the guard', () => {
     return provider;
   }
 
-  /** A view and a watch, at different members. */
+  /** Starts a view and a watch on different members. */
   async function consumers(service: string): Promise<readonly Onlooker[]> {
     const started = [
       await ViewingOnlooker.of(cluster.pinned('n1'), service),
@@ -50,7 +50,7 @@ describe('the guard', () => {
     return started;
   }
 
-  /** Ten instances, six of them in one process. */
+  /** Starts ten instances, six of them in one process. */
   async function service(name: string) {
     const { registry } = cluster.client();
     await registry.putService('prod', name, { guard });
@@ -63,7 +63,7 @@ describe('the guard', () => {
     ...Object.fromEntries(ids(6, 'cut').map((id) => [id, 'SUSPECT'])),
   };
 
-  it('keeps six of ten that are cut off at once in the lists as SUSPECT, until they are back', async () => {
+  it('lists six of ten instances that are cut off at once as SUSPECT until they return', async () => {
     const { six, all, watching } = await service('paused');
     const { registry } = cluster.client();
     for (const { now } of watching) expect(now).toEqual(all);
@@ -71,7 +71,7 @@ describe('the guard', () => {
     for (const each of watching) {
       await until('the six are suspect', () => suspectsOf(each.now) === 6);
       expect(each.now).toEqual(sixSuspect);
-      // Up to half may leave before it is known that they do not go by themselves.
+      // Up to half may be removed before the mass expiry is detected.
       expect(each.fewest).toBeGreaterThanOrEqual(5);
     }
     const { healths, ended, guardingSinceMs } = await registry.getService('prod', 'paused');
@@ -87,7 +87,7 @@ describe('the guard', () => {
     expect(await registry.getService('prod', 'paused')).toMatchObject({ ended: 0, guardingSinceMs: undefined });
   });
 
-  it('does so for killed owners too, and lets go of them at once when it is switched off', async () => {
+  it('also keeps the instances of killed owners, and releases them as soon as it is disabled', async () => {
     const { six, watching } = await service('killed');
     await six.kill();
     for (const each of watching) {
@@ -102,7 +102,7 @@ describe('the guard', () => {
     }
   });
 
-  it('is not set off by a roll-out that registers new ones and deregisters old ones, nor by all deregistering', async () => {
+  it('is not triggered by a rolling deployment, or by all instances deregistering', async () => {
     const { registry } = cluster.client();
     await registry.putService('prod', 'rolled', { guard });
     const running = [];
@@ -124,11 +124,11 @@ describe('the guard', () => {
     expect(await registry.getService('prod', 'rolled')).toMatchObject({ healths: {}, ended: 0 });
   });
 
-  it('is not set off by a roll-out whose old instances die one by one, more than a window apart', async () => {
+  it('is not triggered when old instances expire one by one, more than a window apart', async () => {
     const { registry } = cluster.client();
     await registry.putService('prod', 'dying', { guard: { windowMs: 1_000 } });
     const watching = await consumers('dying');
-    // The nth lives n + 1 times 1.5 s: nobody keeps it alive.
+    // Nothing renews these leases, so the nth instance lives for (n + 1) × 1.5 s.
     const old = ids(5, 'old');
     await Promise.all(old.map((id, i) => registry.grant(instance('dying', id), { ttlMs: 1_500 * (i + 1) })));
     const successors = ids(5, 'new');
@@ -143,7 +143,7 @@ describe('the guard', () => {
     }
   });
 
-  it('does nothing where it is off', async () => {
+  it('does nothing if it is disabled', async () => {
     const { registry } = cluster.client();
     await registry.putService('prod', 'off', { guard: { off: true } });
     await Promise.all(ids(5).map((id) => registry.grant(instance('off', id), { ttlMs: 1_000 })));

@@ -1,4 +1,4 @@
-/** Health checks of a real cluster: how soon a sick instance is known, that a flapping one is not believed, and that checks outlive the member that runs them. */
+/** Health checks in a real cluster: detection time, flap suppression, and failover when the checking member dies. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -11,10 +11,10 @@ import { ownerOf } from '../../src/server/registry/checks/ownership.js';
 import { TestCluster } from '../support/cluster.js';
 import { until } from '../support/until.js';
 
-/** How an instance meets its nth probe: with a status, or not at all. */
+/** Returns an instance's response to its nth probe: an HTTP status, or none. */
 type Answer = (knock: number) => number | 'silence';
 
-/** An instance that answers as it is told, and counts who knocks. */
+/** An instance with a configurable response that counts its probes. */
 class Endpoint {
   knocks = 0;
   answer: Answer = () => 200;
@@ -30,7 +30,7 @@ class Endpoint {
     this.port = (this.server.address() as AddressInfo).port;
   }
 
-  /** Its process is gone: connections are refused. */
+  /** Simulates a dead process by refusing connections. */
   async down(): Promise<void> {
     if (!this.server.listening) return;
     this.server.close();
@@ -67,7 +67,7 @@ describe('health checks', () => {
     await cluster.client().registry.grant(instance, { ttlMs: 600_000 });
   }
 
-  /** Every health that a consumer sees an instance in, one after the other. */
+  /** Records the sequence of health states that a consumer sees for an instance. */
   async function follow(service: string, id: string): Promise<{ seen: Health[]; now: () => Instance | undefined }> {
     const seen: Health[] = [];
     const view = cluster.client().registry.view('prod', service);
@@ -98,7 +98,7 @@ describe('health checks', () => {
       },
       /: returned HTTP 503$/,
     ],
-  ] as const)('find an instance that %s within fall × interval + timeout + 1 s', async (what, fails, reason) => {
+  ] as const)('detect an instance that %s within fall × interval + timeout + 1 s', async (what, fails, reason) => {
     const sick = await endpoint();
     const service = what.replaceAll(' ', '-');
     await register(service, 'sick', sick.port);
@@ -112,7 +112,7 @@ describe('health checks', () => {
     expect(now()?.healthReason).toMatch(reason);
   });
 
-  it('do not believe an instance that is up and down with every probe, and never change faster than the thresholds', async () => {
+  it('ignore an instance that flaps on every probe, and never change faster than the thresholds allow', async () => {
     const flapping = await endpoint();
     flapping.answer = (knock) => (knock % 2 === 0 ? 200 : 503);
     await register('flapping', 'one', flapping.port);
@@ -127,7 +127,7 @@ describe('health checks', () => {
     expect(changes.length).toBeLessThanOrEqual(7);
   });
 
-  it('are run by one member each, and by another one when that is killed', async () => {
+  it('run on one member each, and move to another when that member is killed', async () => {
     const members = cluster.members.map(({ name }) => memberIdOf('test', name));
     const leader = await cluster.leader();
     const victims = [leader, ...cluster.others(leader)].slice(0, 2);

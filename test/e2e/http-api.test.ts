@@ -1,4 +1,4 @@
-/** What one member tells over HTTP of all members. The tests share a cluster, which the last one breaks. */
+/** Cluster-wide information from one member's HTTP API. The tests share a cluster, which the last test breaks. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import * as z from 'zod';
 import { TestCluster } from '../support/cluster.js';
@@ -13,7 +13,7 @@ afterAll(() => cluster?.stop());
 const at = (name: string) => new HttpApi(cluster.member(name).client);
 const soon = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: 20_000 });
 
-it('tells who has refused a document, and with which version it goes on', async () => {
+it('reports which consumer rejected a document and which version it still uses', async () => {
   const name = { namespace: 'prod', key: 'limits.json' };
   const publish = (most: number) =>
     at('n1').call('PUT /documents/{namespace}/{key...}', {
@@ -45,7 +45,7 @@ it('tells who has refused a document, and with which version it goes on', async 
   expect(binding.current).toEqual({ most: 2 });
 });
 
-it('tells the last probe of an instance, whichever member made it', async () => {
+it("reports an instance's last probe, whichever member ran it", async () => {
   const name = { namespace: 'prod', service: 'web', id: 'w1' };
   const checks = [{ kind: 'http' as const, path: '/api/none' }];
   await at('n1').call('PUT /services/{namespace}/{service}/settings', { namespace: 'prod', service: 'web', checks });
@@ -58,7 +58,7 @@ it('tells the last probe of an instance, whichever member made it', async () => 
     });
 });
 
-it('pages through the audits of all members while they grow, and finds who wrote a key', async () => {
+it('paginates the growing audit logs of all members, and finds who wrote a key', async () => {
   const put = (member: string) =>
     fetch(`http://${cluster.member(member).client}/v3/kv/put`, {
       method: 'POST',
@@ -80,7 +80,7 @@ it('pages through the audits of all members while they grow, and finds who wrote
   expect(new Set(entries)).toEqual(new Set(writes));
 });
 
-it('names a dead leader, and goes on without a majority', async () => {
+it('reports a dead leader and keeps responding without a quorum', async () => {
   const leader = await cluster.leader();
   const [asked = '', other = ''] = cluster.others(leader);
   const status = () => at(asked).call('GET /cluster', {});

@@ -1,4 +1,4 @@
-/** A running etcd is copied: real processes on both sides. */
+/** Imports from a running etcd, with real processes on both sides. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { kvService, leaseService } from '../../src/wire/proto/gen/etcd.js';
 import { EtcdCluster, missingEtcd } from '../protocols/etcd/etcd-cluster.js';
@@ -42,10 +42,10 @@ describe.skipIf(missing !== undefined)('import', { timeout: 120_000 }, () => {
   const run = (...line: string[]) =>
     quorate(cluster, 'import', '--from-etcd', etcd.endpoints.join(), '--timeout', '60s', '--json', ...line);
 
-  it('copies keys, values and leases, and what changed the next time', async () => {
+  it('copies keys, values and leases, and only the changes on a second run', async () => {
     await grant(source, '4660', 600);
     await grant(source, '4661', 600);
-    // This id is taken here.
+    // This lease ID is already in use in the target.
     await grant(target, '4661', 600);
     for (let i = 0; i < 250; i++) await put(source, `a/${i}`, `value ${i}`);
     await put(source, 'a/binary', Buffer.of(0, 255, 254, 10, 13));
@@ -89,7 +89,7 @@ describe.skipIf(missing !== undefined)('import', { timeout: 120_000 }, () => {
     expect(JSON.parse(output)).toMatchObject({ same: true, deletes: 1, others: 0, deletionsUnknown: false });
   });
 
-  it('finds what is not as it was copied', async () => {
+  it('detects keys that differ from their imported copy', async () => {
     await put(source, 'd/1', 'one');
     await put(source, 'd/2', 'two');
     await put(source, 'd/3', 'three');
@@ -104,7 +104,7 @@ describe.skipIf(missing !== undefined)('import', { timeout: 120_000 }, () => {
     );
   });
 
-  it('leaves out what is under the reserved root, with a line', async () => {
+  it('skips keys under the reserved prefix and reports that', async () => {
     await put(source, '/quorate/config/x/y', 'theirs');
     const { code, output } = await quorate(cluster, 'import', '--from-etcd', etcd.endpoints.join(), '--timeout', '60s');
     expect(code).toBe(0);
@@ -114,7 +114,7 @@ describe.skipIf(missing !== undefined)('import', { timeout: 120_000 }, () => {
     expect((await run('--prefix', '/quorate/x')).code).toBe(2);
   });
 
-  it('keeps up until it is told to stop, and keeps leases alive that live', async () => {
+  it('replicates changes until stopped, and renews leases that are alive in the source', async () => {
     const following = start(
       cluster,
       ...['import', '--from-etcd', etcd.endpoints.join(), '--prefix', 'e/', '--follow', '--timeout', '60s'],
@@ -128,7 +128,7 @@ describe.skipIf(missing !== undefined)('import', { timeout: 120_000 }, () => {
       await put(source, 'e/2', 'gone');
       await remove(source, 'e/2');
       await until('the changes are here', async () => (await get(target, 'e/1'))?.value === 'two', 60_000);
-      // The lease ends at the etcd, since nobody keeps it alive there: so does its key, there and here.
+      // Nothing renews the lease in etcd, so its key expires on both sides.
       await until('the key has ended', async () => !(await get(target, 'e/lives')), 60_000);
       await put(source, 'e/3', 'last');
       await until('the last change is here', async () => (await get(target, 'e/3')) !== undefined, 60_000);
@@ -141,7 +141,7 @@ describe.skipIf(missing !== undefined)('import', { timeout: 120_000 }, () => {
     expect(await get(target, 'e/2')).toBeUndefined();
   });
 
-  it('ends with one sentence where nothing answers', async () => {
+  it('exits with one error if the source does not respond', async () => {
     const { code, errors } = await quorate(cluster, 'import', '--from-etcd', '127.0.0.1:9', '--timeout', '1s');
     expect(code).toBe(5);
     expect(errors).toBe('error: etcd does not respond at 127.0.0.1:9 (connect ECONNREFUSED 127.0.0.1:9)\n');

@@ -15,7 +15,7 @@ describe('leases', () => {
 
   const ids = async () => (await cluster.client().registry.listInstances('prod', 'compute')).map(({ id }) => id);
 
-  it('end between TTL and TTL + 3 s after their owner stops, and live as long as it does', async () => {
+  it('expire between TTL and TTL + 3 s after their owner stops, and not while it runs', async () => {
     const client = cluster.client();
     const owner = await client.registry.register(instance('alive'), { ttlMs });
     const states: string[] = [];
@@ -34,7 +34,7 @@ describe('leases', () => {
     expect(states).toEqual([]);
   });
 
-  it('of two that register one instance the newer one has it, and the older one ends without a change', async () => {
+  it('give an instance to the newer of two registrations, and closing the older one changes nothing', async () => {
     const [old, newer] = [cluster.client(), cluster.client()];
     const replaced: string[] = [];
     const first = await old.registry.register(instance('one'), { ttlMs, onReplaced: () => replaced.push('old') });
@@ -48,7 +48,7 @@ describe('leases', () => {
     await second.close();
   });
 
-  it('survive the death of the leader while they are kept alive, and a dead owner is gone in time all the same', async () => {
+  it('survive a leader failure while they are renewed, and still expire on time otherwise', async () => {
     const client = cluster.client();
     const states: string[] = [];
     const owner = await client.registry.register(instance('alive'), {
@@ -70,7 +70,7 @@ describe('leases', () => {
   });
 
   it.each([true, false])(
-    'by the thousand that end together do not hold up a write (guard off: %s)',
+    'expiring by the thousand do not stall writes (self-preservation off: %s)',
     async (off) => {
       const client = cluster.client();
       const many = 5_000;
@@ -94,7 +94,7 @@ describe('leases', () => {
         held = Math.max(held, healths.SUSPECT ?? 0);
         return (await crowd()) === undefined;
       };
-      // Each look reads all of them.
+      // Each poll reads all instances.
       const watching = until('all are gone', seen, 110_000, 500).then(() => {
         gone = true;
       });
@@ -105,7 +105,7 @@ describe('leases', () => {
       }
       await watching;
       expectNoneHeldUp(times, 2_000);
-      // Some may have ended, and gone from the guard's memory, before most had.
+      // Some leases may expire and leave the self-preservation window before the majority does.
       if (off) expect(held).toBe(0);
       else expect(held).toBeGreaterThan(many / 3);
     },

@@ -1,4 +1,7 @@
-/** Files of members that are emptied: the others make good what is lost; where no majority has everything, members refuse, and go on with what is left when they are told to. */
+/**
+ * Truncated data files. Members recover from the others. If no majority has all the data, they refuse to start until an
+ * operator accepts the loss.
+ */
 import { readdir, rm, truncate } from 'node:fs/promises';
 import path from 'node:path';
 import { afterEach, expect, it } from 'vitest';
@@ -17,7 +20,7 @@ async function startWithData(members: number): Promise<TestCluster> {
   return cluster;
 }
 
-/** Stops the member and empties its write-ahead logs, as some cleaners do. */
+/** Stops the member and empties its write-ahead logs, as some log cleanup tools do. */
 async function loseLogs(from: TestCluster, name: string): Promise<void> {
   await from.signal(name, 'SIGTERM');
   const directory = from.dataDirectory(name);
@@ -42,7 +45,7 @@ async function acceptLosses(from: TestCluster): Promise<void> {
   await from.client().config.put('test/y', '2');
 }
 
-it('an only member refuses, however often it is started, until the loss is accepted', async () => {
+it('a single member refuses every start until the loss is accepted', async () => {
   const one = await startWithData(1);
   await loseLogs(one, 'n1');
   await expectRefusals(one);
@@ -50,7 +53,7 @@ it('an only member refuses, however often it is started, until the loss is accep
   await acceptLosses(one);
 }, 240_000);
 
-it('files that are deleted under a running member are back before it could miss them', async () => {
+it('files deleted under a running member are restored before it needs them', async () => {
   const one = await startWithData(1);
   const directory = one.dataDirectory('n1');
   const names = async () => (await readdir(directory)).filter((name) => name === 'CURRENT' || name.endsWith('.log'));
@@ -65,7 +68,7 @@ it('files that are deleted under a running member are back before it could miss 
   for (const key of ['x', 'y']) expect(await one.client().config.get(`test/${key}`)).toBeDefined();
 });
 
-it('one of three is made whole by the others; when all lose data they refuse, and found no empty cluster', async () => {
+it('one of three members recovers from the others; if all lose data, they refuse to start an empty cluster', async () => {
   const three = await startWithData(3);
   await loseLogs(three, 'n2');
   three.boot('n2');
@@ -76,9 +79,9 @@ it('one of three is made whole by the others; when all lose data they refuse, an
   await acceptLosses(three);
 }, 240_000);
 
-it('a founder that forgets who joined it is made whole by them, and leads no second history when its loss is accepted', async () => {
+it('a bootstrap member that forgets later joins recovers from the others, and accept-loss does not fork history', async () => {
   cluster = await TestCluster.start({ members: 1, timers: 'default' });
-  // The next start moves what there is out of the logs.
+  // The restart moves the existing data out of the write-ahead logs.
   await cluster.signal('n1', 'SIGTERM');
   cluster.boot('n1');
   await cluster.leader();
@@ -93,7 +96,7 @@ it('a founder that forgets who joined it is made whole by them, and leads no sec
   cluster.boot('n1');
   await until('it is whole again', () => cluster?.output('n1').includes('this member has recovered'));
   await loseLogs(cluster, 'n1');
-  // It was not needed.
+  // Accepting the loss was unnecessary here.
   const directory = cluster.dataDirectory('n1');
   cluster.boot('n1');
   await until('it has noticed', () => (cluster?.output('n1').split('data directory').length ?? 0) > 2);

@@ -1,4 +1,4 @@
-/** Members come and go while the cluster works (docs/internals/architecture.md, Changing the members). */
+/** Membership changes in a running cluster (see docs/internals/replication.md). */
 import { afterEach, describe, expect, it } from 'vitest';
 import { ExitCode } from '../../src/base/errors.js';
 import type { ClusterMember } from '../../src/client/index.js';
@@ -25,7 +25,7 @@ async function untilVoters(...names: string[]): Promise<void> {
 }
 
 describe('under load', () => {
-  it('grows from 1 to 3 to 5 members and shrinks to 3 with a kill in the middle: no call fails, nothing is lost', {
+  it('the cluster grows from 1 to 3 to 5 members and shrinks to 3, despite a kill, without failures or data loss', {
     timeout: 60_000,
   }, async () => {
     cluster = await TestCluster.start({ members: 1 });
@@ -57,7 +57,7 @@ describe('under load', () => {
 });
 
 describe('members', { timeout: 60_000 }, () => {
-  it('that are removed stop by themselves: the leader, which hands over, and a follower; the last voter stays', async () => {
+  it('stop when removed, the leader after a handover, and the last voter cannot be removed', async () => {
     cluster = await TestCluster.start();
     const client = cluster.client();
     await client.config.put('a/b', 'x');
@@ -75,7 +75,7 @@ describe('members', { timeout: 60_000 }, () => {
     });
     expect((await client.config.get('a/b'))?.text()).toBe('x');
 
-    // Neither with their data nor without it are they let in again.
+    // Removed members cannot rejoin, with or without their data.
     cluster.boot(follower);
     expect(await cluster.exitCode(follower)).toBe(0);
     await cluster.removeData(leader);
@@ -83,7 +83,7 @@ describe('members', { timeout: 60_000 }, () => {
     expect(await cluster.exitCode(leader)).toBe(0);
   });
 
-  it('are not removed when the rest could not decide, and dead ones are', async () => {
+  it('are not removed if that would lose the quorum, but dead ones are', async () => {
     cluster = await TestCluster.start();
     const leader = await cluster.leader();
     const [dead, healthy] = cluster.others(leader) as [string, string];
@@ -99,7 +99,7 @@ describe('members', { timeout: 60_000 }, () => {
     await expect(client.cluster.removeMember('nobody')).rejects.toMatchObject({ reason: 'MEMBER_NOT_FOUND' });
   });
 
-  it('that lost their data are replaced under the same name, in one change, with another identity', async () => {
+  it('that lost their data are replaced in one change, with the same name and a new ID', async () => {
     cluster = await TestCluster.start();
     const client = cluster.client();
     const before = await membersOf();
@@ -121,7 +121,7 @@ describe('members', { timeout: 60_000 }, () => {
     await expectEqualStates(cluster);
   });
 
-  it('that stay learners serve watches and reads, are promoted by hand, and come back after a restart of all', async () => {
+  it('that stay learners serve watches and reads, can be promoted manually, and survive a full restart', async () => {
     cluster = await TestCluster.start();
     const client = cluster.client();
     const [address, peer] = await freePorts(2);
@@ -156,7 +156,7 @@ describe('members', { timeout: 60_000 }, () => {
     await expectEqualStates(cluster);
   });
 
-  it('whose directory is empty are not let back in as the voters they were', async () => {
+  it('with an empty directory cannot rejoin as the voters they were', async () => {
     cluster = await TestCluster.start();
     await cluster.join('n4');
     await untilVoters('n1', 'n2', 'n3', 'n4');

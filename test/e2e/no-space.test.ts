@@ -1,4 +1,4 @@
-/** Members with little room for data, and a newcomer with less: as programs see it. */
+/** Members with a small quota and a joining member with a smaller one, as clients see them. */
 import { afterEach, expect, it } from 'vitest';
 import { kvService, maintenanceService } from '../../src/wire/proto/gen/etcd.js';
 import { ApiClient } from '../server/api-client.js';
@@ -19,7 +19,7 @@ function etcd(member: { readonly client: string }): ApiClient {
   return client;
 }
 
-it('the smallest member counts, a learner too; deletions make room, also after a restart', async () => {
+it("the smallest quota applies, even a learner's, and deletions free space, also after a restart", async () => {
   cluster = await TestCluster.start({ settings: 'quota: 2MiB' });
   const { members } = cluster;
   const client = cluster.client();

@@ -1,4 +1,4 @@
-/** What is registered or written by one protocol is there for all of them, and outlives the member that took it. */
+/** Data written through one protocol is visible through all of them, and survives the member that accepted it. */
 import { Resolver } from 'node:dns/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { TestCluster } from '../support/cluster.js';
@@ -20,7 +20,7 @@ const consul = async (member: string, path: string, body?: string | object) => {
   const text = await response.text();
   return text === '' ? undefined : JSON.parse(text);
 };
-/** By etcd's JSON gateway. */
+/** Calls etcd's JSON gateway. */
 const etcd = async (member: string, call: string, body: object) => {
   const url = `http://${addressOf(member)}/v3/kv/${call}`;
   const response = await fetch(url, { method: 'POST', body: JSON.stringify(body) });
@@ -35,7 +35,7 @@ const resolver = (member: string) => {
   return found;
 };
 
-it('a service', async () => {
+it('a service is visible through every protocol', async () => {
   await consul('n1', 'agent/service/register', { Name: 'shop', ID: 's1', Port: 80, Address: '10.0.0.5', Tags: ['v1'] });
   const quorate = cluster.client();
   await quorate.registry.register({ namespace: 'default', service: 'shop', id: 's2', address: '10.0.0.6', port: 81 });
@@ -60,7 +60,7 @@ it('a service', async () => {
   expect(targets.flatMap((group) => group.targets).sort()).toEqual(['10.0.0.5:80', '10.0.0.6:81']);
 });
 
-it('a key', async () => {
+it('a key is shared between Consul and etcd clients', async () => {
   expect(await consul('n1', 'kv/app/limit?flags=7', 'one')).toBe(true);
   const { kvs } = await etcd('n2', 'range', { key: base64('app/limit') });
   expect(kvs).toMatchObject([{ value: base64('one') }]);
@@ -70,7 +70,7 @@ it('a key', async () => {
   expect(await consul('n1', 'kv/app/limit')).toMatchObject([{ Value: base64('two'), Flags: 7 }]);
 });
 
-it('a lock, which is held through the death of the leader', async () => {
+it('a lock is held across a leader failure', async () => {
   const leader = await cluster.leader();
   const [member = '', other = ''] = cluster.others(leader);
   const session = async () => (await consul(member, 'session/create', { TTL: '10s', LockDelay: '1s' })).ID;

@@ -1,4 +1,4 @@
-/** More is asked of a member than it can do. */
+/** Load shedding when a member receives more requests than it can handle. */
 import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it } from 'vitest';
 import { TestCluster } from '../support/cluster.js';
@@ -10,7 +10,7 @@ const RESOURCE_EXHAUSTED = '8';
 
 type Codes = Readonly<Record<string, number>>;
 
-/** Puts that one connection of another process keeps in flight, and how they ended. */
+/** Runs the load generator in another process and returns its response counts by status code. */
 async function greed(address: string, callers: number, ms: number): Promise<Codes> {
   const { code, output } = await runTool(process.execPath, [load, address, String(callers), String(ms)]);
   expect(code).toBe(0);
@@ -28,7 +28,7 @@ describe('under overload', () => {
   };
   const term = async () => (await cluster.pinned(await cluster.leader()).cluster.status()).term;
 
-  /** One write after the other while `busy` lasts. @returns how long each took, ms, shortest first */
+  /** Writes sequentially until `busy` settles. Returns the latencies in milliseconds, in ascending order. */
   async function quietly(name: string, busy: Promise<unknown>): Promise<number[]> {
     const client = cluster.pinned(name);
     const times: number[] = [];
@@ -44,7 +44,7 @@ describe('under overload', () => {
     return times.sort((a, b) => a - b);
   }
 
-  it('a member with little room does as much as before, refuses the rest, keeps leases and does not lose its leadership', async () => {
+  it('a member with small queues keeps its throughput, leases and leadership, and sheds the excess', async () => {
     const room = { queueCommands: 24, forwardCommands: 8, slowWaitMs: 100_000 };
     cluster = await TestCluster.start({ timers: 'default', limits: room });
     const leader = await cluster.leader();
@@ -62,7 +62,8 @@ describe('under overload', () => {
     expect(Object.keys(fits)).toEqual(['0']);
     expect(others).toEqual({});
     expect(refused).toBeGreaterThan(0);
-    // Who is refused asks again at once: all those refusals cost the member something, and their caller shares the machine with it.
+    // Rejected clients retry immediately. The rejections cost CPU time, and the load generator shares the host with the
+    // member.
     expect(done).toBeGreaterThan((fits[0] ?? 0) / 3);
     expectNoneHeldUp(times, 2_000);
     expect([await term(), registration.state, states]).toEqual([before, 'registered', ['registered']]);
@@ -70,7 +71,7 @@ describe('under overload', () => {
     await registration.close();
   });
 
-  it('a quiet client gets its answers while a greedy one has 2,000 calls in flight, on each member', async () => {
+  it('a light client is served while another has 2,000 requests in flight, on leader and follower', async () => {
     cluster = await TestCluster.start({ timers: 'default' });
     for (const name of [await cluster.leader(), ...cluster.others(await cluster.leader()).slice(0, 1)]) {
       const { client: address } = cluster.member(name);
@@ -78,7 +79,7 @@ describe('under overload', () => {
       const greedy = greed(address, 2_000, 5_000);
       const times = await quietly(name, greedy);
       const codes = await greedy;
-      // 2,000 in flight is much, and nothing to refuse anybody for.
+      // 2,000 requests in flight is a heavy load, but no reason for load shedding.
       expect(codes[0]).toBeGreaterThanOrEqual(2_000);
       expect(times.length).toBeGreaterThan(5);
       expect(times[Math.floor(times.length / 2)]).toBeLessThan(1_000);

@@ -9,13 +9,13 @@ describe('a paused leader', () => {
   });
   afterEach(() => cluster.stop());
 
-  it('never answers a linearizable read with an old value when it comes back', async () => {
+  it('never serves a stale linearizable read when it resumes', async () => {
     const old = await cluster.leader();
     const others = cluster.client(...cluster.others(old));
     await others.config.put('test/x', 'old');
     await cluster.signal(old, 'SIGSTOP');
     await others.config.put('test/x', 'new');
-    // These reads wait in the paused member's socket and are the first thing that it sees.
+    // These reads wait in the paused member's socket, so it processes them first.
     const stale = cluster.client(old);
     const reads = Array.from({ length: 20 }, () =>
       stale.config.get('test/x', { timeoutMs: 15_000 }).then((document) => document?.text()),
@@ -45,12 +45,12 @@ describe('a paused leader', () => {
 });
 
 describe('without a quorum', () => {
-  it('calls end with NO_QUORUM at their deadline, serializable reads go on, and nothing surprising happens afterwards', async () => {
+  it('requests fail with NO_QUORUM at their deadline and are never applied, while serializable reads continue', async () => {
     const cluster = await TestCluster.start();
     try {
       const [alone, ...others] = cluster.members.map(({ name }) => name) as [string, ...string[]];
       const { revision } = await cluster.client().config.put('test/x', '1');
-      // Two members acknowledged it; the one that stays must be among those that have it.
+      // Only two members may have the write yet. Make sure that the surviving member is one of them.
       await cluster.client(alone).config.get('test/x', { consistency: 'serializable', minRevision: revision });
       await Promise.all(others.map((name) => cluster.kill(name)));
       const client = cluster.client(alone);
@@ -62,7 +62,7 @@ describe('without a quorum', () => {
       expect((await client.config.get('test/x', { consistency: 'serializable' }))?.text()).toBe('1');
       for (const name of others) cluster.boot(name);
       await cluster.leader();
-      // The write found no leader at all in its time, so it must not be made up for later.
+      // The write timed out without ever reaching a leader, so it must not be applied later.
       const document = await client.config.get('test/x');
       expect([document?.text(), document?.version]).toEqual(['1', 1]);
     } finally {

@@ -13,7 +13,7 @@ async function sampleOf(name: string, sample: string): Promise<number> {
   return Number(line?.split(' ')[1]);
 }
 
-test("members tell their traffic by each other's ids, and failures towards one that is down keep rising", async () => {
+test('members report peer traffic by member ID, and send failures to a dead peer keep rising', async () => {
   cluster = await TestCluster.start();
   const leader = await cluster.leader();
   const [follower = ''] = cluster.others(leader);
@@ -23,7 +23,7 @@ test("members tell their traffic by each other's ids, and failures towards one t
   expect(await sampleOf(leader, `sent_bytes_total${to}`)).toBeGreaterThan(200_000);
   expect(await sampleOf(leader, `round_trip_time_seconds_count${to}`)).toBeGreaterThan(0);
 
-  // etcd's alert for members that are down goes by this rate.
+  // etcd's standard alert for down members uses the rate of this metric.
   const before = await sampleOf(leader, `sent_failures_total${to}`);
   await cluster.kill(follower);
   await until('failures go on', async () => (await sampleOf(leader, `sent_failures_total${to}`)) > before + 20);

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { TestCluster } from '../support/cluster.js';
 import { until } from '../support/until.js';
 
-it('a schedule outlives its leader, and is kept once a majority of the clocks has reached it', async () => {
+it('a scheduled change survives its leader, and is published once a majority of clocks reach its time', async () => {
   const cluster = await TestCluster.start();
   onTestFinished(() => cluster.stop());
   const { config } = cluster.client();

@@ -1,4 +1,4 @@
-/** Floods of data end at the quota, in real members. */
+/** Real members stop floods of data at the quota. */
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';

@@ -1,4 +1,6 @@
-/** Environments in which a member does not start: it says one sentence that tells what to do, and ends with the documented code. */
+/**
+ * Situations in which a member refuses to start. It must print one actionable error and exit with the documented code.
+ */
 import { once } from 'node:events';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
@@ -11,7 +13,7 @@ import { lastWords, runToEnd } from '../support/member-run.js';
 import { freePorts } from '../support/ports.js';
 import { callersOf, expectUndisturbed, termOf } from '../support/undisturbed.js';
 
-describe('settings', () => {
+describe('a member refuses settings', () => {
   let cluster: TestCluster;
   let text: string;
   beforeAll(async () => {
@@ -50,17 +52,17 @@ describe('settings', () => {
     expect(await refused(change(text))).toMatch(sentence);
   });
 
-  it('without the member', async () => {
+  it('that do not list it', async () => {
     expect(await refused(text, 'n9')).toMatch(/cluster\.yml has no member "n9"; its members are n1, n2, n3/);
   });
 
-  it('that are not there', async () => {
+  it('that do not exist', async () => {
     const run = await runToEnd(path.join(cluster.directory, 'none.yml'), 'n1');
     expect(lastWords(run, ExitCode.SETTINGS)).toMatch(/none\.yml: this settings file does not exist; .*--settings/);
   });
 });
 
-describe('a port that is taken', () => {
+describe('a member refuses a port that is in use', () => {
   let cluster: TestCluster;
   beforeAll(async () => {
     cluster = await TestCluster.prepare();
@@ -82,7 +84,7 @@ describe('a port that is taken', () => {
   });
 });
 
-describe('a data directory', () => {
+describe('a member refuses a data directory', () => {
   let cluster: TestCluster;
   let term: number;
   beforeAll(async () => {
@@ -95,7 +97,7 @@ describe('a data directory', () => {
     expect((await cluster.client().config.get('kept/doc'))?.text()).toBe('x');
   });
 
-  /** The settings of the cluster with something else, and other ports, so that only the directory is shared. */
+  /** Writes a modified settings file with different ports, so that only the data directory is shared. */
   const otherSettings = async (change: (text: string) => string): Promise<string> => {
     const ports = await freePorts(6);
     let next = 0;
@@ -115,7 +117,7 @@ describe('a data directory', () => {
     await expectUndisturbed(cluster, callersOf(cluster), term);
   });
 
-  it('that is a file, or lies below one', async () => {
+  it('that is a file or is below one', async () => {
     await writeFile(path.join(cluster.directory, 'file'), '');
     for (const place of ['file', 'file/deeper']) {
       const run = await runToEnd(await otherSettings((text) => text.replace('data: data', `data: ${place}`)), 'n1');
@@ -125,7 +127,7 @@ describe('a data directory', () => {
     }
   });
 
-  it('of another cluster, and of another member; once put right, everything is there', async () => {
+  it('of another cluster or member, and has all its data once that is fixed', async () => {
     const [a, b] = cluster.others(await cluster.leader()) as [string, string];
     for (const name of [a, b]) expect(await cluster.signal(name, 'SIGTERM')).toBe(ExitCode.OK);
 

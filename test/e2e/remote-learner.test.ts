@@ -1,4 +1,4 @@
-/** A learner at another site, behind a line with a round trip of 60 ms that goes dead and comes back. */
+/** A learner at a remote site, behind a link with a 60 ms round trip that fails and recovers. */
 import { Resolver } from 'node:dns/promises';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -25,7 +25,7 @@ async function lineBetween(cluster: TestCluster): Promise<Link[]> {
   return links;
 }
 
-it('follows, serves what it has while the line is cut, and catches up afterwards', async () => {
+it('a remote learner replicates, serves stale reads while its link is down, and then catches up', async () => {
   const cluster = await TestCluster.prepare({ members: 1, detours });
   onTestFinished(() => cluster.stop());
   const { client: address } = await cluster.newcomer('far');
@@ -51,7 +51,7 @@ it('follows, serves what it has while the line is cut, and catches up afterwards
   expect(await (await fetch(`http://${address}/api/v1/config/prod/url?stale`)).text()).toBe('one');
   expect(await (await fetch(`http://${address}/api/v1/services/prod/web?stale`)).text()).toContain('10.0.0.5');
   expect(await lookUp()).toEqual(['10.0.0.5']);
-  // Who asks for the newest is never given something old.
+  // A linearizable read never returns stale data.
   await expect(far.config.get('prod/url', { timeoutMs: 200 })).rejects.toMatchObject({
     reason: expect.stringMatching(/NO_QUORUM|DEADLINE_EXCEEDED/),
   });

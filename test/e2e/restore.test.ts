@@ -1,4 +1,4 @@
-/** From a scheduled snapshot to a restored cluster at the same address, under the eyes of a client of the old one. */
+/** Restores a scheduled backup at the same address while a client of the old cluster is watching. */
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -6,7 +6,7 @@ import { TestCluster } from '../support/cluster.js';
 import { quorate } from '../support/command.js';
 import { until } from '../support/until.js';
 
-it('a watch does not take the revisions of a restored cluster for those that it has seen', async () => {
+it("a watch does not confuse a restored cluster's revisions with those that it has seen", async () => {
   const cluster = await TestCluster.start({ members: 1, settings: 'snapshots: { directory: backups, every: 1s }' });
   onTestFinished(() => cluster.stop());
   const client = cluster.client();

@@ -1,4 +1,4 @@
-/** `quorate run`: a program in any language as an instance of a service. */
+/** `quorate run` registers a program in any language as a service instance. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -9,7 +9,7 @@ import { quorate, type Running, start } from '../support/command.js';
 import { freePorts } from '../support/ports.js';
 import { until } from '../support/until.js';
 
-/** Listens after a while, is ready after SIGUSR2, and says when it was told to stop. */
+/** The test program. It becomes ready on SIGUSR2 and prints when it receives SIGTERM. */
 const program = `
 import { createServer } from 'node:http';
 let ready = false;
@@ -42,7 +42,7 @@ function running(of: TestCluster, service: string, ...line: string[]): Running {
 
 const node = () => ['--', process.execPath, path.join(directory, 'program.mjs')];
 
-/** Statuses of an instance as a watcher sees them. */
+/** Records the statuses of an instance as a watcher sees them. */
 function seen(service: string) {
   const states: { readonly status: string }[] = [];
   const watch = cluster.client().registry.watch({ namespace: 'default', services: [service] });
@@ -72,7 +72,7 @@ function alive(pid: number): boolean {
 }
 
 describe('quorate run', () => {
-  it('registers the program when its check passes, and drains and deregisters it before it is told to stop', async () => {
+  it('registers the program once its check passes, and drains and deregisters it before signaling it', async () => {
     const { states, end } = seen('web');
     const [port] = await freePorts(1);
     const run = running(cluster, 'web', '--port', String(port), '--check', 'http/ready', '--zone', 'z1', ...node());
@@ -92,7 +92,7 @@ describe('quorate run', () => {
     expect(instance?.checks).toMatchObject([{ kind: 'http', path: '/ready' }]);
     const consumer = cluster.client().registry.view('default', 'web');
     await consumer.ready();
-    // The drain waits for this consumer only; the watcher above may hear of it later.
+    // The drain waits only for this consumer, so the watcher above may see it later.
     let drainedAt = Number.POSITIVE_INFINITY;
     consumer.onChange(() => {
       drainedAt = Math.min(drainedAt, Date.now());
@@ -109,13 +109,13 @@ describe('quorate run', () => {
     expect(drainedAt).toBeLessThanOrEqual(told);
   });
 
-  it('ends with the exit code of the program, which is deregistered at once', async () => {
+  it("exits with the program's exit code and deregisters it immediately", async () => {
     const [port] = await freePorts(1);
     const run = running(cluster, 'short', '--port', String(port), '--ttl', '1h', ...node());
     const { registry } = cluster.client();
     await until('it is registered', async () => (await registry.listInstances('default', 'short')).length > 0);
     run.signal('SIGQUIT');
-    // What a shell would say of a program that was ended by signal 3.
+    // 128 + 3, the shell convention for termination by SIGQUIT.
     expect((await run.ended()).code).toBe(131);
     expect(await registry.listInstances('default', 'short')).toEqual([]);
     expect(await quorate(cluster, 'run', '--service', 's', '--port', '1', '--', 'sh', '-c', 'exit 3')).toMatchObject({
@@ -124,7 +124,7 @@ describe('quorate run', () => {
     });
   });
 
-  it('passes every signal on once the program was told to end, and the one that does not wait only once', async () => {
+  it('forwards every signal once the program has been told to stop, and the one that skips the drain only once', async () => {
     const [port] = await freePorts(1);
     const stubborn = `
       let terms = 0;
@@ -133,7 +133,7 @@ describe('quorate run', () => {
     const line = ['--drain-wait', '1m', '--', process.execPath, '-e', stubborn];
     const run = running(cluster, 'stubborn', '--port', String(port), ...line);
     await until('it is registered', () => run.errors.includes(': registered at '));
-    // Never acknowledges: the drain waits.
+    // This subscriber never acknowledges, so the drain waits.
     const stuck = cluster
       .client()
       .registry.watch({ namespace: 'default', services: ['stubborn'], subscriber: 'stuck' });
@@ -151,7 +151,7 @@ describe('quorate run', () => {
     stuck.close();
   });
 
-  it('leaves nothing behind of what the program has started', async () => {
+  it("leaves none of the program's child processes running", async () => {
     const run = running(cluster, 'shell', '--port', '1', '--', 'sh', '-c', 'sleep 300 & echo started $!; wait');
     const pid = await until('it runs', () => /started (\d+)/.exec(run.output)?.[1]);
     run.signal('SIGTERM');
@@ -159,7 +159,7 @@ describe('quorate run', () => {
     await until('what it has started is gone', () => !alive(Number(pid)));
   });
 
-  it('waits for a store that is away, while the program runs already', async () => {
+  it('starts the program while the cluster is unreachable, and registers it later', async () => {
     const late = await TestCluster.prepare({ members: 1 });
     try {
       const run = running(late, 'prod/late', '--port', 'auto', '--timeout', '500ms', '--json', ...node());
@@ -184,7 +184,7 @@ describe('quorate run', () => {
       /^error: the program was not ready after 300ms and was stopped: tcp check on port 1 of 127\.0\.0\.1: connection refused\n$/,
     ],
     [['--service', 's', '--port', '0', '--', 'sleep', '60'], 2, /port/],
-  ])('%j ends with %d', async (line, code, errors) => {
+  ])('%j exits with %d', async (line, code, errors) => {
     const ran = await quorate(cluster, 'run', ...line);
     expect(ran).toMatchObject({ code, output: '' });
     if (typeof errors === 'string') expect(ran.errors).toBe(errors);

@@ -1,4 +1,7 @@
-/** Secrets go through a real cluster, a change of the master key and a restore, and are then looked for everywhere. */
+/**
+ * Runs secret documents through a real cluster, a master key rotation and a restore, then searches everywhere for their
+ * plain text.
+ */
 
 import { hash } from 'node:crypto';
 import { once } from 'node:events';
@@ -14,7 +17,10 @@ import { TestCluster } from '../support/cluster.js';
 const [sealed, open] = [`sealed-${process.pid}-text`, `open-${process.pid}-text`];
 const password = 'prod/db/password';
 
-/** A port that leads to the address; each direction of each connection becomes an entry of `traffic`. */
+/**
+ * Starts a recording proxy to the address and returns its port. Each direction of each connection becomes an entry in
+ * `traffic`.
+ */
 async function tap(address: string, traffic: Buffer[][]): Promise<number> {
   const server = createServer({ noDelay: true }, (near) => {
     const far = connect({ port: Number(address.split(':')[1]), host: '127.0.0.1', noDelay: true });
@@ -30,7 +36,7 @@ async function tap(address: string, traffic: Buffer[][]): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-it('the text of a secret is nowhere, also after a change of the master key', async () => {
+it('the plain text of a secret appears nowhere, even after a master key rotation', async () => {
   const cluster = await TestCluster.prepare({
     settings: 'audit: { mode: always, reads: true }',
     logLevel: 'debug',
@@ -108,7 +114,7 @@ it('the text of a secret is nowhere, also after a change of the master key', asy
     const forms = [...(['latin1', 'hex', 'base64'] as const).map((as) => bytes.toString(as)), hash('sha256', bytes)];
     return seen.flatMap(([where, text]) => (forms.some((form) => text.includes(form)) ? [where] : []));
   };
-  // The search finds what is not sealed.
+  // Control: the search does find an unencrypted value.
   expect(placesOf(Buffer.from(open))).toEqual(
     expect.arrayContaining(['traffic', 'export', 'after.snapshot', 'rescued.snapshot', expect.stringMatching(/^data/)]),
   );

@@ -1,4 +1,4 @@
-/** Marked secrets go in by every way, rightly and wrongly, and are then looked for everywhere. */
+/** Sends marked credentials through every path, in valid and invalid requests, then searches everywhere for leaks. */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
@@ -11,7 +11,7 @@ import { until } from '../support/until.js';
 
 const mark = `marked${process.pid}`;
 
-it('no secret shows anywhere', async () => {
+it('no password or token leaks', async () => {
   const cluster = await TestCluster.start({ members: 1, settings: 'audit: { reads: true }', logLevel: 'debug' });
   onTestFinished(() => cluster.stop());
   const [address] = cluster.endpoints;
@@ -38,7 +38,7 @@ it('no secret shows anywhere', async () => {
   await quorate(1, root, 'user passwd ann', mark.repeat(200));
   await quorate(6, { ...root, QUORATE_PASSWORD: `${mark}-wrong` }, 'whoami');
   await quorate(6, { QUORATE_TOKEN: `qt_${mark}` }, 'config put prod/a 1');
-  // These two answers are the only places for them.
+  // Only these two responses may contain a credential.
   const { secret: token } = JSON.parse(await quorate(0, root, 'token create ci --json'));
   const login = JSON.stringify({ name: 'root', password: root.QUORATE_PASSWORD });
   const { token: session } = JSON.parse(await http('POST', '/v3/auth/authenticate', {}, login));
@@ -59,7 +59,7 @@ it('no secret shows anywhere', async () => {
     for (const url of ['/v1/kv/a?', '/v1/kv/a?cas=1&acquire=1&', '/v1/kv//a?', '/v1/none?'])
       await http('PUT', `${url}token=${shown}`);
 
-  // It registers a program once somebody listens at its port.
+  // `quorate run` registers its program once something listens on its port.
   const { port } = new URL(`http://${address}`);
   vi.stubEnv('QUORATE_TOKEN', token);
   const runner = start(cluster, 'run', '--service', 'prod/web', '--port', port, '--', 'sleep', '600');

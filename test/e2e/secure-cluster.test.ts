@@ -1,4 +1,7 @@
-/** A secure cluster on three machines, by the commands of docs/operations/security.md, word for word; and who gets in. */
+/**
+ * Builds a secure three-host cluster with the exact commands in docs/operations/security.md, and checks who can
+ * connect.
+ */
 import { mkdir, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -12,7 +15,7 @@ const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
 const [first, second, third] = ['10.0.0.1', '10.0.0.2', '10.0.0.3'] as const;
 const addresses = [first, second, third];
 
-/** The lines of the first block that begins a cluster. */
+/** Returns the commands of the first code block that creates a CA. */
 async function documented(): Promise<string[]> {
   const page = await readFile(new URL('../../docs/operations/security.md', import.meta.url), 'utf8');
   const [, block = ''] = /```sh\n([^`]*quorate certs ca[^`]*)```/.exec(page) ?? [];
@@ -22,13 +25,13 @@ async function documented(): Promise<string[]> {
 if (!canMakeMachines)
   console.warn('skipped: a cluster on three machines needs network namespaces (Linux, root, iproute2)');
 
-describe.skipIf(!canMakeMachines)('three machines', { timeout: 120_000 }, () => {
+describe.skipIf(!canMakeMachines)('members on three hosts', { timeout: 120_000 }, () => {
   let machines: Machines;
   let directory: string;
   let environment: NodeJS.ProcessEnv;
   const outputs = new Map<string, string>();
 
-  /** As a shell of that machine does it, in the operator's folder. */
+  /** Runs a shell command on that host, in the operator's directory. */
   const shell = (address: string, line: string) =>
     machines.run(address, ['sh', '-c', line], { cwd: directory, env: environment });
 
@@ -76,7 +79,7 @@ describe.skipIf(!canMakeMachines)('three machines', { timeout: 120_000 }, () => 
     await rm(directory, { recursive: true, force: true });
   });
 
-  test('are one cluster, for a client that trusts its CA', async () => {
+  test('form one cluster for a client that trusts its CA', async () => {
     const tls = `--endpoints https://${second}:7101 --cacert certs/ca.crt`;
     expect(await shell(first, `quorate config put a/b hello ${tls} && quorate config get a/b ${tls}`)).toContain(
       'hello',
@@ -91,7 +94,7 @@ describe.skipIf(!canMakeMachines)('three machines', { timeout: 120_000 }, () => 
     const tls = `--endpoints https://${third}:7101 --cacert certs/ca.crt`;
     const line = `ETCDCTL_API=3 etcdctl ${tls} put k v && ETCDCTL_API=3 etcdctl ${tls} get k`;
     expect(await shell(second, line)).toBe('OK\nk\nv\n');
-    // Clients that ask for the members go on to them by these URLs.
+    // Clients that discover members connect to these URLs.
     expect(await shell(second, `ETCDCTL_API=3 etcdctl ${tls} member list`)).toContain('https://10.0.0.1:7101');
   });
 
@@ -100,14 +103,14 @@ describe.skipIf(!canMakeMachines)('three machines', { timeout: 120_000 }, () => 
     expect(await shell(second, line)).toContain('"name": "n1"');
   });
 
-  test('tell who comes without TLS, or does not trust them, what to do', async () => {
+  test('give advice to clients that do not use TLS or do not trust the CA', async () => {
     expect(await shell(second, `curl -s http://${first}:7101/readyz`)).toContain('use https://');
     expect(await shell(second, `quorate config get a/b --endpoints ${first}:7101 --timeout 2s`)).toMatch(/^error: /);
     expect(await shell(second, `curl -sS https://${first}:7101/readyz`)).toMatch(/certificate/);
     await until('the log tells of them', () => /10.0.0.2:\d+ does not use TLS/.test(outputs.get(first) ?? ''));
   });
 
-  test('take nothing on the port for members but from members', async () => {
+  test('accept only member certificates on the peer port', async () => {
     await shell(first, 'quorate certs client eve');
     const own = '--cert certs/client-eve.crt --key certs/client-eve.key';
     const answered = await shell(first, `curl -sS --cacert certs/ca.crt ${own} https://${second}:7201/ 2>&1`);
@@ -115,7 +118,7 @@ describe.skipIf(!canMakeMachines)('three machines', { timeout: 120_000 }, () => 
     expect(await shell(first, `curl -sS http://${second}:7201/`)).toContain('use https://');
   });
 
-  test('go on without the founder while its packets are lost, and take it back', async () => {
+  test('continue while the bootstrap member is partitioned, and let it rejoin', async () => {
     const at = (address: string, line: string, timeout = '60s') =>
       shell(address, `quorate config ${line} --endpoints ${address}:7101 --cacert certs/ca.crt --timeout ${timeout}`);
     for (const other of [second, third]) machines.cut(first, other);

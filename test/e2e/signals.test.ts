@@ -1,4 +1,4 @@
-/** What ends processes of the command, and how: as process 1 of a container, and when their terminal goes. */
+/** Signal handling of CLI processes, as PID 1 in a container and when their terminal closes. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
@@ -15,7 +15,7 @@ const noTerminals = spawnSync('script', ['-qec', 'true', '/dev/null']).status !=
 if (noNamespaces) console.warn('skipped: process namespaces cannot be made here (unshare)');
 if (noTerminals) console.warn('skipped: terminals cannot be made here (script)');
 
-/** What Docker gives a container to stop, milliseconds. */
+/** Docker's default grace period for stopping a container, in milliseconds. */
 const dockerMs = 10_000;
 
 class Run {
@@ -34,7 +34,7 @@ class Run {
     return until(`it says ${text}; it said ${this.output}`, () => this.output.includes(text) || undefined);
   }
 
-  /** The exit code. */
+  /** Waits for the process to exit and returns its exit code. */
   async ended(): Promise<number | null> {
     await this.closed;
     return this.child.exitCode;
@@ -57,7 +57,7 @@ const file = (name: string): string => path.join(cluster.directory, name);
 const read = (name: string): string => (existsSync(file(name)) ? readFileSync(file(name), 'utf8') : '');
 const memberLine = ['member', '--name', 'n1', '--settings', 'cluster.yml'];
 
-/** The process with which a namespace begins. */
+/** Returns the host pid of the namespace's first process. */
 const insideOf = (run: Run): Promise<number> =>
   until('its process is there', () => {
     const { pid } = run.child;
@@ -65,11 +65,14 @@ const insideOf = (run: Run): Promise<number> =>
     return child ? Number(child) : undefined;
   });
 
-/** Whether our own code listens to signals. Node handles SIGTERM from its first moment on, in a way that ends any process but number 1, and never SIGHUP. */
+/**
+ * Whether Quorate's signal handlers are installed, detected by SIGHUP. SIGTERM is no indicator: Node catches it from
+ * startup, in a way that ends any process except PID 1.
+ */
 const listens = (pid: number): boolean =>
   BigInt(`0x${/SigCgt:\s+(\w+)/.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1]}`) % 2n === 1n;
 
-/** Told to stop, it ends with the code, in less time than Docker gives. */
+/** Sends SIGTERM and asserts that the process exits with the code within Docker's grace period. */
 async function expectStop(run: Run, code: number): Promise<void> {
   const told = performance.now();
   process.kill(await insideOf(run), 'SIGTERM');
@@ -86,8 +89,8 @@ afterEach(async () => {
 });
 afterAll(() => cluster.stop());
 
-describe.skipIf(noNamespaces)('as process 1', () => {
-  it.each(['member', 'up'])('%s stops from the first moment on', async (command) => {
+describe.skipIf(noNamespaces)('as PID 1', () => {
+  it.each(['member', 'up'])('%s can be stopped right after it starts', async (command) => {
     const run = asProcess1(...(command === 'member' ? memberLine : ['up']));
     const pid = await insideOf(run);
     await until('it listens', () => listens(pid));
@@ -95,7 +98,7 @@ describe.skipIf(noNamespaces)('as process 1', () => {
     expect(run.output).not.toContain('member is up');
   });
 
-  it('a member stops without a quorum, with a write under way', async () => {
+  it('a member stops without a quorum while a write is in flight', async () => {
     const run = asProcess1(...memberLine);
     await run.says('member is up');
     const write = cluster
@@ -106,7 +109,7 @@ describe.skipIf(noNamespaces)('as process 1', () => {
     expect(await write).toBeInstanceOf(Error);
   });
 
-  it('a member stops while it waits for the cluster that it joins', async () => {
+  it('a member stops while it is waiting to join a cluster', async () => {
     const { client, peer } = await cluster.newcomer('n4');
     const run = asProcess1(
       'member',
@@ -132,7 +135,7 @@ describe.skipIf(noNamespaces)('as process 1', () => {
     expect(run.output.match(/"msg":"stopped"/g)).toHaveLength(3);
   });
 
-  it('run asks for an init, and passes the signal on', async () => {
+  it('run recommends an init process and forwards the signal', async () => {
     const program = `process.on('SIGTERM', () => process.exit(7)); setInterval(() => {}, 1000); console.log('program is up')`;
     const run = asProcess1(
       'run',
@@ -153,8 +156,8 @@ describe.skipIf(noNamespaces)('as process 1', () => {
   });
 });
 
-describe.skipIf(noTerminals)('a terminal that goes', () => {
-  /** Runs a line of the shell in a terminal, and returns what closes that. */
+describe.skipIf(noTerminals)('closing the terminal', () => {
+  /** Runs a shell command in a terminal and returns a function that closes the terminal. */
   const inTerminal = (line: string): (() => void) => {
     const { child } = start('script', ['-qfec', line, '/dev/null']);
     return () => void child.kill('SIGKILL');
@@ -166,7 +169,7 @@ describe.skipIf(noTerminals)('a terminal that goes', () => {
     );
   const member = [process.execPath, main, ...memberLine].join(' ');
 
-  it('ends a member in order', async () => {
+  it('shuts a member down gracefully', async () => {
     const tellsCode = `import { writeFileSync } from 'node:fs';
       process.on('exit', (code) => writeFileSync('ended', String(code)));`;
     await writeFile(file('tells-code.mjs'), tellsCode);
@@ -177,7 +180,7 @@ describe.skipIf(noTerminals)('a terminal that goes', () => {
     expect(read('ended')).toBe('0');
   });
 
-  it('does not concern one that was started with nohup, nor does SIGHUP from somebody', async () => {
+  it('does not affect a member started with nohup, and neither does SIGHUP', async () => {
     const close = inTerminal(`nohup ${member} > kept & echo $! > pid; sleep 1000`);
     await until('the member is up', () => read('kept').includes('member is up'));
     const pid = Number(read('pid'));

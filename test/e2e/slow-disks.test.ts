@@ -1,4 +1,4 @@
-/** Members whose disks take three seconds over each sync, three times as long as an election timeout. */
+/** Members whose disk syncs take three seconds, three times the election timeout. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { TestCluster } from '../support/cluster.js';
 
@@ -11,7 +11,7 @@ describe('when all disks are slow', () => {
   });
   afterEach(() => cluster.stop());
 
-  /** Calls through every member, all at once. */
+  /** Sends a write and a read through every member concurrently. */
   async function everyoneIsAnswered(round: string, timeoutMs: number): Promise<void> {
     const answers = cluster.members.flatMap(({ name }) => {
       const client = cluster.client(name);
@@ -23,7 +23,7 @@ describe('when all disks are slow', () => {
     await Promise.all(answers);
   }
 
-  it('the leader stays and everything is answered; when it dies, after one election', async () => {
+  it('the leader stays and all requests succeed, and a leader failure takes one election', async () => {
     const client = cluster.client();
     await client.config.put('slow/first', 'fast');
     const leader = await cluster.leader();

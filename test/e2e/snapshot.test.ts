@@ -1,4 +1,4 @@
-/** Snapshots with real processes: a cluster is saved, and another begins from the file. */
+/** Backup and restore with real processes. */
 import { execFile } from 'node:child_process';
 import { readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -14,7 +14,7 @@ const execute = promisify(execFile);
 const missing = missingEtcd();
 if (missing !== undefined) console.warn(`SNAPSHOTS OF ETCDCTL ARE NOT TESTED: ${missing}`);
 
-describe('snapshots', { timeout: 120_000 }, () => {
+describe('backups', { timeout: 120_000 }, () => {
   let old: TestCluster;
   let fresh: TestCluster;
   let file: string;
@@ -29,7 +29,7 @@ describe('snapshots', { timeout: 120_000 }, () => {
     const saved = await quorate(old, 'snapshot', 'save', file, '--json');
     expect(saved.errors).toBe('');
     ({ revision } = JSON.parse(saved.output));
-    // What comes after it is not in it.
+    // This later write must not be in the backup.
     await client.config.put('prod/db/url', 'three');
     fresh = await TestCluster.prepare({ cluster: 'fresh' });
   }, 120_000);
@@ -38,7 +38,7 @@ describe('snapshots', { timeout: 120_000 }, () => {
     await fresh?.stop();
   });
 
-  it('are shown and verified', async () => {
+  it('can be inspected and verified', async () => {
     const { output, code } = await quorate(old, 'snapshot', 'inspect', file, '--json');
     expect(code).toBe(0);
     expect(JSON.parse(output)).toMatchObject({ members: ['n1', 'n2', 'n3'], revision, leases: 1, verified: true });
@@ -47,14 +47,14 @@ describe('snapshots', { timeout: 120_000 }, () => {
     expect((await readdir(old.directory)).filter((name) => name.includes('partial'))).toEqual([]);
   });
 
-  it('are for their owner alone, also in the place of an older one', async () => {
+  it('are readable only by their owner, even when they replace an older file', async () => {
     const again = path.join(old.directory, 'again.snapshot');
     await writeFile(again, 'older', { mode: 0o644 });
     expect((await quorate(old, 'snapshot', 'save', again)).code).toBe(0);
     for (const saved of [file, again]) expect((await stat(saved)).mode & 0o777).toBe(0o600);
   });
 
-  it.skipIf(missing !== undefined)('that etcdctl saved have the same image', async () => {
+  it.skipIf(missing !== undefined)('saved by etcdctl contain the same state', async () => {
     const other = path.join(old.directory, 'etcdctl.snapshot');
     await execute('etcdctl', ['--endpoints', old.endpoints[0] ?? '', 'snapshot', 'save', other]);
     const { output } = await quorate(old, 'snapshot', 'inspect', other, '--json');
@@ -63,7 +63,7 @@ describe('snapshots', { timeout: 120_000 }, () => {
     expect(refused).toMatchObject({ code: ExitCode.SETTINGS, errors: expect.stringContaining('give') });
   });
 
-  it('that are damaged, cut off or something else are refused in one sentence', async () => {
+  it('that are corrupt, truncated or of another format are rejected with one error', async () => {
     const whole = await readFile(file);
     const flipped = Buffer.from(whole);
     flipped[100] = (flipped[100] ?? 0) ^ 1;
@@ -85,7 +85,7 @@ describe('snapshots', { timeout: 120_000 }, () => {
     expect(await readdir(fresh.directory)).not.toContain('data');
   });
 
-  it('are not restored under the name of their cluster', async () => {
+  it('cannot be restored under the original cluster name', async () => {
     const { code, errors } = await quorate(
       old,
       'snapshot',
@@ -100,9 +100,9 @@ describe('snapshots', { timeout: 120_000 }, () => {
     expect(errors).toContain('change "cluster:" in that file');
   });
 
-  it('begin a new cluster that goes on from them', async () => {
+  it('restore into a new cluster that continues from their state', async () => {
     const restore = ['snapshot', 'restore', file, '--settings', fresh.settingsPath];
-    // One member at a time, as on machines of their own, then again.
+    // Restore one member at a time, as on separate hosts, and then try again.
     for (const { name } of fresh.members) {
       const { code, errors } = await quorate(fresh, ...restore, '--name', name);
       expect({ code, errors }).toEqual({ code: 0, errors: '' });
@@ -121,16 +121,16 @@ describe('snapshots', { timeout: 120_000 }, () => {
     const [was, is] = await Promise.all([old.client().cluster.status(), client.cluster.status()]);
     expect(is.clusterId).not.toBe(was.clusterId);
     expect(is.leases).toBe(1);
-    // Revisions go on.
+    // Revisions continue from the backup.
     const published = await client.config.put('prod/db/url', 'after');
     expect(published).toMatchObject({ version: 3 });
     expect(published.revision).toBe(revision + 1);
-    // It lives on as any cluster does.
+    // The restored cluster survives a leader failure.
     const first = await fresh.leader();
     await fresh.kill(first);
     await fresh.leader();
     expect((await client.config.put('prod/x', 'y')).version).toBe(1);
-    // A member that is restored once more does not get into the cluster that has gone on.
+    // A member that is restored again cannot join the cluster, which has moved on.
     await fresh.removeData(first);
     await quorate(fresh, ...restore, '--name', first);
     expect(lastWords(await runToEnd(fresh.settingsPath, first), ExitCode.DATA)).toContain('is an outdated copy');

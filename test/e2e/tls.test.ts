@@ -1,4 +1,4 @@
-/** A running cluster goes from plain text to TLS, and gets new certificates and a new CA: no call fails. */
+/** A running cluster migrates from plain text to TLS and rotates its certificates and CA, without a failed request. */
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterEach, expect, it } from 'vitest';
@@ -38,14 +38,14 @@ function renewals(name: string): number {
   return cluster.output(name).split('new certificate, valid until').length - 1;
 }
 
-/** Members read them by themselves. */
+/** Issues new certificates and waits until the members reload them. */
 async function renewAll(folder: CertificateFolder): Promise<void> {
   const before = cluster.members.map(({ name }) => renewals(name));
   await certifyAll(folder);
   await until('all use them', () => cluster.members.every(({ name }, i) => renewals(name) > (before[i] ?? 0)), 30_000);
 }
 
-it('under load', { timeout: 240_000 }, async () => {
+it('TLS is enabled, and certificates and the CA are rotated, under load', { timeout: 240_000 }, async () => {
   cluster = await TestCluster.start();
   const folder = new CertificateFolder(path.join(cluster.directory, 'certs'));
   await folder.createAuthority('test');
@@ -68,9 +68,9 @@ it('under load', { timeout: 240_000 }, async () => {
   await renewAll(folder);
   await folder.startRotation();
   await renewAll(folder);
-  // It connects to all, and all to it.
+  // The restart forces new handshakes between n1 and all peers.
   await restart('n1');
-  // Programs have the new CA before the old one goes.
+  // Clients must trust the new CA before the old one is removed.
   encrypt();
   await early.stop();
   await folder.finishRotation();

@@ -4,7 +4,7 @@ import { start } from '../support/command.js';
 import { freePorts } from '../support/ports.js';
 import { until } from '../support/until.js';
 
-it('a member that the settings do not list joins those that they do, and becomes a voter', async () => {
+it('a member that is not in the settings joins the listed members and becomes a voter', async () => {
   const cluster = await TestCluster.start({ members: 1 });
   onTestFinished(() => cluster.stop());
   const [client, peer] = await freePorts(2);

@@ -1,4 +1,4 @@
-/** Users with real members. The commands run in this process, which spares a start for each. */
+/** Authentication with real members. The CLI runs in this process to save startup time. */
 import path from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { run } from '../../src/cli/program.js';
@@ -23,7 +23,7 @@ async function quorate(...given: Parameters<typeof attempt>) {
   return JSON.parse(output);
 }
 
-it('users outlast a killed leader, a lost password and a restore', { timeout: 180_000 }, async () => {
+it('users survive a killed leader, a lost password and a restore', { timeout: 180_000 }, async () => {
   const cluster = await TestCluster.start({ tls: { clients: 'optional' } });
   onTestFinished(() => cluster.stop());
   const certs = path.join(cluster.directory, 'certs');
@@ -61,7 +61,7 @@ it('users outlast a killed leader, a lost password and a restore', { timeout: 18
     by: 'certificate',
   });
 
-  // Where the killed process has left its socket behind.
+  // The killed process has left a stale socket in this directory.
   await quorate({}, `auth reset --data ${cluster.dataDirectory(leader)}`, 'marked 3', 'marked 3');
   expect(await attempt(root, 'user list')).toMatchObject({ code: 6 });
   root.QUORATE_PASSWORD = 'marked 3';

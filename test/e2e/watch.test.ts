@@ -10,7 +10,7 @@ describe('a watch', () => {
   });
   afterEach(() => cluster.stop());
 
-  it('sees every change once and in order through the death of the leader and of the member that serves it, and a compaction', async () => {
+  it('sees every change once and in order across member failures and a compaction', async () => {
     const client = cluster.client();
     const seen: ConfigEvent[] = [];
     const state = new Map<string, number>();
@@ -26,7 +26,7 @@ describe('a watch', () => {
         if (event.kind === 'snapshot') state.clear();
         for (const { key, version } of event.items) {
           const before = state.get(key) ?? 0;
-          // Only a full state or a conflated message may skip versions.
+          // Only a snapshot or a conflated message may skip versions.
           if (event.kind === 'changes' && !event.conflated && version !== before + 1)
             problems.push(`${key} went from version ${before} to ${version}`);
           state.set(key, version);

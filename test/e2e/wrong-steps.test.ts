@@ -1,4 +1,4 @@
-/** What operators get wrong. Each step gets a sentence that says what to do, while callers go on and notice nothing. */
+/** Operator mistakes. Each must produce an actionable message without affecting clients. */
 import { cp, readFile, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
@@ -31,7 +31,9 @@ beforeEach(async () => {
   load = await SteadyLoad.start({ endpoints: cluster.endpoints, tls: cluster.tls }, 50);
 });
 
-/** Nobody was harmed: no call failed, no change was missed, nobody was elected, added or removed, and all hold the same. */
+/**
+ * Asserts that no request failed, no change was missed, leadership and membership are unchanged, and all members agree.
+ */
 afterEach(async () => {
   expect(await load.end()).toMatchObject({ failures: [], missed: [] });
   if (!cluster.runs(follower)) cluster.boot(follower);
@@ -70,8 +72,8 @@ async function invite(name: string, ...more: string[]): Promise<string> {
   return `${name}.join`;
 }
 
-describe('a wrong step', { timeout: 120_000 }, () => {
-  it('two members of one name: the second stops, also where the first leads', async () => {
+describe('an operator mistake', { timeout: 120_000 }, () => {
+  it('a duplicate member name stops the second process, even if the first is the leader', async () => {
     const { client, peer } = cluster.member(leader);
     const [ownClient = '', ownPeer = ''] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
     const settings = await otherSettings((text) =>
@@ -82,7 +84,7 @@ describe('a wrong step', { timeout: 120_000 }, () => {
     );
   });
 
-  it('a join file used twice: neither a second member nor a second cluster comes of it', async () => {
+  it('a join file used twice creates neither a second member nor a second cluster', async () => {
     const joins = await invite(follower, '--members', cluster.member(leader).client);
     expect(await refusal(ExitCode.SETTINGS, '--join-file', joins, '--data', 'again')).toMatch(
       /is already running at \S+, and each member needs its own name and join file/,
@@ -94,7 +96,7 @@ describe('a wrong step', { timeout: 120_000 }, () => {
     );
   });
 
-  it('certificates of another cluster: the member stays outside', async () => {
+  it('certificates of another cluster keep the member out', async () => {
     const other = new CertificateFolder(path.join(cluster.directory, 'other'));
     await other.createAuthority('test');
     await other.addMember(follower);
@@ -112,7 +114,7 @@ describe('a wrong step', { timeout: 120_000 }, () => {
     expect(output + errors).not.toContain('leader elected');
   });
 
-  it('a member started from an old backup: refused, also the second time, until its directory is put right', async () => {
+  it('an outdated copy of the data directory is rejected on every start until it is fixed', async () => {
     const directory = cluster.dataDirectory(follower);
     await cluster.kill(follower);
     await cp(directory, `${directory}.backup`, { recursive: true });
@@ -129,7 +131,7 @@ describe('a wrong step', { timeout: 120_000 }, () => {
     await rename(`${directory}.current`, directory);
   });
 
-  it('clocks an hour apart: an alarm names the member, and no lease ends when it leads', async () => {
+  it('a clock skew of one hour raises an alarm and expires no lease when that member leads', async () => {
     await cluster.kill(follower);
     cluster.boot(follower, { clockAheadMs: hour });
     const { cluster: admin } = cluster.pinned(leader);
@@ -144,7 +146,8 @@ describe('a wrong step', { timeout: 120_000 }, () => {
     cluster.boot(follower);
     await until('alarm cleared', async () => (await admin.status()).alarms.length === 0);
 
-    // Without its directory it has only the clock, which is behind its last run now: its callers would wait in vain.
+    // Without its directory the member has only its clock, which is now behind its previous run, so its writes would be
+    // rejected.
     await cluster.kill(follower);
     await cluster.removeData(follower);
     expect(await refusal(ExitCode.SETTINGS, '--name', follower)).toContain(

@@ -4,7 +4,7 @@ import { Client } from '../protocols/zookeeper/client.js';
 import { TestCluster } from '../support/cluster.js';
 
 test('a killed leader ends no session, moves no lock, and loses or reorders no write', async () => {
-  // On a busy machine the election may take so long that the follower sends its client away.
+  // On a busy host the election may take so long that the follower would disconnect its client.
   const cluster = await TestCluster.start({ limits: { keepAliveDeadlineMs: 60_000 } });
   onTestFinished(() => cluster.stop());
   onTestFailed(() => console.error(cluster.started.map((name) => cluster.output(name)).join('\n')));
@@ -23,7 +23,7 @@ test('a killed leader ends no session, moves no lock, and loses or reorders no w
   const [created] = await Promise.all([Promise.all(creates), creates[0]?.then(() => cluster.kill(leader))]);
   expect(created.map(({ path }) => Number(path?.slice(-10)))).toEqual([...creates.keys()]);
 
-  // It has the session and the tree from its disk.
+  // The member loads the session and the tree from its disk.
   cluster.boot(leader);
   const back = await Client.openPatiently(atLeader, holder.terms, holder.zxid);
   await back.send({ op: 'setWatches', since: holder.zxid, lists: [['/lock'], [], ['/queue']] });

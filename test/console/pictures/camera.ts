@@ -3,7 +3,7 @@ import path from 'node:path';
 import type { Page } from 'playwright-core';
 import { axeFindings } from '../browser.js';
 
-/** The last is the one in which the tour goes on. */
+/** The viewport sizes. The tour continues in the last one. */
 const windows = [
   { width: 390, height: 844 },
   { width: 1920, height: 1080 },
@@ -13,16 +13,16 @@ const themes = ['dark', 'light'] as const;
 
 export class Camera {
   findings = 0;
-  /** Files by view. */
+  /** Screenshot files by view. */
   readonly taken = new Map<string, string[]>();
 
-  /** @param only names of views; empty: all */
+  /** @param only the views to capture; empty means all */
   constructor(
     private readonly directory: string,
     private readonly only: readonly string[],
   ) {}
 
-  /** The page as it is now, in every window and theme. */
+  /** Captures the page in every viewport size and theme. */
   async take(page: Page, view: string): Promise<void> {
     if (this.only.length > 0 && !this.only.includes(view)) return;
     const files: string[] = [];
@@ -46,7 +46,7 @@ export class Camera {
     console.log(finding);
   }
 
-  /** A page with all pictures; returns its path. */
+  /** Writes an index page with all screenshots and returns its path. */
   async writeIndex(): Promise<string> {
     const picture = (file: string) => `<a href="${file}"><img src="${file}" alt="${file}" height="240"></a>`;
     const views = [...this.taken].map(([view, files]) => `<h2>${view}</h2>\n${files.map(picture).join('\n')}`);

@@ -1,4 +1,6 @@
-/** `npm run verify -- console`: photographs every view of the console on the demo's broken shop, and runs axe on each picture. */
+/**
+ * `npm run verify -- console`: takes screenshots of every console view on the demo's broken shop, and runs axe on each.
+ */
 import { mkdir, mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

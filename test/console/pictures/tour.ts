@@ -1,4 +1,4 @@
-/** The way through all views and their states. */
+/** Visits every view and its states. */
 import type { Page } from 'playwright-core';
 import { z } from 'zod';
 import { json } from '../../../demo/shop/documents.js';
@@ -227,7 +227,7 @@ export class Tour {
     await this.page.keyboard.press('Escape');
   }
 
-  /** Once the page says `text` and waits for nothing. */
+  /** Takes the screenshots once the page shows `text` and has finished loading. */
   private async show(view: string, text: string): Promise<void> {
     await sees(this.page, text);
     await this.page.locator('[aria-busy=true]').first().waitFor({ state: 'detached' });
