@@ -10,7 +10,13 @@ import type { Swarm } from './swarm.js';
 import type { World } from './world.js';
 
 /** A member event that can trigger a fault. */
-type Moment = 'image under way' | 'image installed' | 'term changed' | 'compacted' | 'deletion newest' | 'writing';
+type Moment =
+  | 'snapshot in flight'
+  | 'snapshot installed'
+  | 'term changed'
+  | 'compacted'
+  | 'deletion newest'
+  | 'writing';
 
 /** A member's state at its previous step. */
 interface Seen {
@@ -60,8 +66,8 @@ export class Aimed {
     const before = this.seen.get(member);
     this.seen.set(member, { runs, installing, term, compacted, revision });
     if (!before || before.runs !== runs) return;
-    if (installing && !before.installing) this.strike('image under way', member);
-    if (!installing && before.installing) this.strike('image installed', member);
+    if (installing && !before.installing) this.strike('snapshot in flight', member);
+    if (!installing && before.installing) this.strike('snapshot installed', member);
     if (term !== before.term) this.strike('term changed', member);
     if (compacted !== before.compacted) this.strike('compacted', member);
     if (revision !== before.revision && this.history.changes[revision]?.every(({ current }) => current.deleted))
@@ -90,12 +96,12 @@ export class Aimed {
       });
     };
     const dice = this.random();
-    if (dice < 0.2) this.armed.set('image under way', crash);
-    else if (dice < 0.4) this.armed.set('image installed', crash);
+    if (dice < 0.2) this.armed.set('snapshot in flight', crash);
+    else if (dice < 0.4) this.armed.set('snapshot installed', crash);
     else if (dice < 0.5) this.armed.set('writing', (member) => member.crash(true));
     else if (dice < 0.65)
       // Change the leader while its snapshot is in flight.
-      this.armed.set('image under way', (member) => {
+      this.armed.set('snapshot in flight', (member) => {
         const status = member.replica?.status();
         const leader = this.members.find(({ id }) => id === status?.leader);
         if (this.random() < 0.5) leader?.crash(this.random() < 0.5);

@@ -196,7 +196,7 @@ export class Operators {
     if (!member || !replica) return;
     const deadlineMs = 500 + random() * 4_000;
     const words = `${change.kind} ${change.kind === 'add' ? `${change.name || change.peerAddress} for ${change.replaces}` : change.id}`;
-    world.trace.note('is asked to', member.id, words);
+    world.trace.note('receives', member.id, words);
     const answered = this.calls.expectAnswer(member, deadlineMs, words);
     this.fleet.changes++;
     let settled = false;

@@ -107,7 +107,7 @@ export class Follower {
     if (!this.calm) this.leap(replica.machine.compactedRevision);
     let current = true;
     const after = this.checker.position;
-    this.around.world.trace.note('is watched', member.id, `${this.checker.name} after ${after}`);
+    this.around.world.trace.note('opens a watch', member.id, `${this.checker.name} after ${after}`);
     const watcher = replica.hub.watch(this.checker.ranges, after, {
       onChanges: (revision, changes) => {
         if (this.watcher !== watcher)

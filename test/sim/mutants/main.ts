@@ -106,7 +106,7 @@ async function judge(mutant: Mutant): Promise<{ readonly words: string; readonly
   const words =
     verdict.kind === 'survived'
       ? `${name}${'SURVIVED'.padEnd(28)}${`${mutant.seeds}`.padStart(6)}${seconds}   ${mutant.plants}`
-      : `${name}${'DOES NOT COUNT'.padEnd(28)}${''.padStart(6)}${seconds}   ${verdict.sentence}`;
+      : `${name}${'INVALID'.padEnd(28)}${''.padStart(6)}${seconds}   ${verdict.sentence}`;
   return { words, found: false };
 }
 
