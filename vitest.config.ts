@@ -1,6 +1,6 @@
 import { configDefaults, defineConfig } from 'vitest/config';
 
-/** Left to `npm run test:all`: files that take long, or that need a program other than Node. */
+/** Files that run only in `npm run test:all`, because they are slow or need a program other than Node.js. */
 const long = [
   'test/e2e/!(failover).test.ts',
   'test/{demo,sim}/*.test.ts',
@@ -16,7 +16,10 @@ const long = [
   'test/server/grpcurl.test.ts',
 ];
 
-/** Also left to `npm run test:all`. These measure memory, replace modules or depend on spare CPU time, so they run last, each in its own process. */
+/**
+ * Also only in `npm run test:all`. These files measure memory, mock modules or need spare CPU time, so they run last,
+ * each in its own process.
+ */
 const longAlone = [
   'test/e2e/{overload,pause,slow-disks}.test.ts',
   'test/core/machine/footprint.test.ts',
@@ -24,7 +27,7 @@ const longAlone = [
   'test/protocols/etcd/membership.test.ts',
 ];
 
-/** Files that stop the clock, replace a module or count open sockets, so each needs its own process. */
+/** Files that fake timers, mock a module or count open sockets, so each needs its own process. */
 const alone = [
   'test/base/{complaints,host-lookup,timers}.test.ts',
   'test/client/{client,long-timeouts}.test.ts',
@@ -36,7 +39,10 @@ const alone = [
   'test/storage/leveldb-files/sync-marker.test.ts',
 ];
 
-/** Files that start processes. Their workers stay small, because a process with more memory takes longer to start another. */
+/**
+ * Files that start processes. They get separate workers that stay small, because spawning from a large process is
+ * slower.
+ */
 const processes = [
   'test/{cli,console,docs,e2e}/**/*.test.ts',
   'test/protocols/consul/{compare-run,clients/*}.test.ts',
@@ -52,12 +58,12 @@ const project = (name: string, include: string[], exclude: string[], options = {
 export default defineConfig({
   test: {
     globalSetup: 'test/support/build.ts',
-    // For two cores: tests spend a third of their time waiting.
+    // Tuned for two cores: tests spend a third of their time waiting.
     maxWorkers: 3,
-    // Only for tests that hang: on a busy host everything takes many times as long.
+    // The timeouts only catch hangs. They are generous because a busy host is many times slower.
     testTimeout: 120_000,
     hookTimeout: 120_000,
-    // Loading the program again for each file would take as long as most tests.
+    // Reloading all modules for each file would take as long as most tests.
     isolate: false,
     // Code that runs only in child processes, such as real members, is not counted.
     coverage: {

@@ -1,4 +1,6 @@
-/** Makes quorate.tar.gz: the built command with the packages that it needs, so that a machine needs Node.js, and neither npm nor a registry. */
+/**
+ * Builds quorate.tar.gz: the built CLI with its dependencies, so that a host needs only Node.js, not npm or a registry.
+ */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,13 +12,13 @@ const { version, packages } = JSON.parse(readFileSync(path.join(root, 'package-l
 const folder = `quorate-${version}`;
 
 const own = ['package.json', 'LICENSE', 'dist', 'proto', 'deploy', 'docs', 'cluster.yml'];
-// Packages within packages come with those.
+// Nested packages are included with their parents.
 const needed = Object.entries(packages)
   .filter(([place, { dev, optional }]) => place.lastIndexOf('node_modules/') === 0 && !dev && !optional)
   .map(([place]) => place);
 const unused = ['*.map', '*.ts', '*.mts', '*.cts', '.tsbuildinfo', 'classic-level/deps'];
 
-// A link gives the files their folder: GNU's tar and BSD's have no option for that in common.
+// Use a symlink for the archive's top-level directory, because GNU tar and BSD tar have no common option for a prefix.
 const scratch = mkdtempSync(path.join(tmpdir(), 'quorate-'));
 try {
   symlinkSync(root, path.join(scratch, folder));

@@ -4,7 +4,7 @@
  */
 import protobuf from 'protobufjs';
 
-/** By the name of the generated module: the packages that it covers, and their schema in src/wire/proto. */
+/** By generated module: the protobuf packages that it covers, and their schema in src/wire/proto. */
 const modules = {
   quorate: { packages: ['quorate.v1'], schema: 'native' },
   internal: { packages: ['quorate.internal'], schema: 'native' },

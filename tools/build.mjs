@@ -1,11 +1,14 @@
-/** Makes `dist`, or with names only those steps. A step runs when a file that it reads has changed, or one that it made is gone. */
+/**
+ * Builds `dist`, or only the named steps. A step runs if one of its inputs has changed or one of its outputs is
+ * missing.
+ */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** In the order in which they run. `reads` and `makes` are files or folders; `state` is what a tool remembers of its last run. */
+/** The steps, in order. `reads` and `makes` are files or directories; `state` is the tool's incremental build file. */
 const steps = {
   types: { reads: ['proto'], makes: ['src/wire/proto/gen'], run: generateTypes },
   modules: {
@@ -58,7 +61,7 @@ function filesIn(places) {
   });
 }
 
-/** Of contents, since Git changes the times of files that stay the same. */
+/** Hashes file contents, because Git changes the modification times of unchanged files. */
 function digestOf(places) {
   const hash = createHash('sha256').update(process.version);
   for (const file of filesIn(places)) hash.update(`\0${file}\0`).update(readFileSync(file));
@@ -72,7 +75,7 @@ function build(name, { reads, makes, state, run }) {
   const isWhole = made.every(existsSync);
   if (isWhole && digest === before) return;
   if (!isWhole && state) rmSync(state, { force: true });
-  // A step that fails half way must run again, even if its sources are put back.
+  // A step that fails midway must run again, even if its sources are reverted.
   rmSync(record, { force: true });
   run();
   mkdirSync(records, { recursive: true });
@@ -82,6 +85,6 @@ function build(name, { reads, makes, state, run }) {
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 const named = process.argv.slice(2);
 for (const name of named.length > 0 ? named : Object.keys(steps)) {
-  if (!steps[name]) throw new Error(`there is no step ${name}, only ${Object.keys(steps).join(', ')}`);
+  if (!steps[name]) throw new Error(`unknown step ${name}; the steps are ${Object.keys(steps).join(', ')}`);
   build(name, steps[name]);
 }

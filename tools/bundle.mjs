@@ -1,6 +1,6 @@
 /**
- * Puts the command and all the packages that it needs into a few files, as loading hundreds takes longer than all else that a member does at its start.
- * `dist/cli/start.js` is the same program file by file, for tests that change a part of it, and for profiles.
+ * Bundles the CLI and its dependencies into a few files, because loading hundreds of modules would dominate a member's
+ * startup. `dist/cli/start.js` is the unbundled equivalent, for profiling and for tests that replace a module.
  */
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -10,9 +10,9 @@ import { licensesOf } from './licenses.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const parts = path.join(root, 'dist/bin');
-/** So long members may still load parts that a later build has no more. */
+/** How long obsolete chunks are kept, because running members may still load them. */
 const keptMs = 86_400_000;
-/** What CommonJS packages ask for at run time. */
+/** Provides `require` for bundled CommonJS packages. */
 const requireBanner =
   "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);";
 
@@ -32,14 +32,14 @@ async function bundle() {
     target: 'node20',
     sourcemap: true,
     sourcesContent: false,
-    // It finds its compiled part by its own place.
+    // `level` locates its native binding relative to its own path.
     external: ['level'],
     banner: { js: requireBanner },
     metafile: true,
     logLevel: 'warning',
     write: false,
   });
-  // Like the other parts it gets its hash into its name.
+  // Put a content hash into the entry's name, like those of the other chunks.
   const entry = outputFiles.find((file) => file.path === path.join(parts, 'start.js'));
   entry.path = path.join(parts, `start-${Buffer.from(entry.hash, 'base64').toString('hex')}.js`);
   const scripts = await Promise.all(
@@ -62,7 +62,7 @@ async function bundle() {
   }
 }
 
-/** In one file: what it shared with the command would cut that into more parts. */
+/** Bundles the worker thread separately, because sharing code with the CLI would split the CLI into more chunks. */
 function contentThread() {
   return build({
     absWorkingDir: root,
@@ -78,7 +78,7 @@ function contentThread() {
   });
 }
 
-/** esbuild would give each part helpers of its own for this, and define each name twice. */
+/** Converts an export list to CommonJS. esbuild would add its own helpers to each chunk and define each name twice. */
 function exportsOf(names) {
   const getters = names.split(',').map((each) => {
     const [local, exported = local] = each.trim().split(' as ');
@@ -87,7 +87,7 @@ function exportsOf(names) {
   return `module.exports = { __esModule: true, ${getters.join(', ')} };`;
 }
 
-/** A part as the launcher takes it: a function that fills `module.exports`. */
+/** Converts a chunk to the form that the launcher loads: a function that fills `module.exports`. */
 async function asScript(part) {
   const { code } = await transform(
     part.text.replace(requireBanner, '').replace(/^export \{([^}]*)\};$/m, (_, names) => exportsOf(names)),
@@ -97,9 +97,9 @@ async function asScript(part) {
       supported: { 'dynamic-import': false },
       define: {
         'import.meta.url': 'scriptUrl',
-        // The package long would start it as it loads, and does as well without.
+        // The `long` package would initialize WebAssembly on load, and works as well without it.
         WebAssembly: 'undefined',
-        // The same clock, without the nine modules that Node loads for `performance`.
+        // The same clock, without the nine modules that Node.js loads for `performance`.
         'performance.now': 'uptimeMs',
       },
       minify: true,
@@ -127,18 +127,19 @@ async function launchers(entry) {
     banner: { js: "'use strict';\nconst scriptUrl = require('node:url').pathToFileURL(__filename).href;" },
     write: false,
   });
-  // Units and scripts name this one, which is an ES module by its place, and so a little slower to start.
+  // The entry point that service units and scripts refer to. Its location makes it an ES module, which starts slightly
+  // slower.
   const main =
     "#!/usr/bin/env node\nimport { createRequire } from 'node:module';\ncreateRequire(import.meta.url)('../bin/quorate.cjs');\n";
   return [...outputFiles, { path: path.join(root, 'dist/cli/main.js'), contents: main }];
 }
 
-/** In one step, and only when something changes: members and commands run from here. */
+/** Replaces a file atomically, and only if it has changed, because members and the CLI may be running from it. */
 function replace(file, contents) {
   try {
     if (readFileSync(file).equals(contents)) return;
   } catch {
-    // It is new.
+    // The file does not exist yet.
   }
   const own = `${file}.${process.pid}`;
   writeFileSync(own, contents, { mode: 0o755 });

@@ -1,4 +1,7 @@
-/** Builds the console into dist/console: a page, and files that are named after their contents. All are compressed here, so that no member has to. */
+/**
+ * Builds the console into dist/console: one page and content-hashed assets. All are precompressed, so that members do
+ * not have to compress them.
+ */
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -10,7 +13,7 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const source = 'src/console';
 const target = path.join(root, 'dist/console');
 
-/** The files that `entries` become, and the URL of each entry. */
+/** Bundles `entries`, and returns the output files and the URL of each entry. */
 async function bundle(entries, options) {
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,
@@ -39,7 +42,7 @@ async function bundle(entries, options) {
   };
 }
 
-/** Each file in one step, and the page last: members serve from here meanwhile. */
+/** Writes each file atomically and the page last, because members may be serving from this directory. */
 function write(files) {
   mkdirSync(target, { recursive: true });
   for (const [name, contents] of files) {
@@ -59,7 +62,7 @@ const app = await bundle(['main.tsx'], {
   define: { STREAM_WORKER_URL: JSON.stringify(plain.urls['stream-worker.ts']) },
 });
 const urls = { ...plain.urls, ...app.urls };
-// What the first view shares with later ones is asked for at once, and not only when the script has come.
+// Preload the shared chunks, so that the browser does not wait for the main script before requesting them.
 const preloads = app.outputs
   .find(({ entryPoint }) => entryPoint === `${source}/main.tsx`)
   .imports.filter(({ kind }) => kind === 'import-statement')

@@ -1,6 +1,6 @@
 /**
- * Parses the .proto files for src/wire/proto/schema.ts, so that no process has to at its start, and writes their bindings.
- * Arguments: a name, `keep` or `camel` for the case of fields, the files.
+ * Parses the .proto files at build time for src/wire/proto/schema.ts, and writes their bindings.
+ * Arguments: the schema name, `keep` or `camel` for the case of field names, and the files.
  */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';

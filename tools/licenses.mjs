@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-/** Of the packages whose files were taken. */
+/** Returns the license texts of the packages that the bundled files come from. */
 export function licensesOf(files) {
   const packages = new Set(files.flatMap((file) => /^node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []));
   const texts = [...packages].sort().map((directory) => {
@@ -19,7 +19,7 @@ function licenseIn(directory) {
     try {
       return readFileSync(path.join(directory, name), 'utf8');
     } catch {
-      // It may have another name.
+      // Try the next file name.
     }
   return '';
 }

@@ -28,7 +28,10 @@ function usage() {
   return [`npm run ${group} -- NAME [OPTIONS]`, '', ...rows].join('\n');
 }
 
-/** Returns the exit code. Outlives a signal, so that the prompt returns only after the task has stopped its servers. */
+/**
+ * Runs a command and returns its exit code. Keeps waiting after a signal, so that the prompt returns only after the
+ * task has stopped its servers.
+ */
 async function run([program, ...args]) {
   const child = spawn(program, args, { stdio: 'inherit' });
   // The terminal sends Ctrl-C to the child as well.

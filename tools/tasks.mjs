@@ -1,6 +1,6 @@
 /**
- * What `npm run verify`, `npm run bench` and `npm run example` can run. A task is a description followed by its commands,
- * which run in order after a build. The last command receives the task's options.
+ * The tasks of `npm run verify`, `npm run bench` and `npm run example`. A task is a description followed by its
+ * commands, which run in order after a build. The last command receives the task's options.
  */
 
 const ts = (file) => ['node', '--import', 'tsx', file];
