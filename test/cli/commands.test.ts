@@ -234,11 +234,11 @@ describe('config watch', () => {
     await quorate('config put t7/a one');
     const people = following('config watch t7');
     const programs = following('config watch t7/a --json');
-    await until('the state is there', () => people.lines().length === 1 && programs.lines().length === 1);
+    await until('the initial state is printed', () => people.lines().length === 1 && programs.lines().length === 1);
     await quorate(['config', 'put', 't7/a', 'two\nlines']);
     await quorate('config put t7/b other');
     await quorate('config delete t7/a');
-    await until('the changes are there', () => people.lines().length === 4 && programs.lines().length === 3);
+    await until('the changes are printed', () => people.lines().length === 4 && programs.lines().length === 3);
     expect(await people.stop()).toBe(0);
     expect(await programs.stop()).toBe(0);
     expect(people.lines().map((line) => line.replace(/^\d+ {2}\S+ \S+ {2}/, ''))).toEqual([
@@ -344,7 +344,7 @@ describe('service', () => {
     };
     expect(await select('--version', '2.0')).toBe('bb,ccc');
     expect(await select('--version', '1.0,2.0', '--zone', 'z1')).toBe('a,bb');
-    await until('nobody answers the check', async () => (await select('--health', 'failing,SUSPECT')) === 'ccc');
+    await until('the check fails', async () => (await select('--health', 'failing,SUSPECT')) === 'ccc');
     expect(await select('--health', 'PASSING')).toBe('a,bb');
     expect(await select('--where', 'lane in (blue, red)')).toBe('a,ccc');
     expect(await select('--where', 'lane!=blue', '--where', '!canary')).toBe('ccc');

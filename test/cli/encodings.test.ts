@@ -57,7 +57,7 @@ describe('converted XML declares UTF-8', () => {
   it.each([
     ['Latin-1', savedAs('Windows-1252', xml('ISO-8859-1')), 'voilà'],
     ['UTF-16LE', savedAs('UTF-16LE with a mark', xml('UTF-16')), 'voilà'],
-    ['UTF-16BE without a mark', savedAs('UTF-16BE', xml('UTF-16')), 'voilà'],
+    ['UTF-16BE without a BOM', savedAs('UTF-16BE', xml('UTF-16')), 'voilà'],
     ['UTF-8 that claims to be UTF-16', Buffer.from(xml('utf-16')), 'voilà'],
     ['GBK', bytes(xml('GBK', '').slice(0, -4), gbk, '</a>'), '配置中心'],
   ])('from %s', async (_name, file, text) => {

@@ -120,7 +120,9 @@ const ending: Record<string, Way> = {
   ...inTurn('data rescue', 'data accept-loss'),
   async member(words) {
     const member = start(cluster, ...words);
-    await until('it answers', () => cluster.pinned('n1').cluster.status()).finally(() => member.signal('SIGTERM'));
+    await until('the member responds', () => cluster.pinned('n1').cluster.status()).finally(() =>
+      member.signal('SIGTERM'),
+    );
     expect((await member.ended()).code).toBe(0);
   },
 };

@@ -4,7 +4,7 @@ import { axeFindings } from './browser.js';
 import { foreignSite } from './foreign-site.js';
 import { describeInBrowser } from './in-browser.js';
 
-describeInBrowser('the browser of the tests', (visit) => {
+describeInBrowser('the test browser', (visit) => {
   it('detects page errors, CSP violations, requests to other hosts and axe findings', async () => {
     const elsewhere = await foreignSite('');
     const html = `<style>p {}</style><img src="http://${elsewhere}/"><script>throw new Error('thrown')</script>`;

@@ -32,14 +32,14 @@ describe('edits', () => {
     ['different lines', 'A b c', 'a B c', 'A B c', 0],
     ['a removal and an insertion', 'b c', 'a b c d', 'b c d', 0],
     ['the same change', 'A b C', 'A b c', 'A b C', 0],
-    ['one line differently, and another', 'X b c', 'Y b C', 'X b C', 1],
+    ['a conflicting line and a separate change', 'X b c', 'Y b C', 'X b C', 1],
     ['a line changed and removed', 'a X c', 'a c', 'a X c', 1],
     ['two insertions at one place', 'a x b c', 'a y b c', 'a y x b c', 0],
     ['the same insertion', 'a x b c', 'a x b c', 'a x b c', 0],
     ['an insertion before a changed line', 'a x b c', 'a B c', 'a x B c', 0],
     ['one line within their block', 'a X c', 'A B C', 'A X C', 1],
     ['their line within my block', 'A B C', 'a b Y', 'A B C', 1],
-    ['an insertion into what was removed', 'a x b c', 'c', 'a x b c', 1],
+    ['an insertion into a removed block', 'a x b c', 'c', 'a x b c', 1],
   ])('of two users are merged: %s', (_what, mine, theirs, expected, lost) => {
     const editsTo = (words: string) => editsOf('a\nb\nc', words.replaceAll(' ', '\n'));
     const { edits, overruled } = merged(editsTo(mine), editsTo(theirs));

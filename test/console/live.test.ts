@@ -3,7 +3,7 @@ import { TestCluster } from '../support/cluster.js';
 import { plainHost } from './browser.js';
 import { describeInBrowser, expectAccessible, press, sees } from './in-browser.js';
 
-describeInBrowser('the console follows the cluster', (visit) => {
+describeInBrowser('the console stays up to date', (visit) => {
   let cluster: TestCluster;
   beforeAll(async () => {
     cluster = await TestCluster.start({ timers: 'default' });

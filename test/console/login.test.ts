@@ -4,7 +4,7 @@ import { TestCluster } from '../support/cluster.js';
 import { foreignSite } from './foreign-site.js';
 import { describeInBrowser, expectAccessible, logIn, press, sees } from './in-browser.js';
 
-describeInBrowser('the console with users on', (visit) => {
+describeInBrowser('the console with authentication enabled', (visit) => {
   let cluster: TestCluster;
   let root: QuorateClient;
   beforeAll(async () => {

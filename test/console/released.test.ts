@@ -7,7 +7,7 @@ import { giveMasterKey } from './master-key.js';
 
 const markup = '<img src=x onerror=alert(1)>';
 
-describeInBrowser('released configuration in the console', (visit) => {
+describeInBrowser('configuration management in the console', (visit) => {
   let cluster: TestCluster;
   let config: QuorateClient['config'];
   beforeAll(async () => {
@@ -18,7 +18,7 @@ describeInBrowser('released configuration in the console', (visit) => {
   const open = async (url: string) => (await visit(cluster.endpoints, { timezoneId: 'Asia/Tokyo' })).open(url);
   const stored = async (name: string) => (await config.get(name))?.text();
 
-  it('starts a canary release, edits the stable version meanwhile, and replaces a release only on confirmation', async () => {
+  it('starts a release, edits the stable version meanwhile, and replaces a release only if confirmed', async () => {
     const name = 'prod/limit.json';
     await config.put(name, '1', { contentType: 'application/json' });
     for (const zone of ['eu', 'us']) {

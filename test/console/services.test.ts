@@ -101,7 +101,7 @@ describeInBrowser('services in the console', (visit) => {
     expect(await statuses('images')).toEqual(['UP', 'UP']);
   });
 
-  it('takes instances out of service and deletes them, and retries with the same request ID if the response is lost', async () => {
+  it('takes instances out of service, deletes them, and retries idempotently after a lost response', async () => {
     for (const id of ['m-1', 'm-2']) await register('mail', id);
     const page = await open('/services/prod/mail');
     const dialog = page.getByRole('dialog');

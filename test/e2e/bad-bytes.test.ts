@@ -117,9 +117,9 @@ describe('a call to the client port', () => {
 
   it.each([
     ['random bytes', noise.subarray(0, 1_000)],
-    ['a field that is cut off', Buffer.from('0aff', 'hex')],
+    ['a truncated field', Buffer.from('0aff', 'hex')],
     ['text that is not UTF-8', Buffer.from('0a02c328', 'hex')],
-    ['a TTL that no number holds', Buffer.from('10ffffffffffffffff7f', 'hex')],
+    ['an out-of-range TTL', Buffer.from('10ffffffffffffffff7f', 'hex')],
   ])('with %s is INVALID_FIELD', async (_title, bytes) => {
     for (const error of await atAll((client) => client.send(registryService.register.path, bytes)))
       expect(error).toMatchObject({ code: Code.INVALID_ARGUMENT, reason: 'INVALID_FIELD' });
@@ -190,17 +190,17 @@ describe('a stream to the peer port', () => {
 
   it.each<[string, () => SentMetadata, RegExp]>([
     [
-      'of another cluster',
+      'from another cluster',
       () => handshakeMetadata({ ...handshake(), clusterId: clusterIdOf('other') as ClusterId }),
       /this member belongs to cluster [0-9a-f]+, but the caller belongs to cluster [0-9a-f]+/,
     ],
     [
-      'of a newer cluster',
+      'from a newer cluster',
       () => handshakeMetadata({ ...handshake(), level: 99 }),
       /the cluster is at feature level 99, but n1 runs a version of Quorate that supports only feature level \d+: upgrade n1/,
     ],
     [
-      'of an older version',
+      'from an older version',
       () => handshakeMetadata({ ...handshake(), level: 1, knows: 1 }),
       /the cluster is at feature level \d+, but n2 runs a version of Quorate that supports only feature level 1: upgrade n2/,
     ],
@@ -210,12 +210,12 @@ describe('a stream to the peer port', () => {
       /the peer addresses in the settings disagree/,
     ],
     [
-      'of a stranger',
+      'from an unknown member',
       () => handshakeMetadata({ ...handshake(), from: 12_345 as MemberId }),
       /member 3039 is not in the membership known to member [0-9a-f]+/,
     ],
     [
-      'of an earlier run of a member',
+      'from an earlier incarnation of a member',
       () => handshakeMetadata({ ...handshake(), address: cluster.member('n2').peer }),
       /a newer incarnation of this member is already connected/,
     ],

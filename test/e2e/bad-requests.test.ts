@@ -73,7 +73,7 @@ const far = 1_000_000_000;
 
 const refusals: Refusal[] = [
   refusal('an empty namespace', put, { ...doc, namespace: '', value }, 'INVALID_NAME', 'namespace'),
-  refusal('a namespace with a blank', put, { ...doc, namespace: 'a b', value }, 'INVALID_NAME', 'namespace'),
+  refusal('a namespace with a space', put, { ...doc, namespace: 'a b', value }, 'INVALID_NAME', 'namespace'),
   refusal('a namespace with a slash', get, { ...doc, namespace: 'a/b' }, 'INVALID_NAME', 'namespace'),
   refusal('a namespace with a NUL', get, { ...doc, namespace: 'a\0' }, 'INVALID_NAME', 'namespace'),
   refusal(
@@ -98,7 +98,7 @@ const refusals: Refusal[] = [
   refusal('an empty instance id', registry.deregister, { ...instanceRef, id: '' }, 'INVALID_NAME', 'id'),
   refusal('a value of 1 MiB and a byte', put, { ...doc, value: tooBig }, 'VALUE_TOO_LARGE', 'value'),
   refusal(
-    'two values of 1 MiB in one publication',
+    'two values of 1 MiB in one publish request',
     publish,
     { changes: ['a', 'b'].map((key) => ({ ...doc, key, put: { value: Buffer.alloc(limits.configValueBytes) } })) },
     'REQUEST_TOO_LARGE',
@@ -111,7 +111,7 @@ const refusals: Refusal[] = [
     'TOO_MANY_CHANGES',
     'preconditions',
   ),
-  refusal('a key twice', publish, { changes: [...changes(1), ...changes(1)] }, 'DUPLICATE_KEY', {
+  refusal('a duplicate key', publish, { changes: [...changes(1), ...changes(1)] }, 'DUPLICATE_KEY', {
     namespace: 'kept',
     key: 'k0',
   }),
@@ -122,7 +122,7 @@ const refusals: Refusal[] = [
   register('a TTL of a day and a millisecond', limits.maxTtlMs + 1),
   register('a TTL of 285,000 years', Number.MAX_SAFE_INTEGER),
   refusal('an unknown lease', registry.register, { instance, lease: 'abc123' }, 'LEASE_NOT_FOUND', { lease: 'abc123' }),
-  refusal('a lease that is no number', registry.register, { instance, lease: 'ABC?' }, 'INVALID_FIELD', 'lease'),
+  refusal('a malformed lease ID', registry.register, { instance, lease: 'ABC?' }, 'INVALID_FIELD', 'lease'),
   refusal('an unknown instance', registry.deregister, instanceRef, 'INSTANCE_NOT_FOUND', instanceRef),
   refusal('a wrong version', put, { ...doc, value, ifVersion: 7 }, 'VERSION_MISMATCH', {
     ...doc,
@@ -147,15 +147,15 @@ const refusals: Refusal[] = [
     { ...doc, expected: '3', actual: '1' },
   ),
   refusal('a negative version', get, { ...doc, version: -1 }, 'INVALID_FIELD', 'version'),
-  refusal('a version that is not there', rollback, { ...doc, toVersion: 9 }, 'VERSION_NOT_FOUND', {
+  refusal('an unknown version', rollback, { ...doc, toVersion: 9 }, 'VERSION_NOT_FOUND', {
     ...doc,
     version: '9',
   }),
-  refusal('a document that is not there', config.delete, { ...doc, key: 'none' }, 'CONFIG_NOT_FOUND', {
+  refusal('an unknown document', config.delete, { ...doc, key: 'none' }, 'CONFIG_NOT_FOUND', {
     namespace: 'kept',
     key: 'none',
   }),
-  refusal('a page token of nobody', list, { namespace: 'kept', pageToken: 'abc' }, 'INVALID_PAGE_TOKEN', 'page_token'),
+  refusal('an invalid page token', list, { namespace: 'kept', pageToken: 'abc' }, 'INVALID_PAGE_TOKEN', 'page_token'),
 ];
 
 describe.each(refusals)('$title', ({ send, reason, metadata }) => {

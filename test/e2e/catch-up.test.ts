@@ -28,7 +28,11 @@ describe('a member that was down', () => {
     await until('the log is trimmed', async () => (await writer.cluster.status()).firstIndex > 1);
     cluster.boot(away);
     const during = writeMany(writer, { count: 500, bytes: 1_000 });
-    await until('the image is installed', () => cluster.output(away).includes('installed a Raft snapshot'), 30_000);
+    await until(
+      'the Raft snapshot is installed',
+      () => cluster.output(away).includes('installed a Raft snapshot'),
+      30_000,
+    );
     await during;
     await expectEqualStates(cluster);
   });

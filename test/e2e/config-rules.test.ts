@@ -53,7 +53,7 @@ it('a killed leader still enforces schemas and layers after a restart', async ()
   await cluster.kill(leader);
   cluster.boot(leader);
   const { config } = cluster.pinned(leader);
-  await until('it answers', () => config.get('prod/a'));
+  await until('the member responds', () => config.get('prod/a'));
   expect(await said(config.put('prod/a', {}))).toContain('prod/app: "a" is missing');
   await config.put('prod/a', { a: 99 });
   expect((await config.get('prod/app'))?.json()).toMatchObject({ a: 99 });

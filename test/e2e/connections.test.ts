@@ -50,7 +50,7 @@ async function pageOf(url: string): Promise<string> {
 
 async function metric(name: string): Promise<number> {
   // During a flood this connection may be evicted before its request is read, so retry.
-  const page = await until('the metrics are there', async () => {
+  const page = await until('the metrics are served', async () => {
     return await pageOf(`http://${member.client}/metrics`).catch(() => undefined);
   });
   return Number(new RegExp(`^${name.replaceAll(/[{}]/g, '\\$&')} (\\S+)$`, 'm').exec(page)?.[1]);
@@ -81,7 +81,7 @@ it('keeps serving active clients with 300 idle connections to each port', async 
     // A new client gets in too, because it sends a request.
     await cluster.client().config.put(`app/new-${number}`, '1');
   }
-  await until('the watch has told everything', () => view.current.has('new-3'));
+  await until('the watch has caught up', () => view.current.has('new-3'));
 
   expect(await metric('process_max_fds')).toBe(openFiles);
   expect(await metric('quorate_connections_room_used')).toBeLessThanOrEqual(96);

@@ -43,7 +43,7 @@ it("a value modified on one member's disk is detected, and repaired by following
   const { message } = await until('it is found', async () => (await alarmsOf(odd).catch(() => []))[0], 60_000);
   expect(message).toContain(`stop ${odd}, move its data directory away and restart it`);
   for (const { name } of cluster.members)
-    await until('everybody tells of it', async () => (await alarmsOf(name)).some(({ member }) => member === odd));
+    await until('all members report it', async () => (await alarmsOf(name)).some(({ member }) => member === odd));
   const readyz = async () => (await fetch(`http://${cluster.member(odd).client}/readyz`)).status;
   expect(await readyz()).toBe(503);
   // The other members serve the diverged member's clients.

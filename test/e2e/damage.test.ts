@@ -63,7 +63,7 @@ describe('a flipped byte', () => {
     const aside = `${cluster.dataDirectory(follower)}.damaged`;
     const saysSo = () => cluster.output(follower).includes(`moved the data directory to ${aside}`);
     await until('it puts its directory aside', saysSo);
-    await until('it is whole again', () => cluster.output(follower).includes('this member has recovered'));
+    await until('the member has recovered', () => cluster.output(follower).includes('this member has recovered'));
     await load?.stop();
     await expectEqualStates(cluster);
     expect(await readdir(aside)).toContain('CURRENT');
@@ -90,7 +90,7 @@ describe('a flipped byte', () => {
     cluster.boot(follower);
     const directory = cluster.dataDirectory(follower);
     await until('the damaged log is put aside', async () => (await readdir(directory)).includes('aside'));
-    await until('it is whole again', () => cluster.output(follower).includes('this member has recovered'));
+    await until('the member has recovered', () => cluster.output(follower).includes('this member has recovered'));
     await load.stop();
     expect(load.failures).toEqual([]);
     await expectEqualStates(cluster);

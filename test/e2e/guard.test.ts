@@ -118,7 +118,7 @@ describe('self-preservation', () => {
     }
     await Promise.all(running.map((registration) => registration.close()));
     for (const each of watching) {
-      await until('nobody is listed', () => Object.keys(each.now ?? {}).length === 0);
+      await until('no instance is listed', () => Object.keys(each.now ?? {}).length === 0);
       expect(each.mostSuspects).toBe(0);
     }
     expect(await registry.getService('prod', 'rolled')).toMatchObject({ healths: {}, ended: 0 });

@@ -92,7 +92,7 @@ describe('health checks', () => {
       /: timed out after 400 ms$/,
     ],
     [
-      'says that it is not well',
+      'returns an error status',
       (sick: Endpoint) => {
         sick.answer = () => 503;
       },

@@ -131,7 +131,7 @@ describe.skipIf(missing !== undefined)('import', { timeout: 120_000 }, () => {
       // Nothing renews the lease in etcd, so its key expires on both sides.
       await until('the key has ended', async () => !(await get(target, 'e/lives')), 60_000);
       await put(source, 'e/3', 'last');
-      await until('the last change is here', async () => (await get(target, 'e/3')) !== undefined, 60_000);
+      await until('the last change is imported', async () => (await get(target, 'e/3')) !== undefined, 60_000);
     } finally {
       following.signal('SIGINT');
     }

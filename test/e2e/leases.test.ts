@@ -40,7 +40,7 @@ describe('leases', () => {
     const first = await old.registry.register(instance('one'), { ttlMs, onReplaced: () => replaced.push('old') });
     const second = await newer.registry.register(instance('one'), { ttlMs, onReplaced: () => replaced.push('newer') });
     const [before] = await newer.registry.listInstances('prod', 'compute');
-    await until('the older one is told', () => replaced.length > 0, 10_000);
+    await until('the older registration is notified', () => replaced.length > 0, 10_000);
     await first.close();
     expect(replaced).toEqual(['old']);
     expect(await newer.registry.listInstances('prod', 'compute')).toEqual([before]);

@@ -87,7 +87,7 @@ test('one address gets three quarters of the TCP connections to the DNS port', a
   await until('the surplus is closed', () => peers.filter(({ socket }) => socket.destroyed).length >= 64);
   const query = queryFor('a.service.quorate', 'A');
   const other = new Peer(dnsPort, '127.0.0.3').send(Buffer.of(0, query.length), query);
-  expect(await until('it is answered', () => other.received || undefined)).toContain('quorate');
+  expect(await until('the response arrives', () => other.received || undefined)).toContain('quorate');
 });
 
 test('idle ZooKeeper sessions from one address leave connections for other addresses', async () => {
@@ -99,6 +99,6 @@ test('idle ZooKeeper sessions from one address leave connections for other addre
   const sameAddress = new Peer(port, '127.0.0.2').send(head('GET /livez'));
   await until('it is rejected', () => sameAddress.received.includes('limits.connectionsPerAddress'));
   const otherAddress = new Peer(port, '127.0.0.3').send(head('GET /livez'));
-  expect(await until('it is answered', () => otherAddress.received || undefined)).toMatch(/^HTTP\/1.1 200 /);
+  expect(await until('the response arrives', () => otherAddress.received || undefined)).toMatch(/^HTTP\/1.1 200 /);
   await expectServing();
 });

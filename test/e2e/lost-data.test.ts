@@ -68,18 +68,18 @@ it('files deleted under a running member are restored before it needs them', asy
   for (const key of ['x', 'y']) expect(await one.client().config.get(`test/${key}`)).toBeDefined();
 });
 
-it('one of three members recovers from the others; if all lose data, they refuse to start an empty cluster', async () => {
+it('one of three members recovers from the others; if all lose data, they refuse to start', async () => {
   const three = await startWithData(3);
   await loseLogs(three, 'n2');
   three.boot('n2');
-  await until('it is whole again', () => three.output('n2').includes('this member has recovered'));
+  await until('the member has recovered', () => three.output('n2').includes('this member has recovered'));
   await expectEqualStates(three);
   await Promise.all(three.members.map(({ name }) => loseLogs(three, name)));
   await expectRefusals(three);
   await acceptLosses(three);
 }, 240_000);
 
-it('a bootstrap member that forgets later joins recovers from the others, and accept-loss does not fork history', async () => {
+it('a bootstrap member that forgets later joins recovers, and accept-loss does not fork history', async () => {
   cluster = await TestCluster.start({ members: 1, timers: 'default' });
   // The restart moves the existing data out of the write-ahead logs.
   await cluster.signal('n1', 'SIGTERM');
@@ -94,7 +94,7 @@ it('a bootstrap member that forgets later joins recovers from the others, and ac
   await client.config.put('test/x', '1');
   await loseLogs(cluster, 'n1');
   cluster.boot('n1');
-  await until('it is whole again', () => cluster?.output('n1').includes('this member has recovered'));
+  await until('the member has recovered', () => cluster?.output('n1').includes('this member has recovered'));
   await loseLogs(cluster, 'n1');
   // Accepting the loss was unnecessary here.
   const directory = cluster.dataDirectory('n1');

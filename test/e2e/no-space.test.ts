@@ -35,7 +35,7 @@ it("the smallest quota applies, even a learner's, and deletions free space, also
   }
   const bulk = client.bulk({ onRefused: ({ error }) => refusals.add(error.reason) });
   const refusals = new Set<string>();
-  await until('n4 is heard of', async () =>
+  await until('n4 is known', async () =>
     (await Promise.all(members.slice(0, 3).map((member) => client.cluster.status({ endpoint: member.client })))).every(
       ({ quotaMember }) => quotaMember === 'n4',
     ),
@@ -49,7 +49,7 @@ it("the smallest quota applies, even a learner's, and deletions free space, also
   const put = { key: Buffer.from('new'), value: Buffer.from('v') };
   const protocols = members.map(etcd);
   for (const door of protocols) {
-    await until('it has heard of all', async () => (await door.call(maintenanceService.alarm, {})).alarms.length === 1);
+    await until('it has caught up', async () => (await door.call(maintenanceService.alarm, {})).alarms.length === 1);
     expect(await door.failure(kvService.put, put)).toMatchObject({
       code: 8,
       text: 'etcdserver: mvcc: database space exceeded',

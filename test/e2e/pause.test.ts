@@ -45,7 +45,7 @@ describe('a paused leader', () => {
 });
 
 describe('without a quorum', () => {
-  it('requests fail with NO_QUORUM at their deadline and are never applied, while serializable reads continue', async () => {
+  it('requests time out with NO_QUORUM and are never applied, while serializable reads continue', async () => {
     const cluster = await TestCluster.start();
     try {
       const [alone, ...others] = cluster.members.map(({ name }) => name) as [string, ...string[]];

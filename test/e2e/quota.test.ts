@@ -41,7 +41,7 @@ it('an import of 6,000 documents stops at a quota of 2 MiB, and deleting and pur
   expect((await client.config.put('prod/app/0', 'again')).version).toBe(3);
 });
 
-it('Consul services with 100 kB of tags each fill the quota of a 256 MiB heap, and the member keeps serving', async () => {
+it('a member with a 256 MiB heap keeps serving when Consul services with 100 kB of tags fill its quota', async () => {
   vi.stubEnv('NODE_OPTIONS', '--max-old-space-size=256');
   cluster = await TestCluster.start({ members: 1, dns: true, timers: 'patient' });
   const ask = async (route: string, init?: RequestInit) => {

@@ -45,8 +45,12 @@ describe('a member refuses settings', () => {
       (t) => t.replaceAll(/"client":"[^"]+"/g, '"client":"127.0.0.1:7"'),
       /:4:.*which is the client/,
     ],
-    ['an address for all', (t) => t.replace('127.0.0.1', '10.0.0.1'), /:3:.*other hosts can reach.*insecure: true/],
-    ['text that is no YAML', (t) => `${t}log: [\n`, /cluster\.yml:\d+:\d+: not valid YAML/],
+    [
+      'a non-loopback address without TLS',
+      (t) => t.replace('127.0.0.1', '10.0.0.1'),
+      /:3:.*other hosts can reach.*insecure: true/,
+    ],
+    ['invalid YAML', (t) => `${t}log: [\n`, /cluster\.yml:\d+:\d+: not valid YAML/],
     ['nothing', () => '', /cluster\.yml:1:1: cluster is missing/],
   ])('with %s', async (_title, change, sentence) => {
     expect(await refused(change(text))).toMatch(sentence);

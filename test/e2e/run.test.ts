@@ -124,7 +124,7 @@ describe('quorate run', () => {
     });
   });
 
-  it('forwards every signal once the program has been told to stop, and the one that skips the drain only once', async () => {
+  it('forwards every signal after the stop signal, and the one that skips the drain only once', async () => {
     const [port] = await freePorts(1);
     const stubborn = `
       let terms = 0;
@@ -141,11 +141,11 @@ describe('quorate run', () => {
     run.signal('SIGTERM');
     await until('it drains', () => run.errors.includes(': draining'));
     run.signal('SIGTERM');
-    await until('the program is told', () => run.output.includes('told 1'));
+    await until('the program is signaled', () => run.output.includes('told 1'));
     await until('it is deregistered', () => run.errors.includes(': deregistered'));
     expect(run.output).not.toContain('told 2');
     run.signal('SIGTERM');
-    await until('it is told again', () => run.output.includes('told 2'));
+    await until('the program is signaled again', () => run.output.includes('told 2'));
     run.signal('SIGTERM');
     expect((await run.ended()).code).toBe(9);
     stuck.close();
@@ -163,7 +163,7 @@ describe('quorate run', () => {
     const late = await TestCluster.prepare({ members: 1 });
     try {
       const run = running(late, 'prod/late', '--port', 'auto', '--timeout', '500ms', '--json', ...node());
-      await until('it says why', () => run.errors.includes('"event":"trouble"'));
+      await until('it reports the cause', () => run.errors.includes('"event":"trouble"'));
       expect(run.output).toContain('is prod/late/');
       late.boot('n1');
       await until('it is registered', () => run.errors.includes('"event":"registered"'), 30_000);

@@ -107,7 +107,7 @@ describe.skipIf(!canMakeMachines)('members on three hosts', { timeout: 120_000 }
     expect(await shell(second, `curl -s http://${first}:7101/readyz`)).toContain('use https://');
     expect(await shell(second, `quorate config get a/b --endpoints ${first}:7101 --timeout 2s`)).toMatch(/^error: /);
     expect(await shell(second, `curl -sS https://${first}:7101/readyz`)).toMatch(/certificate/);
-    await until('the log tells of them', () => /10.0.0.2:\d+ does not use TLS/.test(outputs.get(first) ?? ''));
+    await until('the connections are logged', () => /10.0.0.2:\d+ does not use TLS/.test(outputs.get(first) ?? ''));
   });
 
   test('accept only member certificates on the peer port', async () => {

@@ -59,7 +59,7 @@ const memberLine = ['member', '--name', 'n1', '--settings', 'cluster.yml'];
 
 /** Returns the host pid of the namespace's first process. */
 const insideOf = (run: Run): Promise<number> =>
-  until('its process is there', () => {
+  until('its process has started', () => {
     const { pid } = run.child;
     const [child] = readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1').split(' ');
     return child ? Number(child) : undefined;

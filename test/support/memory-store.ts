@@ -82,7 +82,7 @@ export class MemoryDisk implements Disk {
     this.state = 'crashed';
     const at = Math.max(0, this.earlier.length - count);
     const next = this.successor(this.earlier[at] ?? new BTree(), this.earlier.slice(0, at));
-    next.loss = { what: `the newest ${count} writes of ${this.directory} are gone` };
+    next.loss = { what: `the newest ${count} writes of ${this.directory} are lost` };
     return next;
   }
 

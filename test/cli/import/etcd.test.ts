@@ -154,7 +154,7 @@ describe.each(sources)('from $name', { timeout: 60_000 }, ({ startSource }) => {
     const stop = await following();
     await there.grant('11', 600);
     await there.put('leased', '1', '11');
-    await until('the key is here', async () => 'leased' in (await here.contents()));
+    await until('the key is imported', async () => 'leased' in (await here.contents()));
     await until('it is renewed', () => streams.mock.calls.some(([method]) => method === leaseService.leaseKeepAlive));
     expect(await stop()).toBe(0);
   });
@@ -224,7 +224,7 @@ describe.each(sources)('from $name', { timeout: 60_000 }, ({ startSource }) => {
   test.each([
     ['a', 1],
     ['outside', 0],
-  ])('exits with the right code while %j is written continuously (%i)', async (key, code) => {
+  ])('with %j written continuously, exits with %i', async (key, code) => {
     let value = 0;
     intercept(() => there.put(key, String(value++)));
     expect(await importing('--prefix', 'a')).toMatchObject({ code, same: code === 0, changing: code === 1 });

@@ -127,7 +127,7 @@ test('--follow logs in again on both sides after a password change', async () =>
   await until('it follows', () => source.replica.hub.size === 1);
   for (const side of [there, here]) side.change(rootsPassword);
   put('b');
-  await until('the change is here', () => has('b'));
+  await until('the change is imported', () => has('b'));
   terminal.press();
   expect(await running).toBe(0);
 });

@@ -60,10 +60,10 @@ describe('an HTTP check', () => {
   it('sends the configured headers, and is critical for an invalid URL', async () => {
     answer = 200;
     await add('strict', { HTTP: `http://127.0.0.1:${port}/`, Header: { 'X-Test': ['no'] }, Interval: '1s' });
-    await until('it was looked at', async () => (await checkOf('strict')).Output !== '');
+    await until('the check has run', async () => (await checkOf('strict')).Output !== '');
     expect((await checkOf('strict')).Output).toContain('500');
     await add('broken', { HTTP: 'no url', Interval: '1s' });
-    await until('it was looked at', async () => (await checkOf('broken')).Output !== '');
+    await until('the check has run', async () => (await checkOf('broken')).Output !== '');
     expect((await checkOf('broken')).Status).toBe('critical');
   });
 });

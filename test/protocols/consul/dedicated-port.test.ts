@@ -16,10 +16,10 @@ it('another member takes over the Consul port when its listener stops', async ()
       () => false,
     );
   try {
-    await until('it answers', answers);
+    await until('the member responds', answers);
     members.push(await startApi(undefined, { consul: { ...settings, address } }));
     await members.shift()?.stop();
-    await until('the other answers', answers);
+    await until('the other member responds', answers);
   } finally {
     for (const member of members) await member.stop();
   }

@@ -42,7 +42,7 @@ class Caller {
 
   /** Waits for `count` responses and returns the status and body of each. */
   answers(count: number): Promise<string[]> {
-    return until('it is answered', () => {
+    return until('the response arrives', () => {
       const all = [...this.text.matchAll(/HTTP\/1.1 (\d+).*?\r\n\r\n(.+?)(?=HTTP\/1.1|$)/gs)];
       return all.length >= count ? all.map(([, status, body]) => `${status} ${body}`) : undefined;
     });

@@ -116,7 +116,7 @@ describe('SRV by the name of the service (RFC 2782)', () => {
     ['the port of that name, if there is one', { port: 80, ports: { compute: 81 } }, ['81']],
     ['the main one of several', { port: 80, ports: { metrics: 9_100 } }, ['80']],
     ['its only port, whatever its name', { port: 0, ports: { grpc: 50_051 } }, ['50051']],
-    ['none of several that are equal', { port: 0, ports: { grpc: 50_051, metrics: 9_100 } }, []],
+    ['no port if several are equally likely', { port: 0, ports: { grpc: 50_051, metrics: 9_100 } }, []],
   ])('returns %s', (_, ports, expected) => {
     expect(told(ports)).toEqual(expected);
     expect(told(ports, `_COMPUTE._Tcp.Compute.Default.service.quorate`)).toEqual(expected);

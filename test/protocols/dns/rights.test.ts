@@ -49,7 +49,7 @@ beforeEach(async () => {
     ['b', '10.0.0.2', 'Web'],
   ])
     await consul.put('catalog/register', { Node, Address, Service: { Service, Port: 80 } });
-  await until('it answers', async () => Array.isArray(await ask('web.service.quorate')));
+  await until('the member responds', async () => Array.isArray(await ask('web.service.quorate')));
   users = new Users(replica).enable();
 });
 afterEach(() => {

@@ -70,7 +70,7 @@ test('a resolver follows the instances', async () => {
 
 test('an instance disappears when its lease expires', async () => {
   register(replica);
-  await until('it is told', async () => Array.isArray(await tell(resolver.resolve4(name))));
+  await until('it is reported', async () => Array.isArray(await tell(resolver.resolve4(name))));
   replica.advance(60_001);
   expect(await tell(resolver.resolve4(name))).toBe('ENOTFOUND');
 });
@@ -82,7 +82,7 @@ test('all instances registered before startup are served', async () => {
     await late.start();
     resolver.setServers([`127.0.0.1:${late.port}`]);
     // The answer is too large for UDP, so the resolver retries over TCP.
-    const all = await until('all are told', async () => {
+    const all = await until('all instances resolve', async () => {
       const found = await tell(resolver.resolve4(name));
       return Array.isArray(found) ? found : undefined;
     });
@@ -100,7 +100,7 @@ test('changes during the initial load are not lost, even if they are compacted',
     for (let i = 0; i < 449; i++) deregister(replica, `i${i}`);
     replica.apply({ kind: 'compact', revision: replica.machine.revision });
     resolver.setServers([`127.0.0.1:${late.port}`]);
-    await until('only the last is told', async () => {
+    await until('only the last instance resolves', async () => {
       const found = await tell(resolver.resolve4(name));
       return Array.isArray(found) && found.join() === '10.0.1.193';
     });

@@ -48,7 +48,7 @@ test('slow queries are answered in order across several event loop turns', async
     caller.on('data', (bytes) => received.push(bytes));
     const questions = Buffer.concat(Array.from({ length: many }, (_, i) => Buffer.from([0, 1, i])));
     caller.write(questions);
-    await until('all are answered', () => Buffer.concat(received).length === questions.length);
+    await until('all responses have arrived', () => Buffer.concat(received).length === questions.length);
     expect(Buffer.concat(received)).toEqual(questions);
     const perTurn = new Map<number, number>();
     for (const each of turns) perTurn.set(each, (perTurn.get(each) ?? 0) + 1);

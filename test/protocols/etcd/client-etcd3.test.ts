@@ -66,7 +66,7 @@ describe('the npm client etcd3', () => {
   test('isolates namespaces', async () => {
     const [one, two] = [client.namespace('one/'), client.namespace('two/')];
     const watch = new SeenWatch(client, 'one/');
-    await until('the watch is there', () => watch.members.length > 0);
+    await until('the watch is created', () => watch.members.length > 0);
     await one.put('key').value('1');
     await two.put('key').value('2');
     expect(await one.getAll().strings()).toEqual({ key: '1' });
@@ -145,7 +145,7 @@ describe('the npm client etcd3', () => {
     const left = client.lease(1, { autoKeepAlive: false });
     await left.put('left').value('here');
     expect(await client.get('left')).toBe('here');
-    await until('the lease has run out', async () => (await client.get('left')) === null);
+    await until('the lease has expired', async () => (await client.get('left')) === null);
     await expect(left.put('left').value('again')).rejects.toThrow(/lease not found/);
   });
 
@@ -208,7 +208,7 @@ describe('the npm client etcd3', () => {
     const { header } = await client.put('w/a').value('1');
     await client.put('w/a').value('2');
     const past = new SeenWatch(client, 'w/', header.revision);
-    await until('the past is told', () => past.events.length === 2);
+    await until('the history is replayed', () => past.events.length === 2);
     const watcher = await client.watch().key('w/b').only('delete').withPreviousKV().create();
     const deleted: (string | undefined)[] = [];
     watcher.on('delete', (_, previous) => deleted.push(previous?.value.toString()));
@@ -218,7 +218,7 @@ describe('the npm client etcd3', () => {
     });
     await client.put('w/b').value('before');
     await client.delete().key('w/b');
-    await until('the deletion is told', () => deleted.length > 0);
+    await until('the deletion is reported', () => deleted.length > 0);
     await watcher.cancel();
     await past.watcher.cancel();
     expect({ deleted, puts }).toEqual({ deleted: ['before'], puts: 0 });
@@ -254,7 +254,7 @@ describe('watches of the npm client etcd3', () => {
     while (watches.length < 3 || onLeader() === 0) {
       const watch = new SeenWatch(connect(cluster.endpoints), 'event/');
       watches.push(watch);
-      await until('the watch is there', () => watch.members.length > 0);
+      await until('the watch is created', () => watch.members.length > 0);
     }
 
     const writer = connect(cluster.endpoints);
@@ -293,7 +293,7 @@ describe('watches of the npm client etcd3', () => {
       40_000,
     );
     const all = new SeenWatch(connect([cluster.member(cluster.others(leader)[0] ?? '').client]), 'event/', '1');
-    await until('the whole story is told', () => all.lastRevision >= Number(header.revision));
+    await until('all events have arrived', () => all.lastRevision >= Number(header.revision));
     const revisions = all.events.map(({ revision }) => revision);
     expect(revisions).toEqual([...new Set(revisions)].sort((a, b) => a - b));
     const values = new Set(all.events.map(({ value }) => value));

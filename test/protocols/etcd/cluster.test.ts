@@ -139,7 +139,7 @@ describe('a member', () => {
 
   test.each([
     ['a permanent learner', true],
-    ['one that becomes a voter', false],
+    ['a future voter', false],
   ])('is added by its peer URL as %s, without a name and client URLs', async (_, isLearner) => {
     const unstarted = { id: 9 as MemberId, name: '', clientAddress: '', peerAddress: '127.0.0.1:7204', learner: true };
     api.replica.onChange = async () => {

@@ -46,7 +46,7 @@ describe('documents', () => {
       { name: 'story/b', put: 'b' },
     ]);
     const gone = await protocols(0).native.config.delete('story/app');
-    await until('all is told', () => watch.events.length >= 5);
+    await until('all events have arrived', () => watch.events.length >= 5);
     const app = '/quorate/config/story/app';
     expect(watch.events).toEqual([
       { key: app, revision: first.revision, value: 'one' },
@@ -93,7 +93,7 @@ describe('registrations', () => {
     const [ours, theirs] = [protocols(1).etcd.watch(prefix, granted.revision), protocols(2).etcd.watch('beside/', 1)];
     await protocols(2).etcd.put('beside/key', 'x', idOf(granted.lease));
     expect(await protocols(2).etcd.keysOfLease(granted.lease)).toEqual([`${prefix}a`, `${prefix}b`, 'beside/key']);
-    await until('the lease has run out', () => theirs.events.length >= 2 && ours.events.length >= 4);
+    await until('the lease has expired', () => theirs.events.length >= 2 && ours.events.length >= 4);
     const deleted = [...ours.events.slice(2), ...theirs.events.slice(1)];
     const revision = deleted[0]?.revision;
     expect(deleted).toEqual([

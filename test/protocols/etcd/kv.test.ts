@@ -52,18 +52,26 @@ describe('put', () => {
 
   test.each<[string, PutRequestIn, string]>([
     ['no key', { value: b('x'), ignore_value: true }, '3 etcdserver: key is not provided'],
-    ['a value that is ignored', { key: b('a'), value: b('x'), ignore_value: true }, '3 etcdserver: value is provided'],
-    ['a lease that is ignored', { key: b('a'), lease: 5, ignore_lease: true }, '3 etcdserver: lease is provided'],
-    ['no value to keep', { key: b('no'), ignore_value: true }, '3 etcdserver: key not found'],
-    ['no lease to keep', { key: b('no'), ignore_lease: true }, '3 etcdserver: key not found'],
+    [
+      'a value with ignore_value',
+      { key: b('a'), value: b('x'), ignore_value: true },
+      '3 etcdserver: value is provided',
+    ],
+    ['a lease with ignore_lease', { key: b('a'), lease: 5, ignore_lease: true }, '3 etcdserver: lease is provided'],
+    ['ignore_value for a missing key', { key: b('no'), ignore_value: true }, '3 etcdserver: key not found'],
+    ['ignore_lease for a missing key', { key: b('no'), ignore_lease: true }, '3 etcdserver: key not found'],
     ['an unknown lease', { key: b('a'), lease: 5 }, '5 etcdserver: requested lease not found'],
     [
-      'both: the lease counts',
+      'an unknown lease before a missing key',
       { key: b('no'), lease: 5, ignore_value: true },
       '5 etcdserver: requested lease not found',
     ],
     ['1.5 MiB', { key: b('a'), value: Buffer.alloc(1_572_864) }, '3 etcdserver: request is too large'],
-    ['just too much', { key: b('big'), value: Buffer.alloc(1_572_864 - 25) }, '3 etcdserver: request is too large'],
+    [
+      'a request just over the size limit',
+      { key: b('big'), value: Buffer.alloc(1_572_864 - 25) },
+      '3 etcdserver: request is too large',
+    ],
   ])('rejects %s', async (_name, request, expected) => {
     const { code, text } = await api.client.failure(kvService.put, request);
     expect(`${code} ${text}`).toBe(expected);

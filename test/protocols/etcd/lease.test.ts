@@ -147,7 +147,7 @@ describe('keep-alive', () => {
 describe.each([
   ['without a leader', 'etcdserver: no leader'],
   ['with a leader that is silent', 'etcdserver: request timed out'],
-])('after a timeout %s', (state, text) => {
+])('on a timeout %s', (state, text) => {
   test(`TimeToLive and KeepAlive return "${text}", and other calls a timeout error (etcd 3.7.4)`, async () => {
     api.replica.quorum = false;
     if (state === 'without a leader') api.replica.loseLeader();

@@ -153,9 +153,9 @@ describe('a snapshot', () => {
     api.replica.imageChunks = Array.from({ length: 200 }, () => Buffer.alloc(256 * 1024));
     const stream = api.client.serverStream(maintenanceService.snapshot, {});
     stream.on('error', () => {});
-    await until('the image is open', () => api.replica.openImages === 1);
+    await until('the snapshot is open', () => api.replica.openImages === 1);
     stream.cancel();
-    await until('the image is closed', () => api.replica.openImages === 0);
+    await until('the snapshot is closed', () => api.replica.openImages === 0);
   });
 });
 

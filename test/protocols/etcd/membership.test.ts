@@ -1,4 +1,4 @@
-/** Adds, moves and removes members with etcdctl (see "Cluster" in docs/compatibility/etcd.md). */
+/** Adds, moves and removes members with etcdctl (see "Cluster and maintenance" in docs/compatibility/etcd.md). */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, it } from 'vitest';

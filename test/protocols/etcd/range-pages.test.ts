@@ -69,17 +69,17 @@ test.each<[string, Partial<RangeQuery>, number]>([
   ['the count', { countOnly: true }, 3],
   ['a small limit, all counted', { limit: 10 }, 4],
   ['a limit over a page', { limit: limits.pageItems + 10 }, 4],
-  ['a limit of everything', { limit: keyCount }, 3],
-  ['a limit beyond', { limit: keyCount + 1 }, 3],
+  ['a limit equal to the key count', { limit: keyCount }, 3],
+  ['a limit above the key count', { limit: keyCount + 1 }, 3],
   ['from the middle on', { key: keyAt(keyCount - 10), end: '\0' as Key }, 1],
   ['an old revision', { revision: revision(limits.pageItems + 500) }, 2],
   ['nothing', { key: 'x' as Key, end: 'z' as Key }, 1],
   ['one key', { key: keyAt(3), end: undefined }, 1],
   ['ascending', { sortOrder: 'ascend' }, 3],
   ['descending', { sortOrder: 'descend' }, 2 + keyCount],
-  ['by revision, a few', { sortOrder: 'descend', sortTarget: 'mod', limit: 7 }, 2 + 7],
-  ['equal ones, a few', { sortOrder: 'descend', sortTarget: 'version', limit: 7 }, 2 + 7],
-  ['by revision in no order, which looks at the first only', { sortTarget: 'mod', limit: 7 }, 3 + 7],
+  ['by revision with a limit', { sortOrder: 'descend', sortTarget: 'mod', limit: 7 }, 2 + 7],
+  ['equal sort keys with a limit', { sortOrder: 'descend', sortTarget: 'version', limit: 7 }, 2 + 7],
+  ['by revision without an order, which sorts only the first keys', { sortTarget: 'mod', limit: 7 }, 3 + 7],
   ['by value', { sortTarget: 'value', sortOrder: 'ascend', limit: 9 }, 3],
   ['sorted keys only', { sortOrder: 'descend', keysOnly: true }, 3],
   ['sorted and only counted', { sortOrder: 'descend', countOnly: true }, 3],
@@ -103,7 +103,7 @@ test('a page is also limited by its size in bytes', () => {
 });
 
 test.each<[string, Partial<RangeQuery>]>([
-  ['as it is', {}],
+  ['unsorted', {}],
   ['sorted', { sortOrder: 'descend' }],
 ])('an oversized response is rejected while it is being read: %s', (_name, options) => {
   const replica = new FakeReplica();

@@ -57,7 +57,7 @@ class SlowReader {
   }
 
   begun(): Promise<this> {
-    return until('a page is there', () => this.parts.length > 0 && this);
+    return until('a page arrives', () => this.parts.length > 0 && this);
   }
 
   readRest(): Promise<string> {

@@ -72,15 +72,15 @@ describe('options', () => {
     ['the count alone', { count_only: true, limit: 2 }, ' of 5'],
     ['the count alone, sorted', { count_only: true, limit: 1, sort_order: Order.DESCEND }, ' of 5'],
     ['to the end of all keys', { key: b('k3'), range_end: b('\0') }, 'k3,k4,k5 of 3'],
-    ['an upside-down range', { key: b('z'), range_end: b('a') }, ' of 0'],
-    ['an end that is the key', { key: b('k3'), range_end: b('k3') }, ' of 0'],
+    ['an inverted range', { key: b('z'), range_end: b('a') }, ' of 0'],
+    ['a range end equal to the key', { key: b('k3'), range_end: b('k3') }, ' of 0'],
     ['descending', { sort_order: Order.DESCEND }, 'k5,k4,k3,k2,k1 of 5'],
     ['by value', { sort_target: Target.VALUE, sort_order: Order.ASCEND }, 'k4,k3,k2,k5,k1 of 5'],
     ['by value, limited', { sort_target: Target.VALUE, sort_order: Order.ASCEND, limit: 2 }, 'k4,k3 of 5, more'],
     ['by value without an order', { sort_target: Target.VALUE }, 'k4,k3,k2,k5,k1 of 5'],
     ['by value without an order, limited', { sort_target: Target.VALUE, limit: 2 }, 'k3,k2 of 5, more'],
-    ['by change', { sort_target: Target.MOD, sort_order: Order.DESCEND, limit: 1 }, 'k1 of 5, more'],
-    ['by creation', { sort_target: Target.CREATE, sort_order: Order.DESCEND, limit: 1 }, 'k5 of 5, more'],
+    ['by mod revision', { sort_target: Target.MOD, sort_order: Order.DESCEND, limit: 1 }, 'k1 of 5, more'],
+    ['by create revision', { sort_target: Target.CREATE, sort_order: Order.DESCEND, limit: 1 }, 'k5 of 5, more'],
     ['by version', { sort_target: Target.VERSION, sort_order: Order.DESCEND, limit: 1 }, 'k1 of 5, more'],
     ['changed from a revision on', { min_mod_revision: 5, limit: 2 }, 'k1,k4 of 5, more'],
     ['changed up to a revision', { max_mod_revision: 4 }, 'k2,k3 of 5'],
@@ -109,7 +109,7 @@ describe('a range is rejected for', () => {
     expect(await refusal({ range_end: b('z'), revision: 99 })).toBe('3 etcdserver: key is not provided');
   });
 
-  test('an unknown sort option (as in etcd 3.5; 3.4 ignores an unknown order and crashes on an unknown target)', async () => {
+  test('an unknown sort option (as in etcd 3.5; 3.4 ignores a bad order and crashes on a bad target)', async () => {
     expect(await refusal({ key: b('a'), sort_order: 7 as 0 })).toBe('3 etcdserver: invalid sort option');
     expect(await refusal({ key: b('a'), sort_target: 7 as 0 })).toBe('3 etcdserver: invalid sort option');
   });

@@ -175,7 +175,7 @@ test('lock waiters, candidates and observers are denied when their grant is revo
   await until('all wait', () => api.replica.hub.size === 3);
   users.revoke(name, 'key read l/*');
   expect(await Promise.all(waiting)).toEqual([`7 ${denied}`, `7 ${denied}`]);
-  expect(await until('the observer is told', () => observer.ended)).toEqual({ code: 7, text: denied });
+  expect(await until('the observer is notified', () => observer.ended)).toEqual({ code: 7, text: denied });
   expect(api.replica.hub.size).toBe(0);
 });
 

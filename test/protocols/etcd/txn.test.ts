@@ -21,7 +21,7 @@ const nested = (success: RequestOpIn[], compare: CompareIn[] = [], failure: Requ
 });
 
 describe('a txn', () => {
-  test('returns responses in operation order, with the old revision before the first change and the new one after it', async () => {
+  test('responds in operation order, with the old revision until the first change and then the new one', async () => {
     await fill(api, 'a=1');
     const { header, succeeded, responses } = await txn(api, [
       rangeOp('a'),
@@ -97,7 +97,7 @@ describe('compares', () => {
     ['version', { target: VERSION, result: EQUAL, key: b('b'), version: 2 }, true],
     ['create revision', { target: CREATE, result: LESS, key: b('b'), create_revision: 4 }, true],
     ['mod revision', { target: MOD, result: GREATER, key: b('b'), mod_revision: 4 }, false],
-    ['far number', { target: MOD, result: LESS, key: b('b'), mod_revision: '9223372036854775807' }, true],
+    ['largest revision', { target: MOD, result: LESS, key: b('b'), mod_revision: '9223372036854775807' }, true],
     ['value', { target: VALUE, result: NOT_EQUAL, key: b('b'), value: b('2') }, true],
     ['value by bytes', { target: VALUE, result: GREATER, key: b('b'), value: b('29') }, true],
     ['lease', { target: LEASE, result: EQUAL, key: b('c'), lease: '-7' }, true],

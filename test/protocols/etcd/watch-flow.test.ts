@@ -73,7 +73,7 @@ describe('over the wire', () => {
     ]);
   });
 
-  it('a client that does not read blocks neither the member nor other clients, and misses nothing (etcd #17529)', async () => {
+  it('a stalled client blocks neither the member nor other clients, and misses nothing (etcd #17529)', async () => {
     const slow = etcd.watch();
     const quick = etcd.watch();
     await slow.created('k');

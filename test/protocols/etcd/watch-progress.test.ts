@@ -117,7 +117,7 @@ describe('progress_notify', () => {
     await watch.created('a');
     await watch.created('a', { progress_notify: true });
     await etcd.put('b', '1');
-    await until('the watch hears of revision 2', async () => (await watch.next(1))[0] === '1@2');
+    await until('the watch reports revision 2', async () => (await watch.next(1))[0] === '1@2');
     expect(await watch.next(2)).toEqual(['1@2', '1@2']);
   });
 
@@ -166,6 +166,6 @@ describe('progress_notify', () => {
     await etcd.put('b', '1');
     expect((await watch.take(5)).every(({ watch_id }) => watch_id === '0')).toBe(true);
     await etcd.put('b', '2');
-    await until('the watch from revision 4 hears of it', async () => (await watch.next(1))[0] === '1@4');
+    await until('the watch from revision 4 reports progress', async () => (await watch.next(1))[0] === '1@4');
   });
 });

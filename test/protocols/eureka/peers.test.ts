@@ -48,7 +48,7 @@ async function start(listed: readonly object[] = []) {
   const heard = async () => {
     const id = `fence${++fences}`;
     await member.native('fence', id);
-    await until('the peer has heard everything', () => peer.tasks.includes(`Register ${id}`));
+    await until('the peer has received everything', () => peer.tasks.includes(`Register ${id}`));
     return peer.tasks.splice(0).filter((task) => !task.includes('fence'));
   };
   return { ...member, peer, heard, logged, audited };

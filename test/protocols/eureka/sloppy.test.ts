@@ -1,4 +1,7 @@
-/** Compares responses to sloppy requests with those recorded from a real Eureka. docs/compatibility/eureka.md explains the differences. */
+/**
+ * Compares responses to sloppy requests with those recorded from a real Eureka. docs/compatibility/eureka.md explains
+ * the differences.
+ */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { startMember } from './member.js';

@@ -1,4 +1,7 @@
-/** Checks the recording that test/protocols/eureka/sloppy.test.ts uses against a real Eureka. `-- --update` records it again. */
+/**
+ * Checks the recording that test/protocols/eureka/sloppy.test.ts uses against a real Eureka. `-- --update` records it
+ * again.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

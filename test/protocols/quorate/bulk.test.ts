@@ -106,7 +106,7 @@ describe('Bulk.Write', () => {
     ['a long name', { stream: 'x'.repeat(129), first: 1, operations: [put('a')] }, 'INVALID_FIELD'],
     ['no number', { stream: 's', operations: [put('a')] }, 'INVALID_FIELD'],
     [
-      'an answer that cannot have come',
+      'an acknowledgment that was never sent',
       { stream: 's', first: 1, acknowledged: 1, operations: [put('a')] },
       'INVALID_FIELD',
     ],

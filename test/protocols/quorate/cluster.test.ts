@@ -180,7 +180,7 @@ describe('snapshot', () => {
     stream.pause();
     // The client stops reading, so the snapshot stalls once buffers and flow control windows are full.
     let seen = -1;
-    await until('the image is read no further', async () => {
+    await until('the snapshot stalls', async () => {
       const before = taken;
       await new Promise((resolve) => setTimeout(resolve, 50));
       seen = taken;
@@ -188,7 +188,7 @@ describe('snapshot', () => {
     });
     expect(seen).toBeLessThan(50);
     stream.cancel();
-    await until('the image is closed', () => api.replica.openImages === 0);
+    await until('the snapshot is closed', () => api.replica.openImages === 0);
     expect(taken).toBeLessThan(200);
   });
 

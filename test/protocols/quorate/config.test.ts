@@ -316,7 +316,7 @@ describe('invalid input', () => {
       'DUPLICATE_KEY',
     ],
     [
-      'too much in all',
+      'total size',
       () =>
         api.client.failure(publish, {
           changes: ['a', 'b'].map((key) => ({ namespace: 'n', key, put: { value: Buffer.alloc(900_000) } })),

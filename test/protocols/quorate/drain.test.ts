@@ -57,7 +57,7 @@ describe('a drain', () => {
     const answer = api.client.call(drain, name).finally(() => {
       answered = true;
     });
-    await until('both are told', () => a.length === 2 && b.length === 2);
+    await until('both subscribers are notified', () => a.length === 2 && b.length === 2);
     const revision = a[1]?.header?.revision;
     expect(b[1]).toMatchObject({ header: { revision }, changes: { updated: [], removed: [{ id: 'c-1' }] } });
     expect(await say('a', revision)).toMatchObject({ known: true });

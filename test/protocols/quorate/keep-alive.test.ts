@@ -164,22 +164,22 @@ describe('batches', () => {
   test('combine the requests of all streams from one event loop turn', async () => {
     const streams = [open(), open(), open()];
     for (const [i, { conversation }] of streams.entries()) conversation.onMessage(request(i));
-    await until('all are answered', () => streams.every(({ recorder }) => recorder.leases.length === 1));
+    await until('all responses have arrived', () => streams.every(({ recorder }) => recorder.leases.length === 1));
     expect(batches()).toEqual([3]);
     streams[0]?.conversation.onMessage(request(0));
-    await until('it is answered', () => streams[0]?.recorder.leases.length === 2);
+    await until('the response arrives', () => streams[0]?.recorder.leases.length === 2);
     expect(batches()).toEqual([3, 1]);
   });
 
   test('combine requests that arrive shortly after the previous batch', async () => {
     const { recorder, conversation } = open();
     conversation.onMessage(request(0));
-    await until('it is answered', () => recorder.leases.length === 1);
+    await until('the response arrives', () => recorder.leases.length === 1);
     conversation.onMessage(request(1));
     await nextTurn();
     await nextTurn();
     conversation.onMessage(request(2));
-    await until('they are answered', () => recorder.leases.length === 3);
+    await until('the responses arrive', () => recorder.leases.length === 3);
     expect(batches()).toEqual([1, 2]);
   });
 
@@ -187,7 +187,7 @@ describe('batches', () => {
     const { recorder, conversation } = open();
     const count = limits.keepAlivesPerCommand + 1;
     for (let i = 0; i < count; i++) conversation.onMessage(request(i));
-    await until('all are answered', () => recorder.leases.length === count);
+    await until('all responses have arrived', () => recorder.leases.length === count);
     expect(batches()).toEqual([limits.keepAlivesPerCommand, 1]);
     expect(recorder.leases).toEqual(Array.from({ length: count }, (_, i) => request(i).lease));
   });
@@ -227,7 +227,7 @@ describe('batches', () => {
     for (let i = 0; i < limits.keepAlivesPerStream; i++) conversation.onMessage(request(i));
     expect(recorder.paused).toBe(true);
     replica.quorum = true;
-    await until('all are answered', () => recorder.leases.length === limits.keepAlivesPerStream);
+    await until('all responses have arrived', () => recorder.leases.length === limits.keepAlivesPerStream);
     expect(recorder.paused).toBe(false);
   });
 
@@ -236,7 +236,7 @@ describe('batches', () => {
     recorder.room = 1;
     conversation.onMessage(request(0));
     conversation.onMessage(request(1));
-    await until('one is answered', () => recorder.leases.length === 1);
+    await until('one response arrives', () => recorder.leases.length === 1);
     expect(recorder.paused).toBe(true);
     await nextTurn();
     expect(recorder.leases).toHaveLength(1);

@@ -269,7 +269,7 @@ describe('invalid input', () => {
     ['deregister', () => api.client.failure(deregister, { ...name, id: '' }), 'INVALID_NAME'],
     ['deregister lease', () => api.client.failure(deregister, { ...name, lease: '0' }), 'INVALID_FIELD'],
     ['unset status', () => api.client.failure(setStatus, name), 'INVALID_FIELD'],
-    ['set status of', () => api.client.failure(setStatus, { ...name, service: '', status: 1 }), 'INVALID_NAME'],
+    ['service in setStatus', () => api.client.failure(setStatus, { ...name, service: '', status: 1 }), 'INVALID_NAME'],
     ['list', () => api.client.failure(listInstances, { namespace: 'prod' }), 'INVALID_NAME'],
     [
       'selector',

@@ -57,7 +57,7 @@ test('a retry with the same request ID changes the settings once', async () => {
   expect((await put({}, { requestId: 'r1' })).version).toBe(1);
 });
 
-test('a service reports instance counts by status and health, ended instances, and when self-preservation began', async () => {
+test('a service reports counts by status and health, ended instances, and when self-preservation began', async () => {
   await put({ checks: [{ tcp: {} }], guard: { atLeast: 2 } });
   for (const id of ['a', 'b', 'c']) await add(id);
   await api.client.call(setStatus, { namespace: 'prod', service: 'compute', id: 'a', status: 2, reason: 'deploy' });

@@ -274,7 +274,7 @@ describe('a large snapshot', () => {
 });
 
 describe('progress', () => {
-  it('is sent after every two idle seconds, with the delivered revision and the age of the last leader contact', async () => {
+  it('is sent every two idle seconds, with the delivered revision and the leader contact age', async () => {
     publish(replica, { a: '1' });
     const { take } = watch();
     await turns();

@@ -12,10 +12,10 @@ import kazoo.testing.harness as harness
 import pytest
 
 HOSTS = os.environ['KAZOO_HOSTS'].split(',')
-# These start ZooKeepers with settings of their own.
+# These tests start their own ZooKeeper servers with custom settings.
 OWN_SERVERS = ('SSL', 'Sasl', 'SASL', 'gssapi', 'read_only', 'TestReconfig')
 
-# Clients that tests leave behind complain by the hundred when Python ends.
+# Clients that the tests leak log hundreds of errors when Python exits.
 logging.getLogger('kazoo').addHandler(logging.NullHandler())
 
 look_up = socket.getaddrinfo
@@ -36,10 +36,10 @@ def connect_to_member(module, address, *args, **kwargs):
 
 @pytest.fixture(autouse=True)
 def stay_with_the_cluster(monkeypatch, request):
-    """Some tests try hosts and ports where they expect nobody."""
+    """Some tests try hosts and ports where they expect no server."""
     monkeypatch.setattr(socket, 'getaddrinfo', look_up_loopback)
     monkeypatch.setattr(socket, 'getfqdn', lambda name='': 'localhost')
-    # That file tests the function itself, and connects nowhere.
+    # That file tests the function itself and makes no connections.
     if 'test_utils.py' not in request.node.nodeid:
         monkeypatch.setattr(utils, 'create_tcp_connection', connect_to_member)
 

@@ -15,7 +15,7 @@ function skip(ms: number): void {
   spy.mockImplementation(() => now() + ms);
 }
 
-test('an expired session loses its ephemeral nodes and connection, and is reported as expired on reconnect', async () => {
+test('an expired session loses its ephemeral nodes and connection, and learns that on reconnect', async () => {
   const { open, replica, address } = await startMember();
   const [brief, other] = [await open({ timeoutMs: 1 }), await open({ timeoutMs: 2 ** 30 })];
   expect([brief.terms.timeoutMs, other.terms.timeoutMs]).toEqual([4_000, 300_000]);
@@ -39,7 +39,7 @@ test('a wrong password or a future zxid gets no session and writes nothing', asy
   expect(await owner.code('ping')).toBe('ok');
 });
 
-test('after a session moves, writes from its old connection are not applied, and persistent watches continue', async () => {
+test('a moved session's old connection can no longer write, and its persistent watches continue', async () => {
   const { open, replica, address } = await startMember();
   const before = await open();
   await before.must('setData');
@@ -101,7 +101,7 @@ test('an event is not delayed before the next ping is due', async () => {
   await client.must('sync');
   clock.mockReturnValue(openedAt + 10_899);
   replica.apply(put('/a', ''));
-  await until('it is told', () => client.events.length > 0);
+  await until('it is reported', () => client.events.length > 0);
   expect(client.events).toEqual(['created /a']);
 });
 

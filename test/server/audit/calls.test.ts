@@ -121,7 +121,7 @@ it('records a write whose client disconnects, and a write that is denied when ap
   const calls = [refused(etcd('kv/put', secret, put('gone'), caller.signal)), etcd('kv/put', secret, put('late'))];
   await until('both are proposed', () => replica.waiting === 2);
   caller.abort();
-  await until('it is told', async () => (await member.told()).length > 0);
+  await until('it is reported', async () => (await member.told()).length > 0);
   users.revoke(name, 'key write *');
   replica.quorum = true;
   await Promise.all(calls);

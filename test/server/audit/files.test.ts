@@ -55,9 +55,9 @@ function resealed(lines: string[]): string[] {
 describe.each(['running', 'stopped', 'killed'])('verify detects tampering done while the member was %s', (state) => {
   it.each<[string, (file: string) => void, RegExp]>([
     ['a changed line', (file) => edit(file, forged), /^changed 4-6$/],
-    ['a line cut out', (file) => edit(file, (lines) => lines.toSpliced(3, 1)), /^changed 4-5$/],
-    ['the first block cut out', (file) => edit(file, (lines) => lines.slice(3)), /^changed 1-3$/],
-    ['a cut tail', (file) => edit(file, (lines) => lines.slice(0, 6)), /^cut 7-9$/],
+    ['a removed line', (file) => edit(file, (lines) => lines.toSpliced(3, 1)), /^changed 4-5$/],
+    ['a removed first block', (file) => edit(file, (lines) => lines.slice(3)), /^changed 1-3$/],
+    ['a truncated tail', (file) => edit(file, (lines) => lines.slice(0, 6)), /^cut 7-9$/],
     ['a removed file', (file) => rmSync(file), /^missing 1-9$/],
     ['a rewritten chain', (file) => edit(file, (lines) => resealed(forged(lines))), /^(rewritten 1-9|changed 10-11)$/],
   ])('%s, even after new chain heads are committed', async (_what, tamper, expected) => {

@@ -157,7 +157,7 @@ describe('with authentication enabled', () => {
     ]);
   });
 
-  it('deduplicates a retry after authentication is disabled, and invalidates sessions when it is re-enabled', async () => {
+  it('deduplicates a retry after authentication is disabled, and ends sessions when it is re-enabled', async () => {
     const session = await login('ann', 'pä:ss');
     const request = { ...document('web/a'), requestId: 'once' };
     await call(session, configService.put, request);

@@ -200,7 +200,7 @@ it('shows the text of a rejection only to callers who may read all documents of 
     { name: 'prod/a', put: '1' },
     { name: 'prod/b', put: 'private' },
   ]);
-  await until('it has refused', async () => (await ofAll.consumers('prod/b')).refused === 1);
+  await until('the consumer has rejected it', async () => (await ofAll.consumers('prod/b')).refused === 1);
   await judge();
   expect((await ofAll.releases.get(release)).why).toContain('private is wrong');
   const why = '1 of 1 that had it refused it';

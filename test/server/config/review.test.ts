@@ -111,7 +111,7 @@ it('a layer cannot bypass review', async () => {
   expect(await said(config.putNamespace('base', { approvals: 0 }))).toContain('base must ask for as many');
 });
 
-it('the release of a secret with a schema stays encrypted while it is proposed, amended, renewed and approved', async () => {
+it('a release of a secret with a schema stays encrypted through proposal, amendment and approval', async () => {
   const { root, ann, bob } = await reviewed();
   await root.config.schemas.put(password, { required: ['word'] });
   const put = { word: 'swordfish' };

@@ -119,9 +119,9 @@ describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
   test.each([
     ['a method', 'quorate.v1.RegistryService.Register', 'quorate/v1/registry.proto'],
     ['a field', 'quorate.v1.Instance.metadata', 'quorate/v1/registry.proto'],
-    ['a message within another', 'etcdserverpb.WatchCreateRequest.FilterType', 'etcd/rpc.proto'],
-    ['a value of an enum', 'etcdserverpb.RangeRequest.NONE', 'etcd/rpc.proto'],
-    ['what errors carry', 'google.rpc.ErrorInfo', 'google/rpc/status.proto'],
+    ['a nested message', 'etcdserverpb.WatchCreateRequest.FilterType', 'etcd/rpc.proto'],
+    ['an enum value', 'etcdserverpb.RangeRequest.NONE', 'etcd/rpc.proto'],
+    ['an error detail type', 'google.rpc.ErrorInfo', 'google/rpc/status.proto'],
   ])('finds %s', async (_what, fileContainingSymbol, file) => {
     const [found] = await filesOf({ fileContainingSymbol });
     expect(found?.name).toBe(file);
@@ -133,7 +133,7 @@ describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
     ['an internal file', { fileByFilename: 'quorate/internal/command.proto' }],
     ['a package', { fileContainingSymbol: 'quorate.v1' }],
     ['extensions', { fileContainingExtension: { containingType: 'quorate.v1.Instance', extensionNumber: 100 } }],
-    ['types that are not there', { allExtensionNumbersOfType: 'quorate.v1.Nothing' }],
+    ['unknown types', { allExtensionNumbersOfType: 'quorate.v1.Nothing' }],
   ])('does not expose %s', async (_what, request) => {
     expect((await ask(version, request)).errorResponse?.errorCode).toBe(5);
   });

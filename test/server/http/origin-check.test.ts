@@ -41,8 +41,8 @@ describe('a cross-site page', () => {
       { origin: foreign, 'sec-fetch-site': 'cross-site', 'sec-fetch-mode': 'navigate', 'sec-fetch-dest': 'document' },
     ],
     ['a sandboxed frame, or a file', { 'content-type': 'text/plain', origin: 'null' }],
-    ['a program on another port of this machine', { origin: 'http://127.0.0.1:3000', 'sec-fetch-site': 'same-site' }],
-    ['the same without a word of the site', { origin: 'http://127.0.0.1:3000' }],
+    ['a page on another port of this host', { origin: 'http://127.0.0.1:3000', 'sec-fetch-site': 'same-site' }],
+    ['another port without Sec-Fetch-Site', { origin: 'http://127.0.0.1:3000' }],
   ])('cannot write: %s', async (_what, fields) => {
     const revision = api.replica.machine.revision;
     expect(await write(fields)).toBe(403);
@@ -76,7 +76,7 @@ describe('a DNS rebinding page', () => {
     ['by host', { host: 'evil.example:7101' }],
     ['in an absolute target that overrides the header', { target: 'http://evil.example/version', host: '127.0.0.1' }],
     ['with a name that starts with localhost', { host: 'localhost.evil.example' }],
-    ['that looks like an address', { host: '127.0.0.1.evil.example' }],
+    ['with a name that looks like an address', { host: '127.0.0.1.evil.example' }],
   ])('is rejected on loopback: %s', async (_what, fields) => {
     expect(await read(fields)).toBe(403);
   });

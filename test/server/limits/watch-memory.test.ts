@@ -121,7 +121,7 @@ test('a lock waiter that is rejected leaves no key behind', async () => {
 test('pipelined requests are queued, and too many close the connection', async () => {
   const { port, budgets, replica } = await limitedMember({ watchMemoryBytes: MiB });
   const modest = new Peer(port).send(head('GET /livez').repeat(100));
-  await until('all are answered', () => modest.received.match(/ 200 OK/g)?.length === 100);
+  await until('all responses have arrived', () => modest.received.match(/ 200 OK/g)?.length === 100);
   const greedy = new Peer(port).send(head('GET /api/v1/config/a/b?wait=5m').repeat(1_000));
   await until('it is closed', () => greedy.socket.destroyed);
   await until('all is released', () => budgets.calls.bytes === 0);

@@ -62,6 +62,6 @@ it('a member hides the reason why a consumer rejected a secret', async () => {
   const { config } = await startMember();
   await config.put(password, '§§', secret);
   config.bind('prod', 'db', z.object({ password: quoting }));
-  await until('it has refused', async () => (await config.consumers(password)).refused === 1);
+  await until('the consumer has rejected it', async () => (await config.consumers(password)).refused === 1);
   expect((await config.consumers(password)).consumers).toMatchObject([{ refusal: '(secret)' }]);
 });

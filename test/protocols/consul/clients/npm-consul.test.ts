@@ -117,13 +117,13 @@ describe('the npm client consul', () => {
     await consul.kv.set('npm/watched', '1');
     const seen = watch(consul.kv.get, { key: 'npm/watched' });
     const values = () => seen.map((item) => (Array.isArray(item) ? item[0] : item)?.Value);
-    await until('the value is told', () => values().includes('1'));
+    await until('the value is reported', () => values().includes('1'));
     await consul.kv.set('npm/watched', '2');
-    await until('the change is told', () => values().includes('2'));
+    await until('the change is reported', () => values().includes('2'));
     await consul.kv.del('npm/watched');
-    await until('the deletion is told', () => seen.at(-1) === undefined);
+    await until('the deletion is reported', () => seen.at(-1) === undefined);
     await consul.kv.set('npm/watched', '3');
-    await until('the new key is told', () => values().includes('3'));
+    await until('the new key is reported', () => values().includes('3'));
     expect(values().filter((value) => value !== undefined)).toEqual(['1', '2', '3']);
   });
 
@@ -132,8 +132,8 @@ describe('the npm client consul', () => {
     const last = () => seen.at(-1)?.map(({ Service }) => Service.ID);
     await until('there are none', () => last()?.length === 0);
     await consul.agent.service.register({ name: 'npm-watched', id: 'npm-watched-1' });
-    await until('one is told', () => last()?.includes('npm-watched-1'));
+    await until('the instance is reported', () => last()?.includes('npm-watched-1'));
     await consul.agent.service.deregister('npm-watched-1');
-    await until('its end is told', () => last()?.length === 0);
+    await until('its removal is reported', () => last()?.length === 0);
   });
 });

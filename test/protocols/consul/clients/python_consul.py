@@ -1,4 +1,4 @@
-"""What programs do with python-consul, unchanged. The client reads CONSUL_HTTP_ADDR itself; the first thing that is not as it should be ends it with 1."""
+"""Typical uses of unmodified python-consul, which reads CONSUL_HTTP_ADDR. Exits with 1 on the first failure."""
 
 import threading
 import time
@@ -15,11 +15,11 @@ def until(what, probe):
         if found:
             return found
         time.sleep(0.02)
-    raise AssertionError("waited in vain until " + what)
+    raise AssertionError("timed out waiting until " + what)
 
 
 def later(act):
-    """Does something while the caller waits for an answer."""
+    """Runs an action while the caller waits for a response."""
     thread = threading.Thread(target=act)
     thread.start()
     return thread

@@ -1,4 +1,7 @@
-/** The program on each host: the servers that checks probe, and a TCP relay, so that a member sees requests come from this host. */
+/**
+ * The program on each host: the servers that checks probe, and a TCP relay, so that a member sees requests come from
+ * this host.
+ */
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { pipeline } from 'node:stream';

@@ -6,7 +6,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 
 /**
- * However the program ends, the kernel then kills every process that it started and removes the hosts' network namespaces, which are mounted in a
+ * However the program ends, the kernel then kills every process that it started and removes the hosts' network
+ * namespaces, which are mounted in a
  * private /run/netns.
  */
 const unshare = [

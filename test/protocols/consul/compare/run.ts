@@ -54,7 +54,9 @@ export class Comparer {
     for (const call of calls) await this.compare(area, call);
   }
 
-  /** Stops as soon as the servers may hold different data, because every later difference could follow from that one. */
+  /**
+   * Stops as soon as the servers may hold different data, because every later difference could follow from that one.
+   */
   async runRound(area: string, { calls, cleanup }: Round): Promise<void> {
     for (const side of this.sides) side.forgetIndexes();
     for (const call of calls) if ((await this.compare(area, call)) === 'diverged') break;

@@ -37,7 +37,10 @@ export async function oneHost(startOther: () => Promise<Server>, defer: Defer): 
   return { sides: [consul, other], variables: { checked: `127.0.0.1:${http}`, closed: `127.0.0.1:${closed}` } };
 }
 
-/** Each host has a Consul client agent, and calls a member of its own. This process must be in an empty network namespace. */
+/**
+ * Each host has a Consul client agent, and calls a member of its own. This process must be in an empty network
+ * namespace.
+ */
 export async function twoHosts(options: { members: number; acl: boolean }, defer: Defer): Promise<Setup> {
   const machines = Machines.make([addresses.a, addresses.b]);
   defer(() => machines.remove());

@@ -11,8 +11,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Calls Consul's client as Spring Cloud Consul does for an application: registers it, reports that it lives, and waits for news of services and of
- * configuration, which it prints. Arguments: host, port.
+ * Uses Consul's client as Spring Cloud Consul does: registers the application, sends heartbeats, and watches and
+ * prints services and configuration. Arguments: host, port.
  */
 public final class Application {
   private static final String ID = "app-1";
@@ -47,10 +47,10 @@ public final class Application {
     client.agentServiceRegister(service);
   }
 
-  /** Prints a list whenever it has become another. */
+  /** Prints a list whenever it changes. */
   private static <T> void follow(
       String what, Function<QueryParams, Response<List<T>>> ask, Function<T, String> text) {
-    // As Spring begins.
+    // The initial index that Spring uses.
     long[] index = {-1};
     String[] last = {null};
     forever(what, () -> {
@@ -67,7 +67,7 @@ public final class Application {
     void run() throws Exception;
   }
 
-  /** Goes on after a failure, as Spring's schedulers do. */
+  /** Continues after a failure, as Spring's schedulers do. */
   private static void forever(String what, Step step) {
     new Thread(() -> {
       while (true) {

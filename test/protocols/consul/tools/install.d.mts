@@ -1,2 +1,2 @@
-/** Where the programs are. */
+/** The directory of the installed tools. */
 export const folder: string;

@@ -125,7 +125,7 @@ describe.skipIf(release === undefined || isMissing('patroni'))('Patroni', () => 
       100,
     );
 
-  test("keeps its primary when the store's leader fails, and fails over when the primary stops or crashes", async () => {
+  test("keeps its primary when the store's leader fails, and fails over if the primary stops or dies", async () => {
     const [first, second] = [await prepare('pg-1'), await prepare('pg-2')];
     start(first);
     await leads(first);

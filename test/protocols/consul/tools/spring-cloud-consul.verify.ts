@@ -1,4 +1,7 @@
-/** A Spring Cloud Consul provider and consumer (spring/), each with a token of its own, on a cluster with authentication enabled. */
+/**
+ * A Spring Cloud Consul provider and consumer (spring/), each with a token of its own, on a cluster with authentication
+ * enabled.
+ */
 import type { ChildProcess } from 'node:child_process';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { freePort } from '../../../support/ports.js';

@@ -1,4 +1,7 @@
-/** `npm run verify -- kubernetes [--etcd]`: an API server creates, watches and lists objects while the store's leader is killed. */
+/**
+ * `npm run verify -- kubernetes [--etcd]`: an API server creates, watches and lists objects while the store's leader is
+ * killed.
+ */
 import assert from 'node:assert/strict';
 import { createInterface } from 'node:readline';
 import { ApiServer } from '../../../../examples/kubernetes/api-server.js';

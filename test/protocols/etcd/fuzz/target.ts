@@ -171,7 +171,7 @@ export class Target {
       answerMs,
     ).catch(() => undefined);
     if (stream.ended) this.keepAlives[index] = undefined;
-    return this.keepAliveAnswers[wanted - 1] ?? (stream.ended ? { ...stream.ended } : 'no answer');
+    return this.keepAliveAnswers[wanted - 1] ?? (stream.ended ? { ...stream.ended } : 'no response');
   }
 
   private openKeepAlive(index: number): WireStream<LeaseKeepAliveRequestIn> {

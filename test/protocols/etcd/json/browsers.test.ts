@@ -25,7 +25,7 @@ async function open(path: string, first: object, options: ClientOptions = {}, pr
   const closed = new Promise((resolve) => socket.on('close', resolve));
   await once(socket, 'open');
   socket.send(JSON.stringify(first));
-  const next = async (): Promise<unknown> => JSON.parse(await until('a message is there', () => texts.shift()));
+  const next = async (): Promise<unknown> => JSON.parse(await until('a message arrives', () => texts.shift()));
   return { socket, texts, closed, next };
 }
 
@@ -48,7 +48,7 @@ describe('a WebSocket', () => {
     const pongs: string[] = [];
     socket.on('pong', (data) => pongs.push(data.toString()));
     for (let at = 1; at <= 1_000; at++) socket.ping(String(at));
-    await until('the last is answered', () => pongs.at(-1) === '1000');
+    await until('the last ping is answered', () => pongs.at(-1) === '1000');
     expect(pongs.length).toBeLessThan(1_000);
   });
 
@@ -70,7 +70,7 @@ describe('a WebSocket', () => {
     socket.pause();
     await fill(api, ...Array<string>(8).fill(`a=${'x'.repeat(limits.watchQueueBytes)}`), 'a=last');
     socket.resume();
-    await until('the last is told', () => texts.at(-1)?.includes(btoa('last')));
+    await until('the last event arrives', () => texts.at(-1)?.includes(btoa('last')));
     expect(texts.join().match(/"kv"/g)).toHaveLength(9);
   });
 

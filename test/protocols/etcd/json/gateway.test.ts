@@ -170,7 +170,7 @@ describe('a stream', () => {
     expect(await stream.chunk(0)).toBe(`{"result":{"header":${JSON.stringify(header(1))},"created":true}}\n`);
     await put('foo', value);
     const kv = { key: 'Zm9v', create_revision: '2', mod_revision: '2', version: '1', value: base64(value) };
-    await until('the event is whole', () => stream.chunks.slice(1).join('').endsWith('\n'));
+    await until('the event is complete', () => stream.chunks.slice(1).join('').endsWith('\n'));
     expect(JSON.parse(stream.chunks.slice(1).join(''))).toEqual({ result: { header: header(2), events: [{ kv }] } });
     expect(stream.status).toBe(200);
     stream.cut();

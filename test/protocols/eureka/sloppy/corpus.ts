@@ -48,7 +48,8 @@ function afterRegistering(...requests: readonly string[]): Case {
   ];
 }
 
-// Left out: a string or an array as `leaseInfo` or `metadata`. Eureka's parser can run past the end of such a body and loop forever.
+// Left out: a string or an array as `leaseInfo` or `metadata`. Eureka's parser can run past the end of such a body and
+// loop forever.
 const values: Readonly<Record<string, readonly unknown[]>> = {
   instanceId: [undefined, null, '', ' ', ' padded ', 17, true],
   hostName: [undefined, null, '', 17, 'my host'],

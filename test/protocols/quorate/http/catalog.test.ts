@@ -17,7 +17,7 @@ async function open() {
     catalog.close();
     parsed.mockRestore();
   });
-  const heard = () => until('it has heard of all', () => catalog.revision === replica.machine.revision);
+  const heard = () => until('it has caught up', () => catalog.revision === replica.machine.revision);
   register(replica);
   await heard();
   const ports = () => [...catalog.service(compute).instances.values()].map(({ own }) => own.port);
@@ -58,7 +58,7 @@ it('reports a changed service again after each take, with the revision of a remo
   const touched = new ChangeTracker(replica.hub, replica.machine.revision, () => {});
   onTestFinished(() => touched.close());
   const taken = async () => {
-    await until('it has heard of all', () => touched.revision === replica.machine.revision);
+    await until('it has caught up', () => touched.revision === replica.machine.revision);
     return [...touched.take().services];
   };
   for (const port of [1, 3]) {

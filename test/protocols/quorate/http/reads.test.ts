@@ -98,7 +98,7 @@ describe('a document', () => {
     await until('it waits', () => api.replica.hub.size === 1);
     gone.abort();
     expect(await answer).toBe('gone');
-    await until('nobody waits', () => api.replica.hub.size === 0);
+    await until('no request is waiting', () => api.replica.hub.size === 0);
     const stopped = await waiting('config/prod/db/url?wait=60s');
     void api.server.stop(60_000);
     expect(await (await stopped.answer).json()).toMatchObject({ reason: 'MEMBER_STOPPING' });

@@ -35,7 +35,7 @@ function send(row: Row, secret: string | undefined): Exchange {
 }
 
 const soon = <T>(what: string, probe: () => T | undefined | false) => until(what, probe, 20_000, 0);
-const outcomeOf = (exchange: Exchange) => soon('it is answered', () => exchange.outcome);
+const outcomeOf = (exchange: Exchange) => soon('the response arrives', () => exchange.outcome);
 
 const widest = [
   'config write *',

@@ -1,4 +1,7 @@
-/** Layers that Spring's rules and the patch rules treat differently, or nearly do. `npm run verify -- spring` checks each against Spring Boot. */
+/**
+ * Layers that Spring's rules and the patch rules treat differently, or nearly do. `npm run verify -- spring` checks
+ * each against Spring Boot.
+ */
 
 export interface SpringCase {
   readonly title: string;

@@ -188,7 +188,7 @@ describe('an HTTP check', () => {
   it.each([
     ['nothing', ''],
     ['something else', 'SSH-2.0-x\r\n'],
-    ['a switch of protocols', 'HTTP/1.1 101 Switching Protocols\r\nupgrade: x\r\nconnection: upgrade\r\n\r\n'],
+    ['a protocol upgrade', 'HTTP/1.1 101 Switching Protocols\r\nupgrade: x\r\nconnection: upgrade\r\n\r\n'],
   ])('fails if the server sends %s and closes', async (_what, bytes) => {
     const port = await listenRaw((socket) => socket.once('data', () => socket.end(bytes)));
     expect((await probe(http(port))).kind).toBe('failed');

@@ -22,7 +22,7 @@ describe('a threshold counter', () => {
     ['resets the failure count on a pass', 'passing', '--+--', Array(5).fill('passing')],
     ['resets the pass count on a failure', 'failing', '+-+-+', Array(5).fill('failing')],
     [
-      'after a change the other threshold counts',
+      'uses the other threshold after a change',
       'passing',
       '---++',
       ['passing', 'passing', 'failing', 'failing', 'passing'],

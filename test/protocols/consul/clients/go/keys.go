@@ -34,7 +34,7 @@ func keys(client *api.Client) error {
 		return err
 	}
 
-	// A blocking query ends with the write that it waits for.
+	// A blocking query returns when the key is written.
 	done := make(chan error, 1)
 	go func() {
 		changed, after, err := kv.Get(pair.Key, &api.QueryOptions{WaitIndex: meta.LastIndex, WaitTime: patience})

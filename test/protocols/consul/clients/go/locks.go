@@ -6,7 +6,7 @@ import (
 	"github.com/hashicorp/consul/api"
 )
 
-// Two want one lock: the second gets it when the first gives it back, and hears when it is taken away.
+// Two clients compete for a lock. The second acquires it after the first releases it, and is notified when it loses it.
 func lock(client *api.Client) error {
 	options := func(value string) *api.LockOptions {
 		return &api.LockOptions{Key: "go/lock", Value: []byte(value), SessionTTL: "10s", MonitorRetries: 3}
@@ -55,7 +55,7 @@ func lock(client *api.Client) error {
 	if err := errors.Join(err, check(string(pair.Value) == "second" && pair.Session != "", "the lock is %+v", pair)); err != nil {
 		return err
 	}
-	// Whoever ends its session takes the lock away.
+	// Destroying the session revokes the lock.
 	if _, err := client.Session().Destroy(pair.Session, nil); err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func lock(client *api.Client) error {
 	return second.Destroy()
 }
 
-// Two of three have a place at the same time.
+// A semaphore admits two of three contenders at a time.
 func semaphore(client *api.Client) error {
 	const places = 2
 	holders := make([]*api.Semaphore, 3)
@@ -88,7 +88,7 @@ func semaphore(client *api.Client) error {
 		lost, err := holders[places].Acquire(nil)
 		got <- errors.Join(err, check(lost != nil, "no place after one was given back"))
 	}()
-	// It waits once its contender key is there; nobody gave a place back yet.
+	// The third contender is waiting once its key exists, because no slot has been released yet.
 	err := until("the third stands in line", func() (bool, error) {
 		keys, _, err := client.KV().Keys("go/semaphore/", "", nil)
 		return len(keys) == 4, err

@@ -1,4 +1,4 @@
-// What Go programs do with Consul's own client package, unchanged. It reads CONSUL_HTTP_ADDR itself.
+// Typical uses of Consul's unmodified Go client, which reads CONSUL_HTTP_ADDR itself.
 package main
 
 import (
@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/consul/api"
 )
 
-// Only for what hangs.
+// Long enough to catch only hangs.
 const patience = 60 * time.Second
 
 func main() {
@@ -50,7 +50,7 @@ func fail(what string, err error) {
 	os.Exit(1)
 }
 
-// check says what was wrong when a condition does not hold.
+// check reports a failure if the condition is false.
 func check(holds bool, format string, values ...any) error {
 	if holds {
 		return nil
@@ -58,12 +58,12 @@ func check(holds bool, format string, values ...any) error {
 	return fmt.Errorf(format, values...)
 }
 
-// until repeats a probe until it holds.
+// until polls a probe until it returns true.
 func until(what string, probe func() (bool, error)) error {
 	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		if holds, err := probe(); err != nil || holds {
 			return err
 		}
 	}
-	return fmt.Errorf("waited in vain until %s", what)
+	return fmt.Errorf("timed out waiting until %s", what)
 }

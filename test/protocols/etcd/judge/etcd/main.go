@@ -1,4 +1,4 @@
-// The server of etcd, at the version in go.mod.
+// The etcd server, at the version in go.mod.
 package main
 
 import (

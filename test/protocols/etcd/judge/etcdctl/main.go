@@ -1,4 +1,4 @@
-// The command line of etcd, at the version in go.mod.
+// etcdctl, at the version in go.mod.
 package main
 
 import "go.etcd.io/etcd/etcdctl/v3/ctlv3"

@@ -1,5 +1,6 @@
 /**
- * Compares merged documents with what Spring Boot's own loaders and Binder read from the separate files. Needs Java and Maven.
+ * Compares merged documents with what Spring Boot's own loaders and Binder read from the separate files. Needs Java and
+ * Maven.
  * `npm run verify -- spring [--runs N] [--seed S] [--files FOLDER] [--verbose] [--keep]`
  *
  * With `--files`, each YAML or properties file below the folder is laid over the previous one of its format.

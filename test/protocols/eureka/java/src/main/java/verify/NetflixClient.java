@@ -10,7 +10,7 @@ import com.netflix.discovery.DiscoveryClient;
 import com.netflix.discovery.shared.transport.jersey3.Jersey3TransportClientFactories;
 import java.util.stream.Collectors;
 
-/** Netflix's own client, set up by system properties. After each poll it prints which instances it knows. */
+/** Netflix's client, configured by system properties. Prints the known instances after each poll. */
 public class NetflixClient {
   public static void main(String[] args) throws InterruptedException {
     var config = new MyDataCenterInstanceConfig() {

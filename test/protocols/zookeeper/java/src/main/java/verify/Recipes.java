@@ -80,7 +80,7 @@ public class Recipes {
     return client;
   }
 
-  /** The client picks one of the two by chance. */
+  /** The client picks one of the two at random. */
   static CuratorFramework connectAt(String wanted, String other) throws Exception {
     for (;;) {
       var client = connect(wanted + "," + other);
