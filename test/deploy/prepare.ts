@@ -36,7 +36,7 @@ async function makeImages(): Promise<void> {
   try {
     await succeed(['chmod', '755', root]);
     // With mounts of its own, so that none is left in the folder when that is removed.
-    await succeed(['unshare', '--mount', 'debootstrap', '--variant=minbase', 'bookworm', root]);
+    await succeed(['unshare', '--mount', 'debootstrap', '--variant=minbase', '--include=libatomic1', 'bookworm', root]);
     await copyFile(process.execPath, path.join(root, 'usr/local/bin/node'));
     await keepAs(images.base);
     await succeed(['chroot', root, 'sh', '-ec', becomeMachine]);
