@@ -12,7 +12,7 @@ export const tasks = {
   verify: {
     compat: ['Compatibility with every release (5 min; needs a full clone)', ts('test/compat/main.ts')],
     deploy: [
-      'docs/operations/deploy.md on hosts in network namespaces; parts: machines, lines, container, kubernetes (12 min; needs root)',
+      'docs/operations/deploy.md on hosts in network namespaces; parts: systemd, slow-links, container, kubernetes (12 min; needs root)',
       ...deploymentImages,
       withoutNetwork(vitest('test/deploy/vitest.config.ts')),
     ],

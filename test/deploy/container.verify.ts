@@ -1,4 +1,4 @@
-/** The image of deploy/Containerfile on three machines, by the commands of docs/operations/deploy.md. */
+/** Runs the image of deploy/Containerfile on three hosts, with the commands of docs/operations/deploy.md. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Machines } from '../support/machines.js';
 import { Desk } from './desk.js';
@@ -13,7 +13,10 @@ const machines = Machines.make(all);
 const desk = new Desk();
 let members: Members;
 
-/** The machines share one podman and one disk, so containers, folders and volumes are named after their members. */
+/**
+ * The hosts share one Podman store and file system, so containers, directories and volumes are named after their
+ * members.
+ */
 function commandsFor(name: string): string {
   const [, commands = ''] = page.blocks('sh', 'Containers');
   return commands
@@ -40,7 +43,7 @@ afterAll(async () => {
   desk.remove();
 });
 
-test('the image adds little to its base, and does not run as root', async () => {
+test('the image adds little to its base and does not run as root', async () => {
   const sizeOf = async (image: string) => Number(await podman('image', 'inspect', '--format={{.Size}}', image));
   const added = (await sizeOf('quorate')) - (await sizeOf(images.base));
   console.log(`${Math.round(added / 1e6)} MB on top of the base`);
@@ -48,7 +51,7 @@ test('the image adds little to its base, and does not run as root', async () => 
   expect(await podman('exec', 'n1', 'id', '-u')).toBe('10001\n');
 });
 
-test('one signal stops the leader in order, and it comes back with its volume', async () => {
+test('SIGTERM stops the leader gracefully, and it restarts with its volume', async () => {
   const { leader } = await members.settled(all);
   const name = names[all.indexOf(leader)] ?? '';
   await underLoad(members.client(all), () => podman('stop', name));

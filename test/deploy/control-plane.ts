@@ -1,4 +1,7 @@
-/** Kubernetes' own API server and controllers, on the loopback address of the tests' network namespace. A member of Quorate is their etcd. */
+/**
+ * A real Kubernetes control plane on the loopback address of the test's network namespace. A Quorate member serves as
+ * its etcd.
+ */
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { TestCluster } from '../support/cluster.js';
@@ -39,7 +42,7 @@ export class ControlPlane {
       `--controllers=${controllers}`,
     );
     start('kubectl', '--kubeconfig=kubeconfig', 'proxy');
-    await until('the proxy answers', () => api('GET', '/version').catch(() => false), 60_000, 200);
+    await until('the proxy responds', () => api('GET', '/version').catch(() => false), 60_000, 200);
   }
 
   async stop(): Promise<void> {
@@ -48,7 +51,7 @@ export class ControlPlane {
   }
 }
 
-/** @throws when the API server refuses */
+/** @throws if the API server rejects the request */
 export async function api<T>(method: string, path: string, body?: object): Promise<T> {
   const headers = { 'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json' };
   const response = await fetch(proxy + path, { method, headers, ...(body && { body: JSON.stringify(body) }) });

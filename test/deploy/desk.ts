@@ -1,4 +1,6 @@
-/** A folder with what the commands of docs/operations/deploy.md take from a checkout, and a shell in it. */
+/**
+ * A scratch directory with the files that docs/operations/deploy.md uses from a checkout, and a shell that runs in it.
+ */
 import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -22,7 +24,7 @@ export class Desk {
     return path.join(this.directory, name);
   }
 
-  /** @param namespace of the network in which they run; by default that of this process */
+  /** Runs shell commands. @param namespace the network namespace to run in; defaults to that of this process */
   type(commands: string, namespace?: string): Promise<string> {
     const env = { ...podmanEnvironment, HOME: this.directory, KUBECONFIG: this.file('kubeconfig'), checkout: root };
     const enter = namespace === undefined ? [] : ['nsenter', `--net=/run/netns/${namespace}`];
@@ -30,7 +32,7 @@ export class Desk {
     return succeed([...enter, 'bash', '-ec', script], { cwd: this.directory, env });
   }
 
-  /** As the page does, but on a base that needs no registry. */
+  /** Runs the documented build command with a base image that needs no registry. */
   async buildImage(): Promise<void> {
     const [build = ''] = page.blocks('sh', 'Containers');
     await this.type(build.replace(' build ', ` build --build-arg BASE=${images.base} --network none `));

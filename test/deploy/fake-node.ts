@@ -1,6 +1,6 @@
 /**
- * Stands in for the scheduler, the kubelet and the cluster's DNS: runs each pod with podman under a new IP address, reports what its readiness probe
- * says, and writes the names that the controllers publish into the pods' /etc/hosts.
+ * Fakes the scheduler, the kubelet and cluster DNS. It runs each pod in Podman with a new IP address, reports the
+ * result of its readiness probe, and writes the names from the EndpointSlices to the pods' /etc/hosts.
  */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -114,7 +114,7 @@ export class FakeNode {
       .flatMap(({ endpoints }) => endpoints ?? [])
       .filter(({ conditions }) => conditions.ready)
       .map(({ addresses, hostname }) => `${addresses[0]} ${hostname ? hostOf(hostname) : 'quorate.quorate.svc'}\n`);
-    // In place and in one write: the file is mounted, and must never be empty.
+    // Overwrite in place with a single write, because the file is bind-mounted and must never be empty.
     writeFileSync(this.hostsFile, lines.join('').padEnd(4_096, '\n'), { flag: 'r+' });
   }
 }

@@ -1,4 +1,7 @@
-/** deploy/kubernetes by the commands of docs/operations/deploy.md, with Kubernetes' own API server and controllers. */
+/**
+ * Runs deploy/kubernetes with real members, a real API server and real controllers, using the commands of
+ * docs/operations/deploy.md.
+ */
 import path from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { Running } from '../support/command.js';
@@ -16,7 +19,10 @@ const tools = ['kube-apiserver', 'kube-controller-manager', 'kubectl'];
 const isMissing = tools.some((name) => missingTool(name, name));
 if (isMissing) console.warn(`skipped: the manifests need ${tools.join(', ')} on the PATH`);
 
-/** Only a kubelet can serve `kubectl exec`. A warning of the API server, such as one of Pod Security, fails the command. */
+/**
+ * `kubectl exec` needs a kubelet, so Podman handles it. An API server warning, such as a Pod Security violation, fails
+ * the command.
+ */
 const kubectl = `kubectl() {
   if [ "$3" = exec ]; then pod=$4; shift 5; podman exec "$pod" "$@"; else command kubectl --warnings-as-errors "$@"; fi
 }`;
@@ -34,9 +40,9 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
   const soon = <T>(what: string, probe: () => Promise<T | false>) => until(what, probe, 120_000, 1_000);
   const addressOf = (pod: string) => node.running.get(pod)?.address ?? '';
 
-  /** Their ids. */
+  /** Waits until the cluster has this many voters and no learners, and returns their IDs. */
   const voters = (count: number, pod = 'quorate-0') =>
-    soon(`the members are ${count} voters`, async () => {
+    soon(`the cluster has ${count} voters`, async () => {
       const { members }: { members: { id: number; learner: boolean }[] } = JSON.parse(
         await podman('exec', pod, 'quorate', 'cluster', 'members', '--json'),
       );
@@ -65,20 +71,20 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
     desk.remove();
   });
 
-  test('three pods found a cluster', async () => {
+  test('three pods bootstrap a cluster', async () => {
     expect(await follow('Kubernetes')).toContain('leader');
     await voters(3);
   });
 
-  test('all pods are restarted under load, and stay the members that they were', async () => {
+  test('a rollout under load fails no request and keeps the member IDs', async () => {
     const before = await voters(3);
-    // The mount is seen by this program alone.
+    // A private mount namespace gives only this program the pods' /etc/hosts.
     const withNames = ['unshare', '--mount', 'sh', '-c', 'mount --bind "$0" /etc/hosts && exec "$@"', node.hostsFile];
     const line = [...withNames, process.execPath, '--import=tsx', path.join(import.meta.dirname, 'pod-program.ts')];
     const program = new Running(
       machines.start(elsewhere, line, { env: { ...process.env, QUORATE_CACERT: desk.file('certs/ca.crt') } }),
     );
-    await until('the program calls', () => program.output !== '' || program.errors !== '');
+    await until('the client is sending requests', () => program.output !== '' || program.errors !== '');
     await type(
       'kubectl -n quorate rollout restart statefulset quorate; kubectl -n quorate rollout status statefulset quorate',
     );
@@ -88,7 +94,7 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
     expect(await voters(3)).toEqual(before);
   });
 
-  test('a pod that is cut off is alive but not ready, and no other may be evicted meanwhile', async () => {
+  test('a partitioned pod is live but not ready, and blocks other evictions', async () => {
     const evict = () =>
       api('POST', `${namespace}/pods/quorate-1/eviction?dryRun=All`, {
         apiVersion: 'policy/v1',
@@ -96,35 +102,35 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
         metadata: { name: 'quorate-1' },
       }).then(() => 'granted', String);
     for (const other of ['quorate-1', 'quorate-2']) machines.cut(addressOf('quorate-0'), addressOf(other));
-    await soon('it is not ready', async () => !(await node.probe('quorate-0', 'readinessProbe')));
-    await soon('the budget refuses', async () => (await evict()).includes('disruption budget'));
+    await soon('the pod is not ready', async () => !(await node.probe('quorate-0', 'readinessProbe')));
+    await soon('the budget rejects the eviction', async () => (await evict()).includes('disruption budget'));
     expect([await node.probe('quorate-0', 'startupProbe'), await node.probe('quorate-0', 'livenessProbe')]).toEqual([
       true,
       true,
     ]);
     machines.heal();
-    await soon('the budget allows it', async () => (await evict()) === 'granted');
+    await soon('the budget allows the eviction', async () => (await evict()) === 'granted');
   });
 
-  test('a founder that has lost its volume is restored by the others', async () => {
+  test('a bootstrap pod that lost its volume recovers from the others', async () => {
     await loseVolume('quorate-0');
-    await soon('it is whole', async () => (await logOf('quorate-0')).includes('has recovered and is voting again'));
+    await soon('the member has recovered', async () => (await logOf('quorate-0')).includes('has recovered and is voting again'));
   });
 
-  test('new pods join by themselves', async () => {
+  test('new pods join automatically', async () => {
     await follow('Scale up');
     await voters(5);
   });
 
-  test('one of them that has lost its volume names the command that replaces it', async () => {
+  test('a joined pod that lost its volume logs the command that replaces it', async () => {
     await loseVolume('quorate-4');
     const advice = /quorate cluster replace \S+ \S+ --client \S+ --peer \S+7201/;
-    const [command] = await soon('it refuses', async () => advice.exec(await logOf('quorate-4')) ?? false);
+    const [command] = await soon('the pod logs the command', async () => advice.exec(await logOf('quorate-4')) ?? false);
     await type(`kubectl -n quorate exec quorate-0 -- ${command}`);
     await voters(5);
   });
 
-  test('they are removed, and join again by a token once users are on', async () => {
+  test('removed pods rejoin with a token when authentication is enabled', async () => {
     await follow('Scale down');
     await voters(3);
     await type(`as_root() { podman exec --env QUORATE_USER=root --env QUORATE_PASSWORD=of-the-tests quorate-0 quorate "$@"; }

@@ -1,4 +1,7 @@
-/** A long, narrow or lossy line between two machines. Packets pass through vde's wirefilter, since not every kernel has netem. */
+/**
+ * A link between two hosts with latency, packet loss or limited bandwidth. It uses vde's wirefilter, because not every
+ * kernel has netem.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Machines } from '../support/machines.js';
@@ -6,9 +9,9 @@ import { succeed } from './podman.js';
 
 export interface Quality {
   readonly roundTripMs: number;
-  /** Of the packets in each direction. */
+  /** Packet loss in each direction. */
   readonly lossPercent?: number;
-  /** A second, in each direction. */
+  /** Bandwidth in Mbit/s in each direction. */
   readonly megabits?: number;
 }
 
@@ -20,16 +23,16 @@ export class Line {
     private readonly wire: ChildProcess,
   ) {}
 
-  /** From now on the two reach each other by it; open connections go on. */
+  /** Routes the traffic between two hosts over a new link. Open connections survive. */
   static async between(machines: Machines, a: string, b: string, quality: Quality): Promise<Line> {
     const left: End = [machines.nameOf(a), a, b];
     const right: End = [machines.nameOf(b), b, a];
     const ends = [left, right];
-    // Without ARP, whose lost packets would add pauses that a routed line does not have.
+    // Disable ARP, because lost ARP packets would add pauses that a routed link does not have.
     const asRouted = 'address 02:00:00:00:00:02 arp off';
     for (const end of ends) await at(end, `ip tuntap add $tap mode tap; ip link set $tap ${asRouted} up`);
     const filter = ['wirefilter', '--delay', `${quality.roundTripMs / 2}`, '--loss', `${quality.lossPercent ?? 0}`];
-    // dpipe makes a process group of the three.
+    // dpipe puts the three programs in one process group.
     const wire = spawn('dpipe', [...plug(left), '=', ...filter, '=', ...plug(right)], {
       stdio: 'ignore',
     });

@@ -7,8 +7,9 @@ import { Workload } from '../support/workload.js';
 let loads = 0;
 
 /**
- * Does something to a cluster while a program calls it: no call fails, every write is applied once, and a watch never misses the program's instance.
- * @param step gets what waits for more writes
+ * Runs a step under client load. Asserts that no request fails, that every write is applied once, and that a watch
+ * never loses the client's instance.
+ * @param step receives a function that waits for more writes to be acknowledged
  */
 export async function underLoad(
   client: QuorateClient,
@@ -20,7 +21,7 @@ export async function underLoad(
   const load = new Workload([client], 4, name);
   const flowing = () => {
     const goal = load.acknowledged + 100;
-    return until('writes flow', () => load.acknowledged >= goal);
+    return until('more writes are acknowledged', () => load.acknowledged >= goal);
   };
   let begun: number;
   try {

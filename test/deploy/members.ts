@@ -1,4 +1,4 @@
-/** What a program sees of a deployed cluster. */
+/** Clients for a deployed cluster. */
 import { connectWith } from '../../src/client/client.js';
 import type { MemberStatus, QuorateClient } from '../../src/client/index.js';
 import type { Tuning } from '../../src/client/options.js';
@@ -19,12 +19,12 @@ export class Members {
     return client;
   }
 
-  /** One that calls no other member. */
+  /** Returns a client that never fails over to another member. */
   only(host: string): QuorateClient {
     return this.client([host], { membersMs: Number.POSITIVE_INFINITY });
   }
 
-  /** Waits until these, and no others, are voters, and have caught up with one leader. */
+  /** Waits until exactly these hosts are the voters, and all have caught up with one leader. */
   settled(hosts: readonly string[]): Promise<{ leader: string; followers: string[]; term: number }> {
     const clients = hosts.map((host) => this.only(host));
     const look = async () => {
@@ -34,7 +34,7 @@ export class Members {
       if (term === undefined || leader === undefined || states.some((state) => state?.term !== term)) return undefined;
       return { leader, followers: hosts.filter((host) => host !== leader), term };
     };
-    return until(`${hosts.join(', ')} are one cluster`, look, 120_000, 100);
+    return until(`${hosts.join(', ')} form a cluster`, look, 120_000, 100);
   }
 
   async close(): Promise<void> {
@@ -42,7 +42,7 @@ export class Members {
   }
 }
 
-/** Undefined: it knows other members than these voters. */
+/** Returns the member's status, or undefined if its membership is not exactly these voters. */
 async function stateAmong(hosts: readonly string[], client: QuorateClient): Promise<MemberStatus | undefined> {
   await client.config.get('prod/greeting');
   const { members } = await client.cluster.members();

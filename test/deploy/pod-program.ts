@@ -1,4 +1,7 @@
-/** A program in the cluster: calls the service until SIGTERM, and ends with 1 if a call has failed or a write is missing. */
+/**
+ * An in-cluster client. It sends requests to the Service until SIGTERM, and exits with 1 if a request failed or a write
+ * was lost.
+ */
 import { once } from 'node:events';
 import { connect } from '../../src/client/index.js';
 import { underLoad } from './load.js';

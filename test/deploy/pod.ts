@@ -1,4 +1,4 @@
-/** What `podman run` needs in order to run a pod of one container as the kubelet would. */
+/** Translates a single-container pod into `podman run` arguments, as the kubelet would run it. */
 import { chmodSync, chownSync, mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { api } from './control-plane.js';
@@ -42,7 +42,7 @@ interface Source {
   data?: Record<string, string>;
 }
 
-/** Options, image and arguments. @param directory for volumes */
+/** Returns the options, image and arguments. @param directory the parent directory of the volumes */
 export async function runArguments(pod: Pod, directory: string): Promise<string[]> {
   const [{ image, args, securityContext, volumeMounts }] = pod.spec.containers;
   const { runAsUser, runAsGroup, fsGroup } = pod.spec.securityContext;
@@ -80,7 +80,9 @@ function expand(text: string, variables: ReadonlyMap<string, string>): string {
   return text.replace(/\$\((\w+)\)/g, (whole, name: string) => variables.get(name) ?? whole);
 }
 
-/** A folder that belongs to root and the pod's `fsGroup`. That of a claim is the same as long as the claim is. */
+/**
+ * Creates a volume's directory, owned by root and the pod's `fsGroup`. A claim keeps its directory until it is deleted.
+ */
 async function provide(volume: Volume, pod: Pod, directory: string): Promise<string> {
   const { metadata, data = {} } = await api<Source>('GET', `${namespace}/${sourceOf(volume)}`);
   const folder = path.join(directory, pod.metadata.name, metadata.uid);

@@ -1,4 +1,7 @@
-/** Makes the images that the machines of the tests start from, once. It is the only step that needs the network: for Debian's packages. */
+/**
+ * Builds and caches the images of the test hosts. This is the only step that needs the network, to download Debian
+ * packages.
+ */
 import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { canMakeMachines } from '../support/machines.js';
@@ -7,7 +10,7 @@ import { cache, images, podman, podmanEnvironment, succeed } from './podman.js';
 
 const tools = { podman: 'podman', runc: 'runc', catatonit: 'catatonit', debootstrap: 'debootstrap', dpipe: 'vde2' };
 
-/** All machines share one key, which opens nothing outside their network. */
+/** All hosts share one SSH key, which is useless outside their network. */
 const becomeMachine = `
   printf '#!/bin/sh\\nexit 101\\n' > /usr/sbin/policy-rc.d && chmod +x /usr/sbin/policy-rc.d
   DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends systemd openssh-server sudo libfaketime
@@ -18,7 +21,7 @@ const becomeMachine = `
   su admin -c 'ssh-keygen -q -t ed25519 -N "" -f ~/.ssh/id_ed25519 && cp ~/.ssh/id_ed25519.pub ~/.ssh/authorized_keys'`;
 
 async function makeImages(): Promise<void> {
-  console.log(`making Debian images in ${cache}; this takes some minutes, once`);
+  console.log(`building Debian images in ${cache}; the first run takes a few minutes`);
   const root = await mkdtemp(path.join(cache, 'root-'));
   const keepAs = (image: string) =>
     succeed(
@@ -35,7 +38,7 @@ async function makeImages(): Promise<void> {
     );
   try {
     await succeed(['chmod', '755', root]);
-    // With mounts of its own, so that none is left in the folder when that is removed.
+    // Use a private mount namespace, so that no mount remains in the directory when it is removed.
     await succeed(['unshare', '--mount', 'debootstrap', '--variant=minbase', '--include=libatomic1', 'bookworm', root]);
     await copyFile(process.execPath, path.join(root, 'usr/local/bin/node'));
     await keepAs(images.base);
@@ -57,7 +60,7 @@ await writeFile(
   podmanEnvironment.CONTAINERS_STORAGE_CONF,
   `[storage]\ndriver = "overlay"\ngraphroot = ${JSON.stringify(path.join(cache, 'store'))}\nrunroot = "/run/quorate-deploy"\n`,
 );
-// What an interrupted run has left.
+// Clean up after an interrupted run.
 await podman('rm', '--all', '--force', '--time=0');
 await podman('volume', 'prune', '--force');
 if (!(await podman('images')).includes(images.machine)) await makeImages();

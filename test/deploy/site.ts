@@ -1,6 +1,6 @@
 /**
- * Debian machines with systemd and sshd, each with a network namespace, a file system and a clock of its own, and an operator who types what
- * docs/operations/deploy.md says at one more.
+ * Debian hosts with systemd and sshd, each with its own network namespace, file system and clock, and a workstation
+ * that runs the commands of docs/operations/deploy.md.
  */
 import path from 'node:path';
 import { Page, root } from '../docs/page.js';
@@ -15,7 +15,7 @@ export const desk = '10.0.0.100';
 /** The address of this process. */
 export const programs = '10.0.0.200';
 
-/** For libfaketime, by machine: so many seconds ahead or behind. */
+/** Each host's clock offset in seconds, for libfaketime. */
 const clocks: Readonly<Record<string, string>> = {
   '10.0.0.2': '+20',
   '10.0.0.3': '-20',
@@ -29,7 +29,7 @@ export class Site {
   private readonly lines: Line[] = [];
   private members: Members | undefined;
 
-  /** The cluster of the first section. */
+  /** Deploys the cluster of the section "Install with systemd". */
   async deploy(): Promise<Members> {
     this.machines.enter(programs);
     await this.openDesk();
@@ -39,10 +39,10 @@ export class Site {
     return this.members;
   }
 
-  /** New machines, with nothing of Quorate. */
+  /** Boots new hosts without Quorate installed. */
   async boot(addresses: readonly string[]): Promise<void> {
     for (const host of addresses) {
-      // systemd makes mount namespaces to confine its units.
+      // systemd needs SYS_ADMIN to create the mount namespaces that sandbox its units.
       await this.create(host, ['--systemd=always', '--cap-add=SYS_ADMIN'], ['/lib/systemd/systemd']);
       await this.on(
         host,
@@ -69,27 +69,27 @@ export class Site {
     const name = this.machines.nameOf(host);
     this.containers.push(name);
     const place = [`--name=${name}`, '--hostname=localhost', `--network=ns:/run/netns/${name}`, '--dns=none'];
-    // With a time limit, for the machines of a run that is interrupted.
+    // The timeout stops the hosts of an interrupted run.
     await podman('run', '--detach', '--timeout=3600', ...place, ...options, images.machine, ...command);
   }
 
-  /** Types all commands of a section. */
+  /** Runs all commands of a section. */
   follow(heading: string): Promise<string> {
     return this.type(page.blocks('sh', heading).join(''));
   }
 
-  /** In the operator's shell, which keeps its variables. @throws at the first command that fails */
+  /** Runs commands in the workstation's shell, which keeps its variables. @throws at the first command that fails */
   type(commands: string): Promise<string> {
     const script = `cd; . ./.variables; set -a\n${commands}\nexport -p > ~/.variables`;
     return podman('exec', '--user=admin', this.machines.nameOf(desk), 'bash', '-ec', script);
   }
 
-  /** As root at a machine's console. */
+  /** Runs commands as root on a host. */
   on(host: string, commands: string): Promise<string> {
     return podman('exec', this.machines.nameOf(host), 'bash', '-ec', commands);
   }
 
-  /** Nobody hears of it: no connection is closed. */
+  /** Stops a host without closing its connections, so that its peers get no notice. */
   async powerOff(host: string): Promise<void> {
     this.machines.cut(host, 'all');
     await podman('kill', this.machines.nameOf(host));
@@ -101,19 +101,19 @@ export class Site {
     await podman('start', this.machines.nameOf(host));
   }
 
-  /** Puts a line between each two of them. Programs stay close to all. */
+  /** Puts a slow link between each pair of hosts. This process keeps its fast links. */
   async spread(addresses: readonly string[], quality: Quality): Promise<void> {
     for (const [position, a] of addresses.entries())
       for (const b of addresses.slice(position + 1)) this.lines.push(await Line.between(this.machines, a, b, quality));
   }
 
-  /** No more cuts and lines. */
+  /** Removes all partitions and slow links. */
   async heal(): Promise<void> {
     this.machines.heal();
     for (const line of this.lines.splice(0)) await line.remove();
   }
 
-  /** What the members said last. */
+  /** Returns the last log lines of all members. */
   async logs(): Promise<string> {
     const journal = ['journalctl', '--unit=quorate', '--lines=20', '--output=cat'];
     const logs = this.containers.map((name) => podman('exec', name, ...journal).catch(() => ''));

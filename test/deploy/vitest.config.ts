@@ -1,11 +1,14 @@
 import { defineConfig } from 'vitest/config';
 
-/** `npm run verify -- deploy`: no part of `npm test`, since it needs root and boots machines. */
+/**
+ * `npm run verify -- deploy` and `manifests`. These are not part of `npm test`, because they need root and other
+ * programs.
+ */
 export default defineConfig({
   test: {
     include: ['test/deploy/*.verify.ts'],
     fileParallelism: false,
-    // A test goes on with the cluster that the one before has left.
+    // Each test continues with the cluster that the previous one left.
     bail: 1,
     reporters: 'verbose',
     testTimeout: 600_000,

@@ -1,4 +1,4 @@
-/** The life of a cluster under systemd, by the commands of docs/operations/deploy.md, word for word. */
+/** The life cycle of a cluster under systemd, with the commands of docs/operations/deploy.md run verbatim. */
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { until } from '../support/until.js';
 import { underLoad } from './load.js';
@@ -22,19 +22,19 @@ afterEach(async ({ task }) => {
 });
 afterAll(() => site.remove());
 
-test('three machines are one cluster, and no join file is left lying around', async () => {
+test('three hosts form a cluster, and no join file is left behind', async () => {
   await members.settled(three);
   expect((await members.only(third).config.get('prod/greeting'))?.text()).toBe('hello');
   expect(await site.type(`ls; ssh ${first} ls`)).not.toContain('.join');
 });
 
-test('members have clocks of their own', async () => {
+test('the hosts have separate clocks', async () => {
   const journal = await site.on(second, 'journalctl -u quorate -o json | grep -m1 "member is up"');
   const { MESSAGE, __REALTIME_TIMESTAMP } = JSON.parse(journal);
   expect(new Date(JSON.parse(MESSAGE).time).getTime() - __REALTIME_TIMESTAMP / 1_000).toBeGreaterThan(10_000);
 });
 
-test('the unit was notified, and confines the member', async () => {
+test('the unit receives the readiness notification and sandboxes the member', async () => {
   expect(await unit(first, 'StatusText')).toBe('member n1 at 10.0.0.1:7101');
   const pid = await unit(first, 'MainPID');
   const status = await site.on(first, `cat /proc/${pid}/status`);
@@ -43,13 +43,13 @@ test('the unit was notified, and confines the member', async () => {
   console.log(await site.on(first, 'set -o pipefail; systemd-analyze security --threshold=20 quorate | tail -1'));
 });
 
-test('a member that is killed is started again', async () => {
+test('a killed member is restarted', async () => {
   await site.on(second, 'systemctl kill --signal=KILL quorate');
   await members.settled(three);
   expect(await unit(second, 'NRestarts')).toBe('1');
 });
 
-test('wrong settings fail the start, and the log names the line', async () => {
+test('invalid settings fail the start, and the log names the line', async () => {
   const restart = (settings: string) =>
     site.on(second, `echo '${settings}' > /etc/quorate/settings.yml; systemctl restart quorate`);
   await expect(restart('raft: { election: soon }')).rejects.toThrow('quorate.service failed');
@@ -59,24 +59,24 @@ test('wrong settings fail the start, and the log names the line', async () => {
   await members.settled(three);
 });
 
-test('a new certificate is installed without a restart, and that of another member is refused', async () => {
+test("a new certificate is installed without a restart, and another member's is rejected", async () => {
   const pid = await unit(second, 'MainPID');
   const install = (host: string) =>
     site.type(`quorate invite n2 ${second}; scp n2.join ${host}:; ssh ${host} "$install n2.join"`);
-  await expect(install(third)).rejects.toThrow('n2.join is for another member');
+  await expect(install(third)).rejects.toThrow('n2.join belongs to a different member');
   const ask = `const s = tls.connect(7101, '${second}', { ca: fs.readFileSync('certs/ca.crt') }, () => { console.log(s.getPeerCertificate().serialNumber); s.destroy() })`;
   const serial = () => site.type(`node -e "${ask}"`);
   const before = await serial();
   await install(second);
-  await until('it shows the new certificate', async () => (await serial()) !== before, 60_000, 1_000);
+  await until('the member presents the new certificate', async () => (await serial()) !== before, 60_000, 1_000);
   expect(await unit(second, 'MainPID')).toBe(pid);
 });
 
-test('after a power cut the first machine starts alone, and the cluster is back with the others', async () => {
+test('after a power outage, the first host starts alone and the cluster recovers with the others', async () => {
   for (const host of three) await site.powerOff(host);
   for (const host of three) {
     await site.powerOn(host);
-    await until('the unit runs', async () => (await unit(host, 'SubState').catch(String)) === 'running', 60_000, 500);
+    await until('the unit is running', async () => (await unit(host, 'SubState').catch(String)) === 'running', 60_000, 500);
   }
   await members.settled(three);
 });
@@ -88,7 +88,7 @@ test('a new version is installed under load', async () => {
   for (const host of three) expect((await members.only(host).cluster.status()).serverVersion).toBe('99.0.0');
 });
 
-test('the founder burns down while it leads, and is replaced under load', async () => {
+test('the bootstrap member fails while it is the leader, and is replaced under load', async () => {
   await site.boot(hosts(4));
   await members.only(first).cluster.transferLeadership('n1');
   await underLoad(members.client(three), async () => {
@@ -98,20 +98,20 @@ test('the founder burns down while it leads, and is replaced under load', async 
   });
 });
 
-test('when it comes back after all, it stops and stays down', async () => {
+test('the replaced member stops and stays down when its host returns', async () => {
   await site.powerOn(first);
-  await until('it is told', async () => (await site.logs()).includes('n1 was removed'), 60_000, 1_000);
-  await until('it has ended', async () => (await unit(first, 'SubState')) === 'dead', 60_000, 500);
+  await until('the member learns of its removal', async () => (await site.logs()).includes('n1 was removed'), 60_000, 1_000);
+  await until('the unit has stopped', async () => (await unit(first, 'SubState')) === 'dead', 60_000, 500);
   expect(await unit(first, 'Result')).toBe('success');
 });
 
-test('a member that has lost its disk is replaced under its own name and address', async () => {
+test('a member that lost its disk is replaced with the same name and address', async () => {
   await site.on('10.0.0.4', 'systemctl stop quorate; rm -r /var/lib/quorate /etc/quorate');
   await site.type(page.blocks('sh', 'Replace a failed node').join('').replace('replace n1 n4', 'replace n4 n4'));
   await members.settled(hosts(2, 3, 4));
 });
 
-test('five machines survive the loss of two', async () => {
+test('five hosts survive the loss of two', async () => {
   await site.boot(hosts(5, 6));
   await site.follow('Add a node');
   const { leader, followers } = await members.settled(five);

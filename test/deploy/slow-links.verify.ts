@@ -1,4 +1,4 @@
-/** The cluster of docs/operations/deploy.md on a bad network. */
+/** Runs the cluster of docs/operations/deploy.md with partitions and slow links. */
 import { randomBytes } from 'node:crypto';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import { underLoad } from './load.js';
@@ -38,17 +38,17 @@ async function expectNoRead(host: string): Promise<void> {
 }
 
 const cuts: Readonly<Record<string, (host: string, other: string) => void>> = {
-  'is cut off': (host, other) => {
+  'is partitioned': (host, other) => {
     machines.cut(host, other);
     machines.cut(other, host);
   },
   'cannot send': (host, other) => machines.cut(host, other),
   'cannot receive': (host, other) => machines.cut(other, host),
-  'can call the others, but cannot be called': (host, other) => machines.cut(other, host, 7201),
-  'can be called, but cannot call the others': (host, other) => machines.cut(host, other, 7201),
+  'can open connections but not accept them': (host, other) => machines.cut(other, host, 7201),
+  'can accept connections but not open them': (host, other) => machines.cut(host, other, 7201),
 };
 
-test.each(Object.entries(cuts))('a leader that %s is replaced, and its callers move', (_how, cut) =>
+test.each(Object.entries(cuts))('a leader that %s is replaced, and its clients fail over', (_how, cut) =>
   underLoad(members.client([leader]), async (flowing) => {
     for (const other of followers) cut(leader, other);
     await Promise.all([flowing(), expectNoRead(leader)]);
@@ -57,7 +57,7 @@ test.each(Object.entries(cuts))('a leader that %s is replaced, and its callers m
   }),
 );
 
-test('a follower that reaches only the other follower deposes nobody', () =>
+test('a follower that reaches only the other follower causes no election', () =>
   underLoad(members.client([follower]), async (flowing) => {
     machines.cut(leader, follower);
     await Promise.all([flowing(), expectNoRead(follower)]);
@@ -65,7 +65,7 @@ test('a follower that reaches only the other follower deposes nobody', () =>
     await expectNoElection();
   }));
 
-test('60 ms apart and with 5 % loss no call fails, also when the leader restarts', async () => {
+test('no request fails with 60 ms latency and 5% loss, even when the leader restarts', async () => {
   await site.spread(all, { roundTripMs: 60, lossPercent: 5 });
   await underLoad(members.client(all), async () => {
     await site.on(leader, 'systemctl restart quorate');
@@ -73,14 +73,14 @@ test('60 ms apart and with 5 % loss no call fails, also when the leader restarts
   });
 });
 
-test('a value that takes many election timeouts to cross the line deposes nobody', async () => {
+test('a value whose transfer takes many election timeouts causes no election', async () => {
   await site.spread(all, { roundTripMs: 60, megabits: 0.7 });
   for (const host of [leader, follower]) await members.only(host).config.put('prod/large', large, patient);
   await expectNoElection();
   for (const host of all) expect((await members.only(host).config.get('prod/large'))?.version).toBe(2);
 });
 
-test('the command and a program at the end of a slow line put and get a large value', async () => {
+test('the CLI and the client put and get a large value over a slow link', async () => {
   await site.spread([desk, leader], { roundTripMs: 60, megabits: 0.7 });
   for (const other of followers) await site.spread([desk, other], { roundTripMs: 60, megabits: 0.7 });
   const sums = await site.type(`head -c 750000 /dev/urandom | base64 > large
@@ -104,9 +104,9 @@ async function catchUp(values: number, megabits: number): Promise<void> {
   await underLoad(members.only(leader), expectNoElection);
 }
 
-test('a member catches up from the log over a slow line', () => catchUp(2, 1));
+test('a member catches up from the log over a slow link', () => catchUp(2, 1));
 
-test('and from an image', async () => {
+test('a member catches up from a Raft snapshot over a slow link', async () => {
   for (const host of all)
     await site.on(host, "echo 'retention: { log: 1MiB }' > /etc/quorate/settings.yml; systemctl restart quorate");
   ({ leader, followers, term } = await members.settled(all));
