@@ -18,6 +18,16 @@ export class Page {
     return path.basename(this.file, '.md');
   }
 
+  /** The anchors that GitHub generates for the page's headings. */
+  get anchors(): string[] {
+    return [...this.text.replace(/^```[\s\S]*?^```$/gm, '').matchAll(/^#+ (.+)$/gm)].map(([, title = '']) =>
+      title
+        .toLowerCase()
+        .replace(/[^\p{L}\p{N}\- _]/gu, '')
+        .replaceAll(' ', '-'),
+    );
+  }
+
   /** README.md and all pages of docs/. */
   static all(): Page[] {
     const names = readdirSync(path.join(root, 'docs'), { recursive: true, encoding: 'utf8' }).filter((name) =>

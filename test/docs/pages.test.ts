@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
+import { Page } from './page.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const docs = readdirSync(path.join(root, 'docs'), { recursive: true }).map((name) => `docs/${name}`);
@@ -36,15 +37,7 @@ function linksOf(page: string): Link[] {
   }));
 }
 
-/** Returns the anchors that GitHub generates for the page's headings. */
-function headingsOf(page: string): string[] {
-  return [...read(page).matchAll(/^#+ (.+)$/gm)].map(([, title = '']) =>
-    title
-      .toLowerCase()
-      .replace(/[^\p{L}\p{N}\- _]/gu, '')
-      .replaceAll(' ', '-'),
-  );
-}
+const headingsOf = (page: string) => new Page(page).anchors;
 
 it.each(pages)('%s has no broken links', (page) => {
   const broken = linksOf(page).filter(

@@ -1,0 +1,130 @@
+# Prometheus alerting rules; see docs/operations/monitoring.md. They expect one scrape job per cluster, with "quorate" in
+# its name. Each runbook_url is relative to the repository or the unpacked archive.
+groups:
+  - name: quorate-availability
+    rules:
+      - alert: QuorateClusterDown
+        expr: max by (job) (up{job=~".*quorate.*"}) == 0 or absent(up{job=~".*quorate.*"})
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: Prometheus cannot scrape any Quorate member.
+          runbook_url: docs/operations/runbook.md#members-are-down
+
+      - alert: QuorateMemberDown
+        expr: up{job=~".*quorate.*"} == 0 and on (job) max by (job) (up{job=~".*quorate.*"}) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Prometheus cannot scrape {{ $labels.instance }}.
+          runbook_url: docs/operations/runbook.md#members-are-down
+
+      # Service discovery drops a pod that has no address, so it has no "up" series.
+      - alert: QuorateMemberMissing
+        expr: max by (job) (quorate_members) - count by (job) (up{job=~".*quorate.*"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The scrape targets of {{ $labels.job }} lack {{ $value }} of its members.
+          runbook_url: docs/operations/runbook.md#members-are-down
+
+      - alert: QuorateQuorumLost
+        expr: max by (job) (quorate_raft_has_leader) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: No member of {{ $labels.job }} has a leader. Writes and linearizable reads fail.
+          runbook_url: docs/operations/runbook.md#no-leader
+
+      - alert: QuorateMemberPartitioned
+        expr: quorate_raft_has_leader == 0 and on (job) max by (job) (quorate_raft_has_leader) == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: The cluster has a leader, but {{ $labels.instance }} cannot reach it.
+          runbook_url: docs/operations/runbook.md#no-leader
+
+      # A rolling restart of five members causes up to five elections.
+      - alert: QuorateFrequentElections
+        expr: max by (job) (changes(quorate_raft_term[15m])) > 5
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }} had at least {{ $value }} elections in 15 minutes."
+          runbook_url: docs/operations/runbook.md#frequent-elections
+
+  # Several members report the same alarm, so these rules deduplicate them.
+  - name: quorate-alarms
+    rules:
+      - alert: QuorateCriticalAlarm
+        expr: max by (job, kind, member) (quorate_alarm{kind=~"nospace|corrupt"})
+        labels: { severity: critical }
+        annotations:
+          summary: Member {{ $labels.member }} has the {{ $labels.kind }} alarm.
+          runbook_url: docs/operations/runbook.md#alarm-{{ $labels.kind }}
+
+      - alert: QuorateAlarm
+        expr: max by (job, kind, member) (quorate_alarm{kind!~"nospace|corrupt"})
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: Member {{ $labels.member }} has the {{ $labels.kind }} alarm.
+          runbook_url: docs/operations/runbook.md#alarm-{{ $labels.kind }}
+
+  - name: quorate-capacity
+    rules:
+      - alert: QuorateQuotaAlmostFull
+        expr: max by (job) (quorate_data_bytes / quorate_quota_bytes) > 0.8
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }} uses {{ $value | humanizePercentage }} of its memory quota."
+          runbook_url: docs/operations/runbook.md#alarm-nospace
+
+      - alert: QuorateOverloaded
+        expr: sum without (cause) (rate(quorate_sheds_total[5m])) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps rejecting requests with OVERLOADED."
+          runbook_url: docs/operations/runbook.md#overload
+
+      - alert: QuorateSlowDisk
+        expr: histogram_quantile(0.99, rate(quorate_stage_seconds_bucket{stage="sync"}[5m])) > 0.5
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The 99th percentile of fsync latency on {{ $labels.instance }} is above 500 ms.
+          runbook_url: docs/operations/runbook.md#slow-disk
+
+      - alert: QuorateConnectionsAlmostFull
+        expr: quorate_connections_room_used / quorate_connections_room > 0.9
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its connection limit."
+          runbook_url: docs/operations/runbook.md#connection-limit
+
+  - name: quorate-maintenance
+    rules:
+      - alert: QuorateCertificateExpiring
+        expr: quorate_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: The {{ $labels.certificate }} certificate of {{ $labels.instance }} has less than 30 days left.
+          runbook_url: docs/operations/runbook.md#expiring-certificate
+
+      # 7200 is twice the default of snapshots.every. The timestamp is 0 until the first backup, so the uptime counts too.
+      - alert: QuorateBackupsStopped
+        expr: time() - quorate_snapshot_timestamp_seconds > 7200 and time() - process_start_time_seconds > 7200
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The scheduled backup of {{ $labels.instance }} is overdue.
+          runbook_url: docs/operations/runbook.md#overdue-backup
+
+      - alert: QuorateAuditEntriesDropped
+        expr: increase(quorate_audit_lost_lines_total[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has dropped audit log entries."
+          runbook_url: docs/operations/runbook.md#dropped-audit-entries

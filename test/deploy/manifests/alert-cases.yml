@@ -1,0 +1,213 @@
+# Unit tests for "promtool test rules". Each asserts the complete set of firing alerts.
+rule_files: [../../../deploy/prometheus/alerts.yml]
+evaluation_interval: 1m
+tests:
+  - name: no scrape job
+    interval: 1m
+    promql_expr_test:
+      - expr: &firing sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{alertname="QuorateClusterDown", severity="critical"}', value: 1 }
+
+  - name: all members down, and an unrelated job
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quorate", instance="n1"}', values: 0x10 }
+      - { series: 'up{job="quorate", instance="n2"}', values: 0x10 }
+      - { series: 'up{job="web", instance="w"}', values: 0x10 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 8m
+        exp_samples:
+          - { labels: '{alertname="QuorateClusterDown", severity="critical", job="quorate"}', value: 1 }
+
+  - name: a restart, then an outage of one member
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quorate", instance="n1"}', values: 1x200 }
+      - { series: 'up{job="quorate", instance="n2"}', values: 1 0 0 1 0x20 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="QuorateMemberDown", severity="warning", job="quorate", instance="n2"}', value: 1 }
+
+  - name: a member disappears from service discovery
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quorate", instance="n1"}', values: 1x200 }
+      - { series: 'up{job="quorate", instance="n2"}', values: 1x20 }
+      - { series: 'up{job="quorate", instance="n3"}', values: 1x5 stale }
+      - { series: 'quorate_members{job="quorate", instance="n1"}', values: 3x20 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 5m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 12m
+        exp_samples:
+          - { labels: '{alertname="QuorateMemberMissing", severity="warning", job="quorate"}', value: 1 }
+
+  - name: an election, a partition, then quorum loss
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quorate", instance="n1"}', values: 1x200 }
+      - { series: 'quorate_raft_has_leader{job="quorate", instance="n1"}', values: 1 0 1 1 0x20 }
+      - { series: 'quorate_raft_has_leader{job="quorate", instance="n2"}', values: 1 0 1x7 0x10 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 1m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 7m
+        exp_samples:
+          - { labels: '{alertname="QuorateMemberPartitioned", severity="warning", job="quorate", instance="n1"}', value: 1 }
+      - expr: *firing
+        eval_time: 12m
+        exp_samples:
+          - { labels: '{alertname="QuorateQuorumLost", severity="critical", job="quorate"}', value: 1 }
+
+  - name: a rolling restart, then an unstable leader
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quorate", instance="n1"}', values: 1x200 }
+      - { series: 'quorate_raft_term{job="quorate", instance="n1"}', values: 1+1x5 6x20 7+1x10 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="QuorateFrequentElections", severity="warning", job="quorate"}', value: 1 }
+
+  - name: alarms that several members report fire once
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quorate", instance="n1"}', values: 1x200 }
+      - { series: 'quorate_alarm{job="quorate", instance="n1", kind="nospace", member="n3"}', values: _ 1x5 }
+      - { series: 'quorate_alarm{job="quorate", instance="n1", kind="clock", member="n3"}', values: _ 1x5 }
+      - { series: 'quorate_alarm{job="quorate", instance="n2", kind="nospace", member="n3"}', values: _ 1x5 }
+      - { series: 'quorate_alarm{job="quorate", instance="n2", kind="clock", member="n3"}', values: _ 1x5 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 0m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{alertname="QuorateCriticalAlarm", severity="critical", job="quorate", kind="nospace", member="n3"}', value: 1 }
+          - { labels: '{alertname="QuorateAlarm", severity="warning", job="quorate", kind="clock", member="n3"}', value: 1 }
+    alert_rule_test:
+      - alertname: QuorateAlarm
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { job: quorate, kind: clock, member: n3, severity: warning }
+            exp_annotations:
+              summary: Member n3 has the clock alarm.
+              runbook_url: docs/operations/runbook.md#alarm-clock
+
+  - name: the quota and the connection limit fill up
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quorate", instance="n1"}', values: 1x200 }
+      - { series: 'quorate_data_bytes{job="quorate", instance="n1"}', values: 79x14 81x15 }
+      - { series: 'quorate_quota_bytes{job="quorate", instance="n1"}', values: 100x30 }
+      - { series: 'quorate_connections_room_used{job="quorate", instance="n1"}', values: 89x14 91x15 }
+      - { series: 'quorate_connections_room{job="quorate", instance="n1"}', values: 100x30 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 14m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 26m
+        exp_samples:
+          - { labels: '{alertname="QuorateQuotaAlmostFull", severity="warning", job="quorate"}', value: 1 }
+          - { labels: '{alertname="QuorateConnectionsAlmostFull", severity="warning", job="quorate", instance="n1"}', value: 1 }
+
+  - name: sustained load shedding fires, and a burst does not
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quorate", instance="n1"}', values: 1x200 }
+      - { series: 'quorate_sheds_total{job="quorate", instance="n1", cause="a"}', values: 0+10x30 }
+      - { series: 'quorate_sheds_total{job="quorate", instance="n2", cause="a"}', values: 0 500x30 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="QuorateOverloaded", severity="warning", job="quorate", instance="n1"}', value: 1 }
+
+  - name: one slow disk
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quorate", instance="n1"}', values: 1x200 }
+      - { series: 'quorate_stage_seconds_bucket{job="quorate", instance="n1", stage="sync", le="0.262144"}', values: 0+90x30 }
+      - { series: 'quorate_stage_seconds_bucket{job="quorate", instance="n1", stage="sync", le="0.524288"}', values: 0+90x30 }
+      - { series: 'quorate_stage_seconds_bucket{job="quorate", instance="n1", stage="sync", le="1.048576"}', values: 0+100x30 }
+      - { series: 'quorate_stage_seconds_bucket{job="quorate", instance="n1", stage="sync", le="+Inf"}', values: 0+100x30 }
+      - { series: 'quorate_stage_seconds_bucket{job="quorate", instance="n2", stage="sync", le="0.262144"}', values: 0+100x30 }
+      - { series: 'quorate_stage_seconds_bucket{job="quorate", instance="n2", stage="sync", le="0.524288"}', values: 0+100x30 }
+      - { series: 'quorate_stage_seconds_bucket{job="quorate", instance="n2", stage="sync", le="1.048576"}', values: 0+100x30 }
+      - { series: 'quorate_stage_seconds_bucket{job="quorate", instance="n2", stage="sync", le="+Inf"}', values: 0+100x30 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="QuorateSlowDisk", severity="warning", job="quorate", instance="n1", stage="sync"}', value: 1 }
+
+  - name: a certificate with 30 days and 5 minutes left
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quorate", instance="n1"}', values: 1x200 }
+      - { series: 'quorate_certificate_expiry_timestamp_seconds{job="quorate", instance="n1", certificate="ca"}', values: 2592300x10 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 6m
+        exp_samples:
+          - { labels: '{alertname="QuorateCertificateExpiring", severity="warning", job="quorate", instance="n1", certificate="ca"}', value: 1 }
+
+  - name: no backup on an old member (n1), on a new one (n2), and regular backups (n3)
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quorate", instance="n1"}', values: 1x200 }
+      - { series: 'quorate_snapshot_timestamp_seconds{job="quorate", instance="n1"}', values: 0x200 }
+      - { series: 'process_start_time_seconds{job="quorate", instance="n1"}', values: 0x200 }
+      - { series: 'quorate_snapshot_timestamp_seconds{job="quorate", instance="n2"}', values: 0x200 }
+      - { series: 'process_start_time_seconds{job="quorate", instance="n2"}', values: _x100 6000x100 }
+      - { series: 'quorate_snapshot_timestamp_seconds{job="quorate", instance="n3"}', values: 0+60x200 }
+      - { series: 'process_start_time_seconds{job="quorate", instance="n3"}', values: 0x200 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples: []
+      - expr: *firing
+        eval_time: 2h15m
+        exp_samples:
+          - { labels: '{alertname="QuorateBackupsStopped", severity="warning", job="quorate", instance="n1"}', value: 1 }
+
+  - name: dropped audit entries
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quorate", instance="n1"}', values: 1x200 }
+      - { series: 'quorate_audit_lost_lines_total{job="quorate", instance="n1"}', values: 0x5 3x30 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 5m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 7m
+        exp_samples:
+          - { labels: '{alertname="QuorateAuditEntriesDropped", severity="warning", job="quorate", instance="n1"}', value: 1 }
+      - expr: *firing
+        eval_time: 25m
+        exp_samples: []

@@ -1,0 +1,5 @@
+import { defineConfig } from 'vitest/config';
+import deploy from '../vitest.config.js';
+
+/** `npm run verify -- manifests`: the checks of deploy/ that need other programs, but no containers. */
+export default defineConfig({ test: { ...deploy.test, include: ['test/deploy/manifests/*.verify.ts'] } });
