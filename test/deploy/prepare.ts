@@ -63,4 +63,5 @@ await writeFile(
 // Clean up after an interrupted run.
 await podman('rm', '--all', '--force', '--time=0');
 await podman('volume', 'prune', '--force');
+await podman('network', 'prune', '--force');
 if (!(await podman('images')).includes(images.machine)) await makeImages();
