@@ -12,9 +12,13 @@ export const tasks = {
   verify: {
     compat: ['Compatibility with every release (5 min; needs a full clone)', ts('test/compat/main.ts')],
     deploy: [
-      'docs/operations/deploy.md on hosts in network namespaces; parts: systemd, slow-links, container, kubernetes (12 min; needs root)',
+      'docs/operations/deploy.md on hosts in network namespaces; parts: systemd, slow-links, container, compose, kubernetes (15 min; needs root)',
       ...deploymentImages,
       withoutNetwork(vitest('test/deploy/vitest.config.ts')),
+    ],
+    manifests: [
+      'The Helm chart, its rollout and scheduling on a real control plane, and the alert rules; parts: chart, rollout, alerts; --update regenerates deploy/kubernetes (4 min; needs root, helm, promtool and Kubernetes)',
+      withoutNetwork(vitest('test/deploy/manifests/vitest.config.ts')),
     ],
     console: [
       'Screenshots and accessibility checks of every view; --to DIR, --only NAMES (3 min; needs Chromium)',

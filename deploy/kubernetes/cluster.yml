@@ -1,5 +1,6 @@
+# Generated from deploy/helm/quorate by "npm run verify -- manifests chart --update". You may edit your own copy.
+cluster: "quorate"
 # These three members bootstrap the cluster. Additional pods join automatically; do not list them here.
-cluster: quorate
 members:
   - name: quorate-0
     client: quorate-0.members.quorate.svc.cluster.local:7101
@@ -14,6 +15,8 @@ members:
     peer: quorate-2.members.quorate.svc.cluster.local:7201
     probes: quorate-2.members.quorate.svc.cluster.local:7401
 data: /var/lib/quorate
+secrets:
+  keys: /etc/quorate/keys/secrets.keys
 tls:
   cert: /etc/quorate/certs/{member}.crt
   key: /etc/quorate/certs/{member}.key

@@ -1,3 +1,4 @@
+# Generated from deploy/helm/quorate by "npm run verify -- manifests chart --update". You may edit your own copy.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -6,7 +6,7 @@ resources:
   - services.yaml
   - statefulset.yaml
   - disruption-budget.yaml
-# Kustomize appends a content hash to the name, so changing the settings triggers a rolling restart.
+# Kustomize appends a content hash to the name, so rollout.sh restarts the pods after the settings change.
 configMapGenerator:
   - name: quorate-settings
     files: [cluster.yml]

@@ -1,3 +1,4 @@
+# Generated from deploy/helm/quorate by "npm run verify -- manifests chart --update". You may edit your own copy.
 # Headless Service that gives each pod a stable DNS name.
 apiVersion: v1
 kind: Service

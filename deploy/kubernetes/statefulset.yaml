@@ -1,3 +1,4 @@
+# Generated from deploy/helm/quorate by "npm run verify -- manifests chart --update". You may edit your own copy.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -6,8 +7,14 @@ spec:
   serviceName: members
   # At least three. Run "quorate cluster remove" before scaling down, because a deleted pod is still a member.
   replicas: 3
-  # Readiness requires a quorum, so pods must start in parallel. Updates still roll one pod at a time.
+  # Readiness requires a quorum, so OrderedReady would wait for the first pod forever.
   podManagementPolicy: Parallel
+  # With Parallel, a RollingUpdate deletes a healthy pod even while another is down, which loses quorum. Apply changes
+  # with deploy/kubernetes/rollout.sh, which evicts pods within the disruption budget.
+  updateStrategy:
+    type: OnDelete
+    # Clears the default of a StatefulSet that was created with RollingUpdate.
+    rollingUpdate: null
   minReadySeconds: 5
   selector:
     matchLabels:
@@ -27,14 +34,15 @@ spec:
         fsGroup: 10001
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
+      # One member per node, so that a node failure costs one vote. A pod stays Pending if no node is free.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/name: quorate
       topologySpreadConstraints:
-        - topologyKey: kubernetes.io/hostname
-          maxSkew: 1
-          whenUnsatisfiable: DoNotSchedule
-          nodeTaintsPolicy: Honor
-          labelSelector:
-            matchLabels:
-              app.kubernetes.io/name: quorate
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
@@ -43,13 +51,13 @@ spec:
               app.kubernetes.io/name: quorate
       containers:
         - name: member
-          image: quorate
+          image: "quorate"
           imagePullPolicy: IfNotPresent
           args:
             - member
             - --name=$(POD)
             - --settings=/etc/quorate/settings/cluster.yml
-            - --listen=0.0.0.0
+            - "--listen=0.0.0.0"
             # Addresses for pods that cluster.yml does not list.
             - --client=$(HOST):7101
             - --peer=$(HOST):7201
@@ -66,7 +74,7 @@ spec:
               value: --max-old-space-size=1228
             # New pods need this token to join when authentication is enabled.
             - name: QUORATE_TOKEN
-              valueFrom: { secretKeyRef: { name: quorate-join, key: token, optional: true } }
+              valueFrom: { secretKeyRef: { name: "quorate-join", key: token, optional: true } }
             # For "kubectl exec … quorate status".
             - name: QUORATE_ENDPOINTS
               value: https://$(HOST):7101
@@ -96,8 +104,8 @@ spec:
             failureThreshold: 3
           # No CPU limit, because a throttled leader misses heartbeats.
           resources:
-            requests: { cpu: 250m, memory: 2Gi }
-            limits: { memory: 2Gi }
+            requests: { cpu: 250m, memory: 2048Mi }
+            limits: { memory: 2048Mi }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -106,11 +114,15 @@ spec:
             - { name: data, mountPath: /var/lib/quorate }
             - { name: settings, mountPath: /etc/quorate/settings, readOnly: true }
             - { name: certs, mountPath: /etc/quorate/certs, readOnly: true }
+            - { name: keys, mountPath: /etc/quorate/keys, readOnly: true }
       volumes:
         - name: settings
           configMap: { name: quorate-settings }
         - name: certs
-          secret: { secretName: quorate-certs, defaultMode: 0440 }
+          secret: { secretName: "quorate-certs", defaultMode: 0440 }
+        # The master keys for encrypted documents. Members read them on demand, so the Secret can be created later.
+        - name: keys
+          secret: { secretName: "quorate-keys", defaultMode: 0440, optional: true }
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -27,6 +27,8 @@ export class ControlPlane {
       ...['--bind-address=127.0.0.1', `--advertise-address=${ownAddress}`, '--service-cluster-ip-range=10.96.0.0/24'],
       ...['--cert-dir=api', '--token-auth-file=tokens.csv', '--service-account-issuer=tests'],
       ...['--service-account-key-file=accounts.key', '--service-account-signing-key-file=accounts.key'],
+      // Without a node controller, nothing would remove the not-ready taint from new nodes.
+      '--disable-admission-plugins=TaintNodesByCondition',
     );
     await until(
       'the API server is ready',
@@ -43,6 +45,20 @@ export class ControlPlane {
     );
     start('kubectl', '--kubeconfig=kubeconfig', 'proxy');
     await until('the proxy responds', () => api('GET', '/version').catch(() => false), 60_000, 200);
+  }
+
+  /** Starts the real scheduler. It ignores volumes, because nothing provisions them here. */
+  startScheduler(desk: Desk): void {
+    const plugins = ['VolumeBinding', 'VolumeZone', 'VolumeRestrictions', 'NodeVolumeLimits'];
+    const configuration = {
+      apiVersion: 'kubescheduler.config.k8s.io/v1',
+      kind: 'KubeSchedulerConfiguration',
+      clientConnection: { kubeconfig: 'kubeconfig' },
+      leaderElection: { leaderElect: false },
+      profiles: [{ plugins: { multiPoint: { disabled: plugins.map((name) => ({ name })) } } }],
+    };
+    writeFileSync(desk.file('scheduler.json'), JSON.stringify(configuration));
+    this.programs.start('kube-scheduler', ['--config=scheduler.json', '--secure-port=0'], { cwd: desk.directory });
   }
 
   async stop(): Promise<void> {

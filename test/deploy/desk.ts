@@ -12,8 +12,7 @@ export class Desk {
   readonly directory = mkdtempSync(path.join(tmpdir(), 'quorate-'));
 
   constructor() {
-    for (const name of ['deploy', 'quorate.tar.gz', '.dockerignore'])
-      cpSync(path.join(root, name), this.file(name), { recursive: true });
+    cpSync(path.join(root, 'deploy'), this.file('deploy'), { recursive: true });
   }
 
   get ca(): string {
@@ -34,6 +33,7 @@ export class Desk {
 
   /** Runs the documented build command with a base image that needs no registry. */
   async buildImage(): Promise<void> {
+    for (const name of ['quorate.tar.gz', '.dockerignore']) cpSync(path.join(root, name), this.file(name));
     const [build = ''] = page.blocks('sh', 'Containers');
     await this.type(build.replace(' build ', ` build --build-arg BASE=${images.base} --network none `));
     await this.type('podman image prune --force');

@@ -85,9 +85,7 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
       machines.start(elsewhere, line, { env: { ...process.env, QUORATE_CACERT: desk.file('certs/ca.crt') } }),
     );
     await until('the client is sending requests', () => program.output !== '' || program.errors !== '');
-    await type(
-      'kubectl -n quorate rollout restart statefulset quorate; kubectl -n quorate rollout status statefulset quorate',
-    );
+    await follow('Roll out a change');
     program.signal('SIGTERM');
     expect(await program.ended()).toMatchObject({ code: 0, errors: '' });
     console.log(program.output);
@@ -112,9 +110,27 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
     await soon('the budget allows the eviction', async () => (await evict()) === 'granted');
   });
 
+  test('the cluster recovers after all pods are deleted at once', async () => {
+    const before = await voters(3);
+    await type('kubectl -n quorate delete pods --all; deploy/kubernetes/rollout.sh');
+    expect(await voters(3)).toEqual(before);
+  });
+
+  test('members use the master keys of the Secret', async () => {
+    await type(`quorate secrets keygen k1
+      kubectl -n quorate create secret generic quorate-keys --from-file=secrets.keys`);
+    // Unlike the kubelet, the fake one updates volumes only when a pod starts.
+    await follow('Roll out a change');
+    await podman('exec', 'quorate-0', 'quorate', 'secrets', 'use', 'k1');
+    await type('printf hidden | podman exec --interactive quorate-0 quorate config put prod/password --secret -');
+    expect(await podman('exec', 'quorate-2', 'quorate', 'config', 'get', 'prod/password')).toContain('hidden');
+  });
+
   test('a bootstrap pod that lost its volume recovers from the others', async () => {
     await loseVolume('quorate-0');
-    await soon('the member has recovered', async () => (await logOf('quorate-0')).includes('has recovered and is voting again'));
+    await soon('the member has recovered', async () =>
+      (await logOf('quorate-0')).includes('has recovered and is voting again'),
+    );
   });
 
   test('new pods join automatically', async () => {
@@ -125,7 +141,10 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
   test('a joined pod that lost its volume logs the command that replaces it', async () => {
     await loseVolume('quorate-4');
     const advice = /quorate cluster replace \S+ \S+ --client \S+ --peer \S+7201/;
-    const [command] = await soon('the pod logs the command', async () => advice.exec(await logOf('quorate-4')) ?? false);
+    const [command] = await soon(
+      'the pod logs the command',
+      async () => advice.exec(await logOf('quorate-4')) ?? false,
+    );
     await type(`kubectl -n quorate exec quorate-0 -- ${command}`);
     await voters(5);
   });

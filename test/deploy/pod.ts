@@ -23,7 +23,7 @@ interface Container extends Record<ProbeName, { httpGet: { path: string; port: s
 interface Volume {
   name: string;
   configMap?: { name: string; defaultMode: number };
-  secret?: { secretName: string; defaultMode: number };
+  secret?: { secretName: string; defaultMode: number; optional?: boolean };
   persistentVolumeClaim?: { claimName: string };
 }
 
@@ -84,7 +84,12 @@ function expand(text: string, variables: ReadonlyMap<string, string>): string {
  * Creates a volume's directory, owned by root and the pod's `fsGroup`. A claim keeps its directory until it is deleted.
  */
 async function provide(volume: Volume, pod: Pod, directory: string): Promise<string> {
-  const { metadata, data = {} } = await api<Source>('GET', `${namespace}/${sourceOf(volume)}`);
+  const { metadata, data = {} } = await api<Source>('GET', `${namespace}/${sourceOf(volume)}`).catch(
+    (error): Source => {
+      if (!volume.secret?.optional) throw error;
+      return { metadata: { uid: 'empty' } };
+    },
+  );
   const folder = path.join(directory, pod.metadata.name, metadata.uid);
   mkdirSync(folder, { recursive: true });
   chownSync(folder, 0, pod.spec.securityContext.fsGroup);

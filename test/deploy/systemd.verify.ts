@@ -76,7 +76,12 @@ test('after a power outage, the first host starts alone and the cluster recovers
   for (const host of three) await site.powerOff(host);
   for (const host of three) {
     await site.powerOn(host);
-    await until('the unit is running', async () => (await unit(host, 'SubState').catch(String)) === 'running', 60_000, 500);
+    await until(
+      'the unit is running',
+      async () => (await unit(host, 'SubState').catch(String)) === 'running',
+      60_000,
+      500,
+    );
   }
   await members.settled(three);
 });
@@ -100,7 +105,12 @@ test('the bootstrap member fails while it is the leader, and is replaced under l
 
 test('the replaced member stops and stays down when its host returns', async () => {
   await site.powerOn(first);
-  await until('the member learns of its removal', async () => (await site.logs()).includes('n1 was removed'), 60_000, 1_000);
+  await until(
+    'the member learns of its removal',
+    async () => (await site.logs()).includes('n1 was removed'),
+    60_000,
+    1_000,
+  );
   await until('the unit has stopped', async () => (await unit(first, 'SubState')) === 'dead', 60_000, 500);
   expect(await unit(first, 'Result')).toBe('success');
 });

@@ -1,7 +1,7 @@
 import { defineConfig } from 'vitest/config';
 
 /**
- * `npm run verify -- deploy` and `manifests`. These are not part of `npm test`, because they need root and other
+ * `npm run verify -- deploy`. It is not part of `npm test`, because it needs root and other
  * programs.
  */
 export default defineConfig({

@@ -1,0 +1,5 @@
+apiVersion: v2
+name: quorate
+description: A Raft-replicated store for service discovery and configuration
+type: application
+version: 0.1.0

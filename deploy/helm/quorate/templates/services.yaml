@@ -1,0 +1,28 @@
+# Headless Service that gives each pod a stable DNS name.
+apiVersion: v1
+kind: Service
+metadata:
+  name: members
+  namespace: {{ quote .Release.Namespace }}
+spec:
+  clusterIP: None
+  # Members must resolve each other before any of them can become ready.
+  publishNotReadyAddresses: true
+  selector:
+    app.kubernetes.io/name: quorate
+  ports:
+    - { name: client, port: 7101 }
+    - { name: peer, port: 7201 }
+    - { name: probes, port: 7401 }
+---
+# The Service for clients. It routes only to ready members.
+apiVersion: v1
+kind: Service
+metadata:
+  name: quorate
+  namespace: {{ quote .Release.Namespace }}
+spec:
+  selector:
+    app.kubernetes.io/name: quorate
+  ports:
+    - { name: client, port: 7101 }

@@ -1,0 +1,8 @@
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: quorate-settings
+  namespace: {{ quote .Release.Namespace }}
+data:
+  cluster.yml: |
+    {{- include "quorate.settings" . | nindent 4 }}

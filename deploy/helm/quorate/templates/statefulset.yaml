@@ -1,0 +1,156 @@
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: quorate
+  namespace: {{ quote .Release.Namespace }}
+spec:
+  serviceName: members
+  # At least three. Run "quorate cluster remove" before scaling down, because a deleted pod is still a member.
+  replicas: {{ .Values.replicas }}
+  # Readiness requires a quorum, so OrderedReady would wait for the first pod forever.
+  podManagementPolicy: Parallel
+  # With Parallel, a RollingUpdate deletes a healthy pod even while another is down, which loses quorum. Apply changes
+  # with deploy/kubernetes/rollout.sh, which evicts pods within the disruption budget.
+  updateStrategy:
+    type: OnDelete
+    # Clears the default of a StatefulSet that was created with RollingUpdate.
+    rollingUpdate: null
+  minReadySeconds: 5
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: quorate
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: quorate
+      annotations:
+        checksum/settings: {{ include "quorate.settings" . | sha256sum | quote }}
+        {{- with .Values.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+    spec:
+      {{- range $field, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" }}
+      {{- with $value }}
+      {{ $field }}:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- end }}
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 15
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      {{- if .Values.onePerNode }}
+      # One member per node, so that a node failure costs one vote. A pod stays Pending if no node is free.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/name: quorate
+      {{- end }}
+      topologySpreadConstraints:
+        {{- if not .Values.onePerNode }}
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: quorate
+        {{- end }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: quorate
+      containers:
+        - name: member
+          image: {{ list .Values.image.repository .Values.image.tag | compact | join ":" | quote }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          args:
+            - member
+            - --name=$(POD)
+            - --settings=/etc/quorate/settings/cluster.yml
+            - "--listen={{ .Values.listen }}"
+            # Addresses for pods that cluster.yml does not list.
+            - --client=$(HOST):7101
+            - --peer=$(HOST):7201
+            - --probes=$(HOST):7401
+          env:
+            - name: POD
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            - name: HOST
+              value: $(POD).members.$(NAMESPACE).svc.{{ .Values.clusterDomain }}
+            # The heap is 60% of the memory limit below.
+            - name: NODE_OPTIONS
+              value: --max-old-space-size={{ div (mul .Values.memoryMiB 6) 10 }}
+            # New pods need this token to join when authentication is enabled.
+            - name: QUORATE_TOKEN
+              valueFrom: { secretKeyRef: { name: {{ quote .Values.secrets.join }}, key: token, optional: true } }
+            # For "kubectl exec … quorate status".
+            - name: QUORATE_ENDPOINTS
+              value: https://$(HOST):7101
+            - name: QUORATE_CACERT
+              value: /etc/quorate/certs/ca.crt
+          ports:
+            - { name: client, containerPort: 7101 }
+            - { name: peer, containerPort: 7201 }
+            - { name: probes, containerPort: 7401 }
+          # /livez does not depend on other members or the disk. The thresholds allow 15 minutes to load the data, and
+          # one minute for a busy member to respond.
+          startupProbe:
+            httpGet: { path: /livez, port: probes }
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 450
+          livenessProbe:
+            httpGet: { path: /livez, port: probes }
+            periodSeconds: 10
+            timeoutSeconds: 10
+            failureThreshold: 6
+          # /readyz performs a linearizable read. An election finishes before three probes can fail.
+          readinessProbe:
+            httpGet: { path: /readyz, port: probes }
+            periodSeconds: 3
+            timeoutSeconds: 3
+            failureThreshold: 3
+          # No CPU limit, because a throttled leader misses heartbeats.
+          resources:
+            requests: { cpu: {{ .Values.cpu }}, memory: {{ int .Values.memoryMiB }}Mi }
+            limits: { memory: {{ int .Values.memoryMiB }}Mi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/quorate }
+            - { name: settings, mountPath: /etc/quorate/settings, readOnly: true }
+            - { name: certs, mountPath: /etc/quorate/certs, readOnly: true }
+            - { name: keys, mountPath: /etc/quorate/keys, readOnly: true }
+      volumes:
+        - name: settings
+          configMap: { name: quorate-settings }
+        - name: certs
+          secret: { secretName: {{ quote .Values.secrets.certs }}, defaultMode: 0440 }
+        # The master keys for encrypted documents. Members read them on demand, so the Secret can be created later.
+        - name: keys
+          secret: { secretName: {{ quote .Values.secrets.masterKeys }}, defaultMode: 0440, optional: true }
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: { storage: {{ .Values.storage.size }} }
