@@ -39,7 +39,7 @@ test('a wrong password or a future zxid gets no session and writes nothing', asy
   expect(await owner.code('ping')).toBe('ok');
 });
 
-test('a moved session's old connection can no longer write, and its persistent watches continue', async () => {
+test('a moved session cannot write through its old connection, and keeps its persistent watches', async () => {
   const { open, replica, address } = await startMember();
   const before = await open();
   await before.must('setData');

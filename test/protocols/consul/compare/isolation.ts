@@ -7,8 +7,7 @@ import path from 'node:path';
 
 /**
  * However the program ends, the kernel then kills every process that it started and removes the hosts' network
- * namespaces, which are mounted in a
- * private /run/netns.
+ * namespaces, which are mounted in a private /run/netns.
  */
 const unshare = [
   ...['--net', '--mount-proc', '--pid', '--fork', '--kill-child'],
