@@ -303,6 +303,11 @@ export const limits = {
   consumersPerRelease: 20_000,
   /** How long a watch that ended during a release is remembered. */
   endedWatchMs: 900_000,
+  /** How long a polling consumer stays listed after a poll ends: by default, and at most. */
+  pollerTtlMs: 30_000,
+  maxPollerTtlMs: 600_000,
+  /** Memory for the polling consumers of one member. Each takes about 2 KiB. */
+  pollerBytes: 20 * MiB,
   /** After a change, consumer reports are spread over this many milliseconds per watch on the member. */
   reportSpreadMs: 0.5,
   /** How often consumers report their request statistics, and how long a report stays valid. */

@@ -81,6 +81,10 @@ export abstract class Access implements Suspendable {
     return this.calls.keyring;
   }
 
+  get pollers(): Calls['pollers'] {
+    return this.calls.pollers;
+  }
+
   get version(): string {
     return this.calls.version;
   }

@@ -35,6 +35,8 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
   waitsForOthers = false;
   /** Called after permissions change, unless the change ended the request. */
   onPermissionsChanged: (() => void) | undefined;
+  /** Called once when the request ends. `isAbandoned` is true if the client disconnected before the response. */
+  onEnd: ((isAbandoned: boolean) => void) | undefined;
   place = 0;
   private finished = false;
   private waiting: Waiting | undefined;
@@ -250,7 +252,8 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
   }
 
   /** Marks the request complete and releases its resources. */
-  protected finish(): void {
+  protected finish(isAbandoned = false): void {
+    if (!this.finished) this.onEnd?.(isAbandoned);
     this.finished = true;
     this.release();
     this.responseReservation?.release();
@@ -259,7 +262,7 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
 
   onClose(): void {
     if (this.finished) return;
-    this.finish();
+    this.finish(true);
     this.calls.requests.attempt(this.path, () => this.waiting?.cancel());
   }
 

@@ -7,6 +7,7 @@ import { DecodeError } from '../../wire/proto/decode-error.js';
 import { Audit } from '../audit/audit.js';
 import { AnonymousCallers } from '../auth/anonymous-callers.js';
 import { Authenticator } from '../auth/authenticator.js';
+import { Pollers } from '../config/polling/pollers.js';
 import { Keyring } from '../secrets/keyring.js';
 import { Budgets } from './budgets.js';
 import { CallCounts } from './call-counts.js';
@@ -36,6 +37,7 @@ export class Calls {
   readonly requests: Boundary;
   private readonly authorization: Boundary;
   readonly budgets: Budgets;
+  readonly pollers: Pollers;
   private timer: NodeJS.Timeout | undefined;
   /** A coarse clock, accurate enough for session expiry. */
   tickedAtMs = Date.now();
@@ -52,6 +54,7 @@ export class Calls {
     readonly limits = callerLimits(),
   ) {
     this.budgets = new Budgets(limits);
+    this.pollers = new Pollers(replica, () => replica.subscribers.all.now());
     this.requests = replica.faults.boundary('requests', log);
     this.authorization = replica.faults.boundary('authorization', log);
   }

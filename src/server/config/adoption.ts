@@ -7,7 +7,7 @@ import { type Consumer, consumerName } from '../../core/model/consumer.js';
 import type { Replica } from '../../replica/types.js';
 import { hasAcknowledgedRevision } from '../../replica/watch/subscribers.js';
 import { type Documents, isDocumentSubscription, type Subscription } from '../../replica/watch/subscriptions.js';
-import type { ConsumerState, HeldBack, Uptake } from '../../wire/proto/gen/quorate.js';
+import type { ConsumerState, Uptake } from '../../wire/proto/gen/quorate.js';
 import { choose } from './canary/served-version.js';
 
 export interface UptakeQuery {
@@ -39,10 +39,6 @@ export function watchStates({ machine, subscribers, memberName }: Host, query: U
   const names = new Set(documents.map(fullName));
   const [only] = documents.length === 1 ? documents : [];
   const versionAt = only && versionFinder(machine, only);
-  const secrets = new Set(documents.filter(({ namespace, key }) => machine.secrets.has(namespace, key)).map(fullName));
-  // A consumer's rejection reason may quote the secret value.
-  const reasonOf = (namespace: string, { key, reason }: HeldBack) =>
-    secrets.has(fullName({ namespace, key })) ? '(secret)' : reason;
   const stateOf = (subscription: Subscription<Documents>): WatchState => {
     const { namespace, consumer, reports } = subscription.subject;
     const { position } = subscription;
@@ -60,7 +56,7 @@ export function watchStates({ machine, subscribers, memberName }: Host, query: U
       version: version?.version ?? 0,
       release: version?.release ?? 0,
       // Until the client has processed the revision, any rejection refers to an earlier version.
-      refusal: hasProcessed && held ? reasonOf(namespace, held) : '',
+      refusal: hasProcessed && held ? shownReason(machine, { namespace, key: held.key }, held.reason) : '',
       tookMs: reports?.tookMs ?? 0,
     };
   };
@@ -72,6 +68,11 @@ export function watchStates({ machine, subscribers, memberName }: Host, query: U
     .map(stateOf);
 }
 
+/** Hides a consumer's reason for rejecting a secret, because it may quote the value. */
+export function shownReason(machine: StateMachine, { namespace, key }: DocumentName, reason: string): string {
+  return machine.secrets.has(namespace, key) ? '(secret)' : reason;
+}
+
 /** Clamps to the compacted revision, because the document's last change may have been compacted long ago. */
 function currentAt(machine: StateMachine, { revision }: UptakeQuery): number {
   return Math.max(revision, machine.compactedRevision);
@@ -81,7 +82,7 @@ type HeldVersion = Pick<ConfigVersion, 'version' | 'release'>;
 type FindVersion = (consumer: Consumer | undefined) => HeldVersion | undefined;
 
 /** Returns a lookup that reads each revision once, however many watches are at that revision. */
-function versionFinder(machine: StateMachine, { namespace, key }: DocumentName) {
+export function versionFinder(machine: StateMachine, { namespace, key }: DocumentName) {
   const known = new Map<number, FindVersion>();
   const read = (revision: Revision): FindVersion => {
     const canaryState = machine.releases.canaryState(namespace, key, revision);
@@ -100,17 +101,20 @@ function versionFinder(machine: StateMachine, { namespace, key }: DocumentName) 
 }
 
 export function localAdoption(host: Host, query: UptakeQuery): Uptake {
-  const states = watchStates(host, query);
-  const slowest = slowestOf(states);
-  const toConsumerState = ({ subscription: _subscription, revision: _revision, ...state }: WatchState): ConsumerState =>
-    state;
+  const states = watchStates(host, query).map(
+    ({ subscription: _subscription, revision: _revision, ...state }) => state,
+  );
+  return adoptionOf(states, query);
+}
+
+export function adoptionOf(states: ConsumerState[], query: UptakeQuery): Uptake {
   return {
     total: states.length,
     current: states.filter(({ current }) => current).length,
     refused: states.filter(({ refusal }) => refusal !== '').length,
     versions: query.documents.length > 1 ? [] : byVersion(states.map(({ version }) => ({ version, consumers: 1 }))),
-    consumers: mostRelevant(states).map(toConsumerState),
-    slowest: slowest && toConsumerState(slowest),
+    consumers: mostRelevant(states),
+    slowest: slowestOf(states),
     silentMembers: [],
   };
 }

@@ -1,10 +1,10 @@
 import { decodeJson } from '../../base/bytes.js';
 import type { Calls } from '../call/calls.js';
-import { localAdoption } from '../config/adoption.js';
 import { localCandidates, localRanks, localWatches } from '../config/canary/consumer-list.js';
+import { listedScopes, pollerCandidates, pollerWatches } from '../config/polling/poller-rows.js';
 import type { HealthChecks } from '../registry/checks/health-checks.js';
 import { LocalStatus } from './local-status.js';
-import { localSubscriberCounts, localSubscribers } from './local-subscribers.js';
+import { localSubscriberCounts, localSubscribers, localUptake } from './local-subscribers.js';
 import { encodeJson, type PeerQueries, type PeerQuery, type PeerQueryResults, type Topic } from './queries.js';
 
 type QueryHandlers = {
@@ -17,18 +17,19 @@ export function servePeerQueries(
   checks: Pick<HealthChecks, 'lastProbes'> | undefined,
   consulDisabled = false,
 ): void {
-  const { replica, audit } = calls;
+  const { replica, audit, pollers } = calls;
   const status = new LocalStatus(calls);
   const handlers: QueryHandlers = {
     status: async () => ({ ...(await status.read()), consulDisabled }),
-    subscribers: (question) => localSubscribers(replica, question),
+    subscribers: (question) => localSubscribers(replica, pollers, question),
     subscriberCounts: () => localSubscriberCounts(replica),
-    uptake: (query) => localAdoption(replica, query),
-    places: (query) => localRanks(replica.subscribers.all, query),
-    candidates: (query) => localCandidates(replica.subscribers.all, query),
+    uptake: (query) => localUptake(replica, pollers, query),
+    places: (query) => localRanks(replica.subscribers.all, query, listedScopes(pollers)),
+    candidates: (query) => [...localCandidates(replica.subscribers.all, query), ...pollerCandidates(pollers, query)],
     releaseWatches: ({ namespace, id, step }) => {
       const release = replica.machine.releases.get(namespace, id);
-      return release ? localWatches(replica.subscribers.all, release, step) : null;
+      if (!release) return null;
+      return [...localWatches(replica.subscribers.all, release, step), ...pollerWatches(pollers, release, step)];
     },
     probes: (key) => checks?.lastProbes(key).map((probe) => probe ?? null) ?? [],
     wallClock: () => Date.now(),

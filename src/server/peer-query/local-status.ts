@@ -3,7 +3,7 @@ import type { MemberId } from '../../base/ids.js';
 import { KNOWN_LEVEL } from '../../base/levels.js';
 import type { Member } from '../call/access.js';
 import type { Calls } from '../call/calls.js';
-import { localSubscribersTag } from './local-subscribers.js';
+import { localPollersTag, localSubscribersTag } from './local-subscribers.js';
 import type { PeerQueryResults } from './queries.js';
 
 /** The fsync latency is computed over the last one to two windows of this length. */
@@ -31,7 +31,7 @@ export class LocalStatus {
       alarms,
       subscribersTags: {
         services: localSubscribersTag(replica, 'services'),
-        documents: localSubscribersTag(replica, 'documents'),
+        documents: `${localSubscribersTag(replica, 'documents')} ${localPollersTag(this.calls.pollers)}`,
       },
     };
   }

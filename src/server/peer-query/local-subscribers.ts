@@ -1,17 +1,38 @@
 /** Reports on the subscribers connected to this member. */
 
+import { hash } from 'node:crypto';
 import { limits } from '../../base/limits.js';
 import type { Replica } from '../../replica/types.js';
 import { hasAcknowledgedRevision, keysOf } from '../../replica/watch/subscribers.js';
 import type { Subject } from '../../replica/watch/subscriptions.js';
 import type { Subscriber } from '../../wire/http/subscribers.js';
-import { watchStates } from '../config/adoption.js';
+import { adoptionOf, localAdoption, mergeAdoption, watchStates } from '../config/adoption.js';
+import { listedStates, type PollRow } from '../config/polling/latest-polls.js';
+import { pollerStates } from '../config/polling/poller-rows.js';
+import type { Pollers } from '../config/polling/pollers.js';
 import type { PeerQueries, PeerQueryResults } from './queries.js';
 
 type Host = Pick<Replica, 'subscribers' | 'memberName' | 'machine'>;
 
-export function localSubscribers(host: Host, query: PeerQueries['subscribers']): PeerQueryResults['subscribers'] {
-  const all = query.kind === 'services' ? serviceSubscribers(host, query) : documentSubscribers(host, query);
+export function localSubscribers(
+  host: Host,
+  pollers: Pollers,
+  query: PeerQueries['subscribers'],
+): PeerQueryResults['subscribers'] {
+  if (query.kind === 'services') return subscriberList(serviceSubscribers(host, query));
+  const [watching, polling] = [documentSubscribers(host, query), pollingSubscribers(host, pollers, query)];
+  if (query.separatePollers) return { ...subscriberList(watching), pollers: polling };
+  return subscriberList([...watching, ...listedStates(polling)]);
+}
+
+export function localUptake(host: Host, pollers: Pollers, query: PeerQueries['uptake']): PeerQueryResults['uptake'] {
+  const watching = localAdoption(host, query);
+  const polling = pollerStates(host, pollers, query).map(({ poll, state }) => ({ poll, state: state?.consumer }));
+  if (query.separatePollers) return { ...watching, pollers: polling };
+  return mergeAdoption([watching, adoptionOf(listedStates(polling), query)], []);
+}
+
+export function subscriberList(all: Subscriber[]): PeerQueryResults['subscribers'] {
   const current = all.filter((each) => each.current).length;
   return { total: all.length, current, subscribers: all.sort(laggingFirst).slice(0, limits.subscribersListed) };
 }
@@ -37,6 +58,13 @@ export function localSubscribersTag({ subscribers }: Host, kind: Subject['kind']
     progress += position.lastChange + subscribers.acknowledgedBy(name);
   }
   return `${subscribers.all.changes[kind]} ${open} ${progress}`;
+}
+
+/** Returns a tag that changes when a polling consumer comes, goes or reports something new, but not on every poll. */
+export function localPollersTag(pollers: Pollers): string {
+  const nowMs = pollers.now();
+  const listed = [...pollers].filter((poller) => poller.isListed(nowMs));
+  return hash('sha256', JSON.stringify(listed.map(({ id, processed, request }) => [id, processed, request.rejection])));
 }
 
 function serviceSubscribers(
@@ -74,5 +102,20 @@ function documentSubscribers(host: Host, { namespace, name: key, revision }: Pee
       release: state.release || undefined,
       refusal: state.refusal || undefined,
     };
+  });
+}
+
+function pollingSubscribers(
+  host: Host,
+  pollers: Pollers,
+  { namespace, name: key, revision }: PeerQueries['subscribers'],
+): PollRow<Subscriber>[] {
+  return pollerStates(host, pollers, { documents: [{ namespace, key }], revision }).map(({ poll, state }) => {
+    if (!state) return { poll };
+    const { id, address, sinceMs } = state.poller;
+    const { name, member, current, version, release, refusal } = state.consumer;
+    const held = { version: version || undefined, release: release || undefined, refusal: refusal || undefined };
+    const progress = { current, revision: current ? revision : 0 };
+    return { poll, state: { name: id, address, sinceMs, member, consumer: name, ...progress, ...held } };
   });
 }

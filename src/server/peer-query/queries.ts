@@ -1,25 +1,35 @@
 /**
  * The JSON peer queries that members send each other, for client requests and canary analysis. The querying member has
- * already checked the caller's permissions. Changing these types requires a new feature level.
+ * already checked the caller's permissions. Changing these types requires a new feature level, except to add
+ * a field that older members can ignore.
  */
 
 import type { Key } from '../../base/ids.js';
 import type { MasterKeyId } from '../../core/model/secret.js';
 import type { Subject } from '../../replica/watch/subscriptions.js';
 import type { Cluster, MemberReport } from '../../wire/http/cluster.js';
-import type { Subscribers } from '../../wire/http/subscribers.js';
-import type { ListAuditRequest, Uptake } from '../../wire/proto/gen/quorate.js';
+import type { Subscriber, Subscribers } from '../../wire/http/subscribers.js';
+import type { ConsumerState, ListAuditRequest, Uptake } from '../../wire/proto/gen/quorate.js';
 import type { Page } from '../audit/list.js';
 import type { UptakeQuery } from '../config/adoption.js';
 import type { Ranks, RanksQuery, WatchRow } from '../config/canary/consumer-list.js';
+import type { PollRow } from '../config/polling/latest-polls.js';
 import type { LastProbe } from '../registry/checks/running-check.js';
+
+/**
+ * Asks for polling consumers as separate rows, so that one that polls several members can be counted once. Members of
+ * version 0.2.0 do not send this, and get them included in the totals.
+ */
+export interface SeparatePollers {
+  readonly separatePollers?: true;
+}
 
 export interface PeerQueries {
   status: null;
   /** `revision` is the revision of the last change to the service or document. */
-  subscribers: { kind: Subject['kind']; namespace: string; name: string; revision: number };
+  subscribers: { kind: Subject['kind']; namespace: string; name: string; revision: number } & SeparatePollers;
   subscriberCounts: null;
-  uptake: UptakeQuery;
+  uptake: UptakeQuery & SeparatePollers;
   places: RanksQuery;
   /** Requires feature level `canaryAccuracy`, as does `step` in `releaseWatches`. */
   candidates: RanksQuery;
@@ -39,10 +49,10 @@ export interface PeerQueryResults {
     /** Omitted by members of version 0.2.0. */
     consulDisabled?: boolean;
   };
-  subscribers: Omit<Subscribers, 'silent'>;
+  subscribers: Omit<Subscribers, 'silent'> & { pollers?: PollRow<Subscriber>[] };
   /** Counts keyed by `namespace/service`, or by `namespace/` for subscribers to all services of a namespace. */
   subscriberCounts: [string, number][];
-  uptake: Uptake;
+  uptake: Uptake & { pollers?: PollRow<ConsumerState>[] };
   places: Ranks;
   candidates: WatchRow[];
   /** Null if the member lags and does not know the release yet. That counts as no response. */

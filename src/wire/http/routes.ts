@@ -191,7 +191,19 @@ export const routes = {
     Source,
   ),
 
-  'GET /config/{namespace}/{key...}': route('Get the raw content of a document', { wait, ...readParams }, '*/*'),
+  'GET /config/{namespace}/{key...}': route(
+    'Get the raw content of a document, optionally as a consumer that takes part in canary releases',
+    {
+      wait,
+      consumer: text.describe("The consumer's name, or its identity as a JSON object."),
+      rejected: text.describe('Why the consumer rejected the version in `If-None-Match`. Omit it if it was applied.'),
+      using: text.describe('With `rejected`: the version or ETag that the consumer uses instead.'),
+      ttl: text.describe('How long the consumer stays listed after this request ends. Default: `30s`.'),
+      leaving: flag.describe("This is the consumer's last request."),
+      ...readParams,
+    },
+    '*/*',
+  ),
   'GET /documents': route(
     'List documents by name, without their values',
     { namespace: text, ...pageParams, ...readParams },

@@ -19,7 +19,8 @@ import type { Access, Member } from '../../../server/call/access.js';
 import type { Call } from '../../../server/call/call.js';
 import { headerOf } from '../../../server/call/header.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
-import { lastServedChange, mergeAdoption, type UptakeQuery } from '../../../server/config/adoption.js';
+import { adoptionOf, lastServedChange, mergeAdoption, type UptakeQuery } from '../../../server/config/adoption.js';
+import { listedStates } from '../../../server/config/polling/latest-polls.js';
 import { PeerQuerier } from '../../../server/peer-query/peer-querier.js';
 import { mayHaveClients } from '../../../server/peer-query/unresponsive-members.js';
 import type {
@@ -118,9 +119,11 @@ function awaitAdoption<Res>(
   const deadline = call.waitAtMost(waitMs + limits.peerQueryMs) - limits.peerQueryMs;
   const poll = (): void =>
     call.after(
-      querier.queryEach(() => query),
+      querier.queryEach(() => ({ ...query, separatePollers: true })),
       ({ answers, silent }) => {
-        const uptake = mergeAdoption([...answers.values()], mayHaveClients(replica, silent));
+        const parts = [...answers.values()];
+        const polling = adoptionOf(listedStates(parts.flatMap(({ pollers }) => pollers ?? [])), query);
+        const uptake = mergeAdoption([...parts, polling], mayHaveClients(replica, silent));
         const remainingMs = deadline - performance.now();
         if (remainingMs <= 0 || isSettled(uptake, replica)) call.reply(toResponse(uptake));
         else call.after(sleep(Math.min(remainingMs, limits.adoptionPollMs)), poll);

@@ -13,6 +13,8 @@ export interface Found {
   readonly tag: string;
   readonly headers: HttpResponse['headers'];
   readonly body: NonNullable<HttpResponse['body']>;
+  /** True if this represents a resource that does not exist. It is sent with status 404. */
+  readonly isMissing?: boolean;
 }
 
 /** Looks up the resource and calls back, synchronously or later, with it or with undefined if it does not exist. */
@@ -39,6 +41,12 @@ export function flagOf(query: URLSearchParams, name: string): boolean {
   throw new QuorateError('INVALID_FIELD', `${name} must be true or false`, { field: name });
 }
 
+/** Returns the ETags in `If-None-Match`, without their quotes. */
+export function clientTagsOf(call: HttpCall): string[] {
+  const tags = call.metadata.get('if-none-match').join(',');
+  return [...tags.matchAll(/\*|"([^"]*)"/g)].map(([all, tag]) => tag ?? all);
+}
+
 /**
  * A conditional GET with optional long polling. Responds with 304 if the resource matches `If-None-Match`. With
  * `?wait=30s`, it first waits up to that long and responds as soon as the resource changes. Reads are linearizable,
@@ -49,17 +57,16 @@ export class ConditionalRead {
   private readonly end: number;
 
   /**
-   * @param range the keys that the response depends on
+   * @param ranges the keys that the response depends on
    * @param missing the error to return if the resource does not exist; undefined if it always exists
    */
   constructor(
     private readonly call: HttpCall,
-    private readonly range: KeyRange,
+    private readonly ranges: readonly KeyRange[],
     private readonly missing: QuorateError | undefined,
     private readonly lookup: Lookup,
   ) {
-    const tags = call.metadata.get('if-none-match').join(',');
-    this.clientTags = [...tags.matchAll(/\*|"([^"]*)"/g)].map(([all, tag]) => tag ?? all);
+    this.clientTags = clientTagsOf(call);
     this.end = performance.now() + waitOf(call.query);
   }
 
@@ -70,7 +77,8 @@ export class ConditionalRead {
   private readonly read = (machine: StateMachine): void => {
     const { revision } = machine;
     this.lookup(machine, (found) => {
-      const hasChanged = found ? !this.has(found.tag) : this.clientTags.length > 0;
+      const exists = found !== undefined && !found.isMissing;
+      const hasChanged = (exists || this.clientTags.length > 0) && !(found && this.has(found.tag));
       if (hasChanged || performance.now() >= this.end) this.respond(found);
       else this.awaitChange(revision);
     });
@@ -89,7 +97,8 @@ export class ConditionalRead {
     // `no-cache` makes caches revalidate with the ETag.
     const headers = { etag: `"${found.tag}"`, 'cache-control': 'no-cache' };
     if (this.has(found.tag)) call.reply({ status: 304, headers });
-    else call.reply({ status: 200, headers: { ...headers, ...found.headers }, body: found.body });
+    else
+      call.reply({ status: found.isMissing ? 404 : 200, headers: { ...headers, ...found.headers }, body: found.body });
   }
 
   private awaitChange(after: Revision): void {
@@ -100,7 +109,7 @@ export class ConditionalRead {
       // Defer the read: the watch hub may be in the middle of delivering changes.
       setImmediate(() => call.readAt(staleRead, this.read));
     };
-    const watcher = call.watch([this.range], after, {
+    const watcher = call.watch(this.ranges, after, {
       onChanges: () => {
         recheck();
         return true;

@@ -32,7 +32,7 @@ export function serveHttpApi(side: HttpServer, calls: Calls, instances: Instance
   const survey = new ClusterSurvey(calls.replica, clusterName);
   let description: ReturnType<typeof openApi> | undefined;
   bindRoutes(side, calls, {
-    'GET /config/{namespace}/{key...}': { plain: onDocument },
+    'GET /config/{namespace}/{key...}': { plain: (call) => onDocument(call, side.originCheck) },
     'GET /services/{namespace}/{service}': { plain: onService },
     ...clusterRoutes(survey),
     ...overviewRoutes(calls, catalogs),

@@ -34,7 +34,7 @@ export async function readInput<Name extends RouteName>(
 }
 
 /** Describes a validation error. Never includes the value, which may be a password. */
-function issueMessage(issue: z.core.$ZodRawIssue): string {
+export function issueMessage(issue: z.core.$ZodRawIssue): string {
   if (issue.input === undefined) return 'is missing';
   switch (issue.code) {
     case 'unrecognized_keys': {

@@ -1,31 +1,75 @@
-import { configKey } from '../../../core/model/config-keys.js';
+import { QuorateError } from '../../../base/errors.js';
+import { prefixRange } from '../../../base/ranges.js';
+import { type ConfigVersion, configKey, type DocumentName } from '../../../core/model/config-keys.js';
 import { need } from '../../../core/model/grant.js';
+import { releasePrefix } from '../../../core/model/release.js';
 import { isSecret } from '../../../core/model/secret.js';
 import { checkConfigKey, checkNamespace } from '../../../core/model/validate.js';
+import { servedFinder } from '../../../server/config/canary/served-version.js';
+import type { PollRequest } from '../../../server/config/polling/pollers.js';
 import type { HttpCall } from '../../../server/http/http-call.js';
+import type { OriginCheck } from '../../../server/http/origin-check.js';
 import { notFound } from '../config/config.js';
-import { ConditionalRead, checkQuery } from './conditional-read.js';
+import { ConditionalRead, checkQuery, clientTagsOf, type Found } from './conditional-read.js';
+import { errorResponse } from './json-transport.js';
+import { pollParams, pollRequestOf } from './poll-request.js';
 
 /** Matches content types that are safe to send in an HTTP header. */
 const mediaType = /^[\w.+-]+\/[\w.+-]+(?:;[\x20-\x7e]*)?$/;
 
 /** `GET /api/v1/config/NAMESPACE/KEY`: returns a document's raw bytes as published. */
-export function onDocument(call: HttpCall): void {
+export function onDocument(call: HttpCall, originCheck: OriginCheck): void {
   const { namespace = '', key = '' } = call.values;
   checkNamespace(namespace);
   checkConfigKey(key);
-  checkQuery(call.query, []);
+  checkQuery(call.query, pollParams);
+  const poll = pollRequestOf(call.query, clientTagsOf(call), { namespace, key });
+  if (poll && originCheck.isLinkedFromElsewhere(call.request))
+    throw new QuorateError('PERMISSION_DENIED', 'a cross-site link cannot act as a consumer');
   call.require(need.document('read', namespace, key));
-  const missing = notFound(namespace, key);
-  new ConditionalRead(call, { key: configKey(namespace, key), end: undefined }, missing, (machine, found) => {
+  if (poll) readAsConsumer(call, { namespace, key }, poll);
+  else readStable(call, { namespace, key });
+}
+
+function readStable(call: HttpCall, { namespace, key }: DocumentName): void {
+  const ranges = [{ key: configKey(namespace, key), end: undefined }];
+  new ConditionalRead(call, ranges, notFound(namespace, key), (machine, found) => {
     const document = machine.config(namespace, key);
-    if (!document) return found(undefined);
-    const { version, contentType } = document;
-    if (isSecret(document)) call.require(need.document('secrets', namespace, key));
-    const type = mediaType.test(contentType) ? contentType : 'application/octet-stream';
-    // Prevents stored XSS: a document's author must not be able to access the cluster through a viewer's browser.
-    const asData = { 'content-security-policy': 'sandbox', 'x-content-type-options': 'nosniff' };
-    const headers = { 'content-type': type, ...asData, ...(isSecret(document) && { 'cache-control': 'no-store' }) };
-    found({ tag: String(version), headers, body: call.keyring.open(document) });
+    found(document && contentOf(call, document));
   }).run();
+}
+
+function readAsConsumer(call: HttpCall, { namespace, key }: DocumentName, poll: PollRequest): void {
+  const ranges = [{ key: configKey(namespace, key), end: undefined }, prefixRange(releasePrefix(namespace))];
+  const read = new ConditionalRead(call, ranges, undefined, (machine, found) => {
+    const served = servedFinder(machine, { namespace, key })(poll.consumer);
+    const document = served?.deleted ? undefined : served;
+    const version = served?.version ?? 0;
+    // A 404 has an ETag too, so that the consumer can confirm or reject a deletion like any other version.
+    const content = document
+      ? contentOf(call, document)
+      : { body: '', ...errorResponse(notFound(namespace, key)), tag: String(version), isMissing: true };
+    // No confirmation follows a one-time read, or the wait for a missing document.
+    poller?.deliver({ version }, !poll.cursor && !(document && call.query.has('wait')));
+    found(content);
+  });
+  // A HEAD request delivers nothing, so it says nothing about the consumer.
+  const isTracked = call.request.method === 'GET';
+  const poller = isTracked ? call.pollers.track(call, poll) : undefined;
+  if (isTracked && !poller)
+    throw new QuorateError(
+      'OVERLOADED',
+      'this member has no room for another polling consumer; use another member, and give each consumer a stable name',
+    );
+  read.run();
+}
+
+function contentOf(call: HttpCall, document: ConfigVersion): Found {
+  const { namespace, key, version, contentType } = document;
+  if (isSecret(document)) call.require(need.document('secrets', namespace, key));
+  const type = mediaType.test(contentType) ? contentType : 'application/octet-stream';
+  // Prevents stored XSS: a document's author must not be able to access the cluster through a viewer's browser.
+  const asData = { 'content-security-policy': 'sandbox', 'x-content-type-options': 'nosniff' };
+  const headers = { 'content-type': type, ...asData, ...(isSecret(document) && { 'cache-control': 'no-store' }) };
+  return { tag: String(version), headers, body: call.keyring.open(document) };
 }

@@ -22,7 +22,7 @@ export function onService(call: HttpCall): void {
   const onlyUsable = flagOf(call.query, 'usable');
   call.require(need.service('read', namespace, service));
   const prefix = servicePrefix(namespace, service);
-  new ConditionalRead(call, prefixRange(prefix), undefined, (_machine, found) => {
+  new ConditionalRead(call, [prefixRange(prefix)], undefined, (_machine, found) => {
     const instances: object[] = [];
     let checksum = 0;
     scan(

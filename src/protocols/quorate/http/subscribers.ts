@@ -4,7 +4,8 @@ import { servicePrefix } from '../../../core/model/registry-keys.js';
 import { staleRead } from '../../../server/call/call.js';
 import type { Calls } from '../../../server/call/calls.js';
 import { lastServedChange } from '../../../server/config/adoption.js';
-import { laggingFirst } from '../../../server/peer-query/local-subscribers.js';
+import { listedStates } from '../../../server/config/polling/latest-polls.js';
+import { laggingFirst, subscriberList } from '../../../server/peer-query/local-subscribers.js';
 import { PeerQuerier, type PeerResponses } from '../../../server/peer-query/peer-querier.js';
 import type { Output } from '../../../wire/http/routes.js';
 import type { Subscribers } from '../../../wire/http/subscribers.js';
@@ -41,7 +42,11 @@ export function subscriberRoutes({ replica }: Calls, catalogs: SharedCatalog) {
       const { namespace, key: name } = input;
       call.readAt(staleRead, (machine) => {
         const revision = lastServedChange(machine, input);
-        call.settle(lists.queryAll({ kind: 'documents', namespace, name, revision }).then(mergeSubscribers));
+        call.settle(
+          lists
+            .queryAll({ kind: 'documents', namespace, name, revision, separatePollers: true })
+            .then(mergeSubscribers),
+        );
       });
     }),
     'GET /consumers/{namespace}/{key...}': json(({ waitMs = 0, ...name }, call) =>
@@ -55,7 +60,8 @@ export function subscriberRoutes({ replica }: Calls, catalogs: SharedCatalog) {
 }
 
 function mergeSubscribers({ answers, silent }: PeerResponses<'subscribers'>): Subscribers {
-  const parts = [...answers.values()];
+  const responses = [...answers.values()];
+  const parts = [...responses, subscriberList(listedStates(responses.flatMap(({ pollers }) => pollers ?? [])))];
   const sum = (field: 'total' | 'current'): number => parts.reduce((all, part) => all + part[field], 0);
   const subscribers = parts.flatMap((part) => part.subscribers).sort(laggingFirst);
   return { total: sum('total'), current: sum('current'), subscribers, silent };

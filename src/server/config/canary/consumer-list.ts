@@ -12,8 +12,9 @@ import {
   type Subscription,
   type Subscriptions,
 } from '../../../replica/watch/subscriptions.js';
+import { latestPolls, type PollStamp } from '../polling/latest-polls.js';
 import { enteredAt, rankOf } from './rank.js';
-import { concerns } from './served-version.js';
+import { concerns, type DocumentReadScope } from './served-version.js';
 
 export interface ConsumerSource {
   /**
@@ -74,6 +75,8 @@ export interface ReleaseConsumer extends Pick<Consumer, 'name' | 'service' | 'in
   readonly brokenMs?: number;
   /** The reason why the consumer rejected the release. */
   readonly refusal?: string;
+  /** True if the consumer polls, and has not been heard from since it was sent the release or since it hung up. */
+  readonly isUnconfirmed?: boolean;
 }
 
 /** Collected only for `pinned` releases. */
@@ -99,17 +102,25 @@ export interface WatchRow extends Omit<ReleaseConsumer, 'live' | 'brokenMs'> {
   /** Time since the watch ended on this member. */
   readonly endedMs?: number;
   readonly leaving: boolean;
+  /** Set if the row stands for a polling consumer. */
+  readonly poll?: PollStamp;
 }
 
 /** One row more than the limit signals that the list is truncated. */
 const maxRows = limits.consumersPerRelease + 1;
 const noCalls: CallCounts = { calls: 0, errors: 0 };
 
-export function localRanks(subscriptions: Subscriptions, { namespace, keys, salt, step }: RanksQuery): Ranks {
+/** @param polling the polling consumers, which are ranked along with the watches */
+export function localRanks(
+  subscriptions: Subscriptions,
+  { namespace, keys, salt, step }: RanksQuery,
+  polling: readonly DocumentReadScope[] = [],
+): Ranks {
+  const watching = [...subscriptions].filter(isDocumentSubscription).map(({ subject }) => subject);
   const samples = new Map<string, string>();
   const places = new Set<number>();
-  for (const { subject } of subscriptions) {
-    if (subject.kind !== 'documents' || subject.namespace !== namespace || !subject.consumer) continue;
+  for (const subject of [...watching, ...polling]) {
+    if (subject.namespace !== namespace || !subject.consumer) continue;
     if (!keys.some(subject.selects) || !inAudience(step.who, subject.consumer)) continue;
     if (subject.consumer.instance !== '') samples.set(subject.consumer.service, subject.consumer.instance);
     const place = rankOf(salt, subject.consumer, step.by);
@@ -157,7 +168,7 @@ export function localWatches(subscriptions: Subscriptions, release: Release, ste
 }
 
 /** A pinned canary whose labels no longer match the audience still has the release, so it keeps its rank. */
-function ranksIn(release: Release, index: number): (consumer: Consumer, isIn: boolean) => number | undefined {
+export function ranksIn(release: Release, index: number): (consumer: Consumer, isIn: boolean) => number | undefined {
   const step = release.steps[index];
   const pinned = pinnedPlaces(release, index);
   return (consumer, isIn) => {
@@ -203,7 +214,7 @@ function rowOf(
  * Merges watches into consumers. A watch that was closed gracefully is ignored, unless it rejected the release first.
  */
 export function mergeWatches(rows: readonly WatchRow[]): ReleaseConsumer[] {
-  const newestFirst = [...rows].sort((a, b) => (a.endedMs ?? -1) - (b.endedMs ?? -1));
+  const newestFirst = latestPolls(rows).sort((a, b) => (a.endedMs ?? -1) - (b.endedMs ?? -1));
   const seen = new Set<string>();
   const byConsumer = new Map<string, [WatchRow, ...WatchRow[]]>();
   for (const row of newestFirst) {
@@ -230,6 +241,7 @@ function mergeConsumer(rows: readonly [WatchRow, ...WatchRow[]]): ReleaseConsume
     // Use the oldest broken watch: a crash-looping process has been failing since then.
     brokenMs: rows.findLast(({ leaving, endedMs }) => !leaving && endedMs !== undefined)?.endedMs,
     refusal: rows.find(({ refusal }) => refusal !== undefined)?.refusal,
+    isUnconfirmed: rows.some(({ isUnconfirmed }) => isUnconfirmed) || undefined,
     ...sumOfCounts(rows),
     place,
     enteredAt,

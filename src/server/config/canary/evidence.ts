@@ -168,6 +168,7 @@ function conditionOf(machine: StateMachine, release: Start, consumer: ReleaseCon
   const failure = instance && failureOf(machine, release, consumer, instance);
   if (failure && broken !== 'left' && !(failure.isOld && typeof broken === 'object')) return failure;
   if (broken) return broken;
+  if (consumer.isUnconfirmed) return 'unchecked';
   if (instance) return isPassing(instance) ? 'well' : 'unchecked';
   // Other instances of the consumer's service are registered, so this one may be failing to start.
   return consumer.instance !== '' && serviceOf(machine, consumer)?.listed ? 'unchecked' : 'well';

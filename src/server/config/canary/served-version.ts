@@ -5,7 +5,7 @@
 import type { Key, Revision } from '../../../base/ids.js';
 import type { CanaryState } from '../../../core/machine/config/release-table.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
-import { type ConfigVersion, configKey } from '../../../core/model/config-keys.js';
+import { type ConfigVersion, configKey, type DocumentName } from '../../../core/model/config-keys.js';
 import type { Consumer } from '../../../core/model/consumer.js';
 import { hasReplacedCanaries, isOpen, type Release } from '../../../core/model/release.js';
 import { enteredAt } from './rank.js';
@@ -40,6 +40,17 @@ export function versionFor(
   const stable = machine.config(namespace, key, revision);
   const canaryState = consumer && machine.releases.canaryState(namespace, key, revision);
   return consumer && canaryState ? choose(canaryState, consumer) : stable;
+}
+
+/**
+ * Returns a lookup of the version that a reader is served now, which reads the document once for any number of readers.
+ * Unlike versionFor, it returns a stable deletion too.
+ */
+export function servedFinder(machine: StateMachine, { namespace, key }: DocumentName) {
+  const canaryState = machine.releases.canaryState(namespace, key);
+  const stable = canaryState ? canaryState.base : machine.stableConfig(namespace, key);
+  return (consumer: Consumer | undefined): ServedVersion | undefined =>
+    consumer && canaryState ? choose(canaryState, consumer) : stable;
 }
 
 /**

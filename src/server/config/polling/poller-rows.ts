@@ -1,0 +1,151 @@
+/** Describes this member's pollers for adoption counts and canary releases, in the same terms as watches. */
+import { hash } from 'node:crypto';
+import type { StateMachine } from '../../../core/machine/state-machine.js';
+import { consumerName } from '../../../core/model/consumer.js';
+import { inAudience, type Release } from '../../../core/model/release.js';
+import type { Replica } from '../../../replica/types.js';
+import type { ConsumerState } from '../../../wire/proto/gen/quorate.js';
+import { shownReason, type UptakeQuery, versionFinder } from '../adoption.js';
+import { type RanksQuery, ranksIn, type WatchRow } from '../canary/consumer-list.js';
+import { enteredAt, rankOf } from '../canary/rank.js';
+import { concerns, type DocumentReadScope, type ServedVersion, servedFinder } from '../canary/served-version.js';
+import type { PollRow, PollStamp } from './latest-polls.js';
+import type { Cursor, Poller, Pollers } from './pollers.js';
+
+export interface PollerState {
+  readonly poller: Poller;
+  readonly consumer: ConsumerState;
+}
+
+/** Returns a row for each poller of the documents. */
+export function pollerStates(
+  { machine, memberName }: Pick<Replica, 'machine' | 'memberName'>,
+  pollers: Pollers,
+  query: UptakeQuery,
+): PollRow<PollerState>[] {
+  const nowMs = pollers.now();
+  const documents = query.documents.map((name) => ({
+    ...name,
+    servedTo: servedFinder(machine, name),
+    versionAt: versionFinder(machine, name),
+  }));
+  const rows: PollRow<PollerState>[] = [];
+  for (const poller of pollers) {
+    const { namespace, selects, consumer, rejection } = poller.request;
+    const own = documents.filter((each) => each.namespace === namespace && selects(each.key));
+    const [first] = own;
+    if (!first) continue;
+    const poll = stampOf(poller, nowMs);
+    if (!poller.isListed(nowMs)) {
+      rows.push({ poll });
+      continue;
+    }
+    const { processed, received } = poller;
+    const isServed = (cursor: Cursor | undefined) => own.every(({ servedTo }) => covers(cursor, servedTo(consumer)));
+    // A lagging member does not know yet what the consumer should have.
+    const hasProcessed = machine.revision >= query.revision && isServed(processed) && isServed(received);
+    const isCurrent = hasProcessed && !rejection;
+    const held = () =>
+      processed && 'revision' in processed
+        ? first.versionAt(processed.revision, consumer)
+        : knownVersion(machine, namespace, first.key, rejection?.version ?? processed?.version ?? 0);
+    const version = isCurrent ? first.servedTo(consumer) : held();
+    const state = {
+      name: consumerName(consumer),
+      member: memberName,
+      current: isCurrent,
+      version: version?.version ?? 0,
+      release: version?.release ?? 0,
+      // Until the consumer has processed its version, any rejection refers to an earlier one.
+      refusal: hasProcessed && rejection ? shownReason(machine, first, rejection.reason) : '',
+      tookMs: 0,
+    };
+    rows.push({ poll, state: { poller, consumer: state } });
+  }
+  return rows;
+}
+
+function covers(cursor: Cursor | undefined, served: ServedVersion | undefined): boolean {
+  if (!cursor) return false;
+  if ('version' in cursor) return cursor.version === (served?.version ?? 0);
+  return !served || cursor.revision >= (served.since ?? served.revision);
+}
+
+function knownVersion(machine: StateMachine, namespace: string, key: string, version: number) {
+  const release = machine.releases.ofVersion(namespace, key, version);
+  return { version, release: release?.state === 'FOR_ALL' ? undefined : release?.id };
+}
+
+/** Returns the consumers that are listed. */
+export function listedScopes(pollers: Pollers): DocumentReadScope[] {
+  const nowMs = pollers.now();
+  return [...pollers].filter((poller) => poller.isListed(nowMs)).map(({ request }) => request);
+}
+
+/** The equivalent of localCandidates. */
+export function pollerCandidates(pollers: Pollers, { namespace, keys, salt, step }: RanksQuery): WatchRow[] {
+  const nowMs = pollers.now();
+  return [...pollers].flatMap((poller) => {
+    const { request } = poller;
+    if (request.namespace !== namespace || !keys.some(request.selects)) return [];
+    const place = inAudience(step.who, request.consumer) ? rankOf(salt, request.consumer, step.by, true) : undefined;
+    const leaving = place === undefined || !poller.isListed(nowMs);
+    return { ...commonFields(poller, nowMs), place, has: false, leaving };
+  });
+}
+
+/** The equivalent of localWatches. */
+export function pollerWatches(pollers: Pollers, release: Release, step?: number): WatchRow[] {
+  const nowMs = pollers.now();
+  const rankInStep = step === undefined ? undefined : ranksIn(release, step);
+  return [...pollers].flatMap((poller) => {
+    const { consumer, selects, rejection, isLeaving = false } = poller.request;
+    if (!concerns(release, poller.request)) return [];
+    const entered = enteredAt(release, consumer);
+    const includesRelease = (cursor: Cursor | undefined): boolean => {
+      if (entered === undefined || !cursor) return false;
+      if ('revision' in cursor) return cursor.revision >= entered;
+      return release.versions.some(({ key, version }) => version === cursor.version && selects(key));
+    };
+    const has = includesRelease(poller.received);
+    const hasProcessed = includesRelease(poller.processed);
+    const isListed = poller.isListed(nowMs);
+    const common = commonFields(poller, nowMs);
+    const refusal = hasProcessed ? rejection?.reason : undefined;
+    return {
+      ...common,
+      has,
+      refusal,
+      refusing: refusal === undefined ? undefined : [processOf(poller)],
+      endedMs: isListed ? undefined : Math.round(poller.idleMs(nowMs)),
+      // The release cannot have crashed a consumer that never received it.
+      leaving: isLeaving || (!isListed && !has),
+      isUnconfirmed: has && isListed && (!hasProcessed || poller.hasHungUp),
+      place: rankInStep?.(consumer, entered !== undefined),
+      enteredAt: rankInStep && entered,
+    };
+  });
+}
+
+function commonFields(poller: Poller, nowMs: number) {
+  const { consumer } = poller.request;
+  return {
+    watch: poller.id,
+    poll: stampOf(poller, nowMs),
+    name: consumerName(consumer),
+    service: consumer.service,
+    instance: consumer.instance,
+    processes: poller.isListed(nowMs) ? [processOf(poller)] : [],
+    calls: 0,
+    errors: 0,
+  };
+}
+
+/** Polls do not identify a process, so all polls under one name count as one. */
+function processOf({ request }: Poller): string {
+  return hash('sha256', consumerName(request.consumer)).slice(0, 12);
+}
+
+function stampOf({ id, startedAtMs }: Poller, nowMs: number): PollStamp {
+  return { id, ageMs: Math.round(nowMs - startedAtMs) };
+}

@@ -1,0 +1,168 @@
+/**
+ * Tracks the consumers that poll for documents instead of keeping a watch open, in any protocol. Every poll carries the
+ * consumer's whole state, so it can go to any member, and a member keeps its latest poll only in memory.
+ */
+import { hash } from 'node:crypto';
+import { limits } from '../../../base/limits.js';
+import type { StateMachine } from '../../../core/machine/state-machine.js';
+import { type Consumer, consumerName } from '../../../core/model/consumer.js';
+import type { Release } from '../../../core/model/release.js';
+import { concerns, type DocumentReadScope } from '../canary/served-version.js';
+
+/** What a consumer has received: one version of a single document, or all its documents as of a revision. */
+export type Cursor = { readonly version: number } | { readonly revision: number };
+
+export interface Rejection {
+  readonly reason: string;
+  /** The version that the consumer uses instead, or 0 if it has none or did not say. */
+  readonly version: number;
+}
+
+export interface PollRequest extends DocumentReadScope {
+  readonly consumer: Consumer;
+  /** Identifies the selected documents within the namespace. A consumer is listed once for each selection. */
+  readonly selection: string;
+  /** What the consumer has processed, or undefined if it has nothing yet. */
+  readonly cursor: Cursor | undefined;
+  /** Set if the consumer rejected the version at its cursor. */
+  readonly rejection?: Rejection | undefined;
+  /** How long the consumer stays listed after the poll ends. */
+  readonly ttlMs: number;
+  /** True if this is the consumer's last poll. */
+  readonly isLeaving?: boolean;
+}
+
+/** The part of a request that polls need. */
+export interface PollCall {
+  readonly caller: { readonly userName: string | undefined; readonly origin: { readonly address: string } };
+  onEnd: ((isAbandoned: boolean) => void) | undefined;
+}
+
+/** One consumer of one selection, as of its latest poll on this member. */
+export class Poller {
+  readonly sinceMs = Date.now();
+  /** What the consumer has applied or rejected. */
+  processed: Cursor | undefined;
+  /** What the consumer was last sent, or claims to have. */
+  received: Cursor | undefined;
+  /** True if the consumer hung up during its latest poll, as a killed process does. */
+  hasHungUp = false;
+  openPolls = 0;
+  startedAtMs = 0;
+  endedAtMs = 0;
+  address = '';
+  bytes = 0;
+
+  /** @param id the same on every member */
+  constructor(
+    readonly id: string,
+    public request: PollRequest,
+  ) {}
+
+  /**
+   * Records a response.
+   * @param isApplied true if the consumer will not confirm it with another poll
+   */
+  deliver(cursor: Cursor, isApplied = false): void {
+    this.received = cursor;
+    if (isApplied) this.processed = cursor;
+  }
+
+  idleMs(nowMs: number): number {
+    return this.openPolls > 0 ? 0 : nowMs - this.endedAtMs;
+  }
+
+  isListed(nowMs: number): boolean {
+    const { isLeaving, ttlMs } = this.request;
+    return !isLeaving && this.idleMs(nowMs) < (this.hasHungUp ? Math.min(ttlMs, limits.consumerGoneMs) : ttlMs);
+  }
+}
+
+/** Estimated heap usage of a poller, with the longest rejection reason but without its identity and selection. */
+const pollerBytes = 1_536;
+const sweepIntervalMs = 1_000;
+
+export class Pollers implements Iterable<Poller> {
+  /** Also holds pollers that are no longer listed, because they supersede older polls on other members. */
+  private readonly byId = new Map<string, Poller>();
+  private bytes = 0;
+  private sweptAtMs = Number.NEGATIVE_INFINITY;
+  private isFull = false;
+
+  /** @param now a monotonic clock in milliseconds */
+  constructor(
+    private readonly host: { readonly machine: StateMachine },
+    readonly now: () => number,
+  ) {}
+
+  /**
+   * Lists the consumer until `ttlMs` after the call ends. Check the caller's permissions first. Returns undefined if
+   * the member has no room for another consumer.
+   */
+  track(call: PollCall, request: PollRequest): Poller | undefined {
+    const { namespace, selection, consumer, cursor } = request;
+    const { userName, origin } = call.caller;
+    // The user is part of the ID, so that one user cannot overwrite the reports of another.
+    const name = JSON.stringify([userName, consumerName(consumer), namespace, selection]);
+    const id = `poll:${hash('sha256', name).slice(0, 24)}`;
+    const bytes = pollerBytes + 2 * (name.length + Buffer.byteLength(JSON.stringify(consumer)));
+    this.sweep();
+    const poller = this.byId.get(id) ?? new Poller(id, request);
+    if (this.bytes + bytes - poller.bytes > limits.pollerBytes) {
+      this.isFull = true;
+      return undefined;
+    }
+    this.bytes += bytes - poller.bytes;
+    this.byId.set(id, poller);
+    poller.bytes = bytes;
+    poller.request = request;
+    poller.address = origin.address;
+    poller.processed = cursor;
+    poller.received = cursor;
+    poller.hasHungUp = false;
+    poller.startedAtMs = this.now();
+    poller.openPolls++;
+    call.onEnd = (isAbandoned) => {
+      poller.openPolls--;
+      poller.endedAtMs = this.now();
+      if (poller.request === request) poller.hasHungUp = isAbandoned;
+    };
+    return poller;
+  }
+
+  [Symbol.iterator](): Iterator<Poller> {
+    this.sweep();
+    return this.byId.values();
+  }
+
+  /** Forgets the pollers that no longer matter. If the member ran out of room, that is all that are not listed. */
+  private sweep(): void {
+    const nowMs = this.now();
+    if (nowMs - this.sweptAtMs < sweepIntervalMs) return;
+    this.sweptAtMs = nowMs;
+    const releases = this.host.machine.releases.open();
+    for (const poller of this.byId.values()) {
+      if (poller.openPolls > 0 || poller.isListed(nowMs)) continue;
+      if (!this.isFull && stillMatters(poller, releases, nowMs)) continue;
+      this.byId.delete(poller.id);
+      this.bytes -= poller.bytes;
+    }
+    this.isFull = false;
+  }
+}
+
+/** Canary analysis must learn about a consumer that stops polling during a release, which may have crashed it. */
+function stillMatters(poller: Poller, releases: readonly Release[], nowMs: number): boolean {
+  const { request } = poller;
+  const idleMs = poller.idleMs(nowMs);
+  if (idleMs < 2 * request.ttlMs) return true;
+  return idleMs < limits.endedWatchMs && releases.some((release) => concerns(release, request));
+}
+
+/** Returns a valid rejection for any text. A multi-line exception message must not keep a bad release running. */
+export function rejectionOf(text: string, version: number): Rejection {
+  const words = text.replace(/[\s\p{Cc}]+/gu, ' ').trim();
+  // Copy the text, because a slice would keep the whole request alive.
+  const reason = Buffer.from(words.slice(0, limits.labelLength)).toString();
+  return { reason: reason || 'no reason given', version };
+}
