@@ -18,7 +18,7 @@ const layers: Readonly<Record<string, string>> = {
   console: 'base wire/http',
 };
 
-/** Subfolders that may import less than their layer. */
+/** Subdirectories that may import less than their layer. */
 const narrower: Readonly<Record<string, string>> = {
   'wire/http': '',
   'net/grpc': '',
@@ -42,15 +42,15 @@ const pure: Readonly<Record<string, readonly string[]>> = {
   'core/machine': ['node:net', 'sorted-btree'],
 };
 
-/** What reads a clock, draws chance, waits or does I/O. */
+/** Identifiers that read a clock, use randomness, wait or do I/O. */
 const impure =
   /\b(?:Date|performance|setTimeout|setInterval|setImmediate|queueMicrotask|process|console|fetch|crypto|require|globalThis|Promise|async|await)\b|\bMath\s*\.\s*random\b/g;
 
-/** Ways around the type checker: in code, and in comments for the tools. */
+/** Ways to bypass the type checker, in code and in suppression comments. */
 const escapes = /\bas\s+any\b|[:<,|&]\s*any\b|\bany\s*\[|\bas\s+unknown\s+as\b/g;
 const suppressions = /@ts-(?:ignore|expect-error|nocheck)|biome-ignore|eslint-disable/g;
 
-/** Words that only this project would use, with those of the field: docs/start/concepts.md explains the latter. */
+/** Nonstandard terms and their standard replacements. See docs/start/concepts.md. */
 const ownWords: Readonly<Record<string, string>> = {
   door: 'server, protocol',
   founder: 'bootstraps',
@@ -81,7 +81,7 @@ function packagesOf(file: SourceFile): string[] {
   return file.imports.filter(({ specifier }) => !specifier.startsWith('.')).map(({ specifier }) => specifier);
 }
 
-/** Everything that is loaded with a file. */
+/** Returns all files that a file loads at run time, transitively. */
 function loadedWith(start: SourceFile): Set<string> {
   const seen = new Set<string>();
   const visit = (path: string) => {
@@ -94,7 +94,7 @@ function loadedWith(start: SourceFile): Set<string> {
   return seen;
 }
 
-/** A cycle of imports as 'a -> b -> a', or undefined. */
+/** Returns an import cycle as 'a -> b -> a', or undefined if there is none. */
 function cycleIn(edges: ReadonlyMap<string, readonly string[]>): string | undefined {
   const done = new Set<string>();
   const trail: string[] = [];
@@ -117,7 +117,7 @@ function cycleIn(edges: ReadonlyMap<string, readonly string[]>): string | undefi
   return undefined;
 }
 
-describe('the reading of sources', () => {
+describe('the source parser', () => {
   const sample = parseSource(
     'src/core/raft/sample.ts',
     [
@@ -132,7 +132,7 @@ describe('the reading of sources', () => {
     ].join('\n'),
   );
 
-  it('finds every import and tells which are for types only', () => {
+  it('finds every import and marks type-only ones', () => {
     expect(sample.imports).toEqual([
       { specifier: './a.js', typeOnly: true },
       { specifier: '../base/b.js', typeOnly: false },
@@ -144,7 +144,7 @@ describe('the reading of sources', () => {
     ]);
   });
 
-  it('does not take text for code', () => {
+  it('ignores strings and comments', () => {
     expect(sample.code.match(impure)).toEqual(['await']);
     expect(parseSource('x.ts', 'const t = Date.now() + Math.random();').code.match(impure)).toHaveLength(2);
     expect('let a: any = b as unknown as C;'.match(escapes)).toHaveLength(2);
@@ -160,7 +160,7 @@ describe('the reading of sources', () => {
     expect(cycleIn(edges)).toBe('b -> c -> b');
   });
 
-  it('covers every folder that has a rule', () => {
+  it('covers every directory that has a rule', () => {
     const folders = Object.keys({ ...layers, ...narrower, ...pure });
     expect(folders.filter((folder) => !files.some(({ path }) => isIn(folder, path)))).toEqual([]);
   });
@@ -188,7 +188,7 @@ describe('src', () => {
     expect(loaded.filter((path) => isIn('core/raft', path))).toEqual([]);
   });
 
-  it('has protocols that know nothing of each other', () => {
+  it('has protocols that do not import each other', () => {
     const protocolOf = (file: string) => /^src\/protocols\/([^/]+)\//.exec(file)?.[1];
     const wrong = files.flatMap((file) => {
       const own = protocolOf(file.path);
@@ -212,7 +212,7 @@ describe('src', () => {
     expect(cycles.find((cycle) => cycle.length > 4)).toBeUndefined();
   });
 
-  it('never reaches up to an index of its own folder', () => {
+  it('never imports the index of an enclosing directory', () => {
     const wrong = files.filter((file) =>
       importedFiles(file, true).some(
         (target) => target.endsWith('/index.ts') && file.path.startsWith(target.replace(/index\.ts$/, '')),
@@ -221,9 +221,9 @@ describe('src', () => {
     expect(wrong.map((file) => file.path)).toEqual([]);
   });
 
-  it('uses the words of the field', () => {
+  it('uses standard terminology', () => {
     const own = new RegExp(`\\b(?:${Object.keys(ownWords).join('|')})s?\\b`, 'gi');
-    // What commands print is text, and may speak of lanes.
+    // CLI output is exempt, because its text may mention lanes.
     const named = files.filter(({ path }) => !path.startsWith('src/cli/'));
     const wrong = named.flatMap(({ path, code }) =>
       (code.match(own) ?? []).map(
@@ -239,7 +239,7 @@ describe('src', () => {
     expect(wrong.map((file) => file.path)).toEqual([]);
   });
 
-  it('does not escape from its types', () => {
+  it('does not bypass the type checker', () => {
     const wrong = files.flatMap(({ path, code, text }) =>
       [...(code.match(escapes) ?? []), ...(text.match(suppressions) ?? [])].map((found) => `${path}: ${found}`),
     );
@@ -250,9 +250,9 @@ describe('src', () => {
 describe.each(Object.entries(pure))('src/%s is pure', (folder, packages) => {
   const own = files.filter(({ path }) => isIn(folder, path));
 
-  it('loads nothing but what is pure, and its packages', () => {
+  it('loads only pure modules and its allowed packages', () => {
     const loaded = new Set(own.flatMap((file) => [...loadedWith(file)]));
-    // The subfolders of gen hold only enums and types. The modules beside them hold the codecs.
+    // The subdirectories of gen contain only enums and types. The codecs are in the modules next to them.
     const isPure = (path: string) => isIn('core', path) || isIn('base', path) || /\/gen\/.+\//.test(path);
     const wrong = [...loaded].filter((path) => !isPure(path));
     expect(wrong).toEqual([]);
@@ -263,7 +263,7 @@ describe.each(Object.entries(pure))('src/%s is pure', (folder, packages) => {
     expect(used.filter(({ name }) => !packages.includes(name))).toEqual([]);
   });
 
-  it('reads no clock, draws no chance, waits for nothing and does no I/O', () => {
+  it('uses no clock, randomness, timers or I/O', () => {
     const wrong = own.flatMap((file) => (file.code.match(impure) ?? []).map((found) => `${file.path}: ${found}`));
     expect(wrong).toEqual([]);
   });

@@ -1,4 +1,4 @@
-/** `npm run verify`, `bench` and `example`. */
+/** Tests `npm run verify`, `npm run bench` and `npm run example`. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';

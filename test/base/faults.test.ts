@@ -76,7 +76,7 @@ it('drops a pending retry for newer work on the same subject, and when it is cle
   expect(faults.failingTasks).toEqual([]);
 });
 
-it('skips the rounds of a failed subject while it backs off, and not those of others', async () => {
+it('skips a failed subject during its backoff, but not other subjects', async () => {
   const { clock, faults } = setup();
   const boundary = faults.boundary('canary-analysis');
   const work = vi.fn();

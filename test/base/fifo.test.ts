@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Fifo } from '../../src/base/fifo.js';
 
-test('gives back what was put in, oldest first, while it grows, shrinks and goes round', () => {
+test('keeps FIFO order while it grows, shrinks and wraps around', () => {
   const fifo = new Fifo<number>();
   const expected: number[] = [];
   let next = 0;

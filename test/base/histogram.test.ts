@@ -7,19 +7,19 @@ const counts = (...values: number[]): readonly number[] => {
   return histogram.bucketCounts;
 };
 
-test('a value is in the first bucket whose bound is not below it', () => {
+test('counts a value in the first bucket whose bound is not below it', () => {
   for (const [i, bound] of Histogram.boundsMs.entries()) {
     expect(counts(bound).indexOf(1)).toBe(i);
     expect(counts(bound * 1.01).indexOf(1)).toBe(i + 1);
   }
 });
 
-test('what is beyond all bounds, or before time, is counted too', () => {
+test('counts negative values and values above all bounds', () => {
   expect(counts(1e12, Number.POSITIVE_INFINITY).at(-1)).toBe(2);
   expect(counts(0, -1)[0]).toBe(2);
 });
 
-test('sum and count are of all values', () => {
+test('tracks the sum and count of all values', () => {
   const histogram = new Histogram();
   for (const ms of [0.5, 2, 20_000]) histogram.record(ms);
   expect([histogram.count, histogram.sumMs]).toEqual([3, 20_002.5]);

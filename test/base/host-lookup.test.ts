@@ -19,7 +19,7 @@ function resolver() {
     if (hangs) throw Object.assign(new Error('timed out'), { code: 'EAI_AGAIN' });
     return [{ address: state.address, family: 4 }];
   });
-  /** The address or error code that a check with a timeout of one second gets. */
+  /** Returns the address or error code that a health check with a one-second timeout would get. */
   const check = async (host: string) => {
     let result: unknown = 'timeout';
     lookup(host, {}, (error, address) => {
@@ -36,7 +36,7 @@ function resolver() {
 
 const deadNames = Array.from({ length: 100 }, (_, i) => `h${i}.dead.test`);
 
-test('holds a slot until the resolver returns, and joins lookups of one name', async () => {
+test('holds a slot until the resolver returns, and coalesces lookups of the same name', async () => {
   const { state, check, askFor } = resolver();
   expect([await check('a.dead.test'), await check('a.dead.test')]).toEqual(['timeout', 'timeout']);
   askFor(deadNames);
@@ -73,7 +73,7 @@ test('resolves a new name after one hanging lookup, however many are queued', as
   expect(await check('web.test')).toBe('10.0.0.1');
 });
 
-test('drops queued names that nobody asks for any more', async () => {
+test('drops queued names that are no longer requested', async () => {
   const { state, askFor } = resolver();
   askFor(deadNames);
   await vi.advanceTimersByTimeAsync(deadNames.length * hangMs);
@@ -93,6 +93,6 @@ test('notices that a slow name has recovered, even if other names keep the slot 
   expect([results[0], results.at(-1)]).toEqual(['EAI_AGAIN', '10.0.0.1']);
 });
 
-test('takes half of the threads that libuv allows for lookups', () => {
+test('uses half of the threads that libuv allows for lookups', () => {
   expect([undefined, '', '1', '8', '64', '9999'].map(lookupSlots)).toEqual([1, 1, 1, 2, 16, 256]);
 });

@@ -17,7 +17,7 @@ it.each([
   ['2027-03-01 00:00 Asia/Kathmandu', '2027-02-28T18:15Z'],
   ['2027-11-07 02:00 America/New_York', '2027-11-07T07:00Z'],
   ['+90m', '2027-03-01T00:30Z'],
-])('reads %s', (text, utc) => {
+])('parses %s', (text, utc) => {
   expect(parseInstant(text, 'at', now)).toBe(Date.parse(utc));
 });
 
@@ -32,17 +32,17 @@ it.each([
   ['2027-03-01 09:00 CST', 'has an unknown time zone'],
   ['2027-03-01 09:00 Europe/Atlantis', 'has an unknown time zone'],
   ['2027-03-01 09:00 +25:00', 'has an unknown time zone'],
-])('refuses %s', (text, sentence) => {
+])('rejects %s', (text, sentence) => {
   expect(() => parseInstant(text, 'at', now)).toThrow(`at "${text}" ${sentence}`);
 });
 
-it('shows a time in UTC, here, and from now', () => {
+it('formats a time in UTC, in local time and relative to now', () => {
   vi.stubEnv('TZ', 'Europe/Paris');
   expect(describeInstant(now + 9 * 3_600_000, now)).toBe('2027-03-01 08:00 UTC (2027-03-01 09:00 local time, in 9 h)');
   vi.stubEnv('TZ', 'UTC');
   expect(describeInstant(now - 5_000, now)).toBe('2027-02-28 22:59:55 UTC (5 s ago)');
 });
 
-it('takes an hour of one digit', () => {
+it('accepts a single-digit hour', () => {
   expect(parseInstant('2027-03-01 9:00 Europe/Paris', 'at', 0)).toBe(Date.UTC(2027, 2, 1, 8));
 });

@@ -6,7 +6,7 @@ const oldSide = (diff: readonly DiffLine[]) => diff.filter(({ kind }) => kind !=
 const newSide = (diff: readonly DiffLine[]) => diff.filter(({ kind }) => kind !== 'removed').map(({ line }) => line);
 const edits = (diff: readonly DiffLine[]) => diff.filter(({ kind }) => kind !== 'same').length;
 
-/** Length of the longest common subsequence, the slow and plain way. */
+/** Returns the length of the longest common subsequence, using the naive algorithm. */
 function lcs(a: readonly string[], b: readonly string[]): number {
   let row = new Array<number>(b.length + 1).fill(0);
   for (const x of a) {
@@ -20,7 +20,7 @@ function lcs(a: readonly string[], b: readonly string[]): number {
 }
 
 describe('lineDiff', () => {
-  it('finds nothing in equal texts', () => {
+  it('finds no edits in equal texts', () => {
     expect(edits(lineDiff(['a', 'b'], ['a', 'b']))).toBe(0);
     expect(lineDiff([], [])).toEqual([]);
   });
@@ -44,7 +44,7 @@ describe('lineDiff', () => {
     }
   });
 
-  it('gives up on very different large texts but stays correct and fast', () => {
+  it('skips minimizing very different large texts, but stays correct and fast', () => {
     const a = Array.from({ length: 30_000 }, (_, i) => `a${i}`);
     const b = Array.from({ length: 30_000 }, (_, i) => `b${i}`);
     const diff = lineDiff(['same', ...a], ['same', ...b]);

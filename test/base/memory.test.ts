@@ -15,20 +15,20 @@ const MiB = 1024 ** 2;
 const GiB = 1024 * MiB;
 
 test.each([
-  ['the limit of the container', 2 * GiB, 2 * GiB],
-  ['the machine when there is no limit', 0, 16 * GiB],
-  ['the machine when the limit is beyond it, as cgroup v1 says "none"', 2 ** 64 - 4096, 16 * GiB],
-])('memory is that of %s', (_what, constrained, there) => {
+  ['the container limit', 2 * GiB, 2 * GiB],
+  ['the host memory if there is no limit', 0, 16 * GiB],
+  ['the host memory if the limit exceeds it, as for an unlimited cgroup v1', 2 ** 64 - 4096, 16 * GiB],
+])('available memory is %s', (_what, constrained, there) => {
   expect(availableMemory(16 * GiB, constrained)).toBe(there);
 });
 
-test('members that are started together share it', () => {
+test('members started together share the memory', () => {
   expect(heapPerMember(1, 10 * GiB)).toBe(6 * GiB);
   expect(heapPerMember(3, 10 * GiB)).toBe(2 * GiB);
   expect(heapPerMember(7, 512 * MiB)).toBe(128 * MiB);
 });
 
-test('who says how large the heap is to be, wins', () => {
+test('an explicit heap size flag takes precedence', () => {
   const heap = 300 * MiB;
   expect(withHeap(['--import', 'x'], heap, '--max-http-header-size=1')).toEqual([
     '--import',
@@ -42,13 +42,13 @@ test('who says how large the heap is to be, wins', () => {
 });
 
 test.each([250 * MiB, 1 * GiB, 4 * GiB, 64 * GiB])(
-  'a heap of %i bytes has room for the data twice, with their history',
+  'a heap of %i bytes fits two copies of the data and its history',
   (heap) => {
     const quota = quotaOf(heap);
     expect(quota).toBeGreaterThan(heap / 6);
     expect(2 * 1.25 * quota).toBeLessThan(heap);
     expect(maxStartupDataOf(heap)).toBeGreaterThan(2 * quota);
-    // The heap that is asked for has the room.
+    // The suggested heap size must fit the quota.
     expect(quotaOf((heapMiBFor(quota) + 48) * MiB)).toBeGreaterThanOrEqual(quota);
     expect(heapMiBFor(quota) * MiB).toBeLessThan(heap + 65 * MiB);
   },

@@ -5,11 +5,11 @@ import { inRange, prefixEnd, upperBound } from '../../src/base/ranges.js';
 const key = keyOfText;
 const raw = (...bytes: number[]) => keyOf(Uint8Array.from(bytes));
 
-test('the end of a prefix is the prefix with its last byte raised', () => {
+test('the end of a prefix is the prefix with its last byte incremented', () => {
   expect(prefixEnd(key('ab'))).toBe(key('ac'));
 });
 
-test('trailing 0xff bytes are cut before raising (etcd clients)', () => {
+test('trailing 0xff bytes are removed before incrementing (etcd clients)', () => {
   expect(prefixEnd(raw(0x61, 0xff, 0xff))).toBe(key('b'));
 });
 
@@ -34,7 +34,7 @@ test('an end of one zero byte means everything from the key on', () => {
   expect(inRange(key('Z'), key('a'), key('\0'))).toBe(false);
 });
 
-test('an upside-down range is empty (etcd)', () => {
+test('an inverted range is empty (etcd)', () => {
   for (const name of ['a', 'b', 'c']) expect(inRange(key(name), key('c'), key('a'))).toBe(false);
 });
 

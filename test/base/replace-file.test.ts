@@ -4,14 +4,14 @@ import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { replaceFile } from '../../src/base/replace-file.js';
 
-describe('a file that is replaced', () => {
+describe('replaceFile', () => {
   let directory: string;
   beforeEach(async () => {
     directory = await mkdtemp(path.join(tmpdir(), 'quorate-replace-'));
   });
   afterEach(() => rm(directory, { recursive: true, force: true }));
 
-  it('is for its owner alone, whoever could read the one before and what a killed process left', async () => {
+  it('makes the file owner-only, regardless of the old file or a leftover temporary file', async () => {
     const file = path.join(directory, 'state.json');
     await writeFile(file, 'older', { mode: 0o644 });
     await writeFile(`${file}.${process.pid}.tmp`, 'left over and longer', { mode: 0o644 });
@@ -21,7 +21,7 @@ describe('a file that is replaced', () => {
     expect(await readdir(directory)).toEqual(['state.json']);
   });
 
-  it('stays as it was when that fails, and nothing is left', async () => {
+  it('changes nothing and leaves no temporary file on failure', async () => {
     const taken = path.join(directory, 'taken');
     await writeFile(path.join(directory, 'other'), 'kept');
     await expect(replaceFile(path.join(taken, 'state.json'), 'text')).rejects.toThrow('ENOENT');

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { SharedWork } from '../../src/base/shared-work.js';
 
-/** Work that ends when the test says so. */
+/** Creates shared work whose runs the test completes manually. */
 function controlled() {
   const runs: { end(value: number): void; fail(error: Error): void }[] = [];
   const shared = new SharedWork(() => new Promise<number>((end, fail) => runs.push({ end, fail })));
@@ -10,7 +10,7 @@ function controlled() {
 
 const settled = () => new Promise((resolve) => setImmediate(resolve));
 
-it('runs once for all who ask before it begins, and once more for all who ask while it runs', async () => {
+it('runs once for all callers before it starts, and once more for all callers during the run', async () => {
   const { runs, shared } = controlled();
   const first = [shared.result(), shared.result()];
   await settled();
@@ -25,7 +25,7 @@ it('runs once for all who ask before it begins, and once more for all who ask wh
   expect(await Promise.all(second)).toEqual([2, 2, 2]);
 });
 
-it('fails only for those who asked before it began', async () => {
+it('fails only the callers of the failed run', async () => {
   const { runs, shared } = controlled();
   const failing = expect(shared.result()).rejects.toThrow('no disk');
   await settled();

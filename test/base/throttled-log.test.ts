@@ -9,7 +9,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-it('tells each cause at most once a minute, and at once again when it was settled', () => {
+it('logs each cause at most once a minute, and immediately after a reset', () => {
   const log = new Warnings();
   const complaints = new ThrottledLog(log);
   const tell = () => {
@@ -28,7 +28,7 @@ it('tells each cause at most once a minute, and at once again when it was settle
   expect(log.lines.slice(4)).toEqual(['other sender']);
 });
 
-it('tells another kind of the same cause at once', () => {
+it('logs a different kind of the same cause immediately', () => {
   const log = new Warnings();
   const complaints = new ThrottledLog(log);
   for (const kind of ['reset', 'untrusted', 'reset', 'untrusted']) complaints.warn('tls', {}, kind, kind);

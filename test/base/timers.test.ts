@@ -18,7 +18,7 @@ describe('setLongTimeout', () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 
-  it.each([Number.MAX_SAFE_INTEGER, Infinity])('keeps waiting with a delay of %d until it is cancelled', (ms) => {
+  it.each([Number.MAX_SAFE_INTEGER, Infinity])('keeps waiting with a delay of %d until it is canceled', (ms) => {
     const callback = vi.fn();
     const timer = setLongTimeout(callback, ms);
     vi.advanceTimersByTime(10 * maxTimerMs);

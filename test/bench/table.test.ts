@@ -7,19 +7,19 @@ const row = (given: Partial<RowResult>): RowResult => ({
 });
 
 describe('the verdict on a row', () => {
-  it('compares medians, in the direction that is better', () => {
+  it("compares medians in the row's better direction", () => {
     expect(verdictOf(row({ bar: 2 }))).toEqual({ etcd: 200, quorate: 400, ratio: 2, met: true });
     expect(verdictOf(row({ bar: 2.1 })).met).toBe(false);
     expect(verdictOf(row({ bar: 2, better: 'lower' })).met).toBe(true);
     expect(verdictOf(row({ bar: 1.9, better: 'lower' })).met).toBe(false);
   });
 
-  it('is by what Quorate shows alone where the bar is for that', () => {
+  it("uses only Quorate's result for an absolute target", () => {
     expect(verdictOf(row({ bar: 300, absolute: true })).met).toBe(true);
     expect(verdictOf(row({ bar: 500, absolute: true, etcd: [] })).met).toBe(false);
   });
 
-  it('is none without a bar, without both stores, or with a failure', () => {
+  it('is undefined without a target, without both stores, or after a failure', () => {
     expect(verdictOf(row({})).met).toBeUndefined();
     expect(verdictOf(row({ bar: 2, etcd: [] })).met).toBeUndefined();
     expect(verdictOf(row({ bar: 2, failures: ['it broke'] })).met).toBeUndefined();
@@ -27,7 +27,7 @@ describe('the verdict on a row', () => {
 });
 
 describe('the table', () => {
-  it('has its numbers in columns', () => {
+  it('aligns its numbers in columns', () => {
     const rows = [
       row({ name: 'put', etcd: [12_582.4], quorate: [13_918], bar: 1.5 }),
       row({ name: 'put-latency', unit: 'ms', better: 'lower', etcd: [1.25], quorate: [0.5], bar: 1 }),
@@ -43,7 +43,7 @@ broken         1.00/s    2.00/s  2.00 ×      ≥ 1.0  FAILED
 `);
   });
 
-  it('tells quantities with as many digits as one reads', () => {
+  it('rounds quantities to a readable precision', () => {
     expect(quantity(1_234_567.8, '/s')).toBe('1,234,568/s');
     expect(quantity(12.345, 'ms')).toBe('12.3 ms');
     expect(quantity(0.1234, 's')).toBe('0.12 s');

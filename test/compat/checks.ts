@@ -1,9 +1,9 @@
-/** Checks that are counted, and told when they fail. */
+/** Counts checks and prints the ones that fail. */
 import { isDeepStrictEqual } from 'node:util';
 import { until } from '../support/until.js';
 import { short } from './difference.js';
 
-/** Long: a crowded machine fails nothing. */
+/** Generous, so that a busy host does not cause failures. */
 const eventuallyMs = 300_000;
 const longestReason = 400;
 
@@ -17,11 +17,11 @@ export class Checks {
   constructor(
     private readonly group: string,
     private readonly count: Count,
-    /** Also tells what passes. */
+    /** If true, passed checks are printed too. */
     private readonly verbose: boolean,
   ) {}
 
-  /** What `work` throws is the failure. Returns what it returns, and undefined after a failure. */
+  /** Runs a check, which fails if `work` throws. Returns the result of `work`, or undefined on failure. */
   async check<Result>(name: string, work: () => Result | Promise<Result>): Promise<Result | undefined> {
     try {
       const result = await work();
@@ -44,7 +44,7 @@ export class Checks {
     console.log(`FAIL ${this.group}: ${name}: ${reason.slice(0, longestReason)}`);
   }
 
-  /** Something to know that is not judged. */
+  /** Prints information that does not count as a pass or a failure. */
   note(sentence: string): void {
     console.log(`note ${this.group}: ${sentence}`);
   }
@@ -54,7 +54,7 @@ export function expectEqual(actual: unknown, expected: unknown, what = 'value'):
   if (!isDeepStrictEqual(actual, expected)) throw new Error(`${what} is ${short(actual)}, not ${short(expected)}`);
 }
 
-/** As until(), with much time; what the probe throws means: not yet. */
+/** Like until(), but with a long timeout, and an exception from the probe counts as "not yet". */
 export async function eventually<Found>(
   what: string,
   probe: () => Found | undefined | false | Promise<Found | undefined | false>,

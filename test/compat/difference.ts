@@ -1,14 +1,14 @@
-/** Compares an answer with what was recorded: all that was there must be there, and there may be more fields. */
+/** Compares a response with its recording. All recorded fields must match, and new fields are allowed. */
 import { isDeepStrictEqual } from 'node:util';
 
 const mostShown = 160;
 
-/** Stands in a recording where only the type of a value is promised. */
+/** A placeholder in a recording for a value of which only the type is guaranteed. */
 interface AnyOfType {
   readonly $type: string;
 }
 
-/** The first difference in words, or undefined. */
+/** Describes the first difference, or returns undefined if there is none. */
 export function differenceOf(actual: unknown, expected: unknown, at = ''): string | undefined {
   const name = at || 'answer';
   if (isAnyOfType(expected)) {

@@ -1,9 +1,9 @@
-/** Everything that a cluster holds, in the form in which it was recorded. */
+/** Dumps all data of a cluster in the recorded format. */
 import { createHash } from 'node:crypto';
 import { isRecord } from './difference.js';
 import type { Raw } from './raw.js';
 
-/** All keys, as etcd's clients ask for them. */
+/** The etcd range that covers all keys. */
 const everything = { key: Buffer.of(0), range_end: Buffer.of(0) };
 /** Longer values are compared by their hash. */
 const maxBytes = 80;
@@ -24,9 +24,9 @@ interface WatchAnswer {
   readonly events: readonly { readonly type: string; readonly kv: WireKey }[];
 }
 
-/** Key, value, creation, last change, version, lease. */
+/** Key, value, create revision, mod revision, version and lease. */
 type Key = readonly [string, string, number, number, number, string];
-/** The kind of change before them. */
+/** The event type, followed by the fields of Key. */
 export type Event = readonly [string, ...Key];
 
 export interface Lease {
@@ -39,7 +39,7 @@ export interface Dump {
   readonly revision: number;
   readonly compacted: number;
   readonly keys: readonly Key[];
-  /** At two older revisions. */
+  /** The keys at two older revisions. */
   readonly old: Readonly<Record<string, readonly Key[]>>;
   readonly history: readonly Event[];
   readonly leases: Readonly<Record<string, Lease>>;
@@ -69,7 +69,7 @@ export async function dump(raw: Raw): Promise<Dump> {
   };
 }
 
-/** What every revision did, as a watch tells it. */
+/** Returns the events of the revisions `from` to `to`, as reported by a watch. */
 export async function historyOf(raw: Raw, from: number, to: number): Promise<Event[]> {
   if (from > to) return [];
   const answers = await raw.stream<WatchAnswer>(
@@ -132,7 +132,7 @@ function namesIn(keys: readonly Key[], pattern: RegExp): Set<string> {
   return new Set(keys.flatMap(([key]) => pattern.exec(key)?.[1] ?? []));
 }
 
-/** `prod/db/url` is `db/url` in the namespace `prod`. */
+/** Splits a name such as `prod/db/url` into the namespace `prod` and the key `db/url`. */
 function splitName(name: string): [string, string] {
   const slash = name.indexOf('/');
   return [name.slice(0, slash), name.slice(slash + 1)];
@@ -148,7 +148,7 @@ function textOf(bytes: Buffer): string {
   return `${bytes.length} bytes ${createHash('sha256').update(bytes).digest('hex').slice(0, 24)}`;
 }
 
-/** The message as JSON, bytes as text. */
+/** Converts a message to JSON, with bytes as text. */
 function readable(message: unknown): unknown {
   const replacer = (_key: string, value: unknown) =>
     isRecord(value) && value.type === 'Buffer' && Array.isArray(value.data) ? textOf(Buffer.from(value.data)) : value;

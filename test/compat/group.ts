@@ -4,11 +4,11 @@ import type { Versions } from './versions.js';
 export interface Play {
   readonly versions: Versions;
   readonly checks: Checks;
-  /** Only what finds most for its time. */
+  /** If true, run only the checks that find the most problems for their cost. */
   readonly short: boolean;
-  /** Members of this version have certificates; programs without any are let in from loopback. */
+  /** If true, members of this version use TLS, but still accept plain text clients on loopback. */
   readonly tls: boolean;
 }
 
-/** Checks of one subject. */
+/** A group of checks on one subject. */
 export type Group = (play: Play) => Promise<void>;

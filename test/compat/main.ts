@@ -1,5 +1,6 @@
 /**
- * Checks that this checkout keeps what each release offered (README.md beside this file). Exits with 1 when a check fails.
+ * Checks that this checkout is backward compatible with each release (see README.md in this directory). Exits with 1 if
+ * a check fails.
  *
  *   npm run verify -- compat [GROUP…] [--release VERSION] [--short] [--tls] [--verbose] [--keep] [--report FILE]
  */
@@ -26,9 +27,9 @@ import { installCheckout, installRelease, type Versions } from './versions.js';
 
 interface Entry {
   readonly play: Group;
-  /** Which releases it checks: see Release.isRecorded. All by default. */
+  /** The releases that the group checks (see Release.isRecorded). Defaults to all. */
   readonly only?: 'recorded' | 'live';
-  /** Which of those it checks in the short form. All by default. */
+  /** The releases that the group checks with --short. Defaults to all. */
   readonly short?: 'newest' | 'none';
 }
 
@@ -46,7 +47,7 @@ const groups: Readonly<Record<string, Entry>> = {
   settings: { play: settingsFiles },
   proto: { play: protoFilesStay },
 };
-/** As many at once as there are processors in CI. */
+/** The number of concurrent groups, which equals the number of CPUs in CI. */
 const atOnce = 2;
 
 const { values, positionals } = parseArgs({
@@ -63,7 +64,7 @@ const { values, positionals } = parseArgs({
 
 const unknown = positionals.filter((name) => !(name in groups));
 if (unknown.length > 0) {
-  console.error(`no such group: ${unknown.join(', ')}; there are ${Object.keys(groups).join(', ')}`);
+  console.error(`unknown group: ${unknown.join(', ')}; the groups are ${Object.keys(groups).join(', ')}`);
   process.exit(2);
 }
 
@@ -82,7 +83,7 @@ try {
   await end();
   ports.close();
 }
-if (count.failed > 0) console.log('what may change and what may not: test/compat/README.md');
+if (count.failed > 0) console.log('see test/compat/README.md for the compatibility policy');
 console.log(`compat: ${count.passed} passed, ${count.failed} failed`);
 if (values.report !== undefined) writeFileSync(values.report, JSON.stringify(count));
 process.exit(count.failed > 0 || count.passed === 0 ? 1 : 0);
@@ -108,7 +109,7 @@ async function play(names: readonly string[]): Promise<void> {
       try {
         await entry.play({ versions, checks, short: values.short, tls: values.tls });
       } catch (error) {
-        checks.fail('the rest of the group was not played', error);
+        checks.fail('the rest of the group was skipped', error);
       }
       checks.note(`took ${((performance.now() - begin) / 1_000).toFixed(0)} s`);
     }

@@ -1,4 +1,4 @@
-/** Members of either version as processes of their own, on the same data one after the other. */
+/** Runs members as separate processes that can be restarted with either version on the same data. */
 import type { ChildProcess } from 'node:child_process';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -15,17 +15,17 @@ export interface MemberSettings {
   readonly dns?: string;
 }
 
-/** Recorded data names its members' addresses: the peers listen 50 above the clients' port. */
+/** Recorded data contains the members' addresses, in which the peer port is the client port plus 50. */
 export function memberAt(name: string, port: number): MemberSettings {
   return { name, client: `127.0.0.1:${port}`, peer: `127.0.0.1:${port + 50}` };
 }
 
-/** Members n1, n2, … on neighbouring ports. */
+/** Returns members n1, n2, … on consecutive ports. */
 export function membersAt(port: number, count = 3): MemberSettings[] {
   return Array.from({ length: count }, (_, i) => memberAt(`n${i + 1}`, port + i));
 }
 
-/** Members n1, n2, … for checks that depend on no recorded address. */
+/** Returns members n1, n2, … on free ports, for checks that need no recorded address. */
 export async function membersOnFreePorts(count = 3): Promise<MemberSettings[]> {
   const ports = await otherPorts(2 * count);
   return Array.from({ length: count }, (_, i) => ({
@@ -46,7 +46,7 @@ export class MixedCluster {
   private readonly processes = new Map<string, ChildProcess>();
   private readonly raws = new Map<string, Raw>();
 
-  /** Keeps the settings of a directory that has some. */
+  /** Writes a settings file unless the directory already has one. */
   constructor(
     private readonly versions: Versions,
     readonly directory: string,
@@ -77,19 +77,19 @@ export class MixedCluster {
     return member.client;
   }
 
-  /** Calls to one member; closed with the cluster. */
+  /** Returns a client for one member. It is closed with the cluster. */
   raw(name: string): Raw {
     const known = this.raws.get(name) ?? new Raw(this.versions.methods, this.address(name));
     this.raws.set(name, known);
     return known;
   }
 
-  /** One to each member. */
+  /** One client per member. */
   get everyRaw(): Raw[] {
     return this.members.map(({ name }) => this.raw(name));
   }
 
-  /** @param options instead of the settings file, for a member that joined */
+  /** @param options the flags to use instead of the settings file, for a member that joined */
   start(name: string, version: Version, options: readonly string[] = ['--settings', this.settingsFile]): ChildProcess {
     const log = openSync(this.logOf(name), 'a');
     const command = [...this.versions[version].command, 'member', '--name', name, ...options];
@@ -104,14 +104,15 @@ export class MixedCluster {
     for (const { name } of this.members) await this.ready(name);
   }
 
-  /** @throws Error with what it said last when it ends instead */
+  /** Waits until a member is ready. Throws with its last log lines if it exits instead. */
   async ready(name: string): Promise<void> {
     const child = this.processes.get(name);
     await eventually(
       `${name} is ready`,
       async () => (child && hasEnded(child)) || (await fetch(`http://${this.address(name)}/readyz`)).ok,
     );
-    if (child && hasEnded(child)) throw new Error(`${name} ended with ${child.exitCode}: ${this.lastWords(name)}`);
+    if (child && hasEnded(child))
+      throw new Error(`${name} exited with code ${child.exitCode}: ${this.lastWords(name)}`);
   }
 
   lastWords(name: string): string {
@@ -138,18 +139,18 @@ export class MixedCluster {
     return Promise.all(this.everyRaw.map((raw) => raw.call<Status>('quorate.v1.ClusterService/Status', request)));
   }
 
-  /** Every member has applied what the furthest had applied when this was asked. */
+  /** Waits until every member has reached the highest applied index at the time of the call. */
   async caughtUp(): Promise<void> {
     const applied = async () => (await this.statuses()).map((each) => Number(each.applied_index));
-    const goal = await eventually('all members answer', async () => Math.max(...(await applied())));
+    const goal = await eventually('all members respond', async () => Math.max(...(await applied())));
     await eventually(`all members have applied index ${goal}`, async () =>
       (await applied()).every((index) => index >= goal),
     );
   }
 
-  /** Only without load: then they stand at one index. */
+  /** Compares the members' state hashes. Requires an idle cluster, so that all members are at the same index. */
   async expectSameState(): Promise<void> {
-    const states = await eventually('all members stand at one index', async () => {
+    const states = await eventually('all members are at the same index', async () => {
       const found = await this.statuses(true);
       return new Set(found.map((each) => each.state_hash_index)).size === 1 && found;
     });

@@ -1,4 +1,4 @@
-/** Recorded data and answers name ports of this range; everything else draws from the others. */
+/** Recordings use the ports in this range, so other checks must avoid them. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -7,7 +7,7 @@ import { freePorts } from '../support/ports.js';
 const first = 23_000;
 const last = 23_999;
 
-/** Who listens on the first port has them all: runs on one machine wait for each other. */
+/** Locks the recorded port range by listening on its first port. Concurrent runs on one host wait for each other. */
 export async function takeRecordedPorts(): Promise<Server> {
   for (let told = false; ; told = true) {
     const server = createServer();
@@ -17,7 +17,7 @@ export async function takeRecordedPorts(): Promise<Server> {
       () => false,
     );
     if (taken) return server;
-    if (!told) console.log(`port ${first} is taken, by another run of this it seems: waiting for its end`);
+    if (!told) console.log(`port ${first} is in use, probably by another compatibility run; waiting for it to finish`);
     await delay(1_000);
   }
 }

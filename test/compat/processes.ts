@@ -1,16 +1,16 @@
-/** Processes of a run, each ended by its own id, whatever happens. */
+/** Tracks the child processes of a run, so that each can be stopped by its process ID. */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
 
-/** Time for a process to stop before it is killed. */
+/** The grace period before a process is killed. */
 const stopMs = 60_000;
 const runMs = 900_000;
 
 const running = new Set<ChildProcess>();
 
 export interface Ran {
-  /** Null: ended by a signal. */
+  /** Null if the process was killed by a signal. */
   readonly code: number | null;
   readonly output: string;
   readonly errors: string;
@@ -36,7 +36,7 @@ export function hasEnded({ exitCode, signalCode }: ChildProcess): boolean {
   return exitCode !== null || signalCode !== null;
 }
 
-/** Asks it to stop, and insists after a while. */
+/** Signals a process to stop, and kills it after the grace period. */
 export async function stop(child: ChildProcess, signal: NodeJS.Signals = 'SIGTERM'): Promise<number | null> {
   if (hasEnded(child)) return child.exitCode;
   const ended = once(child, 'exit');
@@ -51,7 +51,7 @@ export async function killAll(): Promise<void> {
   await Promise.all([...running].map((child) => stop(child, 'SIGKILL')));
 }
 
-/** Runs a command to its end, which comes after a quarter of an hour at the latest. */
+/** Runs a command to completion, killing it after 15 minutes. */
 export function run(command: readonly string[], { cwd, env, input = '' }: RunOptions = {}): Promise<Ran> {
   const child = launch(command, { ...(cwd === undefined ? {} : { cwd }), env: { ...process.env, ...env } });
   const output = collect(child.stdout);
@@ -81,7 +81,7 @@ export async function runOrThrow(command: readonly string[], options: RunOptions
   );
 }
 
-/** All that a stream gives, as text. */
+/** Collects a stream and returns a function that gives the text so far. */
 export function collect(stream: NodeJS.ReadableStream | null): () => string {
   const chunks: Buffer[] = [];
   stream?.on('data', (chunk: Buffer) => chunks.push(chunk));

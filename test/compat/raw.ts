@@ -1,4 +1,4 @@
-/** Calls by the .proto files of a release, as a program in another language would make them. */
+/** A gRPC client that uses only a release's .proto files, like a program in another language. */
 import { readdirSync } from 'node:fs';
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import { loadSync, type MethodDefinition } from '@grpc/proto-loader';
@@ -6,7 +6,7 @@ import { loadSync, type MethodDefinition } from '@grpc/proto-loader';
 const callMs = 60_000;
 /** gRPC: CANCELLED. */
 const cancelled = 1;
-/** DEADLINE_EXCEEDED, UNAVAILABLE: on a crowded machine members may not answer in time, or elect anew. */
+/** DEADLINE_EXCEEDED and UNAVAILABLE. On a busy host, members may respond late or hold an election. */
 const busy = new Set([4, 14]);
 const attempts = 10;
 const options = {
@@ -16,7 +16,7 @@ const options = {
   'grpc.max_reconnect_backoff_ms': 500,
 };
 
-/** Every .proto file under a folder, from there. */
+/** Returns the relative paths of all .proto files under a directory. */
 export function protoFiles(root: string): string[] {
   const all = readdirSync(root, { recursive: true, encoding: 'utf8' });
   return all.filter((file) => file.endsWith('.proto')).sort();
@@ -56,14 +56,14 @@ export class Raw {
   constructor(
     private readonly methods: OldMethods,
     address: string,
-    /** For a connection, instead of failing at once while there is none. */
+    /** If true, calls wait for a connection instead of failing immediately. */
     waitForReady = true,
   ) {
     this.client = new Client(address, credentials.createInsecure(), options);
     this.metadata = new Metadata({ waitForReady });
   }
 
-  /** The caller names the fields that it reads: no type is made of the old files. */
+  /** Makes a unary call. The caller declares the response type, because no types are generated from the old files. */
   call<Answer extends object>(name: string, request: object = {}, { timeoutMs = callMs }: CallOptions = {}) {
     const { path: at, requestSerialize, responseDeserialize } = this.methods.find(name);
     const deadline = { deadline: Date.now() + timeoutMs };
@@ -76,7 +76,7 @@ export class Raw {
     });
   }
 
-  /** As call(), and again when the members were too busy. For what does no harm when it is done twice. */
+  /** Like call(), but retries transient errors. Use it only for idempotent requests. */
   async insist<Answer extends object>(name: string, request: object = {}): Promise<Answer> {
     for (let attempt = 1; ; attempt++) {
       try {
@@ -88,7 +88,7 @@ export class Raw {
     }
   }
 
-  /** Sends one message, and gives what comes back until the server ends or `enough` says so. */
+  /** Sends one message and collects responses until the stream ends or `enough` returns true. */
   stream<Answer extends object>(
     name: string,
     request: object,

@@ -1,14 +1,14 @@
-/** What c747e0b answered and stored (`recorded`), and which of its answers were wrong. */
+/** Reads the responses and data recorded from 0.1.0, and the list of responses that were corrected since. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { differenceOf } from './difference.js';
 
-/** A difference that is no break: the recorded answer was wrong. */
+/** An allowed difference, where the recorded response was wrong. */
 interface Correction {
-  /** Matches group and name of the check, as it is told when it fails. */
+  /** A regular expression for the check's group and name, as printed on failure. */
   readonly where: string;
-  /** Matches the difference. */
+  /** A regular expression for the reported difference. */
   readonly says: string;
   readonly why: string;
 }
@@ -23,7 +23,7 @@ export function recordedBytes(file: string): Buffer {
 
 const corrections: readonly Correction[] = JSON.parse(readFileSync(recorded('corrected.json'), 'utf8'));
 
-/** @throws Error with the first difference that no correction explains */
+/** Throws the first difference unless a correction allows it. */
 export function expectRecorded(where: string, actual: unknown, expected: unknown): void {
   const found = differenceOf(actual, expected);
   if (found !== undefined) expectCorrected(where, found);

@@ -13,14 +13,14 @@ export interface Installed {
   /** Programs that are run here import this version's `quorate`. */
   readonly directory: string;
   readonly packageDirectory: string;
-  /** The command `quorate`. */
+  /** The command line that runs `quorate`. */
   readonly command: readonly string[];
 }
 
 export interface Versions extends Readonly<Record<Version, Installed>> {
-  /** The one installed as `old`. */
+  /** The release installed as `old`. */
   readonly release: Release;
-  /** Where the checks of this release may write. */
+  /** The working directory for this release's checks. */
   readonly work: string;
   readonly methods: OldMethods;
 }
@@ -39,7 +39,7 @@ export async function installRelease(parent: string, release: Release, checkout:
   return { release, work, old, new: checkout, methods: new OldMethods(path.join(old.packageDirectory, 'proto')) };
 }
 
-/** Packed and unpacked, with nothing but the packages that it names. */
+/** Packs and unpacks this checkout, with only its declared dependencies and the compiler available. */
 export async function installCheckout(parent: string): Promise<Installed> {
   const directory = path.join(parent, 'new');
   const { dependencies }: { dependencies: Record<string, string> } = JSON.parse(

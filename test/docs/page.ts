@@ -1,4 +1,4 @@
-/** The code that a page shows. */
+/** Extracts code blocks from documentation pages. */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -8,12 +8,12 @@ export const root = fileURLToPath(new URL('../..', import.meta.url));
 export class Page {
   readonly text: string;
 
-  /** @param file from the root of the project */
+  /** @param file the path relative to the project root */
   constructor(readonly file: string) {
     this.text = readFileSync(path.join(root, file), 'utf8');
   }
 
-  /** Without folder and ending. */
+  /** The file name without its directory and extension. */
   get name(): string {
     return path.basename(this.file, '.md');
   }
@@ -36,7 +36,7 @@ export class Page {
     return ['README.md', ...names.map((name) => `docs/${name}`)].map((file) => new Page(file));
   }
 
-  /** The code blocks of a language: all, or those between a heading and the next one. */
+  /** Returns the code blocks in a language, optionally only those between `heading` and the next heading. */
   blocks(language: string, heading?: string): string[] {
     const text =
       heading === undefined ? this.text : this.text.split(/^##+ /m).find((part) => part.startsWith(`${heading}\n`));

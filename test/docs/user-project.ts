@@ -1,4 +1,4 @@
-/** A directory as users of the package have it, with programs in TypeScript. */
+/** A temporary TypeScript project that depends on the package, like a user's project. */
 import { execFile } from 'node:child_process';
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -8,7 +8,7 @@ import { root } from './page.js';
 
 const execute = promisify(execFile);
 
-/** What programs import, beside the package itself. */
+/** The other packages that the example programs import. */
 const packages = ['@grpc/grpc-js', '@types/node', 'zod'];
 
 export class UserProject {
@@ -33,7 +33,7 @@ export class UserProject {
     return new UserProject(directory);
   }
 
-  /** @param programs code by name */
+  /** @param programs the source code by program name */
   async compile(programs: ReadonlyMap<string, string>): Promise<void> {
     for (const [name, code] of programs) await writeFile(path.join(this.directory, `${name}.ts`), code);
     const compiler = path.join(root, 'node_modules/typescript/bin/tsc');
@@ -44,7 +44,7 @@ export class UserProject {
     }
   }
 
-  /** What the program prints. Fails when it does. */
+  /** Runs a program and returns its output. Rejects if the program fails. */
   run(name: string): Promise<{ stdout: string; stderr: string }> {
     return execute(process.execPath, [`${name}.js`], { cwd: this.directory, timeout: 60_000 });
   }

@@ -1,4 +1,4 @@
-/** The example of a fetch() that finds its instances by the name of the service. */
+/** Tests the example of fetch() with service discovery. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -52,14 +52,14 @@ function stop(server: Server | undefined): void {
   server?.closeAllConnections();
 }
 
-test('asks the instances in turn, and the next one when one is gone', async () => {
+test('rotates through the instances and fails over when one is down', async () => {
   const answer = async () => (await fetchFrom(services, 'web', '/')).text();
   expect([await answer(), await answer(), await answer()].sort()).toEqual(['from 0', 'from 1', 'from 2']);
   stop(servers[1]);
   for (let i = 0; i < 10; i++) expect(['from 0', 'from 2']).toContain(await answer());
   stop(servers[0]);
   for (let i = 0; i < 10; i++) expect(await answer()).toBe('from 2');
-  // A picker that has not heard of it; a request that was never sent to the one that is gone may be sent to another.
+  // A new picker does not know about the dead instances. Even a POST may be retried if its connection was refused.
   const fresh = new ServicePicker(cluster.client().registry, { namespace: 'prod', policy: 'round_robin' });
   for (let i = 0; i < 5; i++) {
     const response = await fetchFrom(fresh, 'web', '/', { method: 'POST' });
@@ -70,7 +70,7 @@ test('asks the instances in turn, and the next one when one is gone', async () =
   await expect(answer()).rejects.toThrow('fetch failed');
 });
 
-test('repeats what may be repeated when an instance is not able to answer, and nothing else', async () => {
+test('retries only idempotent requests after a 503', async () => {
   const overloaded = servers[0];
   overloaded?.removeAllListeners('request');
   overloaded?.on('request', (_request, response) => {

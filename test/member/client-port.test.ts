@@ -22,8 +22,8 @@ afterEach(() => api.stop());
 
 const document = { namespace: 'prod', key: 'a' };
 
-describe('the port', () => {
-  test('that is taken is one sentence with the address, and exit code PORT', async () => {
+describe('the client port', () => {
+  test('fails with the address and exit code PORT if it is in use', async () => {
     const other = createServer().listen(0, '127.0.0.1');
     await once(other, 'listening');
     try {
@@ -43,8 +43,8 @@ describe('the port', () => {
     }
   });
 
-  test('of a host that is not of this machine is one sentence too', async () => {
-    // RFC 5737: an address for documentation, of no machine.
+  test('fails with a clear error if its address is not local', async () => {
+    // A documentation address (RFC 5737), which no host has.
     const server = apiServer(api.replica, { address: '192.0.2.1:7101', log });
     await expect(server.start()).rejects.toThrow(/^cannot listen on the client address 192\.0\.2\.1:7101: /);
   });
@@ -54,7 +54,7 @@ describe('the port', () => {
     ['HTTP/1.1', Buffer.from('GET / HTTP/1.1\r\nhost: x\r\n\r\n')],
     ['a good preface and then garbage', Buffer.from(`PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n${'\xff'.repeat(500)}`, 'latin1')],
     ['nothing', Buffer.alloc(0)],
-  ])('survives %s, and others are served meanwhile', async (_what, garbage) => {
+  ])('survives %s and keeps serving other clients', async (_what, garbage) => {
     const socket = connectTcp(api.server.port, '127.0.0.1');
     socket.on('error', () => {});
     await once(socket, 'connect');
@@ -81,7 +81,7 @@ describe('the port', () => {
   });
 });
 
-/** Passes on what clients send in pieces of so many bytes, each in a packet of its own. */
+/** A proxy that forwards client data in packets of `size` bytes. */
 function slowProxy(port: number, size: number): Server {
   return createServer({ noDelay: true }, (client) => {
     const upstream = connectTcp({ port, host: '127.0.0.1', noDelay: true });
@@ -102,13 +102,13 @@ function slowProxy(port: number, size: number): Server {
 }
 
 describe('gRPC and HTTP/1.1', () => {
-  test('are served on one port, to the same key space', async () => {
+  test('share one port and one key space', async () => {
     await api.client.call(kvService.put, { key: Buffer.from('a'), value: Buffer.from('1') });
     const { text } = await post(api.server.port, '/v3/kv/range', '{"key":"YQ=="}');
     expect(JSON.parse(text)).toMatchObject({ kvs: [{ key: 'YQ==', value: 'MQ==' }] });
   });
 
-  test.each([1, 7])('are told apart when their bytes come in packets of %i', async (size) => {
+  test.each([1, 7])('are distinguished when they arrive in packets of %i bytes', async (size) => {
     const proxy = slowProxy(api.server.port, size);
     await once(proxy, 'listening');
     const { port } = proxy.address() as AddressInfo;
@@ -125,7 +125,7 @@ describe('gRPC and HTTP/1.1', () => {
 });
 
 describe('a call', () => {
-  test('with bytes that are no such message is INVALID_FIELD', async () => {
+  test('with an undecodable message fails with INVALID_FIELD', async () => {
     const { path } = configService.put;
     for (const bytes of [Buffer.from([0xff, 0xff]), Buffer.from([0x0a, 0x7f]), Buffer.alloc(64, 0x0f)]) {
       const failed: unknown = await api.client.send(path, bytes).catch((error: unknown) => error);
@@ -134,19 +134,19 @@ describe('a call', () => {
     expect(errors).toEqual([]);
   });
 
-  test('with a 64-bit number beyond what is exact is INVALID_FIELD', async () => {
+  test('with a 64-bit number beyond the safe integer range fails with INVALID_FIELD', async () => {
     const huge = Buffer.concat([PutConfigRequest.encode(document), Buffer.from([0x28, ...Array(8).fill(0xff), 0x7f])]);
     const failed: unknown = await api.client.send(configService.put.path, huge).catch((error: unknown) => error);
     expect(failed).toMatchObject({ code: Code.INVALID_ARGUMENT, reason: 'INVALID_FIELD' });
   });
 
-  test('with fields that a newer client knows is served', async () => {
+  test('with unknown fields from a newer client succeeds', async () => {
     const newer = Buffer.concat([PutConfigRequest.encode(document), Buffer.from([0xf8, 0x07, 1])]);
     await api.client.send(configService.put.path, newer);
     expect((await api.client.call(configService.get, document)).document?.version).toBe(1);
   });
 
-  test('over the message limit is RESOURCE_EXHAUSTED, and disturbs nobody', async () => {
+  test('over the message size limit fails with RESOURCE_EXHAUSTED without affecting others', async () => {
     const value = Buffer.alloc(limits.clientMessageBytes + 1);
     const [failed] = await Promise.all([
       api.client.failure(configService.put, { ...document, value }),
@@ -156,12 +156,12 @@ describe('a call', () => {
     expect(api.replica.submitted).toHaveLength(1);
   });
 
-  test('of an unknown method is UNIMPLEMENTED', async () => {
+  test('to an unknown method fails with UNIMPLEMENTED', async () => {
     const failed: unknown = await api.client.send('/quorate.v1.ConfigService/Nope', Buffer.alloc(0)).catch((e) => e);
     expect(failed).toMatchObject({ code: Code.UNIMPLEMENTED });
   });
 
-  test('that meets a bug is INTERNAL, is logged, and the process goes on', async () => {
+  test('that hits a bug fails with INTERNAL and is logged, and the member keeps running', async () => {
     const { machine } = api.replica;
     vi.spyOn(machine, 'config').mockImplementationOnce(() => {
       throw new TypeError('a slip');
@@ -180,7 +180,7 @@ describe('a call', () => {
     await api.client.call(configService.put, document);
   });
 
-  test('that meets a broken disk reports it and tells the caller to go elsewhere', async () => {
+  test('that hits corrupt data reports a fatal error and fails with MEMBER_STOPPING', async () => {
     const fatal: FatalError[] = [];
     const server = apiServer(api.replica, {
       address: '127.0.0.1:0',
@@ -222,14 +222,14 @@ describe('without a quorum', () => {
           read: { consistency: 1, minRevision: 1_000 },
         }),
     ],
-  ])('%s waits until shortly before its deadline, then UNAVAILABLE NO_QUORUM', async (_what, call) => {
+  ])('%s fails with NO_QUORUM shortly before its deadline', async (_what, call) => {
     const started = performance.now();
     expect(await call()).toMatchObject({ code: Code.UNAVAILABLE, reason: 'NO_QUORUM' });
-    // 100 ms is the margin.
+    // The member responds 100 ms before the deadline.
     expect(performance.now() - started).toBeGreaterThan(850);
   });
 
-  test('a serializable read is answered', async () => {
+  test('a serializable read succeeds', async () => {
     api.replica.apply({
       kind: 'configPublish',
       changes: [{ ...document, content: { value: Buffer.from('x'), contentType: '', sha256: '' }, ifVersion: 0 }],
@@ -242,14 +242,14 @@ describe('without a quorum', () => {
     expect(found?.value.toString()).toBe('x');
   });
 
-  test('a call that waits is answered when the quorum is back', async () => {
+  test('a pending write succeeds when the quorum returns', async () => {
     const write = api.client.call(configService.put, document, { deadline: Date.now() + 10_000 });
     await until('the write waits', () => api.replica.waiting === 1);
     api.replica.quorum = true;
     expect((await write).version).toBe(1);
   });
 
-  test('a caller that cancels is forgotten', async () => {
+  test('a canceled request stops waiting', async () => {
     let cancel: () => void = () => {};
     const bytes = PutConfigRequest.encode(document);
     const write = api.client.send(configService.put.path, bytes, {}, (given) => {
@@ -273,10 +273,10 @@ test('a serializable read with min_revision waits until the member has reached i
 });
 
 describe('stop', () => {
-  /** Whoever waits for the end of the grace fails. */
+  /** A grace period so long that a test times out if stop() waits for it. */
   const aeon = 3_600_000;
 
-  test('lets a running call finish', async () => {
+  test('lets an in-flight call finish', async () => {
     api.replica.quorum = false;
     const write = api.client.call(configService.put, document);
     await until('the write waits', () => api.replica.waiting === 1);
@@ -286,7 +286,7 @@ describe('stop', () => {
     await stopped;
   });
 
-  test('ends running calls with MEMBER_STOPPING at the end of the grace', async () => {
+  test('fails in-flight calls with MEMBER_STOPPING when the grace period ends', async () => {
     api.replica.quorum = false;
     const write = api.client.failure(configService.put, document);
     await until('the write waits', () => api.replica.waiting === 1);
@@ -295,7 +295,7 @@ describe('stop', () => {
     expect(api.replica.waiting).toBe(0);
   });
 
-  test('ends open streams with MEMBER_STOPPING at once, though calls still run', async () => {
+  test('ends open streams with MEMBER_STOPPING immediately, even with calls in flight', async () => {
     const watch = collect(api.client.serverStream(configService.watch, { namespace: 'prod' }));
     await until('the watch is open', () => api.replica.hub.size === 1);
     api.replica.quorum = false;
@@ -313,7 +313,7 @@ describe('stop', () => {
     await stopped;
   });
 
-  test('refuses new calls', async () => {
+  test('rejects new calls', async () => {
     api.replica.quorum = false;
     const write = api.client.call(configService.put, document);
     await until('the write waits', () => api.replica.waiting === 1);
@@ -324,18 +324,18 @@ describe('stop', () => {
     await stopped;
   });
 
-  test('is not held up by clients that keep their connection, or say nothing', async () => {
+  test('does not wait for idle or silent connections', async () => {
     const silent: Socket = connectTcp(api.server.port, '127.0.0.1');
     silent.on('error', () => {});
     await once(silent, 'connect');
     await api.client.call(configService.put, document);
-    // By fetch, which keeps its connection.
+    // This request uses fetch, which keeps its connection alive.
     await post(api.server.port, '/v3/kv/put', '{"key":"YQ=="}');
     await api.server.stop(aeon);
     silent.destroy();
   });
 
-  test('lets a running call over HTTP/1.1 finish, and then cuts its connection', async () => {
+  test('lets an in-flight HTTP/1.1 request finish and then closes its connection', async () => {
     api.replica.quorum = false;
     const write = post(api.server.port, '/v3/kv/put', '{"key":"YQ=="}');
     await until('the write waits', () => api.replica.waiting === 1);
@@ -345,7 +345,7 @@ describe('stop', () => {
     await stopped;
   });
 
-  test('ends running calls over HTTP/1.1 at the end of the grace, and their streams at once', async () => {
+  test('ends HTTP/1.1 streams immediately and other requests when the grace period ends', async () => {
     const watch = new HttpStream(api.server.port, '/v3/watch').end('{"create_request":{"key":"YQ=="}}');
     await watch.chunk(0);
     api.replica.quorum = false;
@@ -359,7 +359,7 @@ describe('stop', () => {
     await stopped;
   });
 
-  test('twice is once, and before start it is nothing', async () => {
+  test('is idempotent, and a no-op before start', async () => {
     const never = apiServer(api.replica, { address: '127.0.0.1:0', log });
     await never.stop(1_000);
     await Promise.all([api.server.stop(10), api.server.stop(10)]);

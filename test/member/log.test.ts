@@ -21,9 +21,9 @@ describe('createLog', () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  /** What is in the file right after close, as at a fatal exit. */
+  /** Returns the file's contents right after close(), as at a fatal exit. */
   async function written(options: Partial<LogOptions>, write = writeSamples): Promise<string> {
-    // The log closes it.
+    // The log closes this descriptor.
     const fd = openSync(path.join(directory, 'log'), 'w');
     const log = createLog({ level: 'info', format: 'auto', name: 'n1', fd, ...options });
     write(log);
@@ -31,7 +31,7 @@ describe('createLog', () => {
     return readFileSync(path.join(directory, 'log'), 'utf8');
   }
 
-  it('writes one JSON object a line when the output is no terminal', async () => {
+  it('writes one JSON object per line if the output is not a terminal', async () => {
     const lines = (await written({}))
       .trimEnd()
       .split('\n')
@@ -43,12 +43,12 @@ describe('createLog', () => {
     ]);
   });
 
-  it('writes text for people on demand', async () => {
+  it('writes human-readable text in the pretty format', async () => {
     const [first] = (await written({ format: 'pretty' })).split('\n');
     expect(first).toMatch(/^\[\d\d:\d\d:\d\d\.\d{3}\] INFO: became leader \{"term":3\}$/);
   });
 
-  it('escapes control characters in both formats, and keeps JSON equal', async () => {
+  it('escapes control characters in both formats without changing JSON values', async () => {
     const text = 'a\u001b[2J\u009b\r\u202e\nforged';
     const write = (log: Log) => log.warn({ [text]: text, list: [text], error: new Error(text) }, text);
     const [json, pretty] = [await written({}, write), await written({ format: 'pretty' }, write)];
@@ -57,7 +57,7 @@ describe('createLog', () => {
     expect(json + pretty).not.toMatch(/[^\P{Cc}\n]|\u202e|^forged/mu);
   });
 
-  it('leaves out lines below the level, and brings out those at it', async () => {
+  it('writes only lines at or above the log level', async () => {
     expect(await written({})).not.toContain('too fine');
     expect(await written({ level: 'debug' })).toContain('too fine');
   });

@@ -5,7 +5,7 @@ import { freePorts } from '../support/ports.js';
 let api: Api;
 afterEach(() => api.stop());
 
-test('a port for probes tells how the member is, and nothing else', async () => {
+test('the probe port serves only health probes and metrics', async () => {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   api = await startApi(undefined, { probes: address });
   const statusOf = async (path: string) => (await fetch(`http://${address}${path}`)).status;

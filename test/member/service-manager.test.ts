@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { notifyReady } from '../../src/member/service-manager.js';
 import { Warnings } from '../replica/transport/fixture.js';
 
-test('systemd is told if it waits, and the log says when that fails', async () => {
+test('notifies systemd if NOTIFY_SOCKET is set, and logs a failure', async () => {
   const PATH = await mkdtemp(path.join(tmpdir(), 'quorate-'));
   onTestFinished(() => rm(PATH, { recursive: true }));
   const NOTIFY_SOCKET = path.join(PATH, 'told');

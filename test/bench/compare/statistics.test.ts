@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { estimate, fewestSamples } from '../../../bench/compare/statistics.js';
 import { Dice } from '../../../bench/loads/dice.js';
 
-/** Normally distributed (Box and Muller), and now and then one that is five times as far out, as on a machine that does other things as well. */
+/** Returns normally distributed noise (Box-Muller) with occasional fivefold outliers, as on a busy host. */
 function noise(dice: Dice): number {
   const chance = () => (dice.below(1_000_000) + 0.5) / 1_000_000;
   const normal = Math.sqrt(-2 * Math.log(chance())) * Math.cos(2 * Math.PI * chance());
@@ -10,8 +10,8 @@ function noise(dice: Dice): number {
 }
 
 describe('the estimate', () => {
-  it('has the interval of the tables of the signed-rank test', () => {
-    // Critical values 0, 2, 3, 5 and 8 for 6 to 10 samples: so many means of two are left out at either end.
+  it('matches the tabulated intervals of the signed-rank test', () => {
+    // The critical values for 6 to 10 samples are 0, 2, 3, 5 and 8. That many pairwise means are dropped at each end.
     const ranges = [6, 7, 8, 9, 10].map((count) => {
       const { low, high } = estimate(Array.from({ length: count }, (_, n) => n));
       return [low, high];
@@ -25,18 +25,18 @@ describe('the estimate', () => {
     ]);
   });
 
-  it('has none with too few samples', () => {
+  it('has an unbounded interval with too few samples', () => {
     const few = estimate(Array.from({ length: fewestSamples - 1 }, (_, n) => n));
     expect(few).toEqual({ middle: 2, low: Number.NEGATIVE_INFINITY, high: Number.POSITIVE_INFINITY });
   });
 
-  it('is hardly moved by one wild sample', () => {
+  it('is robust against one outlier', () => {
     const calm = estimate([1, 2, 3, 4, 5, 6, 7, 8]);
     const wild = estimate([1, 2, 3, 4, 5, 6, 7, 8_000]);
     expect(wild.middle - calm.middle).toBeLessThan(1);
   });
 
-  it('holds the truth nineteen times in twenty, also when it ends as soon as the interval is narrow', () => {
+  it('covers the true value about 95% of the time, even with early stopping', () => {
     const dice = new Dice(1);
     const trials = 200;
     for (const spread of [0.3, 1, 3]) {

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Sample } from '../../../bench/compare/comparison.js';
 import { inTurns } from '../../../bench/compare/turns.js';
 
-it('lets the sides go first in turns, and gives each its own figure', async () => {
+it('alternates which side runs first and attributes each result correctly', async () => {
   const order: string[] = [];
   const samples: Sample[] = [];
   const measure = async (side: string) => ({ latencyMs: order.push(side) });

@@ -1,4 +1,4 @@
-/** The driver's connection against the HTTP/2 of Node, which is another implementation. */
+/** Tests the load driver's connection against Node's independent HTTP/2 implementation. */
 import { once } from 'node:events';
 import { createServer, type Http2Server, type Http2Session, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
@@ -70,7 +70,7 @@ afterEach(() => {
 });
 
 describe('Connection', () => {
-  it('makes calls and hands over their answers', async () => {
+  it('makes calls and delivers their responses', async () => {
     answer = (stream, request, path) => respond(stream, [request, prefixed(Buffer.from(path))], { 'grpc-status': '0' });
     for (const n of [1, 2, 3]) {
       const { messages, ended } = await call(`/service/${n % 2}`, `hello ${n}`);
@@ -79,7 +79,7 @@ describe('Connection', () => {
     }
   });
 
-  it('puts messages together that come in pieces', async () => {
+  it('reassembles fragmented messages', async () => {
     const large = 'x'.repeat(100_000);
     answer = (stream) => {
       const bytes = Buffer.concat([prefixed(Buffer.from(large)), prefixed(Buffer.from('end'))]);
@@ -91,7 +91,7 @@ describe('Connection', () => {
     expect(messages).toEqual([large, 'end']);
   });
 
-  it('tells the status and the text of what failed', async () => {
+  it('reports the status and message of a failed call', async () => {
     answer = (stream) =>
       stream.respond({ ...headers, 'grpc-status': '8', 'grpc-message': 'too%20much' }, { endStream: true });
     expect((await call('/service/refuses', '')).ended).toEqual({ status: 8, text: 'too much' });
@@ -99,7 +99,7 @@ describe('Connection', () => {
     expect((await call('/service/refuses', '')).ended).toEqual({ status: 3, text: 'bad {thing}' });
   });
 
-  it('calls a stream that was reset, or has no status, failed', async () => {
+  it('fails a stream that is reset or has no status', async () => {
     answer = (stream) => stream.close(7);
     expect((await call('/service/resets', '')).ended?.status).toBe(14);
     answer = (stream) => {
@@ -109,7 +109,7 @@ describe('Connection', () => {
     expect((await call('/service/forgets', '')).ended?.status).toBe(13);
   });
 
-  it('sends no more than the server takes, and all of it in the end', async () => {
+  it('respects flow control and eventually sends all data', async () => {
     const total = 200;
     const message = prefixed(Buffer.alloc(30_000, 'm'));
     let received = 0;
@@ -124,7 +124,7 @@ describe('Connection', () => {
     expect(connection.open).toBe(0);
   });
 
-  it('has streams that go on, to which the server answers meanwhile', async () => {
+  it('supports bidirectional streams', async () => {
     server.removeAllListeners('stream');
     server.on('stream', (stream) => {
       stream.respond(headers, { waitForTrailers: true });
@@ -143,7 +143,7 @@ describe('Connection', () => {
     expect(seen).toEqual({ messages: ['one', 'two', 'three'], ended: { status: 0, text: '' } });
   });
 
-  it('ends all calls when the connection breaks, and every later one', async () => {
+  it('fails current and later calls when the connection breaks', async () => {
     answer = () => {
       for (const session of sessions) session.destroy();
     };
@@ -152,7 +152,7 @@ describe('Connection', () => {
     expect((await call('/service/dies', '')).ended?.status).toBe(14);
   });
 
-  it('says so when nobody accepts', async () => {
+  it('fails to open if the connection is refused', async () => {
     await expect(Connection.open('127.0.0.1:1')).rejects.toThrow('ECONNREFUSED');
   });
 });

@@ -1,12 +1,12 @@
-/** Header compression (RFC 7541), by the examples of its appendix C. */
+/** Tests header compression with the examples in RFC 7541, appendix C. */
 import { describe, expect, it } from 'vitest';
 import { HeaderReader, HeaderWriter } from '../../../bench/driver/hpack.js';
 import { huffmanText } from '../../../bench/driver/huffman.js';
 
 const hex = (text: string): Buffer => Buffer.from(text.replaceAll(' ', ''), 'hex');
 
-describe('header blocks that are read', () => {
-  it('are literals and indexes, with and without a table (C.2)', () => {
+describe('HeaderReader', () => {
+  it('decodes literal and indexed fields (C.2)', () => {
     const block = hex('400a 6375 7374 6f6d 2d6b 6579 0d63 7573 746f 6d2d 6865 6164 6572');
     expect(new HeaderReader().read(block)).toEqual([['custom-key', 'custom-header']]);
     expect(new HeaderReader().read(hex('040c 2f73 616d 706c 652f 7061 7468'))).toEqual([[':path', '/sample/path']]);
@@ -16,7 +16,7 @@ describe('header blocks that are read', () => {
     expect(new HeaderReader().read(hex('82'))).toEqual([[':method', 'GET']]);
   });
 
-  it('refer to what came before, Huffman-coded, on the same connection (C.4)', () => {
+  it('decodes Huffman-coded blocks that refer to earlier ones (C.4)', () => {
     const reader = new HeaderReader();
     const common = [
       [':method', 'GET'],
@@ -35,7 +35,7 @@ describe('header blocks that are read', () => {
     ]);
   });
 
-  it('push old headers out of a table that is full (C.6, a table of 256 bytes)', () => {
+  it('evicts old headers from a full table (C.6, 256 bytes)', () => {
     const reader = new HeaderReader();
     reader.read(hex('3fe101'));
     reader.read(
@@ -43,7 +43,7 @@ describe('header blocks that are read', () => {
         '4882 6402 5885 aec3 771a 4b61 96d0 7abe 9410 54d4 44a8 2005 9504 0b81 66e0 82a6 2d1b ff6e 919d 29ad 1718 63c7 8f0b 97c8 e9ae 82ae 43d3',
       ),
     );
-    // ':status 302' is what leaves when ':status 307' comes.
+    // Adding ':status 307' evicts ':status 302'.
     const second = reader.read(hex('4883 640e ffc1 c0bf'));
     expect(second.map(([, value]) => value)).toEqual([
       '307',
@@ -54,7 +54,7 @@ describe('header blocks that are read', () => {
     expect(() => reader.read(hex('c2'))).toThrow('index');
   });
 
-  it('count up a generation with every change of the table', () => {
+  it('increments its generation when the table changes', () => {
     const reader = new HeaderReader();
     reader.read(hex('82'));
     expect(reader.generation).toBe(0);
@@ -64,14 +64,14 @@ describe('header blocks that are read', () => {
 });
 
 describe('Huffman-coded text', () => {
-  it('is refused when it ends in the middle of a code', () => {
+  it('is rejected if it ends in the middle of a code', () => {
     expect(huffmanText(hex('a8eb 1064 9cbf'))).toBe('no-cache');
     expect(() => huffmanText(hex('a8eb 1064 9c'))).toThrow('Huffman');
   });
 });
 
-describe('header blocks that are written', () => {
-  it('mean the same to a reader, whichever call comes after which', () => {
+describe('HeaderWriter', () => {
+  it('round-trips headers for any order of calls', () => {
     const writer = new HeaderWriter('127.0.0.1:2379');
     const reader = new HeaderReader();
     for (const path of ['/a', '/a', '/b', '/a', '/b', '/c', '/a']) {
@@ -83,7 +83,7 @@ describe('header blocks that are written', () => {
     }
   });
 
-  it('are one byte a header when nothing is new', () => {
+  it('encodes a repeated header in one byte', () => {
     const writer = new HeaderWriter('x');
     writer.block('/a');
     expect(writer.block('/a')).toHaveLength(7);

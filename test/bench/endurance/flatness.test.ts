@@ -16,7 +16,7 @@ describe('the trends of a long run', () => {
     ['p99', 20],
     ['p50', 20],
     ['perSecond', -5],
-  ] as const)('are not flat when %s goes on changing', (what, percent) => {
+  ] as const)('are not flat if %s keeps changing', (what, percent) => {
     const samples = Array.from({ length: 30 }, (_, n) => ({
       ...steady,
       [what]: steady[what] * (1 + (n * percent) / 100),
@@ -28,7 +28,7 @@ describe('the trends of a long run', () => {
     ).toEqual([what]);
   });
 
-  it('cannot be told from little', () => {
+  it('require enough samples', () => {
     expect(() => trendsOf([steady, steady])).toThrow('too few');
   });
 });

@@ -1,4 +1,4 @@
-/** The checks of answers: what is right passes, and nothing else does. */
+/** The benchmark's response checks must accept correct responses and reject all others. */
 import { describe, expect, it } from 'vitest';
 import { Pairs } from '../../../bench/loads/requests.js';
 import { kvService } from '../../../src/wire/proto/gen/etcd.js';
@@ -13,7 +13,7 @@ const header = {
 const [first, second] = pairs.all;
 if (!first || !second) throw new Error('there are no keys');
 
-/** Encodes an answer with bytes around it, as it lies in what was read. */
+/** Embeds a response in surrounding bytes, as in a read buffer. */
 function lying(answer: Buffer): [bytes: Buffer, start: number, end: number] {
   return [Buffer.concat([Buffer.from('before'), answer, Buffer.from('after')]), 6, 6 + answer.length];
 }
@@ -29,20 +29,20 @@ const rangeOf = (kvs: readonly Kv[], revision = 70_000) => ({
 const rangeAnswer = (kvs: readonly Kv[], revision?: number) =>
   lying(kvService.range.response.encode(rangeOf(kvs, revision)));
 
-describe('an answer to a put', () => {
+describe('a put response', () => {
   const [put] = pairs.puts();
-  it('has a revision that nobody was told of before', () => {
+  it('must have a revision higher than any acknowledged before', () => {
     expect(put?.check(...putAnswer(70_000), 69_999)).toBe(70_000);
     expect(() => put?.check(...putAnswer(70_000), 70_000)).toThrow('revision 70000');
     expect(() => put?.check(...lying(Buffer.alloc(0)), 0)).toThrow('header');
   });
 });
 
-describe('an answer to a get', () => {
+describe('a get response', () => {
   const [get] = pairs.gets(false);
   const [serializable] = pairs.gets(true);
 
-  it('has the key and its value', () => {
+  it('must have the key and its value', () => {
     expect(get?.check(...rangeAnswer([first]), 70_000)).toBe(70_000);
     expect(() => get?.check(...rangeAnswer([second]), 0)).toThrow('bench/00000000');
     expect(() => get?.check(...rangeAnswer([{ key: first.key, value: second.value }]), 0)).toThrow('bench/00000000');
@@ -51,12 +51,12 @@ describe('an answer to a get', () => {
     expect(() => get?.check(...rangeAnswer([first, second]), 0)).toThrow('more keys');
   });
 
-  it('is not older than what was acknowledged before, unless it may be', () => {
+  it('must not be stale unless the read is serializable', () => {
     expect(() => get?.check(...rangeAnswer([first]), 70_001)).toThrow('revision 70000');
     expect(serializable?.check(...rangeAnswer([first]), 70_001)).toBe(70_000);
   });
 
-  it('of many keys has all of them in order', () => {
+  it('for a range must have all keys in order', () => {
     const [range] = pairs.ranges(100);
     const hundred = pairs.all.slice(0, 100);
     expect(range?.check(...rangeAnswer(hundred), 0)).toBe(70_000);
@@ -65,14 +65,14 @@ describe('an answer to a get', () => {
   });
 });
 
-describe('an answer to a txn', () => {
+describe('a txn response', () => {
   const [txn] = pairs.txns();
   const answer = (succeeded: boolean, responses: readonly object[]) =>
     lying(kvService.txn.response.encode({ header, succeeded, responses: [...responses] }));
   const put = { response_put: { header: { revision: 70_000 } } };
   const get = { response_range: rangeOf([first]) };
 
-  it('succeeded, with a put and the value that was put', () => {
+  it('must succeed with a put and the value that was put', () => {
     expect(txn?.check(...answer(true, [put, get]), 69_999)).toBe(70_000);
     expect(() => txn?.check(...answer(true, [put, get]), 70_000)).toThrow('revision');
     expect(() => txn?.check(...answer(false, []), 0)).toThrow('succeeded false');

@@ -9,7 +9,10 @@ const frame = (functionName: string, file = '', lineNumber = -1) => ({
   lineNumber,
 });
 
-/** root → turn → apply → apply (recursion), turn → node_modules' get, and the rest of the time. Each sample took a millisecond. */
+/**
+ * The call tree is root → turn → apply → apply (recursive) and turn → get (in node_modules), plus idle and GC time.
+ * Each sample is 1 ms.
+ */
 const profile: CpuProfile = {
   nodes: [
     { id: 1, callFrame: frame('(root)'), children: [2, 6, 7] },
@@ -29,19 +32,19 @@ describe('the summary of a profile', () => {
   const summary = summarize(profile);
   const find = (name: string) => summary.functions.find((one) => one.name === name);
 
-  it('has the time of each function, alone and with what it calls, recursion once', () => {
+  it('has self and total time per function, counting recursion once', () => {
     expect(find('turn dist/replica/replica.js:10')).toMatchObject({ self: 1, total: 5 });
     expect(find('apply dist/machine/machine.js:20')).toMatchObject({ self: 2, total: 2 });
     expect(find('get sorted-btree/b+tree.js:5')).toMatchObject({ self: 1, total: 2 });
     expect(find('(native) called by get sorted-btree/b+tree.js:5')).toMatchObject({ self: 1, total: 1 });
   });
 
-  it('has the time of files, of garbage and of nothing', () => {
+  it('has per-file, GC and idle time', () => {
     expect(summary.files.get('dist/machine/machine.js')).toBe(2);
     expect(summary).toMatchObject({ whole: 10, idle: 4, garbage: 1 });
   });
 
-  it('is told with shares of the busy time', () => {
+  it('is reported as percentages of the busy time', () => {
     const text = report(summary, 2);
     expect(text).toContain(' 33.3 %       2 ms  apply dist/machine/machine.js:20');
     expect(text).toContain('busy 6 ms of 10 ms: 60.0 %; idle 40.0 %; garbage 16.7 % of the busy time');

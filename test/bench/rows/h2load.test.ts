@@ -6,12 +6,12 @@ requests: 60000 total, 60000 started, 60000 done, ${succeeded} succeeded, 0 fail
 status codes: 60000 2xx, 0 3xx, 0 4xx, 0 5xx`;
 
 describe('the output of h2load', () => {
-  it('tells how long it took and how many calls succeeded', () => {
+  it('yields the duration and the number of successful calls', () => {
     expect(parseH2load(output('4.30s', 60_000))).toEqual({ seconds: 4.3, succeeded: 60_000 });
     expect(parseH2load(output('430ms', 12)).seconds).toBeCloseTo(0.43);
   });
 
-  it('is not taken for anything when it is something else', () => {
+  it('is rejected if it is not a result', () => {
     expect(() => parseH2load('could not connect')).toThrow('could not connect');
   });
 });

@@ -1,23 +1,26 @@
-/** A command line, and what programs read of its output. */
+/** A CLI command line, and the part of its output that scripts may rely on. */
 export interface CommandLine {
   readonly line: string;
   /** Standard input. */
   readonly input?: string;
   readonly env?: Readonly<Record<string, string>>;
-  /** Unless told: JSON of lines with --json; of others, which are for people, only whether there is some. */
+  /**
+   * How to compare the output. By default, --json output is compared as JSON, and other output only by whether it is
+   * empty.
+   */
   readonly reads?: 'bytes' | 'words' | 'completions' | 'nothing';
-  /** Only so many of each line. */
+  /** Compare only this many words of each line. */
   readonly words?: number;
-  /** Only such lines. */
+  /** Compare only the lines that match. */
   readonly only?: RegExp;
-  /** The command goes on by itself: it gets SIGINT after so many lines. */
+  /** For a long-running command: send SIGINT after this many lines. */
   readonly stopAfter?: number;
-  /** Played once it has told this, or else its first line. */
+  /** Commands to run once the output matches `ready`, or else after the first line. */
   readonly meanwhile?: readonly (string | CommandLine)[];
   readonly ready?: RegExp;
 }
 
-/** The words of a line; 'quoted' ones may have spaces. */
+/** Splits a command line into words. Single-quoted words may contain spaces. */
 export function wordsOf(line: string): string[] {
   return (line.match(/'[^']*'|\S+/g) ?? []).map((word) => word.replace(/^'(.*)'$/, '$1'));
 }

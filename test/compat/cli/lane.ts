@@ -1,4 +1,4 @@
-/** Plays command lines one after the other, in a folder of their own. */
+/** Runs a lane, which is a sequence of command lines with its own directory. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { eventually, messageOf } from '../checks.js';
@@ -6,13 +6,16 @@ import { collect, hasEnded, launch, type Ran, run, stop } from '../processes.js'
 import { type CommandLine, wordsOf } from './command-line.js';
 import { promisedOutput } from './output.js';
 
-/** The exit code for a cluster that does not answer: a matter of the machine, unless nobody is asked. */
+/**
+ * The exit code for an unavailable cluster. It is retried, because a busy host can cause it, unless the command targets
+ * the unused port.
+ */
 const unavailable = 5;
 const attempts = 4;
-/** Nobody listens there. */
+/** A port on which nothing listens. */
 const nobody = '23999';
 
-/** A program that quorate runs: it tells its surroundings and ends with the code that it was told. */
+/** A program for `quorate run` that prints its environment and exits with the given code. */
 const serverProgram = `import { createServer } from 'node:net';
 const { PORT, QUORATE_ENDPOINTS, QUORATE_INSTANCE } = process.env;
 const server = createServer((socket) => socket.end());
@@ -22,9 +25,9 @@ server.listen(Number(PORT), '127.0.0.1', () => setTimeout(() => { console.log(QU
 export interface Played {
   readonly line: string;
   readonly code: number | null;
-  /** What is promised of the output. */
+  /** The part of the output that is covered by the compatibility policy. */
   readonly output: unknown;
-  /** The end of what it said, for those who read of a failure. */
+  /** The end of the output, for failure reports. */
   readonly said: string;
 }
 
@@ -35,11 +38,11 @@ export class Lane {
     private readonly command: readonly string[],
     private readonly directory: string,
     private readonly cwd: string,
-    /** What words of the lines stand for. */
+    /** The addresses that replace placeholder words in the command lines. */
     private readonly addresses: Readonly<Record<string, string>>,
   ) {}
 
-  /** @param port for the small cluster whose settings lie in the folder */
+  /** @param port the client port of the single-member cluster configured in the lane's directory */
   static prepare(
     command: readonly string[],
     directory: string,
@@ -58,12 +61,12 @@ export class Lane {
       'server.mjs': serverProgram,
     };
     for (const [name, text] of Object.entries(files)) writeFileSync(path.join(directory, name), text);
-    // Only those about snapshots look for a settings file where they are.
+    // Only the snapshot lane runs in a directory with a settings file.
     const cwd = path.basename(directory) === 'snapshot' ? directory : elsewhere;
     return new Lane(command, directory, cwd, addresses);
   }
 
-  /** @param atOnce so many lines beside each other */
+  /** @param atOnce the number of lines to run concurrently */
   async play(lines: readonly (string | CommandLine)[], atOnce: number): Promise<void> {
     const left = [...lines];
     const worker = async () => {
@@ -106,7 +109,7 @@ export class Lane {
     return run(command, { cwd: this.cwd, env, input: line.input ?? '' });
   }
 
-  /** For commands that go on until they are stopped. */
+  /** Runs a command that continues until it is stopped. */
   private async follow(line: CommandLine): Promise<Ran> {
     const { stopAfter = 0, only = /^/, ready, meanwhile = [] } = line;
     const { command, env } = this.commandOf(line);
@@ -121,7 +124,7 @@ export class Lane {
     const begun = () => (ready ? ready.test(output() + errors()) : whole().length > 0);
     let late = '';
     try {
-      await eventually('it says something', () => hasEnded(child) || begun());
+      await eventually('the command prints something', () => hasEnded(child) || begun());
       for (const each of meanwhile) await this.step(each);
       await eventually(`it prints ${stopAfter} lines`, () => hasEnded(child) || whole().length >= stopAfter);
     } catch (error) {

@@ -1,11 +1,13 @@
 /**
- * Command lines of c747e0b: every command, argument, flag, environment variable and exit code. Words are parted by spaces, 'quoted' ones may have some.
+ * Command lines for version 0.1.0, covering every command, argument, flag, environment variable and exit code. Words
+ * are separated by spaces unless single-quoted.
  *
- * E stands for the endpoints, F2 for the member of a second cluster, D for a folder of the lane's own, with cluster.yml of a small cluster.
+ * E stands for the endpoints, F2 for the member of a second cluster, and D for the lane's directory, which has the
+ * cluster.yml of a single-member cluster.
  */
 import type { CommandLine } from './command-line.js';
 
-/** Lanes are played beside each other, the lines of each one after the other (those of `general` are not). */
+/** Lanes run concurrently. The lines within a lane run in order, except in `general`. */
 export const lanes: Readonly<Record<string, readonly (string | CommandLine)[]>> = {
   general: [
     { line: '--version', reads: 'words' },

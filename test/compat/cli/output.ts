@@ -1,4 +1,4 @@
-/** What of an output is promised, in the form in which it was recorded. */
+/** Extracts the part of an output that must stay compatible, in the recorded format. */
 import type { CommandLine } from './command-line.js';
 
 export function promisedOutput(output: string, command: CommandLine, directory: string): unknown {
@@ -26,12 +26,12 @@ function linesOf(text: string): string[] {
   return text.trim().split('\n');
 }
 
-/** Numbers, dates, times and versions are another time others. */
+/** Replaces numbers, dates, times and versions, which differ between runs. */
 function withoutChance(word: string): string | 0 {
   return /^\d+$|^\d{4}-\d\d-\d\d$|^\d\d:\d\d:\d\d$|^\d+\.\d+\.\d+$/.test(word) ? 0 : word;
 }
 
-/** The words that the script for bash offers after each command: the commands and flags that there are. */
+/** Parses the bash completion script into the subcommands and flags of each command. */
 export function completions(script: string): Record<string, unknown> {
   const cases = script.matchAll(/^ *'([^']*)'\) words='([^']*)'/gm);
   return Object.fromEntries(

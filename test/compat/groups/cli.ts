@@ -1,4 +1,4 @@
-/** Command lines that were recorded with c747e0b: the same exit codes, and what programs read of the output. */
+/** Replays the command lines recorded with 0.1.0, and compares exit codes and machine-readable output. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { eventually } from '../checks.js';
@@ -10,7 +10,7 @@ import { run } from '../processes.js';
 import { expectCorrected, expectRecorded, recorded } from '../recorded.js';
 import type { Version, Versions } from '../versions.js';
 
-/** The outputs name these. */
+/** Fixed ports, because they appear in the recorded output. */
 const clusterPort = 23_200;
 const sourcePort = 23_210;
 const firstLanePort = 23_220;
@@ -25,20 +25,20 @@ export async function cli({ versions, checks }: Play): Promise<void> {
   const expected: Record<string, readonly Recorded[]> = JSON.parse(readFileSync(recorded('cli.json'), 'utf8'));
   const actual = await playCommandLines(versions, 'new');
   for (const [lane, steps] of Object.entries(expected)) {
-    // By their text: the first of equal lines is the first one recorded.
+    // Match results to recordings by command line. Identical lines are matched in order.
     const left = [...(actual[lane] ?? [])];
     for (const { line, code, out } of steps)
       await checks.check(line, () => {
         const at = left.findIndex((step) => step.line === line);
         const [got] = at < 0 ? [] : left.splice(at, 1);
-        if (!got) throw new Error('was not played');
+        if (!got) throw new Error('the command line was not run');
         if (got.code !== code) expectCorrected(`cli: ${line}`, `exit code ${got.code}, not ${code}: ${got.said}`);
         else expectRecorded(`cli: ${line}`, got.output, out);
       });
   }
 }
 
-/** Runs all lanes with one version, against clusters of the same. */
+/** Runs all lanes with one version of the CLI, against clusters of that version. */
 export async function playCommandLines(
   versions: Versions,
   version: Version,
@@ -60,7 +60,7 @@ export async function playCommandLines(
   const played: Record<string, readonly Played[]> = {};
   await Promise.all(
     Object.entries(lanes).map(async ([name, lines], i) => {
-      // Instances are drained where no members come and go meanwhile.
+      // The service lane drains instances, so it uses the cluster whose membership does not change.
       const endpoints = (name === 'service' ? source : cluster).endpoints;
       const addresses = { E: endpoints, F2: source.endpoints };
       const lane = Lane.prepare(command, path.join(directory, name), firstLanePort + 4 * i, addresses);

@@ -1,4 +1,4 @@
-/** A light load by the client of one version, in a process of its own, and what it saw. */
+/** Runs a light load with one version of the client in a separate process, and checks its results. */
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { type Checks, eventually, expectEqual } from '../checks.js';
@@ -6,10 +6,10 @@ import { collect, hasEnded, launch } from '../processes.js';
 import type { Raw } from '../raw.js';
 import type { Version, Versions } from '../versions.js';
 
-/** Fewer in all this time would be no load. */
+/** With fewer writes than this, the load is too small to prove anything. */
 const leastPuts = 20;
 
-/** What programs/load.mjs says at its end. */
+/** The result that programs/load.mjs prints when it ends. */
 interface Result {
   readonly puts: number;
   readonly slowestMs: number;
@@ -20,7 +20,7 @@ interface Result {
   readonly acknowledged: Readonly<Record<string, string>>;
   readonly versions: Readonly<Record<string, number>>;
   readonly bulk: Readonly<Record<string, string>>;
-  /** Of its one instance. */
+  /** How often the load's instance is listed at the end. */
   readonly listed: number;
   readonly vanished: number;
   readonly lease: string;
@@ -38,25 +38,25 @@ export class ClientLoad {
     const command = [process.execPath, 'programs/load.mjs', endpoints, `by-${version}`];
     const child = launch(command, { cwd: versions[version].directory });
     const load = new ClientLoad(child, collect(child.stdout), collect(child.stderr));
-    await eventually('the load begins', () => hasEnded(child) || load.output().includes('begun'));
+    await eventually('the load has started', () => hasEnded(child) || load.output().includes('begun'));
     return load;
   }
 
-  /** @throws Error with what it said last when it did not end by itself */
+  /** Stops the load and returns its result. Throws with the load's error output if it failed. */
   async end(): Promise<Result> {
     const closed = hasEnded(this.child) ? undefined : once(this.child, 'close');
     this.child.stdin?.end();
     await closed;
-    if (this.child.exitCode !== 0) throw new Error(`a load ended early: ${this.errors().slice(-300)}`);
+    if (this.child.exitCode !== 0) throw new Error(`the load process failed: ${this.errors().slice(-300)}`);
     return JSON.parse(this.output().trim().split('\n').at(-1) ?? '');
   }
 }
 
 export async function expectUnharmed(checks: Checks, who: string, result: Result, raw: Raw): Promise<void> {
   checks.note(`${who}: ${result.puts} writes, the slowest took ${result.slowestMs} ms`);
-  await checks.check(`${who}: calls went on`, () => {
-    expectEqual(result.errors, [], 'what failed');
-    expectEqual(result.puts > leastPuts, true, `that it wrote more than ${leastPuts} times`);
+  await checks.check(`${who}: requests kept succeeding`, () => {
+    expectEqual(result.errors, [], 'the list of errors');
+    expectEqual(result.puts > leastPuts, true, `whether it wrote more than ${leastPuts} times`);
   });
   await checks.check(`${who}: its watch got every version, once and in order`, () =>
     expectEqual([result.gaps, result.resyncs], [[], 0], 'gaps and resyncs'),
@@ -78,7 +78,7 @@ export async function expectUnharmed(checks: Checks, who: string, result: Result
   });
 }
 
-/** A raw key. */
+/** Returns the value of a raw key. */
 export async function valueAt(raw: Raw, key: string): Promise<string | undefined> {
   const range = { key: Buffer.from(key) };
   const { kvs } = await raw.insist<{ kvs: { value: Buffer }[] }>('etcdserverpb.KV/Range', range);

@@ -1,4 +1,7 @@
-/** Programs written against a release: compiled and run with this version's package; and both clients against both servers. */
+/**
+ * Compiles and runs programs written for a release with this version's package, and runs each client against the other
+ * server.
+ */
 import path from 'node:path';
 import { certify } from '../certify.js';
 import { expectEqual } from '../checks.js';
@@ -11,7 +14,7 @@ import { Session } from '../scenario/session.js';
 import { createMasterKey } from '../scenario/write.js';
 import type { Version } from '../versions.js';
 
-/** Each has a tsconfig file of its name. It runs with the clients and servers of its release and of later ones. */
+/** Each program has its own tsconfig file. It runs with the clients and servers of its release and later ones. */
 const programs = [
   { name: 'surface', file: 'surface.js', since: '0.1.0' },
   { name: 'features', file: 'features.mjs', since: '0.2.0' },
@@ -30,10 +33,10 @@ async function compile({ versions }: Play, program: string): Promise<void> {
   const compiler = path.join(versions.new.directory, 'node_modules/typescript/bin/tsc');
   const command = [process.execPath, compiler, '-p', `programs/tsconfig.${program}.json`];
   const { code, output } = await run(command, { cwd: versions.new.directory });
-  expectEqual(code, 0, `the compiler says: ${output.trim().split('\n').slice(0, 3).join(' | ')}; exit code`);
+  expectEqual(code, 0, `compiler output: ${output.trim().split('\n').slice(0, 3).join(' | ')}; exit code`);
 }
 
-/** Runs the programs with clients of these versions. */
+/** Runs the programs with each client version against one server version. */
 async function against(play: Play, server: Version, clients: readonly Version[]): Promise<void> {
   const members = await membersOnFreePorts();
   const directory = path.join(play.versions.work, `client-${server}`);
@@ -53,7 +56,7 @@ async function against(play: Play, server: Version, clients: readonly Version[])
   await cluster.down();
 }
 
-/** Every step of the program is a check of its own. */
+/** Runs a program and reports each of its steps as a separate check. */
 async function runProgram(
   { versions, checks }: Play,
   file: string,
@@ -61,7 +64,7 @@ async function runProgram(
   endpoints: string,
   title: string,
 ): Promise<void> {
-  // surface.js adds two members, who need four neighbouring ports; they are never started.
+  // surface.js adds two members that are never started. They need four consecutive ports.
   const [sparePort] = await otherPorts(1);
   const command = [
     process.execPath,
@@ -76,11 +79,11 @@ async function runProgram(
     if (line.startsWith('ok ')) checks.pass(`${title}: ${line.slice(3)}`);
     else if (line.startsWith('FAIL ')) checks.fail(title, line.slice(5));
   }
-  await checks.check(`${title}: the program ends by itself, with all its steps`, () =>
+  await checks.check(`${title}: the program completes all its steps and exits`, () =>
     expectEqual(
       /^end \d+$/.test(lines.at(-1) ?? ''),
       true,
-      `exit code ${code} after "${lines.at(-1)}", ${errors.slice(-300)}: that it ended`,
+      `exit code ${code} after "${lines.at(-1)}", ${errors.slice(-300)}: whether it completed`,
     ),
   );
 }

@@ -1,4 +1,4 @@
-/** What c747e0b has stored, opened by this version: data directories, snapshot files and an export. */
+/** Opens data written by 0.1.0 with this version: data directories, backups and an export. */
 import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -13,22 +13,24 @@ import { recorded, recordedBytes } from '../recorded.js';
 import { expectDump } from './expect-dump.js';
 import { exported, snapshotFile } from './files.js';
 
-/** Where the recorded members listen. */
+/** The first ports of the recorded members. */
 const wholeAt = 23_300;
 const killedAt = 23_310;
 
-/** Recorded beside the data directories of every kind of content. */
+/** The expectations recorded with the data directories that contain every kind of record. */
 export interface Whole {
   readonly dump: Dump;
-  /** A write that was answered: sent again it must not be applied again. */
+  /** An acknowledged write, which must be deduplicated when it is sent again. */
   readonly remembered: { readonly request: { readonly value: string }; version: string; revision: string };
   readonly bulk: { readonly refused: number };
-  /** The key of the one who holds it. */
+  /** The key of the lock holder. */
   readonly lock: string;
   readonly election: string;
 }
 
-/** Recorded of members that were killed under load: kind, key, value, version, revision of each acknowledged write. */
+/**
+ * The recording of members killed under load: the kind, key, value, version and revision of each acknowledged write.
+ */
 interface Killed {
   readonly acknowledged: readonly (readonly ['document' | 'key', string, string, number, number])[];
   readonly history: readonly Event[];
@@ -51,15 +53,15 @@ async function unpack({ versions }: Play, name: string, members: readonly Member
   return new MixedCluster(versions, directory, members);
 }
 
-/** Every kind of content, on three members of which one had joined later. */
+/** Checks data directories with every kind of record, from three members of which one joined later. */
 async function wholeDirectories(play: Play, expected: Whole): Promise<void> {
   const { checks } = play;
   const [n1, n3, n4] = [memberAt('n1', wholeAt), memberAt('n3', wholeAt + 2), memberAt('n4', wholeAt + 3)];
   const cluster = await unpack(play, 'data-whole', [n1, n3, n4]);
-  const opened = await checks.check('data directories of all kinds of content open', async () => {
+  const opened = await checks.check('data directories with every kind of record open', async () => {
     cluster.start('n1', 'new');
     cluster.start('n3', 'new');
-    // It joined by its command line, and has to be started so ever after.
+    // This member joined with command-line flags, so it must always be started with them.
     const own = ['--client', n4.client, '--peer', n4.peer, '--settings', 'cluster.yml'];
     cluster.start('n4', 'new', ['--join', n1.client, ...own]);
     for (const { name } of cluster.members) await cluster.ready(name);
@@ -69,22 +71,22 @@ async function wholeDirectories(play: Play, expected: Whole): Promise<void> {
     for (const { name } of cluster.members)
       await expectDump(checks, `data directory of ${name}`, expected.dump, cluster.raw(name));
     await goesOn(checks, expected, cluster.raw('n1'));
-    await checks.check('a member that was removed stays out', async () => {
+    await checks.check('a removed member cannot rejoin', async () => {
       const removed = cluster.start('n2', 'new');
-      await eventually('n2 stops by itself', () => hasEnded(removed));
+      await eventually('n2 exits', () => hasEnded(removed));
     });
   }
   await cluster.down();
 }
 
-/** What was under way when the members were stopped. */
+/** Checks that work in progress at the time of the recording can continue. */
 async function goesOn(checks: Checks, expected: Whole, raw: Raw): Promise<void> {
   const bytes = (text: string) => Buffer.from(text);
   const range = (key: string) =>
     raw.call<{ header: { revision: string }; kvs: { mod_revision: string }[] }>('etcdserverpb.KV/Range', {
       key: bytes(key),
     });
-  await checks.check('a request that was answered before is remembered', async () => {
+  await checks.check('an acknowledged request is deduplicated', async () => {
     const { request, version, revision } = expected.remembered;
     const again = { ...request, value: bytes(request.value) };
     const answer = await raw.call<{ version: string }>('quorate.v1.ConfigService/Put', again);
@@ -95,7 +97,7 @@ async function goesOn(checks: Checks, expected: Whole, raw: Raw): Promise<void> 
     );
     expectEqual([document.version, document.revision], [version, revision], 'version and revision');
   });
-  await checks.check('a stream of bulk writes is remembered', async () => {
+  await checks.check('a bulk write stream is deduplicated', async () => {
     const before = await range('bulk/1');
     const operations = [
       { action: 'PUT', key: bytes('bulk/1'), value: bytes('1') },
@@ -107,17 +109,21 @@ async function goesOn(checks: Checks, expected: Whole, raw: Raw): Promise<void> 
       { stream: 'compat-stream', first: 1, operations },
       (all) => Number(all.at(-1)?.up_to) === operations.length,
     );
-    expectEqual(answers[0]?.refusals.length, expected.bulk.refused, 'refusals of what was sent again');
+    expectEqual(
+      answers[0]?.refusals.length,
+      expected.bulk.refused,
+      'the number of rejections in the retransmitted packet',
+    );
     expectEqual((await range('bulk/1')).kvs, before.kvs, 'its key');
   });
-  await checks.check('a lock that was held is held, and can be given back', async () => {
+  await checks.check('a lock is still held and can be released', async () => {
     const waiting = raw.call<{ key: Buffer }>('v3lockpb.Lock/Lock', { name: bytes('the lock'), lease: 4343 });
     const first = await Promise.race([waiting.then(() => 'locked'), delay(1_000, 'waits')]);
     expectEqual(first, 'waits', 'another caller');
     await raw.call('v3lockpb.Lock/Unlock', { key: bytes(expected.lock) });
-    expectEqual((await waiting).key.length > 0, true, 'that it is locked again');
+    expectEqual((await waiting).key.length > 0, true, 'whether the other caller acquired the lock');
   });
-  await checks.check('a leader of an election is it still', async () => {
+  await checks.check('an election still has its leader', async () => {
     const name = bytes('the election');
     const { kv } = await raw.call<{ kv: { key: Buffer } }>('v3electionpb.Election/Leader', { name });
     expectEqual(kv.key.toString(), expected.election, 'key');
@@ -127,9 +133,9 @@ async function goesOn(checks: Checks, expected: Whole, raw: Raw): Promise<void> 
     const [kept] = await raw.stream<{ TTL: string }>(keepAlive, { ID: 4242 }, (all) => all.length === 1);
     expectEqual(kept?.TTL, '900000', 'TTL');
     await raw.call('etcdserverpb.Lease/LeaseRevoke', { ID: 4242 });
-    expectEqual((await range('leased/1')).kvs.length, 0, 'keys that hung on it');
+    expectEqual((await range('leased/1')).kvs.length, 0, 'the number of attached keys');
   });
-  await checks.check('writes go on at the next revision and version', async () => {
+  await checks.check('writes continue at the next revision and version', async () => {
     const { header } = await range('x');
     const put = { namespace: 'prod', key: 'db/url', value: bytes('next') };
     const answer = await raw.call<{ version: string; header: { revision: string } }>(
@@ -141,26 +147,26 @@ async function goesOn(checks: Checks, expected: Whole, raw: Raw): Promise<void> 
   });
 }
 
-/** Three members that were killed with -9 under load. */
+/** Checks the data directories of three members that were killed with SIGKILL under load. */
 async function killedDirectories(play: Play): Promise<void> {
   const { checks } = play;
   const { acknowledged, history }: Killed = JSON.parse(recordedBytes('data-killed.json.gz').toString());
   const cluster = await unpack(play, 'data-killed', membersAt(killedAt));
-  const opened = await checks.check('data directories of members killed with -9 open', async () => {
+  const opened = await checks.check('data directories of killed members open', async () => {
     await cluster.up('new');
     return true;
   });
   const actual = opened && (await checks.check('killed: can be read', () => dump(cluster.raw('n1'))));
   if (actual) {
-    await checks.check('killed: every acknowledged write is there, at its revision', () => {
+    await checks.check('killed: every acknowledged write exists at its revision', () => {
       const events = new Map(actual.history.map(([, key, value, , revision]) => [`${revision} ${key}`, value]));
       const lost = acknowledged.filter(([kind, key, value, , revision]) => {
         const got = events.get(`${revision} ${kind === 'key' ? key : `/quorate/config/load/${key}`}`);
         return got === undefined || (value.length <= 80 && got !== value);
       });
-      expectEqual(lost, [], `what is lost of ${acknowledged.length} writes`);
+      expectEqual(lost, [], `the list of lost writes (out of ${acknowledged.length})`);
     });
-    await checks.check('killed: up to the last acknowledged write the history is as c747e0b sees it', () => {
+    await checks.check('killed: the history up to the last acknowledged write matches that of 0.1.0', () => {
       const last = Math.max(...acknowledged.map(([, , , , revision]) => revision));
       const before = (events: readonly Event[]) => events.filter(([, , , , revision]) => revision <= last);
       const difference = differenceOf(before(actual.history), before(history), 'history');

@@ -1,4 +1,4 @@
-/** Writes and watches as a client of etcd does that goes to the next member when one fails. */
+/** Writes and watches like an etcd client that fails over to the next member. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Checks, expectEqual, messageOf } from '../checks.js';
 import type { Raw } from '../raw.js';
@@ -8,7 +8,7 @@ const keys = 20;
 const pauseMs = 60;
 const callMs = 5_000;
 const mostAttempts = 300;
-/** For the watch to see what was written last. */
+/** How long the watch may take to see the last write. */
 const lateMs = 60_000;
 
 interface WatchAnswer {
@@ -18,7 +18,7 @@ interface WatchAnswer {
 export class EtcdLoad {
   private readonly failures: string[] = [];
   private readonly acknowledged = new Map<string, string>();
-  /** What was acknowledged and what the watch told, by revision. */
+  /** The acknowledged writes and the watch events, by revision. */
   private readonly written = new Map<number, string>();
   private readonly seen = new Map<number, string>();
   private readonly writes = new AbortController();
@@ -26,7 +26,7 @@ export class EtcdLoad {
   private readonly writing: Promise<void>;
   private readonly watching: Promise<void>;
 
-  /** @param raws one to each member, which fail at once while it is away; closed at the end */
+  /** @param raws one fail-fast client per member; end() closes them */
   constructor(private readonly raws: readonly Raw[]) {
     this.writing = this.write();
     this.watching = this.watch();
@@ -67,7 +67,7 @@ export class EtcdLoad {
     return Math.max(0, ...this.written.keys());
   }
 
-  /** Until it has seen what was written last. */
+  /** Watches until the last write has been seen. */
   private async watch(): Promise<void> {
     let next = 1;
     const done = () => this.writes.signal.aborted && next > this.lastWritten;
@@ -81,7 +81,7 @@ export class EtcdLoad {
         return done();
       };
       const options = { timeoutMs: 3_000 };
-      // A stream ends with its member, or with its time; the next one goes on behind it.
+      // A stream ends when its member stops or its timeout expires. The next one resumes after the last event.
       await this.member(at)
         .stream('etcdserverpb.Watch/Watch', { create_request: range }, take, options)
         .catch(() => {});
@@ -99,13 +99,15 @@ export class EtcdLoad {
   }
 
   async expectUnharmed(checks: Checks, raw: Raw): Promise<void> {
-    await checks.check('an etcd client: no call failed for good', () => expectEqual(this.failures, [], 'what failed'));
+    await checks.check('an etcd client: no request failed permanently', () =>
+      expectEqual(this.failures, [], 'the list of failures'),
+    );
     await checks.check('an etcd client: no acknowledged write is lost', async () => {
       for (const [key, value] of this.acknowledged) expectEqual(await valueAt(raw, key), value, key);
     });
     await checks.check('an etcd client: its watch missed nothing', () => {
       const missed = [...this.written].filter(([revision, what]) => this.seen.get(revision) !== what);
-      expectEqual(missed, [], 'what it missed');
+      expectEqual(missed, [], 'the list of missed events');
     });
   }
 }

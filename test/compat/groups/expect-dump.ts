@@ -3,10 +3,10 @@ import { differenceOf, isRecord } from '../difference.js';
 import { type Dump, dump } from '../dump.js';
 import type { Raw } from '../raw.js';
 
-/** Leases run on during the time of a start. */
+/** Allows for the lease time that passes while the members start. */
 const leaseSlackS = 600;
 
-/** Compares all that a member holds, part by part. */
+/** Compares all data of a member with a dump, part by part. */
 export async function expectDump(checks: Checks, what: string, expected: Partial<Dump>, raw: Raw): Promise<void> {
   const actual = await checks.check(`${what}: can be read`, () => dump(raw));
   if (!actual) return;
@@ -17,7 +17,7 @@ export async function expectDump(checks: Checks, what: string, expected: Partial
       const difference = differenceOf(found[part], before, part);
       if (difference !== undefined) throw new Error(difference);
       if (isRecord(before))
-        expectEqual(Object.keys(found[part] ?? {}), Object.keys(before), `what there is of ${part}`);
+        expectEqual(Object.keys(found[part] ?? {}), Object.keys(before), `the list of names in ${part}`);
     });
   await checks.check(`${what}: the same leases`, () => {
     expectEqual(Object.keys(actual.leases).sort(), Object.keys(leases).sort(), 'ids');
@@ -27,7 +27,7 @@ export async function expectDump(checks: Checks, what: string, expected: Partial
       expectEqual(
         Math.abs(leftNow - left) < leaseSlackS,
         true,
-        `that of ${left} s of lease ${id} ${leftNow} s are left`,
+        `whether the ${left} s recorded for lease ${id} are close to the ${leftNow} s left`,
       );
     }
   });

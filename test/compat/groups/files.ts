@@ -1,4 +1,4 @@
-/** Files that c747e0b has written: snapshots, also by etcdctl, and an export. */
+/** Checks files written by 0.1.0: backups, including one saved with etcdctl, and an export. */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expectEqual } from '../checks.js';
@@ -14,7 +14,7 @@ async function single({ versions }: Play, name: string): Promise<MixedCluster> {
   return new MixedCluster(versions, path.join(versions.work, name), await membersOnFreePorts(1));
 }
 
-/** Inspected, restored as a new cluster, and all as it was. */
+/** Inspects a backup, restores it as a new cluster, and compares the data. */
 export async function snapshotFile(play: Play, file: string, expected: Dump): Promise<void> {
   const { checks, versions } = play;
   const cluster = await single(play, `restored-${file}`);
@@ -47,7 +47,7 @@ export async function exported(play: Play): Promise<void> {
     expectEqual(ran.code, 0, `${ran.errors} exit code`);
     return ran.output;
   };
-  await play.checks.check('an export is imported, and the same again when it is exported', async () => {
+  await play.checks.check('an export round-trips through import and export', async () => {
     const before = recordedBytes('export.jsonl.gz').toString();
     await cluster.up('new');
     await quorate(['import', '-'], before);

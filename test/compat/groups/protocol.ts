@@ -1,4 +1,7 @@
-/** The .proto files of a release; and the recorded responses of 0.1.0: every method and route, metrics, DNS, reflection and health. */
+/**
+ * Checks the .proto files of a release, and the recorded responses of 0.1.0: every method and route, metrics, DNS,
+ * reflection and health.
+ */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
@@ -19,7 +22,7 @@ export async function protocol(play: Play): Promise<void> {
   const expected: Record<string, Answers> = JSON.parse(readFileSync(recorded('protocol.json'), 'utf8'));
   const actual = await playProtocol(versions, 'new', async (address) => {
     await reflection(play, address);
-    await checks.check(`${health}/Check says SERVING`, () => healthCheck(address));
+    await checks.check(`${health}/Check returns SERVING`, () => healthCheck(address));
   });
   for (const [part, answers] of Object.entries(expected))
     for (const [name, answer] of Object.entries(answers))
@@ -32,14 +35,14 @@ export async function protoFilesStay({ checks, versions }: Play): Promise<void> 
   if (!after) return;
   for (const [name, shape] of shapesOf(versions.methods.root))
     await checks.check(`${shape.kind} ${name}`, () =>
-      expectEqual(breaksIn(name, shape, after.get(name)), [], 'what breaks'),
+      expectEqual(breaksIn(name, shape, after.get(name)), [], 'the list of breaking changes'),
     );
   await checks.check('the .proto files can be loaded by their old names', () => {
     const names = protoFiles(versions.methods.root).filter((file) => !file.startsWith('quorate/internal'));
     expectEqual(
       'quorate.v1.ConfigService' in loadSync(names, { includeDirs: [root] }),
       true,
-      'that the services are there',
+      'whether the services are defined',
     );
   });
 }
@@ -54,7 +57,7 @@ async function reflection({ checks, versions }: Play, address: string): Promise<
   const services = new Set(versions.methods.names.map((name) => name.split('/')[0] ?? ''));
   const public_ = [...services].filter((name) => name.startsWith('quorate.v1.'));
   for (const version of ['v1', 'v1alpha'])
-    await checks.check(`reflection ${version} lists every service of then`, async () => {
+    await checks.check(`reflection ${version} lists every service of the release`, async () => {
       const loaded = loadSync(`grpc/reflection/${version}/reflection.proto`, { includeDirs, keepCase: true });
       const service = loaded[`grpc.reflection.${version}.ServerReflection`];
       const method = service && !('format' in service) ? service.ServerReflectionInfo : undefined;
@@ -74,12 +77,12 @@ async function reflection({ checks, versions }: Play, address: string): Promise<
       expectEqual(
         [...public_, health].filter((name) => !listed.has(name)),
         [],
-        'what is missing',
+        'the list of missing services',
       );
     });
 }
 
-/** A request without fields; the first field of the answer, 1, is SERVING. */
+/** Sends an empty health check request and expects field 1 of the response to be SERVING. */
 async function healthCheck(address: string): Promise<void> {
   const client = new Client(address, credentials.createInsecure());
   const same = (bytes: Buffer) => bytes;

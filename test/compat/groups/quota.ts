@@ -17,7 +17,7 @@ export async function quota(play: Play): Promise<void> {
   await upgrade(play, 'large', 60);
 }
 
-/** @param entries of each instance's metadata, 250 bytes each */
+/** @param entries the number of metadata entries per instance, of about 250 bytes each */
 async function upgrade({ versions, checks }: Play, size: 'ordinary' | 'large', entries: number): Promise<void> {
   const directory = path.join(versions.work, `quota-${size}`);
   const cluster = new MixedCluster(versions, directory, await membersOnFreePorts(), { quota: '2MiB' });

@@ -1,4 +1,4 @@
-/** Three members of a release under load become members of this version, one at a time, on the same data; and back again. */
+/** Upgrades three members of a release to this version one at a time under load, and then downgrades them. */
 import path from 'node:path';
 import { type Checks, eventually, expectEqual } from '../checks.js';
 import type { Play } from '../group.js';
@@ -11,7 +11,7 @@ import type { Version } from '../versions.js';
 import { ClientLoad, expectUnharmed } from './client-load.js';
 import { EtcdLoad } from './etcd-load.js';
 
-/** More than this is missed by members that get an image. */
+/** A member that misses more log than this receives a Raft snapshot. */
 const keptLog = '1MiB';
 
 export async function rolling({ versions, checks }: Play): Promise<void> {
@@ -32,7 +32,8 @@ export async function rolling({ versions, checks }: Play): Promise<void> {
   await upgrade.across('one new, two old');
   if (session) await checks.check('a new member writes every kind of record for old ones', () => writeRecords(session));
   await upgrade.lead('n3', 'an old member leads a new one');
-  // It misses more than the log keeps, so it gets an image of an old leader; then an old member gets one of a new leader.
+  // n2 misses more than the log retains, so an old leader sends it a Raft snapshot. Later, a new leader sends one to an
+  // old member.
   await upgrade.replace('n2', 'new', 'n3');
   await upgrade.lead('n1', 'a new member leads an old one');
   await upgrade.across('two new, one old, a new one leads');
@@ -60,13 +61,16 @@ class Upgrade {
     private readonly checks: Checks,
   ) {}
 
-  /** @param leader gets more than the log keeps while the member is away */
+  /**
+   * Restarts a member with another version on the same data.
+   * @param leader if given, receives more writes than the log retains while the member is down
+   */
   async replace(name: string, version: Version, leader?: string): Promise<void> {
     const { cluster, checks } = this;
-    const begun = await checks.check(`${name} is replaced by a ${version} one on the same data`, async () => {
+    const begun = await checks.check(`${name} restarts with the ${version} version on the same data`, async () => {
       const code = await cluster.stop(name);
-      // Not judged: 0.1.0 ends with 74 when it is stopped while it reads its whole state.
-      if (code !== 0) checks.note(`${name} ended with ${code} when it was stopped: ${cluster.lastWords(name)}`);
+      // Not a failure: 0.1.0 exits with 74 if it is stopped while reading its entire state.
+      if (code !== 0) checks.note(`${name} exited with code ${code} when it was stopped: ${cluster.lastWords(name)}`);
       if (leader !== undefined) await this.pour(leader);
       cluster.start(name, version);
       await cluster.ready(name);
@@ -78,8 +82,8 @@ class Upgrade {
         await cluster.caughtUp();
         return true;
       }));
-    // Every further step would wait for its time limit.
-    if (!caughtUp) throw new Error(`${name} is lost: ${cluster.lastWords(name)}`);
+    // Abort, because every further step would only time out.
+    if (!caughtUp) throw new Error(`${name} did not recover: ${cluster.lastWords(name)}`);
   }
 
   private async pour(leader: string): Promise<void> {
@@ -99,7 +103,7 @@ class Upgrade {
     );
   }
 
-  /** What needs that members understand each other: forwarded writes, reads by followers, leases, drains that ask all members. */
+  /** Checks the features that need members to interoperate: forwarded writes, follower reads, leases and drains. */
   async across(what: string): Promise<void> {
     const raws = this.cluster.everyRaw;
     const id = what.replaceAll(/\W+/g, '-');
@@ -116,7 +120,7 @@ class Upgrade {
         }
       }
     });
-    await this.checks.check(`${what}: leases and drains by every member`, async () => {
+    await this.checks.check(`${what}: leases and drains work through every member`, async () => {
       for (const [i, raw] of raws.entries()) {
         const other = raws[(i + 1) % raws.length] ?? raw;
         const instance = { namespace: 'across', service: id, id: `i${i}` };
@@ -128,12 +132,12 @@ class Upgrade {
         const [kept] = await other.stream<{ ttl_ms: string }>(keepAlive, { lease }, (all) => all.length === 1);
         expectEqual(kept?.ttl_ms, '60000', 'ttl');
         // A follower may not have reconnected yet to a member that was just restarted.
-        await eventually('a drain asks every member', async () => {
+        await eventually('a drain reaches every member', async () => {
           const drained = await other.insist<{ silent_members: string[] }>('quorate.v1.RegistryService/Drain', {
             ...instance,
             wait_ms: 20_000,
           });
-          expectEqual(drained.silent_members, [], 'members that a drain could not ask');
+          expectEqual(drained.silent_members, [], 'the list of unreachable members');
           return true;
         });
         await raw.call('quorate.v1.RegistryService/Deregister', { ...instance, lease });

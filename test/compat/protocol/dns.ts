@@ -1,4 +1,4 @@
-/** Questions to the DNS port, by UDP and TCP. */
+/** Queries the DNS port over UDP and TCP. */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -9,11 +9,11 @@ const names = ['web.proto', 'WEB.PROTO', 'other', 'none.proto', 'i2.web.proto'].
   name === 'WEB.PROTO' ? `${name}.Service.Quorate` : `${name}.${zone}`,
 );
 const types: readonly RecordType[] = ['A', 'AAAA', 'SRV'];
-/** Packets may be lost. */
+/** UDP packets may be lost. */
 const attempts = 10;
 const attemptMs = 3_000;
 
-/** Every answer by its question, in the form in which they were recorded. */
+/** Returns each DNS response by its query, in the recorded format. */
 export async function dnsAnswers(port: number): Promise<Record<string, unknown>> {
   const found: Record<string, unknown> = {};
   for (const over of ['udp', 'tcp'] as const)
@@ -40,12 +40,12 @@ async function askByUdp(port: number, query: Buffer): Promise<DecodedPacket> {
       const [message]: Buffer[] = await answered;
       if (message) return decode(message);
     } catch {
-      // Asked again.
+      // Retry.
     } finally {
       socket.close();
     }
   }
-  throw new Error(`no answer by UDP to ${attempts} questions`);
+  throw new Error(`no UDP response after ${attempts} attempts`);
 }
 
 async function askByTcp(port: number, query: Buffer): Promise<DecodedPacket> {

@@ -1,4 +1,4 @@
-/** Calls of etcd's services. */
+/** The recorded calls to the etcd services. */
 import { bytes, callsOf } from './recorded-call.js';
 
 const kv = callsOf('etcdserverpb.KV');

@@ -1,10 +1,10 @@
-/** Every route of c747e0b's client port that is asked by HTTP/1.1. */
+/** Requests for every HTTP/1.1 route on the client port of 0.1.0. */
 
 export interface RecordedRequest {
   readonly method: 'GET' | 'POST';
   readonly path: string;
   readonly body?: object | string;
-  /** Of a stream: so many lines are looked at. */
+  /** For a streaming response, the number of lines to read. */
   readonly lines?: number;
 }
 
@@ -28,7 +28,7 @@ const prometheusPaths = [
   '/sd/prometheus?nonsense=1',
 ];
 
-/** Path, body, and lines of a stream. */
+/** Each row has a path, a body and, for a stream, the number of lines to read. */
 const gatewayRequests: readonly (readonly [string, object | string, number?])[] = [
   ['kv/put', { key, value: key }],
   ['kv/range', { key }],
@@ -85,7 +85,7 @@ export const httpRequests: readonly RecordedRequest[] = [
   ),
 ];
 
-/** These refused everything, as there were no users: they only must be there. */
+/** 0.1.0 had no authentication and rejected all requests to these routes, so they only have to exist. */
 export const refusingPaths = [
   'maintenance/downgrade',
   'auth/enable',

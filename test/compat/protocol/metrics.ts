@@ -5,10 +5,10 @@ interface Metric {
   readonly labels: Record<string, true>;
 }
 
-/** Their values say something of the product, and not of the cluster. */
+/** Labels whose values are fixed by the product and are therefore compared too. */
 const namedValues = new Set(['stage', 'cause']);
 
-/** Types and labels of all metrics, in the form in which they were recorded. */
+/** Returns the types and labels of all metrics, in the recorded format. */
 export function metricsOf({ status, type, text }: HttpAnswer): Record<string, unknown> {
   const metrics = new Map<string, Metric>();
   for (const [, name = '', kind = ''] of text.matchAll(/^# TYPE (\S+) (\S+)/gm))

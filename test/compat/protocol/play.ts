@@ -1,4 +1,4 @@
-/** Makes every recorded call, request and question to one member; what came back, by its name. */
+/** Sends every recorded RPC, HTTP request and DNS query to one member, and collects the responses by name. */
 import path from 'node:path';
 import type { ServiceError } from '@grpc/grpc-js';
 import { ErrorInfo, Status } from '../../../src/wire/proto/gen/rpc.js';
@@ -16,14 +16,14 @@ import { request } from './request.js';
 
 export type Answers = Readonly<Record<string, unknown>>;
 
-/** The answers name these. */
+/** Fixed ports, because they appear in the recorded responses. */
 const clientPort = 23_400;
 const dnsPort = 23_480;
-/** Of a text that is no JSON, and of bytes. */
+/** The lengths at which non-JSON text and byte fields are truncated. */
 const mostText = 300;
 const maxBytes = 100;
 
-/** A member of this version with answers to everything; `more` is asked before it stops. */
+/** Starts a member of the given version and collects all its responses. `more` runs before the member stops. */
 export async function playProtocol(
   versions: Versions,
   version: Version,
@@ -67,12 +67,12 @@ async function grpcAnswers(raw: Raw): Promise<Answers> {
 async function answerTo(raw: Raw, call: RecordedCall, known: ReadonlyMap<string, unknown>): Promise<object> {
   const { method, answers } = call;
   const request = filled(call.request, known);
-  if (!isRecord(request)) throw new Error(`${method} is called with no message`);
+  if (!isRecord(request)) throw new Error(`the request for ${method} is not an object`);
   if (answers === undefined) return raw.call(method, request);
   return (await raw.stream(method, request, (all) => all.length >= answers)).slice(0, answers);
 }
 
-/** Names of what earlier answers gave are replaced by it. */
+/** Replaces each `$name` placeholder with the value kept from an earlier response. */
 function filled(value: unknown, known: ReadonlyMap<string, unknown>): unknown {
   if (typeof value === 'string' && value.startsWith('$')) return known.get(value.slice(1));
   if (Array.isArray(value)) return value.map((each) => filled(each, known));
@@ -84,7 +84,7 @@ function valueAt(answer: unknown, at: string): unknown {
   return at.split('.').reduce((value, key) => (isRecord(value) ? value[key] : undefined), answer);
 }
 
-/** Code and reason are promised, or else the text. */
+/** Reduces an error to its guaranteed parts: the code and reason, or the code and message if there is no reason. */
 function refusalOf(error: unknown): unknown {
   const { code, details, metadata, message }: Partial<ServiceError> = error instanceof Error ? error : {};
   const bytes = metadata?.get('grpc-status-details-bin')[0];
@@ -94,7 +94,7 @@ function refusalOf(error: unknown): unknown {
   return { code: code ?? message, ...(reason === undefined ? { text: details } : { reason }) };
 }
 
-/** Bytes as text. */
+/** Converts a message to JSON, with bytes as text. */
 function readable(message: unknown): unknown {
   const replacer = (_key: string, value: unknown) =>
     isRecord(value) && value.type === 'Buffer' && Array.isArray(value.data)
@@ -103,7 +103,7 @@ function readable(message: unknown): unknown {
   return JSON.parse(JSON.stringify(message, replacer));
 }
 
-/** An instance that DNS and Prometheus may name. */
+/** Registers an instance for DNS and Prometheus service discovery to return. */
 async function registerForDns(raw: Raw): Promise<void> {
   const name = { namespace: 'proto', service: 'other', id: 'o1', address: '127.0.0.1', port: 82, zone: 'z' };
   const instance = { ...name, metadata: { 'a-b': 'c' }, ports: { metrics: 91 } };
@@ -132,7 +132,7 @@ function bodyOf(text: string, status: number | undefined): unknown {
   }
 }
 
-/** The second of a name is `name (2)`. */
+/** Returns a function that makes names unique by appending a count, as in `name (2)`. */
 function counted(): (name: string) => string {
   const counts = new Map<string, number>();
   return (name) => {

@@ -9,7 +9,7 @@ const before = `
   message Paint { string name = 1; oneof by { int64 weight = 2; } }
   service Shop { rpc Buy(Paint) returns (stream Paint); }`;
 
-/** What breaks when a package has this text instead. */
+/** Returns the breaking changes from `before` to `after` in the given package. */
 function breaks(packageName: string, after: string): string[] {
   const [was, is] = [before, after].map((text) => {
     const directory = mkdtempSync(path.join(tmpdir(), 'quorate-proto-'));
@@ -24,7 +24,7 @@ function breaks(packageName: string, after: string): string[] {
 }
 
 describe('breaksIn', () => {
-  it('takes more fields, methods and values for no break', () => {
+  it('allows new fields, methods and enum values', () => {
     const more = before
       .replace('RED = 0;', 'RED = 0; GREEN = 2;')
       .replace('name = 1;', 'name = 1; bytes more = 9;')
@@ -42,11 +42,11 @@ describe('breaksIn', () => {
       '(Paint)',
       'Shop Buy is .shop.v1.Paint -> .shop.v1.Paint, not .shop.v1.Paint -> stream .shop.v1.Paint',
     ],
-  ])('tells %s', (_, from, to, found) => {
+  ])('reports %s', (_, from, to, found) => {
     expect(breaks('shop.v1', before.replace(from, to))).toEqual([found]);
   });
 
-  it('leaves names free between members', () => {
+  it('allows renames in the internal package', () => {
     const renamed = before.replace('string name', 'string title').replace('BLUE', 'AZURE');
     expect(breaks('shop.v1', renamed)).toEqual(['Color BLUE is gone', 'Paint field 1 is called title, not name']);
     expect(breaks('quorate.internal', renamed)).toEqual([]);

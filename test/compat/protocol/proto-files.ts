@@ -1,4 +1,4 @@
-/** What .proto files say, and which differences between two versions of them break somebody. */
+/** Detects breaking changes between two versions of the .proto files. */
 import path from 'node:path';
 import protobuf from 'protobufjs';
 import { protoFiles } from '../raw.js';
@@ -8,12 +8,12 @@ interface Field {
   readonly type: string;
   readonly oneof: string;
 }
-/** Fields by number, or the methods of a service and the numbers of an enum by name. */
+/** A message's fields by number, or a service's methods or an enum's values by name. */
 type Shape =
   | { readonly kind: 'message'; readonly fields: ReadonlyMap<string, Field> }
   | { readonly kind: 'service' | 'enum'; readonly names: ReadonlyMap<string, string> };
 
-/** Of every service, message and enum, by full names. */
+/** Returns the shape of every service, message and enum by its full name. */
 export function shapesOf(directory: string): Map<string, Shape> {
   const root = new protobuf.Root();
   const resolve = root.resolvePath.bind(root);
@@ -53,7 +53,10 @@ function fieldOf(field: protobuf.Field): Field {
   return { name: field.name, type, oneof: field.partOf?.name ?? '' };
 }
 
-/** Between members and on disk only numbers and types are seen, so names are free there. */
+/**
+ * Lists the breaking changes to one shape. Internal messages may be renamed, because only numbers and types are sent or
+ * stored.
+ */
 export function breaksIn(name: string, before: Shape, after: Shape | undefined): string[] {
   const namesCount = !name.startsWith('quorate.internal');
   if (after?.kind !== before.kind) return [after ? `is a ${after.kind}, not a ${before.kind}` : 'is gone'];

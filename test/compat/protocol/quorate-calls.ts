@@ -1,4 +1,4 @@
-/** Calls of Quorate's own services. */
+/** The recorded calls to Quorate's own services. */
 import { bytes, callsOf } from './recorded-call.js';
 
 const config = callsOf('quorate.v1.ConfigService');

@@ -1,14 +1,14 @@
-/** A call of a method by the .proto files of c747e0b. */
+/** An RPC as defined by the .proto files of 0.1.0. */
 export interface RecordedCall extends Expected {
   readonly method: string;
-  /** `$name` in it is what an earlier answer gave. */
+  /** A `$name` value stands for a value kept from an earlier response. */
   readonly request: object;
 }
 
 interface Expected {
-  /** What later requests need of the answer: where it stands in it, by name. */
+  /** The response values to keep for later requests, as paths by name. */
   readonly keep?: Readonly<Record<string, string>>;
-  /** Of a stream: so many answers are looked at. */
+  /** For a stream, the number of responses to read. */
   readonly answers?: number;
 }
 

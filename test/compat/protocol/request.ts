@@ -11,13 +11,13 @@ interface HttpRequest {
   readonly path: string;
   readonly body?: object | string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Ends a stream after so many. */
+  /** Stops reading a stream after this many lines. */
   readonly lines?: number;
 }
 
 const callMs = 60_000;
 
-/** One request on a connection of its own. Not by fetch(), which says of itself that it is a browser. */
+/** Sends one request on a new connection. Avoids fetch(), whose headers identify it as a browser. */
 export function request(
   address: string,
   { method, path, body, lines, headers: given }: HttpRequest,
@@ -41,7 +41,7 @@ export function request(
       response.on('end', done);
       response.on('error', done);
     });
-    call.on('timeout', () => call.destroy(new Error(`no answer to ${method} ${path} within ${callMs} ms`)));
+    call.on('timeout', () => call.destroy(new Error(`no response to ${method} ${path} within ${callMs} ms`)));
     call.on('error', reject);
     call.end(text);
   });

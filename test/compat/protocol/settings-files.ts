@@ -1,4 +1,4 @@
-/** cluster.yml: every key and spelling of each release, by a member that starts with it. */
+/** Starts a member with cluster.yml files that use every key and value format of each release. */
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { certify } from '../certify.js';
@@ -12,7 +12,7 @@ interface SettingsFile {
   readonly release: string;
   readonly title: string;
   readonly member: string;
-  /** Where the first port is asked how the member is. */
+  /** The host on which to probe the client port for readiness. */
   readonly host: string;
   readonly data: string;
   readonly text: (ports: readonly number[]) => string;
@@ -110,13 +110,17 @@ export async function settingsFiles({ versions, checks }: Play): Promise<void> {
         async () => hasEnded(child) || (await fetch(`http://${host}:${ports[0]}/readyz`)).ok,
       );
       expectEqual(await stop(child), 0, `${output().slice(-200)} exit code`);
-      expectEqual(existsSync(path.join(directory, data, 'CURRENT')), true, `that there is data in ${data}`);
+      expectEqual(existsSync(path.join(directory, data, 'CURRENT')), true, `whether ${data} contains data`);
     });
   }
   await checks.check('cluster.yml of the package loads', async () => {
     const file = path.join(versions.old.packageDirectory, 'cluster.yml');
     const ran = await run([...versions.new.command, 'member', '--name', 'nobody', '--settings', file]);
     const said = ran.output + ran.errors;
-    expectEqual([ran.code, said.includes('nobody')], [78, true], `${said}: exit code, and that it is about the name`);
+    expectEqual(
+      [ran.code, said.includes('nobody')],
+      [78, true],
+      `${said}: the exit code and whether the error names the member`,
+    );
   });
 }

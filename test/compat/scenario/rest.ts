@@ -1,4 +1,4 @@
-/** The routes and commands that write.ts, read.ts and resume.ts have no use for. Runs after them. */
+/** Calls the routes and commands that write.ts, read.ts and resume.ts do not cover. Runs after them. */
 import type { Session } from './session.js';
 import { json, password } from './write.js';
 

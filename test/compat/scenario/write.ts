@@ -7,7 +7,7 @@ import type { Session } from './session.js';
 
 export const password = 'correct horse battery';
 export const secret = 'a sealed value';
-/** The longest that a ZooKeeper session may ask for. */
+/** The maximum session timeout that a ZooKeeper client may request. */
 const zooKeeperTimeoutMs = 300_000;
 
 const withId = z.object({ id: z.number() });
@@ -65,7 +65,7 @@ async function releases(session: Session): Promise<void> {
   }
 }
 
-/** One that waits for its time, and one that is published until a time. */
+/** Creates one scheduled proposal and one temporary proposal. */
 async function proposals(session: Session): Promise<void> {
   for (const [key, when] of Object.entries({ scheduled: { at: '+48h' }, temporary: { until: '+48h' } })) {
     const changes = [{ key, value: { text: key } }];
@@ -134,7 +134,7 @@ async function zooKeeper(session: Session): Promise<void> {
     session.values.set('zooKeeperId', client.terms.id);
     session.values.set('zooKeeperPassword', Buffer.from(client.terms.password).toString('hex'));
   } finally {
-    // Without closing the session, which keeps its ephemeral node.
+    // Disconnect without closing the session, so that its ephemeral node stays.
     client.wire.socket.destroy();
   }
 }

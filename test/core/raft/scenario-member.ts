@@ -190,10 +190,10 @@ export class ScenarioMember {
     let wanted = false;
     this.input((raft) => {
       wanted = raft.snapshotReceived(image.from, image.term, image.meta);
-      if (wanted) this.around.say(`${this.id} installs the image`);
+      if (wanted) this.around.say(`${this.id} installs the snapshot`);
     });
     if (wanted) return;
-    this.around.say(`${this.id} does not want the image`);
+    this.around.say(`${this.id} does not want the snapshot`);
     this.around.report(image, false);
   }
 }

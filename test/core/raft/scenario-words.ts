@@ -23,7 +23,7 @@ export function stateInWords(raft: Raft): string {
 
 export function writeInWords(write: DiskWrite | undefined): string {
   const parts: string[] = [];
-  if (write?.install) parts.push(`image ${write.install.meta.index}/${write.install.meta.term}`);
+  if (write?.install) parts.push(`snapshot ${write.install.meta.index}/${write.install.meta.term}`);
   if (write?.hardState) {
     const { term, votedFor, commit } = write.hardState;
     parts.push(`term ${term}, vote ${votedFor ?? 'none'}, commit ${commit}`);

@@ -118,11 +118,12 @@ class Scenario {
       const { startIndex, startTerm, firstInMemory } = core.state.log;
       const older = disk.read((startIndex + 1) as Index, (firstInMemory - 1) as Index, Number.POSITIVE_INFINITY);
       const entries = [...older, ...core.tailAfter((firstInMemory - 1) as Index)];
-      this.say(`${startIndex > 0 ? `image ${startIndex}/${startTerm}, ` : ''}${entriesInWords(entries)}`);
+      this.say(`${startIndex > 0 ? `snapshot ${startIndex}/${startTerm}, ` : ''}${entriesInWords(entries)}`);
     },
     pending: () => {
       for (const message of this.network.messages) this.say(messageInWords(message));
-      for (const { from, to, meta } of this.network.images) this.say(`${from}->${to} image ${meta.index}/${meta.term}`);
+      for (const { from, to, meta } of this.network.images)
+        this.say(`${from}->${to} snapshot ${meta.index}/${meta.term}`);
     },
   };
 
@@ -165,7 +166,7 @@ class Scenario {
       send: (message: RaftMessage) => this.network.send(message),
       sendImage: (image: SentImage) => {
         this.network.images.push(image);
-        this.say(`${image.from} sends image ${image.meta.index}/${image.meta.term} to ${image.to}`);
+        this.say(`${image.from} sends snapshot ${image.meta.index}/${image.meta.term} to ${image.to}`);
       },
       report: (image: SentImage, ok: boolean) => this.report(image, ok),
     };

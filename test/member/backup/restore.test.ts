@@ -28,7 +28,7 @@ async function save(file: string): Promise<void> {
   await store.close();
 }
 
-test('a snapshot that the members have no memory for is refused, and nothing is made', async () => {
+test('rejects a backup that does not fit in memory, and creates no files', async () => {
   const file = path.join(directory, 'full.snapshot');
   await save(file);
   const members = 'members: [{ name: n1, client: 127.0.0.1:7101, peer: 127.0.0.1:7201 }]';

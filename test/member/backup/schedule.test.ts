@@ -17,7 +17,7 @@ import { identity, Solo } from '../repair/solo.js';
 
 const hour = 3_600_000;
 
-/** A member that keeps two, and has snapshots from two and three hours ago. */
+/** Sets up a member that retains two backups and has backups from two and three hours ago. */
 async function member() {
   const directory = await mkdtemp(path.join(tmpdir(), 'quorate-'));
   const solo = await Solo.open(path.join(directory, 'data'));
@@ -46,7 +46,7 @@ async function member() {
   return { replica, own, folder, old, alarms, start, files };
 }
 
-it('saves one when it is due, keeps the newest, and leaves alone what is not its own', async () => {
+it('saves a backup when due, keeps the latest ones, and ignores other files', async () => {
   const { own, folder, old, start, files } = await member();
   const foreign = [new BackupDirectory(own, 5).fileAt(0), folder.fileAt(Date.now() + hour), path.join(own, 'mine')];
   const leftOver = path.join(own, `.${path.basename(folder.fileAt(0))}.partial-1`);
@@ -63,7 +63,7 @@ it('saves one when it is due, keeps the newest, and leaves alone what is not its
   expect(restarted.report).toMatchObject({ saved: 0, lastBytes: schedule.report.lastBytes });
 });
 
-it('removes nothing for a file that cannot be read back, and has an alarm until one can', async () => {
+it('deletes no old backup if the new one fails verification, and raises an alarm until one succeeds', async () => {
   const { replica, old, alarms, start, files } = await member();
   const { openSnapshot } = replica;
   const nonsense = Buffer.from('no image');
@@ -82,7 +82,7 @@ it('removes nothing for a file that cannot be read back, and has an alarm until 
   expect(schedule.report).toMatchObject({ saved: 1, failed: 1 });
 });
 
-it('saves nothing of a member that differs or is cut off, and stops at once', async () => {
+it('saves no backup on a diverged or partitioned member, and stops promptly', async () => {
   const { replica, old, alarms, start, files } = await member();
   replica.differsFromMajority = true;
   const schedule = start();

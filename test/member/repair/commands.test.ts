@@ -1,4 +1,4 @@
-/** `quorate data check` and `quorate data rescue` as a person or a program reads them. */
+/** Tests the text and JSON output of `quorate data check` and `quorate data rescue`. */
 import { readdir, rm, stat, truncate } from 'node:fs/promises';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -26,7 +26,7 @@ async function quorate(...line: string[]) {
   return { code, output: terminal.output, errors: terminal.errors.join('\n') };
 }
 
-test('a whole directory is told to be whole', async () => {
+test('reports an intact directory as intact', async () => {
   const directory = await filled();
   const { code, output } = await quorate('data', 'check', directory);
   expect(code).toBe(0);
@@ -37,7 +37,7 @@ test('a whole directory is told to be whole', async () => {
   expect(json).toMatchObject({ log: { first: 1, last: 3, missing: 0 }, state: { revision: 4, keys: 3 } });
 });
 
-test('a damaged one of an only member leads to the rescue, which leads on to the restore', async () => {
+test("points from a sole member's corrupt directory to rescue, and from there to restore", async () => {
   const directory = await filled();
   await rm(path.join(directory, 'links'), { recursive: true });
   const log = path.join(directory, (await readdir(directory)).find((name) => name.endsWith('.log')) ?? '');
@@ -54,7 +54,7 @@ test('a damaged one of an only member leads to the rescue, which leads on to the
   expect((await quorate('snapshot', 'inspect', file)).code).toBe(0);
 });
 
-test('a snapshot is not written into the directory that it saves', async () => {
+test('does not write the backup into the directory being rescued', async () => {
   const directory = await filled();
   const { code } = await quorate('data', 'rescue', directory, path.join(directory, 'x'));
   expect(code).toBe(2);

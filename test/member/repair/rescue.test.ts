@@ -1,4 +1,7 @@
-/** Data directories are damaged in every way, rescued, restored into a new cluster, and compared with what was acknowledged. */
+/**
+ * Corrupts data directories in various ways, rescues and restores them, and compares the result with the acknowledged
+ * writes.
+ */
 import { createHash } from 'node:crypto';
 import { mkdir, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -15,13 +18,13 @@ import { Directories, flipByte, largestFile, levelStore, withRaw } from '../../s
 import { Solo, type State, stateOf } from './solo.js';
 
 const directories = new Directories();
-/** Two generations of tables and a log, the first entry still there. */
+/** A directory with two generations of tables and a write-ahead log, whose Raft log was never trimmed. */
 let young: string;
-/** The same after the log was trimmed. */
+/** The same data with a trimmed Raft log. */
 let old: string;
 let acknowledged: State;
 let lastRevision: number;
-/** What was acknowledged when the newest write-ahead log had so many bytes. */
+/** The acknowledged state at each size of the latest write-ahead log. */
 const moments: { readonly bytes: number; readonly state: State }[] = [];
 
 const ENTRIES = 40;
@@ -59,7 +62,7 @@ beforeAll(async () => {
 });
 afterAll(() => directories.remove());
 
-/** What a new cluster has that is made from the directory. */
+/** Rescues a directory, restores it into a new cluster, and returns that cluster's state. */
 async function restored(directory: string): Promise<{ rescued: Rescued; machine: StateMachine; state: State }> {
   const before = await everything(directory);
   const place = path.dirname(directory);
@@ -81,7 +84,7 @@ async function restored(directory: string): Promise<{ rescued: Rescued; machine:
   const machine = await loadMachine(store, stored, limits.valueCacheBytes);
   const state = stateOf(machine);
   for (let i = 0; i < 40; i++) {
-    // A document is served from its history, and listed by its own key.
+    // A document is read from its history but listed by its own key, so both must agree.
     const value = state.get(`/quorate/config/prod/doc-${i}`)?.value;
     expect(Buffer.from(machine.config('prod', `doc-${i}`)?.value ?? []).toString()).toBe(value ?? '');
   }
@@ -106,17 +109,17 @@ async function only(directory: string, pattern: RegExp): Promise<string> {
   return path.join(directory, names.at(-1) ?? '');
 }
 
-/** A copy without the second names, by which a member would find again what was deleted. */
+/** Copies a directory without the hard links that would let a member restore deleted files. */
 async function copyOf(original: string): Promise<string> {
   const directory = await directories.copy(original);
   await rm(path.join(directory, 'links'), { recursive: true, force: true });
   return directory;
 }
 
-describe('nothing is lost', () => {
+describe('rescue loses nothing', () => {
   const nothing = async () => {};
   const cases: [string, (directory: string) => Promise<unknown>][] = [
-    ['of a whole directory', nothing],
+    ['of an intact directory', nothing],
     ['without CURRENT', (directory) => rm(path.join(directory, 'CURRENT'))],
     ['with half a manifest', async (directory) => truncate(await only(directory, /^MANIFEST/), 60)],
     ['without manifest', async (directory) => rm(await only(directory, /^MANIFEST/))],
@@ -133,7 +136,7 @@ describe('nothing is lost', () => {
     }
   });
 
-  test('when files were deleted that have second names', async () => {
+  test('if deleted files have hard links', async () => {
     const directory = await directories.copy(old);
     await rm(path.join(directory, 'CURRENT'));
     await rm(await only(directory, /\.log$/));
@@ -142,7 +145,7 @@ describe('nothing is lost', () => {
     expect(rescued.isComplete).toBe(true);
   });
 
-  test('when all that is damaged can be made again from the log', async () => {
+  test('if the corrupt data can be rebuilt from the Raft log', async () => {
     const directory = await copyOf(young);
     const { file, size } = await largestFile(directory, '.ldb');
     await flipByte(file, size >> 1);
@@ -152,7 +155,7 @@ describe('nothing is lost', () => {
     expect(machine.revision).toBeGreaterThanOrEqual(lastRevision);
   });
 
-  test("without the record of the machine's state", async () => {
+  test("without the state machine's metadata record", async () => {
     for (const original of [young, old]) {
       const directory = await copyOf(original);
       await withRaw(directory, (db) => db.del(stateKey(1)));
@@ -162,12 +165,12 @@ describe('nothing is lost', () => {
   });
 });
 
-describe('the rest is saved', () => {
-  /** All that the damage did not reach is there, and nothing is there that never was. */
+describe('rescue saves the remaining data', () => {
+  /** Checks that only keys at lost revisions differ from the acknowledged state, and that most keys survive. */
   function expectAllBut(state: State, isLost: (revision: number) => boolean): void {
     let lost = 0;
     for (const [key, { value, revision }] of acknowledged) {
-      // Documents count their versions from what is left of them.
+      // Skip history keys, because documents are renumbered from their surviving versions.
       if (state.get(key)?.value === value || key.startsWith('/quorate/history/')) continue;
       expect(isLost(revision), `${key} of revision ${revision}`).toBe(true);
       lost++;
@@ -177,10 +180,10 @@ describe('the rest is saved', () => {
   }
 
   test.each([
-    ['a damaged block in a table', async (file: string, size: number) => flipByte(file, Math.round(size * 0.7))],
-    ['a table without its end', async (file: string, size: number) => truncate(file, Math.round(size * 0.8))],
+    ['a corrupt block in a table', async (file: string, size: number) => flipByte(file, Math.round(size * 0.7))],
+    ['a truncated table', async (file: string, size: number) => truncate(file, Math.round(size * 0.8))],
     ['a table that is missing', async (file: string) => rm(file)],
-  ])('%s', async (_, damage) => {
+  ])('with %s', async (_, damage) => {
     const directory = await copyOf(old);
     const { file, size } = await largestFile(directory, '.ldb');
     await damage(file, size);
@@ -192,7 +195,7 @@ describe('the rest is saved', () => {
     expect(machine.revision).toBeGreaterThan(SKIPPED_REVISIONS);
   });
 
-  test('a table whose index is damaged has all of its records', async () => {
+  test('of a table with a corrupt index, including all its records', async () => {
     const directory = await copyOf(old);
     const { file, size } = await largestFile(directory, '.ldb');
     await flipByte(file, size - 45);
@@ -200,7 +203,7 @@ describe('the rest is saved', () => {
     expect(values(state)).toEqual(values(acknowledged));
   });
 
-  test.each([0.3, 0.9])('a log that is cut after %d of it', async (part) => {
+  test.each([0.3, 0.9])('of a log truncated to %d of its size', async (part) => {
     const directory = await copyOf(old);
     const file = await only(directory, /\.log$/);
     const bytes = Math.round((await stat(file)).size * part);
@@ -215,7 +218,7 @@ describe('the rest is saved', () => {
   test.each([
     ['emptied', (file: string) => truncate(file, 0)],
     ['deleted', (file: string) => rm(file)],
-  ])('a log that is %s', async (_, damage) => {
+  ])('if the log is %s', async (_, damage) => {
     const directory = await copyOf(old);
     await damage(await only(directory, /\.log$/));
     const { state, rescued } = await restored(directory);
@@ -224,7 +227,7 @@ describe('the rest is saved', () => {
       if (/^(?:key|leased)\/[01]\//.test(key)) expect(state.get(key)?.value).toBe(value);
   });
 
-  test('a log with a hole', async () => {
+  test('of a log with a corrupt section in the middle', async () => {
     const directory = await copyOf(old);
     const file = await only(directory, /\.log$/);
     const { size } = await stat(file);
@@ -236,7 +239,7 @@ describe('the rest is saved', () => {
   });
 });
 
-test('what is no data directory is refused, and no file is made', async () => {
+test('rejects a path that is not a data directory, and creates no file', async () => {
   const directory = await directories.make();
   await mkdir(directory);
   const file = path.join(path.dirname(directory), 'rescued.snapshot');
@@ -245,7 +248,7 @@ test('what is no data directory is refused, and no file is made', async () => {
   expect(await readdir(path.dirname(directory))).toEqual(['db']);
 });
 
-test('the directory of a member that runs is left alone', async () => {
+test('rejects the directory of a running member', async () => {
   const directory = await directories.make();
   const solo = await Solo.open(directory);
   await solo.apply(put('a', '1'));

@@ -1,4 +1,4 @@
-/** An only member without network and elections: it writes to its directory what a real one does, and remembers what it acknowledged. */
+/** A single member without networking or elections. It writes the same data to its directory as a real member. */
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type ClusterId, clusterTime, index, type Key, type MemberId, term } from '../../../src/base/ids.js';
@@ -31,7 +31,7 @@ const membership: Membership = {
   ],
 };
 
-/** Every key that lives, with its value and the revision that wrote it. */
+/** Every live key, with its value and modification revision. */
 export type State = ReadonlyMap<string, { readonly value: string; readonly revision: number }>;
 
 export function stateOf(machine: StateMachine): State {
@@ -60,7 +60,7 @@ export class Solo {
     return new Solo(directory, store, machine, stored.boots);
   }
 
-  /** One entry: on disk before it is applied, and what that writes goes there with the next one. */
+  /** Persists and then applies one entry. Its state changes are written together with the next entry. */
   async apply(...commands: Command[]): Promise<void> {
     const { memberId: member } = identity;
     const run = {
@@ -81,19 +81,19 @@ export class Solo {
     this.applied = [{ writes, meta, membership }];
   }
 
-  /** Forgets all entries that the state on disk stands for. */
+  /** Trims all log entries covered by the persisted state. */
   async trim(): Promise<void> {
     await this.flush();
     await this.store.trimLog({ index: this.machine.appliedIndex, term: term(1), membership });
   }
 
-  /** @param flushed false: it is killed, and the last entry is in the log only */
+  /** @param flushed if false, simulates a kill that leaves the last entry only in the log */
   async close(flushed = true): Promise<void> {
     if (flushed) await this.flush();
     await this.store.close();
   }
 
-  /** Of the write-ahead log that is written now. */
+  /** Returns the size of the current write-ahead log. */
   async logBytes(): Promise<number> {
     const names = (await readdir(this.directory)).filter((name) => name.endsWith('.log')).sort();
     return (await stat(path.join(this.directory, names.at(-1) ?? ''))).size;

@@ -14,6 +14,6 @@ test.each([
   expect(boundAddress('localhost:1', withListenHost(host, settingsWith(line)))).toBe(bound);
 });
 
-test('--listen does not open a member without certificates to other machines', () => {
+test('--listen does not expose a member without TLS to other hosts', () => {
   expect(() => withListenHost('0.0.0.0', settingsWith(''))).toThrow('TLS is not configured');
 });

@@ -15,7 +15,7 @@ members:
   - { name: n3, client: 127.0.0.1:7103, peer: 127.0.0.1:7203 }
 `;
 
-/** The sentence with which the text is refused. */
+/** Returns the message of the settings error that `run` throws. */
 function complaint(run: () => unknown): string {
   try {
     run();
@@ -43,13 +43,13 @@ describe('the shipped cluster.yml', () => {
     );
   });
 
-  it('shows the defaults: leaving everything else out means the same', () => {
+  it('contains the default values', () => {
     expect(parseSettings(minimal, shipped)).toEqual(loadSettings(shipped));
   });
 });
 
 describe('checks', () => {
-  it('takes addresses, networks, ports and port ranges', () => {
+  it('accepts addresses, networks, ports and port ranges', () => {
     const text = `${minimal}checks: { allow: [127.0.0.0/8, "::1"], deny: [127.0.0.2], ports: [443, 8000-8999] }\n`;
     const ports = [
       [443, 443],
@@ -87,7 +87,7 @@ describe('values', () => {
     expect(parseSettings(`${minimal}retention: { log: 2GiB }\n`, 'c.yml').retention.logBytes).toBe(2 * 1024 ** 3);
   });
 
-  it('reads the quota, which is as much as there is room for unless something is said', () => {
+  it('reads the quota, which defaults to auto', () => {
     expect(parseSettings(minimal, 'c.yml').quotaBytes).toBeUndefined();
     expect(parseSettings(`${minimal}quota: auto\n`, 'c.yml').quotaBytes).toBeUndefined();
     expect(parseSettings(`${minimal}quota: 3MiB\n`, 'c.yml').quotaBytes).toBe(3 * 1024 ** 2);
@@ -114,7 +114,7 @@ describe('values', () => {
     expect(refusal(`${minimal}limits: { ${field} }\n`)).toContain(message);
   });
 
-  it("reads what etcd's API needs", () => {
+  it('reads the etcd settings', () => {
     const { etcd } = parseSettings(`${minimal}etcd: { progress: 5s, origins: ["http://localhost:3000"] }\n`, 'c.yml');
     expect(etcd).toEqual({ progressMs: 5_000, origins: ['http://localhost:3000'], timesCalls: false });
     expect(parseSettings(`${minimal}etcd: { metrics: extensive }\n`, 'c.yml').etcd.timesCalls).toBe(true);
@@ -124,7 +124,7 @@ describe('values', () => {
   });
 
   it.each(['*', 'https://*.example.com', 'null', 'example.com', 'https://example.com/'])(
-    'takes %s for no origin',
+    'rejects %s as an origin',
     (text) => {
       expect(() => parseSettings(`${minimal}etcd: { origins: ["${text}"] }\n`, 'c.yml')).toThrow(
         'etcd.origins[0] must',
@@ -132,23 +132,23 @@ describe('values', () => {
     },
   );
 
-  it('reads further host names', () => {
+  it('reads additional host names', () => {
     expect(parseSettings(`${minimal}http: { hosts: [q.example.com, n1] }\n`, 'c.yml').http.hosts).toEqual([
       'q.example.com',
       'n1',
     ]);
   });
 
-  it('fills in the rest of a section that is given in part', () => {
+  it('fills in defaults for a partial section', () => {
     expect(parseSettings(`${minimal}log: { level: debug }\n`, 'c.yml').log).toEqual({ level: 'debug', format: 'auto' });
   });
 
-  it.each(['[::1]:7101', 'localhost:7101', '127.9.9.9:7101'])('takes %s for a loopback address', (address) => {
+  it.each(['[::1]:7101', 'localhost:7101', '127.9.9.9:7101'])('accepts %s as a loopback address', (address) => {
     const settings = parseSettings(minimal.replace('127.0.0.1:7101', `"${address}"`), 'c.yml');
     expect(settings.members[0]?.clientAddress).toBe(address);
   });
 
-  it('lets an insecure cluster listen to other machines', () => {
+  it('lets an insecure cluster listen on non-loopback addresses', () => {
     const text = minimal.replace('127.0.0.1:7201', 'n1.internal:7201');
     expect(parseSettings(`${text}insecure: true\n`, 'c.yml').members[0]?.peerAddress).toBe('n1.internal:7201');
   });
@@ -157,13 +157,13 @@ describe('values', () => {
 describe('DNS', () => {
   const withDns = (address: string, more = '') => `${minimal.replace('7202 }', `7202, dns: "${address}" }`)}${more}`;
 
-  it('is answered by the members that have an address for it', () => {
+  it('is served by the members that have a DNS address', () => {
     const { members, dns } = parseSettings(withDns('127.0.0.1:7302', 'dns: { namespace: prod, ttl: 0s }\n'), 'c.yml');
     expect(members.map(({ dnsAddress }) => dnsAddress)).toEqual([undefined, '127.0.0.1:7302', undefined]);
     expect(dns).toEqual({ namespace: 'prod', ttlSeconds: 0 });
   });
 
-  it('is off, for namespace "default" and a second, unless told', () => {
+  it('defaults to off, the namespace "default" and a TTL of one second', () => {
     const { members, dns } = parseSettings(minimal, 'c.yml');
     expect(members.every(({ dnsAddress }) => dnsAddress === undefined)).toBe(true);
     expect(dns).toEqual({ namespace: 'default', ttlSeconds: 1 });
@@ -176,12 +176,12 @@ describe('DNS', () => {
     [`${minimal}dns: { ttl: 6s }\n`, 'dns.ttl must be between 0s and 5s, not 6s'],
     [`${minimal}dns: { ttl: 500ms }\n`, 'dns.ttl must be whole seconds'],
     [`${minimal}dns: { namespace: a/b }\n`, 'dns.namespace must start with an ASCII letter or digit and contain only'],
-  ])('is refused when it is wrong', (text, expected) => {
+  ])('settings are validated', (text, expected) => {
     expect(refusal(text)).toContain(expected);
   });
 });
 
-describe('identities', () => {
+describe('member and cluster IDs', () => {
   it('are 48-bit numbers that depend on both names', () => {
     const ids = [
       memberIdOf('a', 'n1'),
@@ -197,13 +197,13 @@ describe('identities', () => {
     }
   });
 
-  it('never change, because data directories carry them', () => {
+  it('never change, because they are stored in data directories', () => {
     expect(clusterIdOf('quorate').toString(16)).toBe('cea371811718');
     expect(memberIdOf('quorate', 'n1').toString(16)).toBe('d5d6d148bede');
   });
 });
 
-describe('complaints name file, line, column and field', () => {
+describe('errors name the file, line, column and field', () => {
   it.each([
     [
       'an unknown field',
@@ -256,11 +256,7 @@ describe('complaints name file, line, column and field', () => {
       minimal.replace(':7101', ':71010'),
       /^c\.yml:3:25: members\[0\]\.client must be host:port/,
     ],
-    [
-      'an IPv4 address that is none',
-      minimal.replace('127.0.0.1:7101', '127.0.0.256:7101'),
-      /members\[0\]\.client must be/,
-    ],
+    ['an invalid IPv4 address', minimal.replace('127.0.0.1:7101', '127.0.0.256:7101'), /members\[0\]\.client must be/],
     [
       'an address nobody can connect to',
       minimal.replace('127.0.0.1:7101', '0.0.0.0:7101'),
@@ -301,7 +297,7 @@ describe('complaints name file, line, column and field', () => {
       `${minimal}log: { level: loud }\n`,
       /^c\.yml:6:15: log\.level must be one of: debug, info/,
     ],
-    ['text for a switch', `${minimal}insecure: yes\n`, /^c\.yml:6:11: insecure must be true or false/],
+    ['a string for a boolean', `${minimal}insecure: yes\n`, /^c\.yml:6:11: insecure must be true or false/],
     ['two fields of one name', `${minimal}cluster: b\n`, /^c\.yml:6:1: not valid YAML: .*unique/],
     ['a tab as indentation', `${minimal}raft:\n\telection: 1s\n`, /^c\.yml:7:1: not valid YAML: .*[Tt]ab/],
     ['a bracket that is not closed', 'cluster: [\n', /^c\.yml:2:1: not valid YAML/],
@@ -317,11 +313,11 @@ describe('complaints name file, line, column and field', () => {
     );
   });
 
-  it('reports the complaint that stands first in the file', () => {
+  it('reports the first error in the file', () => {
     expect(refusal(`${minimal.replace('7202', 'x')}tls: {}\n`)).toMatch(/^c\.yml:4:/);
   });
 
-  it.each(['client', 'peer'])('a %s address that other machines can reach', (door) => {
+  it.each(['client', 'peer'])('a %s address that other hosts can reach', (door) => {
     const text = minimal.replace(`${door}: 127.0.0.1`, `${door}: 10.0.0.7`);
     const sentence = refusal(text);
     expect(sentence).toMatch(
@@ -331,27 +327,27 @@ describe('complaints name file, line, column and field', () => {
   });
 });
 
-describe('the file itself', () => {
+describe('the settings file', () => {
   let directory = '';
   beforeEach(() => {
     directory = mkdtempSync(path.join(tmpdir(), 'quorate-settings-'));
   });
   afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-  it('resolves data against the place of the file', () => {
+  it('resolves the data path relative to its own directory', () => {
     const file = path.join(directory, 'c.yml');
     writeFileSync(file, `${minimal}data: ./here\n`);
     expect(loadSettings(file).members[0]?.dataDirectory).toBe(path.join(directory, 'here', 'n1'));
   });
 
-  it('is named when it does not exist', () => {
+  it('is named in the error if it does not exist', () => {
     const file = path.join(directory, 'none.yml');
     expect(complaint(() => loadSettings(file))).toBe(
       `${file}: this settings file does not exist; specify another one with --settings`,
     );
   });
 
-  describe('as people save it', () => {
+  describe('in other encodings', () => {
     const sample = readFileSync(shipped, 'utf8');
     const load = (bytes: Buffer) => {
       const file = path.join(directory, 'cluster.yml');
@@ -359,13 +355,13 @@ describe('the file itself', () => {
       return loadSettings(file);
     };
 
-    it.each(certain)('means the same in %s, with either end of line', (encoding) => {
+    it.each(certain)('parses the same in %s, with either line ending', (encoding) => {
       const plain = load(savedAs('UTF-8', sample));
       expect(load(savedAs(encoding, sample))).toEqual(plain);
       expect(load(savedAs(encoding, sample.replaceAll('\n', '\r\n')))).toEqual(plain);
     });
 
-    it('may be in Windows-1252 as long as only comments have letters of it', () => {
+    it('may be in Windows-1252 if only comments have non-ASCII characters', () => {
       const bytes = savedAs('Windows-1252', `# Größe\n${minimal}`);
       expect(load(bytes).clusterName).toBe('quorate');
     });
@@ -377,15 +373,15 @@ describe('the file itself', () => {
         'cluster.yml:6:7: the file is not UTF-8 but seems to be Windows-1252',
       ],
       ['UTF-16LE', minimal, 'cluster.yml:1:1: the file is not UTF-8 but seems to be UTF-16LE: save it as UTF-8'],
-    ] as const)('is refused in %s, which nothing in it tells', (encoding, text, expected) => {
+    ] as const)('is rejected in %s without a byte order mark', (encoding, text, expected) => {
       expect(complaint(() => load(savedAs(encoding, text)))).toContain(expected);
     });
   });
 
-  describe('the path of the data', () => {
+  describe('the data path', () => {
     const load = (data: string) => parseSettings(`${minimal}data: ${data}\n`, path.join(directory, 'c.yml'));
 
-    it('begins at the home directory with ~/', () => {
+    it('expands ~/ to the home directory', () => {
       expect(load('~/quorate')).toMatchObject({ directory: path.join(homedir(), 'quorate'), notes: [] });
     });
 
@@ -394,26 +390,29 @@ describe('the file itself', () => {
       ['/srv/$USER/quorate', '$USER is not expanded'],
       ["'%APPDATA%/quorate'", '%APPDATA% is not expanded'],
       ['~ann/quorate', 'only ~/ (your home directory) is expanded'],
-    ])('%s is refused', (data, expected) => {
+    ])('rejects %s', (data, expected) => {
       expect(complaint(() => load(data))).toContain(expected);
     });
 
-    it.each(['~/quorate', '$HOME/quorate'])('stays a folder of the name %s that has data, and says so', (data) => {
-      const literal = path.join(directory, data);
-      mkdirSync(path.join(literal, 'n1'), { recursive: true });
-      expect(load(data)).toMatchObject({
-        directory: literal,
-        notes: [`the data directory "${data}" is not expanded, because ${literal} already contains data`],
-      });
-    });
+    it.each(['~/quorate', '$HOME/quorate'])(
+      'keeps using a directory literally named %s if it has data, with a note',
+      (data) => {
+        const literal = path.join(directory, data);
+        mkdirSync(path.join(literal, 'n1'), { recursive: true });
+        expect(load(data)).toMatchObject({
+          directory: literal,
+          notes: [`the data directory "${data}" is not expanded, because ${literal} already contains data`],
+        });
+      },
+    );
 
-    it('may have such signs where they mean nothing', () => {
+    it('may contain $, ~ and % where they do not look like variables', () => {
       expect(load('a$b~c').directory).toBe(path.join(directory, 'a$b~c'));
       expect(load('100%').directory).toBe(path.join(directory, '100%'));
     });
   });
 
-  it('is named when it is a directory', () => {
+  it('fails to load if it is a directory', () => {
     expect(complaint(() => loadSettings(directory))).toContain('cannot be read (EISDIR)');
   });
 });

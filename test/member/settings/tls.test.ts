@@ -18,7 +18,7 @@ afterEach(() => rm(directory, { recursive: true }));
 const reachable = 'cluster: test\nmembers: [{ name: n1, client: 10.0.0.1:7101, peer: 10.0.0.1:7201 }]\n';
 const read = (more: string) => parseSettings(reachable + more, path.join(directory, 'cluster.yml'));
 
-test('without certificates a member refuses addresses that others reach, and names what makes them', () => {
+test('rejects non-loopback addresses without TLS, and names the commands that create certificates', () => {
   expect(() => read('')).toThrow(/"quorate certs ca" and "quorate certs member n1 10.0.0.1" and set "tls: \{\}"/);
   expect(read('tls: {}').members[0]?.clientAddress).toBe('10.0.0.1:7101');
 });
@@ -29,11 +29,11 @@ test.each([
   ['tls: { plain: [host] }', /tls\.plain\[0\] must be an IP address or a network/],
   ['tls: { names: n1.example.com }', /tls\.names must contain \{member\} exactly once/],
   ['insecure: true\ntls: { clients: required }', /insecure is true, which allows clients without TLS/],
-])('%s is refused', (text, words) => {
+])('rejects %s', (text, words) => {
   expect(() => read(text)).toThrow(words);
 });
 
-describe('with files', () => {
+describe('with certificate files', () => {
   beforeEach(async () => {
     const { cert, key, ca } = await memberTexts(await authority(), 'n1');
     await writeFile(path.join(directory, 'n1.crt'), cert);
@@ -48,7 +48,7 @@ describe('with files', () => {
     ['', ', plain: [10.0.0.0/8, "fd00::1"]', { '10.0.0.7': true, 'fd00::1': true, '127.0.0.1': false }],
     ['insecure: true\n', '', { '10.0.0.7': true }],
     ['', ', plain: []', { '127.0.0.1': false }],
-  ])('%j%j says who may do without TLS', (before, more, callers) => {
+  ])('%j%j determines which clients may use plain text', (before, more, callers) => {
     const { tls } = read(`${before}tls: { ${files}${more} }`);
     if (!tls) throw new Error('there is TLS');
     const opened = openMemberTls(tls, 'test', 'n1', silentLog);
@@ -57,7 +57,7 @@ describe('with files', () => {
     opened.clientPort.credentials.close();
   });
 
-  test('one that is missing is named, with the command that makes it', () => {
+  test('reports a missing file with the command that creates it', () => {
     const { tls } = read(`tls: { ${files} }`);
     if (!tls) throw new Error('there is TLS');
     expect(() => openMemberTls(tls, 'test', 'n2', silentLog)).toThrow(
@@ -66,7 +66,7 @@ describe('with files', () => {
   });
 });
 
-test('a join file has all that a member needs', async () => {
+test('a join file contains everything that a member needs', async () => {
   const ca = await authority('shop');
   const content = {
     ...{ cluster: 'shop', name: 'n2', client: '10.0.0.2:7101', peer: '10.0.0.2:7201', members: ['10.0.0.1:7101'] },
@@ -84,7 +84,7 @@ test('a join file has all that a member needs', async () => {
   expect(() => joinSettings(newcomer)).toThrow(/n2\.join is not a join file: create one with "quorate invite"/);
 });
 
-test('settings beside a join file need not name the cluster and its members', async () => {
+test('settings used with a join file may omit the cluster name and members', async () => {
   const own = { name: 'n2', client: '10.0.0.2:7101', peer: '10.0.0.2:7201' };
   const [joinFile, settingsPath] = [path.join(directory, 'own.join'), path.join(directory, 'own.yml')];
   const texts = await memberTexts(await authority('shop'), 'n2');
