@@ -1,10 +1,10 @@
-/** A document that is valid and wrong goes out as a guarded release. */
+/** Starts a canary release of a document that passes validation but breaks the providers. */
 import type { QuorateClient } from 'quorate';
 import { inTime, say } from './story.js';
 
 export const limitsDocument = 'demo/compute/limits.json';
 
-/** @returns whether it reached one provider only, and was taken back */
+/** Returns true if the release reached only one provider and was rolled back. */
 export async function badRelease({ config, registry }: QuorateClient): Promise<boolean> {
   const list = registry.view('demo', 'compute');
   await list.ready();
@@ -12,26 +12,28 @@ export async function badRelease({ config, registry }: QuorateClient): Promise<b
   const until = (what: string, holds: () => boolean) =>
     inTime(what, new Promise<void>((resolve) => (holds() ? resolve() : list.onChange(() => holds() && resolve()))));
 
-  say(`somebody takes 0 for "no limit", and releases ${limitsDocument} as {"largest":0}`);
+  say(`an operator mistakes 0 for "no limit" and releases ${limitsDocument} as {"largest":0}`);
   const steps = [{ count: 1 }, { percent: 50 }].map((step) => ({ ...step, services: ['demo/compute'] }));
   const release = await config.release(limitsDocument, { largest: 0 }, { steps, author: 'demo' });
   say(
-    `release ${release.id} goes to ${release.chosen} of ${release.of} providers; half would follow in 5 min, then all`,
+    `canary release ${release.id} goes to ${release.chosen} of ${release.of} providers; half would follow in 5 min, then all`,
   );
-  say(`everybody else still reads ${(await config.get(limitsDocument))?.text()}`);
+  say(`all other readers still get the stable version, ${(await config.get(limitsDocument))?.text()}`);
 
   await until('a provider to fail', () => failing().length > 0);
   const broken = failing()
     .map(({ id }) => id)
     .join(', ');
-  say(`${broken} has it and turns every call away; those are tried on another provider`);
-  say(`${broken} fails its health check, and gets no more calls`);
+  say(`${broken} has the new version and rejects every request; the consumer retries on other providers`);
+  say(`${broken} fails its health check and gets no more traffic`);
 
   const { state, why, movedAtMs, beganAtMs } = await inTime('the release to end', release.ended());
-  say(`after ${Math.round((movedAtMs - beganAtMs) / 1_000)} s, and with nobody's help, the release is ${state}:`);
+  say(
+    `after ${Math.round((movedAtMs - beganAtMs) / 1_000)} s, canary analysis ends the release automatically (${state}):`,
+  );
   say(`  ${why}`);
-  await until('all providers to pass', () => failing().length === 0);
-  say(`${broken} has the old document again, passes its check, and gets calls`);
+  await until('all providers to pass their health checks', () => failing().length === 0);
+  say(`${broken} is back on the stable version, passes its health check and gets traffic again`);
   list.close();
   return release.chosen === 1 && state === 'TAKEN_BACK';
 }

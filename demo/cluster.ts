@@ -1,4 +1,4 @@
-/** A cluster of three for the demo alone, started with `quorate up` on free ports and in a directory of its own. */
+/** A temporary three-member cluster for the demo, started with `quorate up` on free ports. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -20,7 +20,7 @@ export class Cluster {
     private readonly up: ChildProcess,
   ) {}
 
-  /** Resolves when the cluster has said that it is ready. */
+  /** Resolves when the cluster reports that it is ready. */
   static async start(clusterName: string): Promise<Cluster> {
     const directory = await mkdtemp(path.join(tmpdir(), 'quorate-demo-'));
     const ports = await freePorts(6);
@@ -41,10 +41,10 @@ export class Cluster {
     }
   }
 
-  /** Ends a member with SIGKILL: it cannot say goodbye. */
+  /** Kills a member with SIGKILL, so that it cannot shut down gracefully. */
   kill(name: string): void {
     const id = this.processIds.get(name);
-    if (id === undefined) throw new Error(`no process of ${name} is known`);
+    if (id === undefined) throw new Error(`the process ID of ${name} is unknown`);
     process.kill(id, 'SIGKILL');
   }
 

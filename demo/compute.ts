@@ -1,4 +1,4 @@
-/** The compute service of demo/compute.proto, typed by hand: a program would use the generator of its choice. */
+/** Handwritten types for the compute service in demo/compute.proto. A real program would use a code generator. */
 import { fileURLToPath } from 'node:url';
 import {
   type ChannelCredentials,
@@ -42,5 +42,5 @@ const { demo } = loadPackageDefinition(loadSync(file, { defaults: true })) as {
   readonly demo: { readonly Compute: ComputeConstructor };
 } & GrpcObject;
 
-/** What grpc-js has made of the file. */
+/** The client constructor and service definition that grpc-js builds from the .proto file. */
 export const compute = demo.Compute;

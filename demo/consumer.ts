@@ -1,4 +1,7 @@
-/** A consumer of the compute service. It knows no address and no operation of its own: both come, live, from the cluster. */
+/**
+ * A consumer of the compute service. It gets the provider addresses and the operation from the cluster, and follows
+ * changes to both.
+ */
 import { credentials, type ServiceError, status } from '@grpc/grpc-js';
 import type { QuorateClient } from 'quorate';
 import { useClient } from 'quorate/grpc';
@@ -9,13 +12,13 @@ export interface Answer extends Result {
   readonly operation: string;
 }
 
-/** What the documents of namespace `demo` must look like. */
+/** The schema of the documents in the namespace `demo`. */
 const settings = z.object({ operation: z.enum(['multiply', 'add']) });
 
-/** A busy machine may take long over an answer; that is no failure. */
+/** Generous, so that a slow response on a busy host does not count as a failure. */
 const deadlineMs = 30_000;
 
-/** Calculations may be carried out twice, so calls that a provider did not answer are tried on another one. */
+/** Calculations are idempotent, so a call that fails with UNAVAILABLE is retried on another provider. */
 const retries = {
   methodConfig: [
     {
@@ -43,7 +46,7 @@ export class Consumer {
     });
   }
 
-  /** Resolves when the first state is there. */
+  /** Resolves when the configuration is loaded and a provider is connected. */
   async ready(): Promise<void> {
     await this.settings.ready();
     await new Promise<void>((resolve, reject) =>
@@ -51,14 +54,14 @@ export class Consumer {
     );
   }
 
-  /** Asks for the operation that the configuration names at this moment. */
+  /** Calls a provider with the currently configured operation. */
   async ask(x: number, y: number): Promise<Answer> {
     const task = { x, y, operation: this.settings.current.operation };
     const deadline = Date.now() + deadlineMs;
     try {
       return await this.call(task, deadline);
     } catch (error) {
-      // gRPC tries nothing again once the head of an answer has come, and a provider may die before the rest has left it.
+      // gRPC does not retry once response headers have arrived, and a provider may die before it sends the rest.
       if (!(error instanceof Error) || (error as ServiceError).code !== status.UNAVAILABLE) throw error;
       const answer = await this.call(task, deadline);
       return { ...answer, attempt: answer.attempt + 1 };

@@ -1,7 +1,7 @@
 /**
- * The demo: a compute service on a cluster of three. While calls flow, the configuration changes, a bad release is taken back, a provider is stopped
- * in order, another one dies, a new one comes, and the leader dies.
- * Ends with a table of what became of the requests; the exit code is 0 only if none of them failed.
+ * The demo: a compute service on a three-member cluster. Under steady traffic, the configuration changes, a bad canary
+ * release is rolled back, one provider stops gracefully, another is killed, a new one starts, and the leader is killed.
+ * Prints a table of request outcomes. The exit code is 0 only if no request failed.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { connect } from 'quorate';
@@ -20,18 +20,18 @@ export async function failover(): Promise<number> {
   cleanUps.push(() => cluster.stop());
   const quorate = connect({ endpoints: cluster.endpoints });
   cleanUps.push(async () => quorate.close());
-  say(`the cluster is ready, ${await leader()} leads`);
+  say(`the cluster is ready; the leader is ${await leader()}`);
 
   await quorate.config.put('demo/operation', 'multiply', { author: 'demo' });
   await quorate.config.put(limitsDocument, { largest: 1_000 }, { author: 'demo' });
   const [, p2, p3] = await Promise.all(['p1', 'p2', 'p3', 'p4'].map(provider));
   const list = quorate.registry.view('demo', 'compute');
   await list.ready();
-  say(`providers of demo/compute run under "quorate run": ${[...list.current.keys()].join(', ')}`);
+  say(`providers of demo/compute are running under "quorate run": ${[...list.current.keys()].join(', ')}`);
 
   const consumer = new Consumer(quorate);
   await consumer.ready();
-  const load = new Load(consumer, 200, 'all is well');
+  const load = new Load(consumer, 200, 'normal operation');
   cleanUps.push(() => load.stop());
   say(`a consumer calls quorate:///compute?namespace=demo ${load.perSecond} times a second to multiply`);
   await pause(2_000);
@@ -42,7 +42,7 @@ export async function failover(): Promise<number> {
   await quorate.config.put('demo/operation', 'add', { author: 'demo', comment: 'live change' });
   const acknowledgedMs = performance.now() - published;
   const changeMs = (await inForce) - published;
-  say(`demo/operation was changed to add: acknowledged after ${ms(acknowledgedMs)}, first sum after ${ms(changeMs)}`);
+  say(`demo/operation was changed to add: acknowledged after ${ms(acknowledgedMs)}, in effect after ${ms(changeMs)}`);
   await pause(2_000);
 
   load.phase('bad release');
@@ -52,7 +52,7 @@ export async function failover(): Promise<number> {
   const stopped = performance.now();
   const exitCode = await p3?.stop();
   const stopMs = performance.now() - stopped;
-  say(`p3 was told to stop: drained, deregistered and ended with exit code ${exitCode} after ${ms(stopMs)}`);
+  say(`p3 was stopped gracefully: it drained, deregistered and exited with code ${exitCode} after ${ms(stopMs)}`);
   await pause(1_000);
 
   load.phase('provider killed');
@@ -61,24 +61,24 @@ export async function failover(): Promise<number> {
   });
   p2?.kill();
   const providerKilled = performance.now();
-  say('p2 and its "quorate run" were killed with -9; it keeps its place in the list until its lease of 2 s is over');
-  await inTime('p2 to leave the list', gone);
+  say('p2 and its "quorate run" were killed with SIGKILL; p2 stays registered until its 2 s lease expires');
+  await inTime('the lease of p2 to expire', gone);
   const goneMs = performance.now() - providerKilled;
-  say(`p2 left the list ${ms(goneMs)} after its death`);
+  say(`p2 was removed from the registry ${ms(goneMs)} after it was killed`);
 
   load.phase('provider added');
   await provider('p5');
-  say('p5 has come');
+  say('p5 has registered');
   await pause(1_000);
 
   load.phase('leader killed');
   const oldLeader = await leader();
   cluster.kill(oldLeader);
   const leaderKilled = performance.now();
-  say(`the leader ${oldLeader} was killed with -9`);
+  say(`the leader ${oldLeader} was killed with SIGKILL`);
   await quorate.config.put('demo/note', `${oldLeader} is dead`, { author: 'demo' });
   const writeMs = performance.now() - leaderKilled;
-  say(`a write went through ${ms(writeMs)} after that; ${await leader()} leads now`);
+  say(`a write succeeded ${ms(writeMs)} later; the new leader is ${await leader()}`);
   await pause(2_000);
 
   await load.stop();
@@ -86,13 +86,13 @@ export async function failover(): Promise<number> {
   const operation = (await quorate.config.get('demo/operation'))?.text();
   consumer.close();
   list.close();
-  say(`at the end ${registered.join(', ')} are registered and the operation is ${operation}`);
+  say(`final state: ${registered.join(', ')} are registered and the operation is ${operation}`);
 
   console.log(`\n${report(load.phases)}\n`);
-  console.log(`new configuration in force     ${ms(changeMs)} after it was sent`);
-  console.log(`provider stopped               ${ms(stopMs)} after it was told to: drained first`);
-  console.log(`dead provider out of the list  ${ms(goneMs)} after its death (lease: 2 s)`);
-  console.log(`a write went through           ${ms(writeMs)} after the leader's death`);
+  console.log(`configuration change in effect  ${ms(changeMs)} after it was sent`);
+  console.log(`provider drained and stopped    ${ms(stopMs)} after SIGTERM`);
+  console.log(`dead provider deregistered      ${ms(goneMs)} after SIGKILL (lease: 2 s)`);
+  console.log(`first write after failover      ${ms(writeMs)} after the leader was killed`);
   for (const failure of load.failures) console.log(`failed: ${failure}`);
   const well = isTakenBack && load.failures.length === 0 && registered.join() === 'p1,p4,p5' && operation === 'add';
   console.log(well ? '\nNothing failed.' : '\nSomething failed.');
@@ -107,7 +107,7 @@ export async function failover(): Promise<number> {
   }
 }
 
-/** The moment at which the first answer to the new operation came. */
+/** Resolves to the time of the first response that uses the new operation. */
 function changeSeen(load: Load): Promise<number> {
   const seen = new Promise<number>((resolve) => {
     load.onAnswer = ({ operation }) => {
@@ -116,13 +116,13 @@ function changeSeen(load: Load): Promise<number> {
       resolve(performance.now());
     };
   });
-  return inTime('the new operation to be in force', seen);
+  return inTime('the new operation to take effect', seen);
 }
 
 function report(phases: readonly Phase[]): string {
   const sum = (count: (phase: Phase) => number) => phases.reduce((total, phase) => total + count(phase), 0);
   const total: Phase = {
-    title: 'in all',
+    title: 'total',
     asked: sum(({ asked }) => asked),
     answered: sum(({ answered }) => answered),
     retried: sum(({ retried }) => retried),
@@ -131,7 +131,7 @@ function report(phases: readonly Phase[]): string {
   const line = (cells: readonly (string | number)[]) =>
     cells.map((cell, i) => (i === 0 ? String(cell).padEnd(20) : String(cell).padStart(15))).join('');
   return [
-    line(['REQUESTS', 'ASKED', 'ANSWERED', 'BY A RETRY', 'FAILED']),
+    line(['REQUESTS', 'SENT', 'SUCCEEDED', 'AFTER RETRY', 'FAILED']),
     ...[...phases, total].map(({ title, asked, answered, retried, failed }) =>
       line([title, asked, answered, retried, failed]),
     ),

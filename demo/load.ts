@@ -1,23 +1,23 @@
-/** Steady requests, counted by the phase of the story in which they were asked. */
+/** Sends requests at a steady rate and counts them by the demo phase in which they were sent. */
 import type { Answer, Consumer } from './consumer.js';
 
-/** More are not under way at once: on a machine that is too busy for the demo there are fewer requests, not slower and slower ones. */
+/** Limits the requests in flight, so that an overloaded host sends fewer requests instead of building a backlog. */
 const mostUnderWay = 50;
 
 export interface Phase {
   readonly title: string;
   asked: number;
   answered: number;
-  /** Of the answered ones, those that were tried on a second provider. */
+  /** The successful requests that needed a retry. */
   retried: number;
   failed: number;
 }
 
 export class Load {
   readonly phases: Phase[] = [];
-  /** The first failures, in words. */
+  /** The messages of the first few failures. */
   readonly failures: string[] = [];
-  /** Sees every answer. */
+  /** Called with every response. */
   onAnswer: (answer: Answer) => void = () => {};
   private readonly timer: NodeJS.Timeout;
   private readonly running = new Set<Promise<void>>();
@@ -31,7 +31,7 @@ export class Load {
   ) {
     this.phase(firstPhase);
     const begin = performance.now();
-    // A timer may come late; the number of requests follows the clock.
+    // Timers may fire late, so derive the number of requests from the elapsed time.
     this.timer = setInterval(() => {
       const due = Math.floor(((performance.now() - begin) * perSecond) / 1_000);
       while (this.due < due) {
@@ -41,12 +41,12 @@ export class Load {
     }, 5);
   }
 
-  /** From now on, requests are counted under this title. */
+  /** Starts a new phase, under which subsequent requests are counted. */
   phase(title: string): void {
     this.phases.push({ title, asked: 0, answered: 0, retried: 0, failed: 0 });
   }
 
-  /** Sends no more and waits for the last answers. */
+  /** Stops sending and waits for the requests in flight. */
   async stop(): Promise<void> {
     clearInterval(this.timer);
     await Promise.all(this.running);
@@ -62,7 +62,8 @@ export class Load {
       .ask(x, y)
       .then((answer) => {
         const expected = answer.operation === 'add' ? x + y : x * y;
-        if (answer.result !== expected) throw new Error(`${answer.operation} of ${x} and ${y} gave ${answer.result}`);
+        if (answer.result !== expected)
+          throw new Error(`${answer.operation} of ${x} and ${y} returned ${answer.result}`);
         phase.answered++;
         if (answer.attempt > 1) phase.retried++;
         this.onAnswer(answer);

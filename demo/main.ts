@@ -2,11 +2,11 @@ import { failover } from './failover.js';
 import { brokenShop } from './shop/broken-shop.js';
 import { cleanUp } from './story.js';
 
-const usage = `npm run demo               a bad release is taken back, and a provider and the leader die, while requests flow
-npm run demo -- --broken   a shop with three faults, to be found and mended in the console`;
+const usage = `npm run demo               roll back a bad release, and kill a provider and the leader, under traffic
+npm run demo -- --broken   start a shop with three faults to find and fix in the console`;
 
-// Nothing may cut the cleaning short: not a second signal, nor the `tsx` command, which kills a child that is slow to
-// take the first. So the npm script starts Node itself.
+// Cleanup must not be interrupted, so repeated signals are ignored. The npm script runs Node directly, because the
+// `tsx` command kills a child that is slow to handle a signal.
 let isEnding = false;
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
   process.on(signal, () => {

@@ -1,5 +1,6 @@
 /**
- * A provider of the compute service: a plain gRPC server with the usual health service. `quorate run` registers it; of Quorate it knows only its limits.
+ * A provider of the compute service: a plain gRPC server with the standard health service. `quorate run` registers it,
+ * so it uses the Quorate client only to read its limits.
  *
  *   quorate run --service demo/compute --port auto --check grpc -- npx tsx demo/provider.ts
  */
@@ -35,7 +36,7 @@ const server = new Server();
 server.addService(compute.service, {
   Calculate({ request: { x, y, operation }, metadata }: ServerUnaryCall<Task, Result>, done: sendUnaryData<Result>) {
     const calculate = operations[operation];
-    // grpc-js says with each call how often it was tried before.
+    // grpc-js sends the number of earlier attempts with each retry.
     const [before = '0'] = metadata.get('grpc-previous-rpc-attempts');
     if (!takes(x, y)) done({ code: status.UNAVAILABLE, details: 'too large for this provider' });
     else if (calculate) done(null, { result: calculate(x, y), provider, attempt: Number(before) + 1 });
@@ -50,5 +51,5 @@ server.bindAsync(`127.0.0.1:${PORT}`, ServerCredentials.createInsecure(), (error
   console.log(`${provider} is process ${process.pid}`);
 });
 
-// By then nobody sends anything new: what runs is finished.
+// `quorate run` has drained the instance by now, so only in-flight calls remain to be finished.
 process.once('SIGTERM', () => server.tryShutdown(() => void quorate.close()));

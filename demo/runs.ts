@@ -1,4 +1,4 @@
-/** Providers under `quorate run`, each a process that runs another one. */
+/** Runs providers as child processes of `quorate run`. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
@@ -23,19 +23,19 @@ export class ProviderRun {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     const run = new ProviderRun(child);
-    // At once: the demo may end while this one starts.
+    // Register the cleanup first, because the demo may be interrupted while the provider starts.
     cleanUps.push(async () => void (await run.stop()));
     await run.registered();
     return run;
   }
 
-  /** The machine dies: neither the provider nor `quorate run` can say anything. */
+  /** Simulates a host failure by killing both the provider and `quorate run`, so that neither can deregister. */
   kill(): void {
     this.run.kill('SIGKILL');
     if (this.process !== undefined) process.kill(this.process, 'SIGKILL');
   }
 
-  /** Drains, deregisters and stops it. Returns the exit code, null if it was killed. */
+  /** Drains, deregisters and stops the provider. Returns the exit code, or null if it was killed. */
   async stop(): Promise<number | null> {
     if (this.run.exitCode === null && this.run.signalCode === null) {
       const exited = once(this.run, 'exit');

@@ -1,4 +1,4 @@
-/** What both demos do: tell what happens, and leave nothing behind. */
+/** Progress output and cleanup, shared by both demos. */
 import { setTimeout as pause } from 'node:timers/promises';
 
 const begin = performance.now();
@@ -7,7 +7,7 @@ export function say(text: string): void {
   console.log(`${((performance.now() - begin) / 1_000).toFixed(1).padStart(5)} s  ${text}`);
 }
 
-/** Carried out from last to first, however the demo ends. */
+/** Cleanup functions that run in reverse order, however the demo ends. */
 export const cleanUps: (() => Promise<void>)[] = [];
 
 export async function cleanUp(): Promise<void> {
@@ -17,7 +17,7 @@ export async function cleanUp(): Promise<void> {
 export async function inTime<T>(what: string, promise: Promise<T>): Promise<T> {
   const patience = new AbortController();
   const late = pause(60_000, undefined, { signal: patience.signal }).then(() => {
-    throw new Error(`waited a minute in vain for ${what}`);
+    throw new Error(`timed out after one minute waiting for ${what}`);
   });
   late.catch(() => {});
   try {

@@ -1,4 +1,4 @@
-/** Runs a program that was written for etcd on a cluster of three, and leaves nothing behind. */
+/** Runs a program that was written for etcd on a temporary three-member cluster. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -7,9 +7,12 @@ import { startQuorate } from '../test/protocols/etcd/quorate-cluster.js';
 import { type Store, withStore } from '../test/protocols/etcd/store.js';
 
 export interface Application {
-  /** Resolves when it serves. @param directory for its files */
+  /**
+   * Resolves when the application is serving.
+   * @param directory a temporary directory for its files
+   */
   start(store: Store, directory: string): Promise<void>;
-  /** Also after a start that failed. */
+  /** Also called after a failed start. */
   stop(): Promise<void>;
 }
 
@@ -19,8 +22,9 @@ const stores = {
 };
 
 /**
- * Starts both, and stops them when `use` is done or at Ctrl-C. With `--etcd` among the arguments the store is etcd.
- * @param use gets a promise for Ctrl-C
+ * Starts the store and the application, and stops both when `use` resolves or on Ctrl-C. With the `--etcd` argument,
+ * the store is etcd.
+ * @param use receives the store and a promise that resolves on Ctrl-C
  */
 export async function onCluster(
   application: Application,
@@ -32,7 +36,7 @@ export async function onCluster(
   const directory = await mkdtemp(path.join(tmpdir(), 'quorate-example-'));
   try {
     await withStore(stores[process.argv.includes('--etcd') ? 'etcd' : 'quorate'](), async (store) => {
-      console.log(`${store.name} is at ${store.endpoints.join(',')}`);
+      console.log(`${store.name} is listening on ${store.endpoints.join(',')}`);
       const used = application.start(store, directory).then(() => use(store, interrupted));
       try {
         await Promise.race([used, interrupted]);

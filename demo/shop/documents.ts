@@ -1,4 +1,4 @@
-/** The shop's configuration, with a little history. */
+/** The shop's configuration documents, with some version history. */
 import type { QuorateClient } from 'quorate';
 import { z } from 'zod';
 
@@ -6,7 +6,7 @@ export const json = { contentType: 'application/json' };
 const yaml = { contentType: 'application/yaml' };
 const pretty = (value: unknown) => `${JSON.stringify(value, undefined, 2)}\n`;
 
-/** The databases that there are. They are only names: nobody connects to them. */
+/** The valid database hosts. They are only names; nothing connects to them. */
 export const databases = ['db-a.shop.example', 'db-b.shop.example'] as const;
 
 export const databaseSchema = z.object({ zones: z.record(z.string(), z.object({ host: z.string() })) });
@@ -20,12 +20,18 @@ export function databaseText({ hostOfB = databases[0], pool }: { hostOfB?: strin
 
 export async function publishDocuments({ config }: QuorateClient): Promise<void> {
   const versions = [
-    ['shared/logging.yaml', 'level: info\nformat: json\n', yaml, 'ann', 'one format for all'],
+    ['shared/logging.yaml', 'level: info\nformat: json\n', yaml, 'ann', 'use one log format everywhere'],
     ['staging/checkout/database.json', databaseText({ pool: 5 }), json, 'deploy', 'release 2.15.0-rc2'],
     ['prod/checkout/database.json', databaseText({ pool: 20 }), json, 'deploy', 'release 2.14.0'],
     ['prod/checkout/features.yaml', 'giftCards: true\nexpress:\n  countries: [de, fr]\n', yaml, 'ann', 'gift cards'],
-    ['prod/payments/timeouts.json', pretty({ seconds: 30, retries: 2 }), json, 'ben', 'callers gave up first'],
-    ['prod/checkout/database.json', databaseText({ pool: 40 }), json, 'ann', 'more room for the sale'],
+    [
+      'prod/payments/timeouts.json',
+      pretty({ seconds: 30, retries: 2 }),
+      json,
+      'ben',
+      'reduce timeouts; callers gave up first',
+    ],
+    ['prod/checkout/database.json', databaseText({ pool: 40 }), json, 'ann', 'larger pool for the sale'],
     ['prod/web/banner.txt', 'Everything at half price\n', {}, 'cleo', 'the sale starts at noon'],
   ] as const;
   for (const [name, text, type, author, comment] of versions)

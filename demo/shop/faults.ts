@@ -1,11 +1,11 @@
-/** What is wrong with the shop. Who wants to find it in the console should not read on. */
+/** The shop's faults. Spoiler warning: stop reading if you want to find them in the console. */
 import type { Instance } from 'quorate';
 import { until } from '../../test/support/until.js';
 import { databaseText, json } from './documents.js';
 import type { Shop } from './shop.js';
 
 interface Fault {
-  /** What the people of the shop have noticed. */
+  /** The symptom that the shop's staff have noticed. */
   readonly complaint: string;
   readonly mended: string;
   cause(shop: Shop): Promise<unknown>;
@@ -16,19 +16,19 @@ const fails = ({ status, health }: Instance) => status === 'UP' && health === 'F
 
 export const faults: readonly Fault[] = [
   {
-    complaint: 'Checkout has lost a third of its instances, and nobody has deployed anything.',
-    mended: 'all instances of prod/checkout reach their database',
+    complaint: 'Checkout has lost a third of its instances, although nothing was deployed.',
+    mended: 'all instances of prod/checkout can reach their database',
     cause: ({ quorate }) =>
       quorate.config.put('prod/checkout/database.json', databaseText({ hostOfB: 'db-b.shop.exmaple', pool: 40 }), {
         ...json,
         author: 'ben',
-        comment: 'a database of its own for zone b',
+        comment: 'give zone b its own database',
       }),
     isThere: (shop) => !shop.isWhole('checkout'),
   },
   {
-    complaint: 'One machine of payments is idle, though its maintenance is over.',
-    mended: 'all instances of prod/payments get calls',
+    complaint: 'One payments host gets no traffic, although its maintenance is over.',
+    mended: 'all instances of prod/payments get traffic',
     cause: ({ quorate }) =>
       quorate.registry.setStatus({ namespace: 'prod', service: 'payments', id: 'p-2' }, 'DOWN', {
         operator: 'cleo',
@@ -37,16 +37,16 @@ export const faults: readonly Fault[] = [
     isThere: (shop) => !shop.isWhole('payments'),
   },
   {
-    complaint: 'A machine of images was scrapped, and still raises the alarm.',
-    mended: 'nobody waits for the scrapped machine of prod/images any more',
+    complaint: 'A decommissioned images host is still reported as failing.',
+    mended: 'the decommissioned host of prod/images is no longer reported as failing',
     cause: (shop) => shop.registerScrapped('images', 'i-old'),
     isThere: (shop) => shop.instances('images').some(fails),
   },
 ];
 
-/** Resolves when every fault shows. */
+/** Injects all faults and resolves when their symptoms are visible. */
 export async function breakShop(shop: Shop): Promise<void> {
   await Promise.all(faults.map((fault) => fault.cause(shop)));
-  await until('the faults show', () => faults.every((fault) => fault.isThere(shop)));
+  await until('the faults are visible', () => faults.every((fault) => fault.isThere(shop)));
   await until('both instances of checkout in zone b fail', () => shop.instances('checkout').filter(fails).length === 2);
 }

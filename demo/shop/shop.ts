@@ -1,4 +1,7 @@
-/** A little shop: HTTP servers that register, follow their configuration and call each other by name, and customers who order. */
+/**
+ * A small shop: HTTP services that register, watch their configuration and call each other by name, plus simulated
+ * customers.
+ */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import {
@@ -28,7 +31,7 @@ const services = {
 } as const;
 type Service = keyof typeof services;
 
-/** What sets the programs of one service apart. */
+/** The behavior that is specific to one service. */
 interface Program {
   readonly metadata?: Readonly<Record<string, string>>;
   isReady?(): boolean;
@@ -60,12 +63,12 @@ export class Shop {
     return [...(this.views.get(service)?.current.values() ?? [])];
   }
 
-  /** Whether all its programs get calls. */
+  /** Returns true if all expected instances of the service can receive traffic. */
   isWhole(service: Service): boolean {
     return this.instances(service).filter(isUsable).length >= services[service].zones.length;
   }
 
-  /** An instance that somebody has registered for a day, and at whose address nobody listens. */
+  /** Registers an instance with a one-day lease at an address where nothing listens. */
   async registerScrapped(service: Service, id: string): Promise<void> {
     const instance = { ...(await instanceOf(service, id, 'a')), version: '1.9.0' };
     await this.quorate.registry.grant(instance, { ttlMs: 86_400_000 });
@@ -85,7 +88,7 @@ export class Shop {
   }
 
   private async startInstance(service: Service, id: string, zone: string): Promise<void> {
-    // A client is one consumer. With a shared one, a release would reach all instances at once.
+    // Each client is one consumer. With a shared client, a canary release would reach all instances at once.
     const client = connect({ endpoints: this.endpoints });
     this.clients.push(client);
     const { metadata, isReady = () => true, answer = () => id } = await this.programOf(client, service, zone);

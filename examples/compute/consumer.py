@@ -1,4 +1,4 @@
-"""Lets the healthy instances of the service "compute" work, in turns.
+"""Calls the healthy instances of the service "compute" in round-robin order.
 
 python consumer.py PORT
 """
@@ -12,7 +12,7 @@ from flask import abort
 from instances import Instance, Instances
 from web import factors, new_app, serve
 
-# Seconds: for the answer of one instance, and for all attempts together.
+# Timeouts in seconds, for one attempt and for all attempts together.
 TIMEOUT = 2
 PATIENCE = 10
 
@@ -34,7 +34,7 @@ def compute() -> dict[str, float | str]:
             try:
                 return {"result": product(instance, x, y), "provider": instance["id"]}
             except requests.RequestException:
-                continue  # To multiply twice does no harm, so the next one may try.
+                continue  # Multiplication is idempotent, so retry on the next instance.
         time.sleep(0.1)
     abort(503, "No provider has answered.")
 

@@ -1,4 +1,4 @@
-"""The healthy instances of a service, as Consul last told them."""
+"""Caches the healthy instances of a service, using Consul blocking queries."""
 
 import itertools
 import threading
@@ -22,13 +22,13 @@ class Instances:
         self._turns = itertools.count()
 
     def in_turn(self) -> list[Instance]:
-        """All of them; each call begins with the next one."""
+        """Returns all instances, rotated by one on each call."""
         known = self.known
         first = next(self._turns) % len(known) if known else 0
         return known[first:] + known[:first]
 
     def follow(self) -> None:
-        """Keeps the list up to date from now on."""
+        """Starts keeping the list up to date."""
         threading.Thread(target=self._follow, daemon=True).start()
 
     def _follow(self) -> None:
@@ -36,17 +36,17 @@ class Instances:
         index: str | None = None
         while True:
             try:
-                # Consul answers when something is newer than the index, or after `wait`.
+                # A blocking query returns after a change beyond the index, or after `wait`.
                 index, entries = client.health.service(self.service, index=index, wait="30s", passing=True)
                 self.known = [instance(entry) for entry in entries]
             except (requests.RequestException, consul.ConsulException):
-                # Another server may be taking over. Until it answers, the instances are those last known.
+                # A failover may be in progress. Keep using the cached instances meanwhile.
                 index = None
                 time.sleep(0.1)
 
 
 def instance(entry: dict[str, Any]) -> Instance:
     service = entry["Service"]
-    # A service without an address is on the machine of its node.
+    # A service without an address uses its node's address.
     address = service["Address"] or entry["Node"]["Address"]
     return {"id": service["ID"], "address": address, "port": service["Port"]}

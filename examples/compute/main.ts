@@ -1,7 +1,8 @@
 /**
- * The example: a cluster of three with Consul's port, three providers that register themselves there, and a consumer that finds them. Runs until Ctrl-C.
+ * Runs a three-member cluster on Consul's port, three providers that register with it, and a consumer that discovers
+ * them, until Ctrl-C.
  *
- *   npm run example:compute [-- --consul]     --consul: no cluster, but whatever listens on Consul's port
+ *   npm run example:compute [-- --consul]     --consul: use the server already on Consul's port instead
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
@@ -33,7 +34,7 @@ function end(code: number): void {
 }
 
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => end(0));
-// Nobody reads any more what is printed here.
+// Exit if the reader of this output has gone away.
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => end(1));
 
 try {
@@ -49,34 +50,34 @@ async function start(): Promise<void> {
   const services = new Services(programs, python, consulAddress);
   const consumer = await services.consumer(consumerPort);
   const [provider] = await Promise.all(providerPorts.map((port) => services.provider(port)));
-  await until('the consumer knows all providers', async () => {
+  await until('the consumer has discovered all providers', async () => {
     const known = await consumer.discover();
     return providerPorts.every((port) => known.includes(`compute-${port}`));
   });
   console.log(`
-The consumer answers:
+Try the consumer:
 
   curl ${consumer.url}/discover
   curl ${consumer.url}/compute -d '{"x": 3, "y": 4}'
 
-It goes on to do so when you kill a provider${leader ? ' or the leader' : ''}:
+It keeps working when you kill a provider${leader ? ' or the leader' : ''}:
 
   kill -9 ${provider?.pid}   # compute-${providerPorts[0]}${leader ? `\n  kill -9 ${leader.pid}   # ${leader.name}` : ''}
 
-Ctrl-C ends everything.`);
+Press Ctrl-C to stop everything.`);
 }
 
 function installed(): Promise<string> {
-  console.log('flask and python-consul are installed into examples/compute/.venv');
+  console.log('installing flask and python-consul into examples/compute/.venv');
   return makePython(programs);
 }
 
 async function startCluster(): Promise<{ readonly name: string; readonly pid: string }> {
   if (await isTaken())
     throw new Error(
-      `${consulAddress} is taken; with "npm run example:compute -- --consul" the services use what is there`,
+      `${consulAddress} is already in use; run "npm run example:compute -- --consul" to use the server that listens there`,
     );
-  console.log('a cluster of three members is started');
+  console.log('starting a cluster of three members');
   directory = await mkdtemp(path.join(tmpdir(), 'quorate-example-'));
   const ports = await freePorts(6);
   const members = ['n1', 'n2', 'n3'].map(

@@ -1,11 +1,11 @@
-/** The processes of the example: they end with it, also when something failed at the start. */
+/** Manages the example's child processes, which are stopped on exit, including after a failed start. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 
 export interface Program {
   readonly pid: number;
-  /** What it printed until it was ready. */
+  /** The lines that the program printed until it was ready. */
   readonly said: readonly string[];
 }
 
@@ -13,10 +13,10 @@ export class Programs {
   private readonly running = new Set<ChildProcess>();
   private ending = false;
 
-  /** @param complain is told what the programs write to standard error, and which of them has ended */
+  /** @param warn receives the programs' standard error lines and reports of failed programs */
   constructor(private readonly complain: (line: string) => void) {}
 
-  /** Resolves when the program prints a line that fits `ready`. */
+  /** Resolves when the program prints a line that matches `ready`. */
   start(
     name: string,
     [command, ...args]: readonly [string, ...string[]],
@@ -38,7 +38,7 @@ export class Programs {
     });
   }
 
-  /** Resolves when the program has done its work. */
+  /** Resolves when the program exits successfully. */
   async run(name: string, [command, ...args]: readonly [string, ...string[]]): Promise<void> {
     const child = this.spawn(name, command, args, {});
     child.stdout.resume();
@@ -46,7 +46,7 @@ export class Programs {
     if (code !== 0) throw new Error(`${name} failed`);
   }
 
-  /** Ends all, and lets none start any more. */
+  /** Stops all programs and prevents new ones from starting. */
   async stop(): Promise<void> {
     this.ending = true;
     await Promise.all(
@@ -59,28 +59,29 @@ export class Programs {
   }
 
   private spawn(name: string, command: string, args: readonly string[], environment: NodeJS.ProcessEnv) {
-    if (this.ending) throw new Error(`${name} is not started any more`);
+    if (this.ending) throw new Error(`cannot start ${name} during shutdown`);
     const child = spawn(command, args, {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: { ...process.env, ...environment },
-      // A terminal sends Ctrl-C to its whole group, and a cluster takes a second signal for impatience.
+      // Use a separate process group. A terminal sends Ctrl-C to its whole group, and a second signal would force the
+      // cluster to stop.
       detached: true,
     });
     if (child.pid !== undefined) this.running.add(child);
     child.once('close', (code, signal) => {
       this.running.delete(child);
-      if (!this.ending && code !== 0) this.complain(`${name} has ended (${signal ?? `exit code ${code}`})`);
+      if (!this.ending && code !== 0) this.complain(`${name} has exited (${signal ?? `exit code ${code}`})`);
     });
     createInterface(child.stderr).on('line', (line) => this.complain(`${name}: ${line}`));
     return child;
   }
 }
 
-/** With the processes that it has started itself, as pip does. */
+/** Terminates a program's process group, which includes child processes such as those of pip. */
 function endGroup({ pid }: ChildProcess): void {
   try {
     if (pid !== undefined) process.kill(-pid, 'SIGTERM');
   } catch {
-    // It has ended in this moment.
+    // The process has already exited.
   }
 }

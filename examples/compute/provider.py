@@ -1,4 +1,4 @@
-"""Multiplies, and registers itself in Consul when it is told to.
+"""Multiplies two numbers, and registers itself with Consul on request.
 
 python provider.py PORT
 """
@@ -12,7 +12,7 @@ from flask import abort
 
 from web import factors, json_object, new_app, serve
 
-# Seconds for which Consul may be away: another server may be taking over.
+# How many seconds to retry while Consul is unavailable, as during a failover.
 PATIENCE = 5
 
 app = new_app("provider")
@@ -41,7 +41,7 @@ def register() -> dict[str, str]:
 
 
 def register_at_consul(name: str, port: int) -> str:
-    # Without an id of its own an instance replaces the one before it.
+    # Each instance needs a unique ID, or it would replace the previous one.
     service_id = f"{name}-{port}"
     check = consul.Check.http(f"http://127.0.0.1:{port}/health", interval="1s", timeout="5s", deregister="1m")
     give_up = time.monotonic() + PATIENCE

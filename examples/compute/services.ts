@@ -1,9 +1,9 @@
-/** Starts the two services, which know of each other only through Consul. */
+/** Starts the provider and consumer services, which find each other only through the Consul API. */
 import { fileURLToPath } from 'node:url';
 import type { Program, Programs } from './programs.js';
 
 export class Services {
-  /** @param consul address of its HTTP API */
+  /** @param consul the address of the Consul HTTP API */
   constructor(
     private readonly programs: Programs,
     private readonly python: string,
@@ -17,7 +17,7 @@ export class Services {
       method: 'POST',
       body: JSON.stringify({ service_name: 'compute', service_port: port }),
     });
-    if (!response.ok) throw new Error(`the provider on port ${port} is not registered: ${await response.text()}`);
+    if (!response.ok) throw new Error(`the provider on port ${port} failed to register: ${await response.text()}`);
     return provider;
   }
 
@@ -26,7 +26,7 @@ export class Services {
     return new Consumer(`http://127.0.0.1:${port}`);
   }
 
-  /** Resolves when it listens. */
+  /** Resolves when the service is listening. */
   start(service: 'provider' | 'consumer', port: number): Promise<Program> {
     const program = fileURLToPath(new URL(`${service}.py`, import.meta.url));
     return this.programs.start(`${service} ${port}`, [this.python, program, String(port)], / listens on /, {
@@ -37,21 +37,21 @@ export class Services {
 
 export interface Answer {
   readonly result: number;
-  /** Id of the instance that has done the work. */
+  /** The ID of the instance that computed the result. */
   readonly provider: string;
 }
 
 export class Consumer {
   constructor(readonly url: string) {}
 
-  /** @throws with what the consumer says when it has no answer */
+  /** @throws Error with the consumer's response if the request fails */
   async compute(x: number, y: number): Promise<Answer> {
     const response = await fetch(`${this.url}/compute`, { method: 'POST', body: JSON.stringify({ x, y }) });
     if (!response.ok) throw new Error(`${response.status} ${await response.text()}`);
     return (await response.json()) as Answer;
   }
 
-  /** Ids of the healthy instances that it knows, sorted. */
+  /** Returns the sorted IDs of the healthy instances that the consumer has discovered. */
   async discover(): Promise<string[]> {
     const response = await fetch(`${this.url}/discover`);
     const { instances } = (await response.json()) as { readonly instances: readonly { readonly id: string }[] };

@@ -1,4 +1,4 @@
-"""What both services need of HTTP: JSON comes in and goes out, and errors are a sentence."""
+"""HTTP helpers shared by both services: JSON requests, responses and errors."""
 
 import json
 import logging
@@ -8,7 +8,7 @@ from flask import Flask, Response, abort, request
 from werkzeug.exceptions import HTTPException
 from werkzeug.serving import make_server
 
-# Products of two such numbers are still numbers, whether they have fractions or not.
+# Keeps the product of two operands finite, for integers and floats alike.
 LARGEST = 1e150
 
 
@@ -25,7 +25,7 @@ def error_as_json(error: HTTPException) -> Response:
 
 
 def json_object() -> dict[str, Any]:
-    """The body, whatever Content-Type it came with."""
+    """Returns the JSON body, regardless of its Content-Type."""
     try:
         body = json.loads(request.get_data())
     except (ValueError, RecursionError):
@@ -36,7 +36,7 @@ def json_object() -> dict[str, Any]:
 
 
 def factors() -> tuple[float, float]:
-    """The numbers x and y of the body."""
+    """Returns the numbers x and y from the request body."""
     body = json_object()
     return number(body, "x"), number(body, "y")
 
@@ -45,14 +45,14 @@ def number(body: dict[str, Any], field: str) -> float:
     if field not in body:
         abort(400, f"{field} is missing.")
     value = body[field]
-    # To Python True is a number, and what JSON may call NaN is one that no comparison holds for.
+    # Python treats True as a number, and NaN fails every comparison.
     if isinstance(value, bool) or not isinstance(value, (int, float)) or not abs(value) <= LARGEST:
         abort(400, f"{field} must be a number between -{LARGEST} and {LARGEST}.")
     return value
 
 
 def serve(app: Flask, port: int) -> None:
-    """Says when it listens, and does not log every request: Consul's checks come once a second."""
+    """Prints a line once listening. Requests are not logged, because Consul checks every second."""
     logging.getLogger("werkzeug").setLevel(logging.WARNING)
     server = make_server("127.0.0.1", port, app, threaded=True)
     print(f"{app.name} listens on 127.0.0.1:{server.port}", flush=True)

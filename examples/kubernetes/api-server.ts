@@ -31,12 +31,12 @@ export class ApiServer implements Application {
   async start({ endpoints }: Store, directory: string): Promise<void> {
     const { error, stdout: version } = spawnSync(program, ['--version'], { encoding: 'utf8' });
     if (error) throw new Error(`${program} is not on the PATH: see examples/kubernetes/README.md`);
-    console.log(`${version.trim()} starts`);
+    console.log(`starting ${version.trim()}`);
     const [port] = await freePorts(1);
     this.directory = directory;
     this.url = `https://127.0.0.1:${port}`;
     this.flags = [
-      // The only one that is about the store.
+      // This is the only flag that refers to the store.
       `--etcd-servers=${endpoints.map((endpoint) => `http://${endpoint}`).join(',')}`,
       ...['--bind-address=127.0.0.1', '--advertise-address=127.0.0.1', `--secure-port=${port}`],
       ...['--endpoint-reconciler-type=none', '--service-cluster-ip-range=10.0.0.0/24', '--cert-dir=.'],
@@ -47,7 +47,9 @@ export class ApiServer implements Application {
     await this.boot();
   }
 
-  /** It keeps nothing itself, and an orderly end would wait for its watches. */
+  /**
+   * Uses SIGKILL, because the API server has no state of its own and a graceful shutdown would wait for its watches.
+   */
   async stop(): Promise<void> {
     this.process?.kill('SIGKILL');
     await this.programs.endAll();
@@ -58,7 +60,7 @@ export class ApiServer implements Application {
     await this.boot();
   }
 
-  /** The body of the answer. @throws when that is no success */
+  /** Returns the response body. Throws if the status is not 2xx. */
   async call(method: string, resource: string, body?: object): Promise<string> {
     const response = await this.open(method, resource, body);
     const answer = await text(response);
@@ -80,7 +82,7 @@ export class ApiServer implements Application {
     const started = this.programs.start(program, this.flags, { cwd: this.directory });
     this.process = started;
     const isReady = () => {
-      if (started.exitCode !== null) throw new Error(`${program} has ended:\n${this.programs.output.slice(-2_000)}`);
+      if (started.exitCode !== null) throw new Error(`${program} has exited:\n${this.programs.output.slice(-2_000)}`);
       return this.call('GET', '/readyz').catch(() => undefined);
     };
     await until(`${program} is ready`, isReady, startMs, 200);

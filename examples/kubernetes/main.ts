@@ -1,4 +1,4 @@
-/** `npm run example:kubernetes`: an API server on a cluster of three, until Ctrl-C. */
+/** `npm run example:kubernetes`: runs an API server on a three-member cluster until Ctrl-C. */
 import { leaderPid } from '../../test/protocols/etcd/store.js';
 import { onCluster } from '../on-cluster.js';
 import { ApiServer } from './api-server.js';
@@ -14,6 +14,6 @@ The API server is ready. In another terminal:
   kubectl create configmap after
   kubectl get configmaps
 
-Ctrl-C ends everything.`);
+Press Ctrl-C to stop everything.`);
   await interrupted;
 });

@@ -1,4 +1,4 @@
-/** Two PostgreSQL servers on loopback, each with its Patroni. */
+/** Two PostgreSQL servers on loopback, each managed by Patroni. */
 import { type ChildProcess, execFile, spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { chown, copyFile } from 'node:fs/promises';
@@ -12,18 +12,18 @@ import type { Application } from '../on-cluster.js';
 
 export interface Server {
   readonly name: string;
-  /** host:port of PostgreSQL, and of Patroni's own API. */
+  /** The host:port of PostgreSQL. `api` is that of Patroni's REST API. */
   readonly address: string;
   readonly api: string;
   readonly data: string;
   readonly patroni: ChildProcess;
 }
 
-/** What Patroni says of its server. */
+/** The status that Patroni reports for its server. */
 interface Report {
   readonly role: string;
   readonly replication_state?: string;
-  /** Grows with each new primary. */
+  /** Increases with each new primary. */
   readonly timeline?: number;
   readonly dcs_last_seen: number;
 }
@@ -33,13 +33,13 @@ const nobody = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefin
 const patienceMs = 120_000;
 
 export class Databases implements Application {
-  /** The first begins as the primary. */
+  /** The first server starts as the primary. */
   readonly servers: Server[] = [];
   private readonly programs = new Programs();
   private readonly password = randomUUID();
   private bin = '';
 
-  /** Leads to whichever server takes writes. */
+  /** A connection URL that selects whichever server accepts writes. */
   get url(): string {
     return `${this.urlOf(...this.servers)}?target_session_attrs=read-write`;
   }
@@ -50,12 +50,12 @@ export class Databases implements Application {
 
   async start(store: Store, directory: string): Promise<void> {
     this.bin = outputOf('pg_config', '--bindir');
-    console.log(`${outputOf('patroni', '--version')} starts ${outputOf(`${this.bin}/postgres`, '--version')}`);
+    console.log(`starting ${outputOf('patroni', '--version')} with ${outputOf(`${this.bin}/postgres`, '--version')}`);
     await copyFile(new URL('patroni.yml', import.meta.url), path.join(directory, 'patroni.yml'));
     if (nobody) await chown(directory, nobody.uid, nobody.gid);
     await this.until(await this.add('pg-1', store, directory), 'is the primary', ({ role }) => role === 'primary');
     const replica = await this.add('pg-2', store, directory);
-    await this.until(replica, 'follows it', (report) => report.replication_state === 'streaming');
+    await this.until(replica, 'is replicating', (report) => report.replication_state === 'streaming');
   }
 
   async stop(): Promise<void> {
@@ -63,7 +63,7 @@ export class Databases implements Application {
     await this.programs.endAll();
   }
 
-  /** Ends both processes at once, so that Patroni cannot give up its lease. */
+  /** Kills Patroni and PostgreSQL abruptly, so that Patroni cannot release its lease. */
   crash({ patroni, data }: Server): void {
     patroni.kill('SIGKILL');
     spawnSync(`${this.bin}/pg_ctl`, ['stop', '--mode=immediate', '--pgdata', data], { ...nobody });
@@ -75,7 +75,7 @@ export class Databases implements Application {
 
   until({ name, api, patroni }: Server, what: string, holds: (report: Report) => boolean): Promise<Report> {
     const look = async () => {
-      if (patroni.exitCode !== null) throw new Error(`${name} has ended:\n${this.programs.output.slice(-2_000)}`);
+      if (patroni.exitCode !== null) throw new Error(`${name} has exited:\n${this.programs.output.slice(-2_000)}`);
       const response = await fetch(`http://${api}/patroni`).catch(() => undefined);
       const report = (await response?.json()) as Report | undefined;
       return report && holds(report) && report;
@@ -89,7 +89,7 @@ export class Databases implements Application {
     const env = {
       PATH: process.env.PATH,
       HOME: directory,
-      // The only one that is about the store.
+      // This is the only setting that refers to the store.
       PATRONI_ETCD3_HOSTS: endpoints.join(','),
       PATRONI_NAME: name,
       PATRONI_RESTAPI_LISTEN: api,

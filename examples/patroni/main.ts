@@ -1,4 +1,4 @@
-/** `npm run example:patroni`: a primary and a replica of PostgreSQL on a cluster of three, until Ctrl-C. */
+/** `npm run example:patroni`: runs a PostgreSQL primary and replica on a three-member cluster until Ctrl-C. */
 import { leaderPid } from '../../test/protocols/etcd/store.js';
 import { onCluster } from '../on-cluster.js';
 import { Databases } from './databases.js';
@@ -6,15 +6,15 @@ import { Databases } from './databases.js';
 const databases = new Databases();
 await onCluster(databases, async (store, interrupted) => {
   console.log(`
-pg-1 is the primary, and pg-2 follows it. In another terminal, ask which port takes writes:
+pg-1 is the primary, and pg-2 is its replica. In another terminal, check which port accepts writes:
 
   psql '${databases.url}' -c 'show port'
 
-Ask again after each of these:
+Check again after each of these commands:
 
   kill -9 ${await leaderPid(store)}   # the store's leader: pg-1 stays the primary
   kill ${databases.servers[0]?.patroni.pid}   # pg-1: pg-2 takes over
 
-Ctrl-C ends everything.`);
+Press Ctrl-C to stop everything.`);
   await interrupted;
 });

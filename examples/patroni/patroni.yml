@@ -1,9 +1,9 @@
-# What both servers share. databases.ts adds names, users, ports and folders, and the members' client addresses as etcd3.hosts.
+# Settings shared by both servers. databases.ts adds names, users, ports, directories and etcd3.hosts.
 scope: shop
 
 bootstrap:
   dcs:
-    # The least that Patroni takes: a primary that is lost is replaced after this many seconds.
+    # Patroni's minimum. A failed primary is replaced after this many seconds.
     ttl: 20
     loop_wait: 2
     retry_timeout: 9

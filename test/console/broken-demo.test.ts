@@ -38,10 +38,10 @@ describeInBrowser('the broken demo', (visit) => {
     await follow('Services', 'prod/images');
     await page.getByLabel('Select i-old').check();
     await press(page, 'Delete');
-    expect(programs.output).not.toContain('healed');
+    expect(programs.output).not.toContain('All problems are fixed');
     await press(page.getByRole('dialog'), 'Delete');
 
-    await until('it has healed', () => programs.output.includes('The shop has healed'));
+    await until('it has healed', () => programs.output.includes('All problems are fixed'));
     await programs.endAll();
     expect((await readdir(temporary)).filter((name) => name.startsWith('quorate'))).toEqual([]);
   });

@@ -8,7 +8,7 @@ import { expect, it } from 'vitest';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-it('the demo loses no request while a bad release is taken back and a provider and the leader are killed, and leaves nothing behind', async () => {
+it('the demo loses no request during a rollback and provider and leader failures, and cleans up', async () => {
   const temporary = await mkdtemp(path.join(tmpdir(), 'quorate-demo-test-'));
   try {
     const demo = spawn(process.execPath, ['--import', 'tsx', 'demo/main.ts'], {
@@ -25,12 +25,12 @@ it('the demo loses no request while a bad release is taken back and a provider a
       errors += chunk.toString();
     });
     await once(demo, 'close');
-    // What the demo said tells which request was lost, and when.
+    // The demo's output shows which request was lost and when.
     expect(demo.exitCode, `${output}\n${errors}`).toBe(0);
     expect(errors).toBe('');
     expect(output).toContain('Nothing failed.');
     expect(output).toMatch(/goes to 1 of 4 providers.*TAKEN_BACK.*1 of 1 that had it FAILING, 0 of 3 others/s);
-    const [, asked, answered, failed] = /^in all +(\d+) +(\d+) +\d+ +(\d+)$/m.exec(output) ?? [];
+    const [, asked, answered, failed] = /^total +(\d+) +(\d+) +\d+ +(\d+)$/m.exec(output) ?? [];
     expect(Number(asked)).toBeGreaterThan(100);
     expect(answered).toBe(asked);
     expect(failed).toBe('0');

@@ -2,8 +2,8 @@
  * Records a log and the state that this version computes from it. Run it once, at the commit of each release that adds
  * a feature level. released.test.ts replays the recordings with every later version.
  *
- *    npx tsx test/replica/levels/record.ts LEVEL                  a log of random commands
- *    npx tsx test/replica/levels/record.ts LEVEL DATA_DIRECTORY   a stopped member's log after test/compat/scenario
+ *   npx tsx test/replica/levels/record.ts LEVEL                  a log of random commands
+ *   npx tsx test/replica/levels/record.ts LEVEL DATA_DIRECTORY   a stopped member's log after test/compat/scenario
  */
 import { writeFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';

@@ -10,7 +10,7 @@ eureka:
   client:
     service-url:
       defaultZone: http://127.0.0.1:7101/eureka/,http://127.0.0.1:7102/eureka/,http://127.0.0.1:7103/eureka/
-    # Quorate's lists are never old, so this is all the time that a change needs.
+    # Quorate never serves a stale registry, so this interval is the only delay before a change is seen.
     registry-fetch-interval-seconds: 2
   instance:
     hostname: 127.0.0.1

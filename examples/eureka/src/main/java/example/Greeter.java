@@ -11,7 +11,7 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.RestClient;
 
-/** An ordinary Spring Cloud application. Only the addresses in application.yml lead it to Quorate. */
+/** An ordinary Spring Cloud application. Only the addresses in application.yml are specific to Quorate. */
 @SpringBootApplication
 @RestController
 public class Greeter {
@@ -34,7 +34,7 @@ public class Greeter {
     return "hello from port " + port + "\n";
   }
 
-  /** Calls a greeter by the name of the service. */
+  /** Calls a greeter by service name. */
   @GetMapping("/call")
   String call() {
     return balanced.get().uri("http://greeter/hello").retrieve().body(String.class);
