@@ -1,4 +1,7 @@
-/** Hosts that register services and checks through the Consul adapter's write path, with few IDs so that they collide. */
+/**
+ * Hosts that register services and checks through the Consul adapter's write path. They use few IDs, so that the IDs
+ * collide.
+ */
 import { since } from '../../src/base/levels.js';
 import type { Random } from '../../src/base/random.js';
 import type { CheckRecord, CheckStatus } from '../../src/core/model/agent-record.js';

@@ -1,6 +1,7 @@
 /**
- * Proposals, whoever leads: each is published at most once, not before the clocks of most voters say so, and never over someone else's edit. A temporary one is
- * undone unless its own document was edited. Every dependent always has the current value of its layer.
+ * Checks proposals across leader changes. Each is published at most once, not before it is due on a majority of the
+ * voters' clocks, and never over another edit. A temporary change is undone unless its own document was edited. Every
+ * dependent always has its layer's current value.
  */
 import { decodeJson } from '../../../src/base/bytes.js';
 import type { Applied, Change } from '../../../src/core/machine/types.js';
@@ -10,7 +11,10 @@ import type { World } from '../world.js';
 
 export const proposedNamespace = 'proposed';
 export const layerKey = 'layer';
-/** A dependent's value is the layer's, this, and its overrides. Every edit writes a text that no other does. */
+/**
+ * A dependent's value is the layer's value, this separator, and the dependent's overrides. Every edit writes a unique
+ * text.
+ */
 export const separator = '|';
 
 const successors: Partial<Record<ProposalState, readonly ProposalState[]>> = {
@@ -26,7 +30,7 @@ interface Tracked {
 }
 
 export class Proposals {
-  /** Undos after which a dependent had other overrides than when the layer's change was published. */
+  /** The number of layer undos that followed an edit of a dependent's overrides. */
   undoneAfterEdits = 0;
   private readonly values = new Map<string, string>();
   private readonly tracked = new Map<number, Tracked>();
