@@ -139,10 +139,14 @@ function validity(days: number) {
   const serialNumber = randomBytes(16);
   // The serial number must be positive (RFC 5280 §4.1.2.2).
   serialNumber[0] = ((serialNumber[0] ?? 0) & 0x7f) | 0x40;
+  const start = now - backdateMs;
+  const end = now + days * day;
+  // Apple's limit counts the backdating, and the validity period includes its last second (RFC 5280 §4.1.2.5).
+  const appleLimit = start + maxValidityDays * day - 1_000;
   return {
     serialNumber: serialNumber.toString('hex'),
-    notBefore: new Date(now - backdateMs),
-    notAfter: new Date(now + days * day),
+    notBefore: new Date(start),
+    notAfter: new Date(days <= maxValidityDays ? Math.min(end, appleLimit) : end),
     signingAlgorithm: algorithm,
   };
 }

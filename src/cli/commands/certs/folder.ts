@@ -28,7 +28,7 @@ export function withFolder(command: Command): Command {
 export function withDays(command: Command): Command {
   return withFolder(command).option(
     '--days <number>',
-    'validity in days (default: 825, the longest that all TLS clients accept)',
+    'validity in days (default: 825, the longest that macOS and iOS accept)',
     positive,
   );
 }
