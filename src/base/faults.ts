@@ -28,6 +28,7 @@ export const taskNames = [
   'audit',
   'grpc-health',
   'record-scan',
+  'master-keys',
 ] as const;
 export type TaskName = (typeof taskNames)[number];
 

@@ -71,6 +71,8 @@ export const since = {
   springMerge: 10,
   /** A put without a content type keeps the content type that the document has when the put is applied. */
   stickyContentType: 10,
+  /** Every member checks its own key file for missing master keys. */
+  masterKeyAlarm: 10,
   /** The leases of ZooKeeper sessions and of registrations record their user, and other users cannot use them. */
   leaseOwners: 11,
   /**

@@ -1,6 +1,7 @@
 /**
  * Mounts every protocol on the client port. This layer needs no disk and no peers, so tests run it on a fake replica.
  */
+
 import type { Socket } from 'node:net';
 import { type ConfiguredLimits, callerLimits } from '../base/caller-limits.js';
 import type { Component } from '../base/components.js';
@@ -47,6 +48,7 @@ import { type SnapshotReport, serveMetrics } from '../server/http/metrics.js';
 import { Listener } from '../server/listener.js';
 import { ClusterSurvey } from '../server/peer-query/cluster-survey.js';
 import { servePeerQueries } from '../server/peer-query/handlers.js';
+import { MasterKeyMonitor } from '../server/peer-query/master-key-monitor.js';
 import type { HealthChecks } from '../server/registry/checks/health-checks.js';
 import type { InstanceMirror } from '../server/registry/mirror.js';
 import { Keyring } from '../server/secrets/keyring.js';
@@ -89,7 +91,7 @@ export interface ApiOptions {
   /** Path of the master key file. */
   readonly keyFile?: string;
   readonly snapshots?: SnapshotReport | undefined;
-  /** If set, stored records are validated at startup, and invalid ones raise an alarm. */
+  /** If set, invalid stored records and missing master keys raise alarms. */
   readonly alarms?: Pick<Alarms, 'set'>;
   readonly peers?: () => TrafficByPeer;
   /** Overridden only by tests. */
@@ -144,7 +146,8 @@ export function assembleApi(options: ApiOptions): Api {
   mountConsul(mount);
   const eureka = mountEureka(mount);
 
-  return { calls, port, components: [eureka, port, health, options.alarms ? records : {}] };
+  const monitors = options.alarms ? [records, new MasterKeyMonitor(replica, options.alarms, log)] : [];
+  return { calls, port, components: [eureka, port, health, ...monitors] };
 }
 
 function mountEtcd({ port, calls, etcd, enabled }: Mount): void {

@@ -14,6 +14,7 @@ import { cli } from './groups/cli.js';
 import { client } from './groups/client.js';
 import { data } from './groups/data.js';
 import { publicInterface } from './groups/interface.js';
+import { masterKey } from './groups/master-key.js';
 import { poisoned } from './groups/poisoned.js';
 import { protocol, protoFilesStay } from './groups/protocol.js';
 import { quota } from './groups/quota.js';
@@ -43,6 +44,7 @@ const groups: Readonly<Record<string, Entry>> = {
   data: { play: data, only: 'recorded' },
   protocol: { play: protocol, only: 'recorded' },
   poisoned: { play: poisoned, only: 'live' },
+  'master-key': { play: masterKey, only: 'live' },
   quota: { play: quota, only: 'live' },
   settings: { play: settingsFiles },
   proto: { play: protoFilesStay },

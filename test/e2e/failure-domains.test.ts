@@ -20,6 +20,7 @@ const background = {
   'canary-analysis': 'server/config/canary/analyzer#ReleaseGuard.look',
   'scheduled-proposals': 'server/config/proposal-schedule#ProposalSchedule.needsClocks',
   'history-retention': 'server/config/history-retention#HistoryRetention.purgeExpired',
+  'master-keys': 'server/peer-query/master-key-monitor#MasterKeyMonitor.check',
   'grpc-health': 'server/grpc/health-service#HealthService.check',
   authorization: 'server/call/calls#Calls.expireTokens',
 };

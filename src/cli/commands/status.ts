@@ -155,8 +155,8 @@ export function statusTable(members: readonly MemberView[], hash: boolean): stri
   return table(header, rows);
 }
 
-/** Alarms that only the affected member reports. */
-const localAlarms = new Set(['snapshot', 'fault', 'record']);
+/** Alarms that the leader may not know of. */
+const localAlarms = new Set(['snapshot', 'fault', 'record', 'masterkey']);
 
 /** Returns the leader's alarms, which are the most current, plus local alarms. Without a leader, returns all alarms. */
 export function alarmsOf(members: readonly MemberView[]): AlarmView[] {

@@ -28,6 +28,11 @@ export class SecretView {
     return this.read(MASTER_KEY_RECORD);
   }
 
+  /** The revision at which the master key was last selected, or 0. */
+  get masterRevision(): number {
+    return this.keys.index.get(MASTER_KEY_RECORD)?.modRevision ?? 0;
+  }
+
   dataKey(name: DataKeyName): WrappedKey | undefined {
     return this.read(dataKeyRecord(name));
   }

@@ -1,0 +1,101 @@
+/** Raises the `masterkey` alarm for members that lack a master key that the cluster's secrets depend on. */
+import type { Boundary } from '../../base/faults.js';
+import type { Revision } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
+import type { Log } from '../../base/log.js';
+import { isSameMaster, type MasterKeyId } from '../../core/model/secret.js';
+import type { Alarms } from '../../replica/monitor/alarms.js';
+import type { Replica } from '../../replica/types.js';
+import { PeerQuerier } from './peer-querier.js';
+import type { PeerQueryResults } from './queries.js';
+
+/** Key files change without notice, so they are polled. */
+const checkEveryMs = 1_000;
+
+export class MasterKeyMonitor {
+  private readonly querier: PeerQuerier<'masterKeys'>;
+  private readonly boundary: Boundary;
+  /** The master keys that wrap data keys, as of the last scan. */
+  private scanned: { readonly revision: Revision; readonly keys: readonly MasterKeyId[] } | undefined;
+  private timer: NodeJS.Timeout | undefined;
+  private isStopped = false;
+
+  constructor(
+    private readonly replica: Replica,
+    private readonly alarms: Pick<Alarms, 'set'>,
+    log: Log,
+  ) {
+    this.querier = new PeerQuerier(replica, 'masterKeys');
+    this.boundary = replica.faults.boundary('master-keys', log);
+  }
+
+  start(): void {
+    void this.tick();
+  }
+
+  stop(): void {
+    this.isStopped = true;
+    clearTimeout(this.timer);
+  }
+
+  private async tick(): Promise<void> {
+    await this.boundary.round('key files', () => this.check());
+    if (!this.isStopped) this.timer = setTimeout(() => void this.tick(), checkEveryMs).unref();
+  }
+
+  private async check(): Promise<void> {
+    const { replica } = this;
+    if (!replica.machine.secrets.master) return;
+    // Members of version 0.2.0 do not check their own key file, so the others do it for them.
+    const checksOthers = replica.machine.level < since.masterKeyAlarm;
+    const { answers } = await this.querier.queryEach((name) =>
+      checksOthers || name === replica.memberName ? null : undefined,
+    );
+    if (this.isStopped) return;
+    const files = [...answers.values()];
+    const needed = this.neededKeys((key) => files.some((file) => !hasKey(file, key)));
+    const alarms = replica.members.flatMap(({ id, name }) => {
+      const file = answers.get(name);
+      const message = file && describeProblem(name, file, needed);
+      if (!message) return [];
+      const known = replica.alarms.find(({ kind, member }) => kind === 'masterkey' && member === id);
+      return { kind: 'masterkey', member: id, since: known?.since ?? Date.now(), message } as const;
+    });
+    this.alarms.set('masterkey', alarms);
+  }
+
+  /**
+   * Returns the master key in use, and older ones that still wrap a data key. Scanning reads every data key, so it is
+   * repeated only when the master key has changed, or when an older key that is missing may have become unnecessary.
+   */
+  private neededKeys(isMissing: (key: MasterKeyId) => boolean): MasterKeyId[] {
+    const { secrets, revision } = this.replica.machine;
+    const { master, masterRevision } = secrets;
+    if (!master) return [];
+    const older = () => this.scanned?.keys.filter((key) => !isSameMaster(key, master)) ?? [];
+    const scannedAt = this.scanned?.revision ?? 0;
+    if (scannedAt < masterRevision || (scannedAt < revision && older().some(isMissing))) {
+      const wrapping = secrets.dataKeys().map(({ master: key }) => [`${key.name} ${key.fingerprint}`, key] as const);
+      this.scanned = { revision, keys: [...new Map(wrapping).values()] };
+    }
+    return [master, ...older()];
+  }
+}
+
+function hasKey({ keys }: PeerQueryResults['masterKeys'], wanted: MasterKeyId): boolean {
+  return keys.some((key) => isSameMaster(key, wanted));
+}
+
+/** Alarms are not limited to administrators, so the message omits the file's path and the error from reading it. */
+function describeProblem(
+  member: string,
+  file: PeerQueryResults['masterKeys'],
+  needed: readonly MasterKeyId[],
+): string | undefined {
+  const missing = needed.filter((key) => !hasKey(file, key)).map(({ name }) => name);
+  if (missing.length === 0) return undefined;
+  let cause = '';
+  if (file.problem) cause = ' (its key file is missing or unusable)';
+  else if (file.keys.some(({ name }) => missing.includes(name))) cause = ' (it has a different key of that name)';
+  return `${member} does not have master key ${missing.join(', ')}${cause}, so requests for secrets fail on it: copy secrets.keys from another member; "quorate secrets status" shows details`;
+}
