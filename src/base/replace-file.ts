@@ -1,4 +1,5 @@
-import { open, rename, rm } from 'node:fs/promises';
+import { open, rm } from 'node:fs/promises';
+import { renamePath } from './platform.js';
 
 /**
  * Atomically creates or replaces a file. Only the owner can read it, because files written for users may contain
@@ -16,7 +17,7 @@ export async function replaceFile(target: string, content: string | Uint8Array):
     } finally {
       await file.close();
     }
-    await rename(temporary, target);
+    await renamePath(temporary, target);
   } catch (error) {
     await rm(temporary, { force: true }).catch(() => {});
     throw error;

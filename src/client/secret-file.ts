@@ -2,6 +2,7 @@
 
 import { closeSync, fstatSync, openSync, readSync, type Stats } from 'node:fs';
 import { QuorateError } from '../base/errors.js';
+import { platform } from '../base/platform.js';
 import { shellWord } from '../base/shell-word.js';
 import { decodeTextFile } from '../base/text-file.js';
 import { isTokenSecret } from '../base/token-secret.js';
@@ -46,9 +47,9 @@ export function secretIn(bytes: Uint8Array, source: string): string {
   return secret;
 }
 
-/** Root-owned files may be group-readable, as Kubernetes and systemd create them. Windows has no file modes. */
+/** Root-owned files may be group-readable, as Kubernetes and systemd create them. */
 function isExposed(stats: Stats): boolean {
-  if (process.platform === 'win32' || !stats.isFile()) return false;
+  if (!platform.hasFileModes || !stats.isFile()) return false;
   return (stats.mode & (stats.uid === 0 ? 0o027 : 0o077)) !== 0;
 }
 

@@ -3,6 +3,9 @@
  */
 export const readyQuery = 'quorate: ready?';
 
+/** Replaces SIGTERM where that signal cannot be handled. */
+export const stopRequest = 'quorate: stop';
+
 export interface ReadyResponse {
   readonly term: number;
   /** The leader's name. Present only if a linearizable read has just succeeded. */

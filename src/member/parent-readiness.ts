@@ -1,12 +1,14 @@
 import type { Replica } from '../replica/types.js';
-import { type ReadyResponse, readyQuery } from './parent-channel.js';
+import { type ReadyResponse, readyQuery, stopRequest } from './parent-channel.js';
+import { requestTermination } from './termination-signals.js';
 
 const readTimeoutMs = 1_000;
 
-/** Handles readiness queries from `quorate up`. Call it once the ports are open; Node.js queues earlier messages. */
+/** Handles the messages of `quorate up`. Call it once the ports are open; Node.js queues earlier messages. */
 export function serveParentReadiness(replica: Replica): void {
   if (!process.connected) return;
   process.on('message', (message) => {
+    if (message === stopRequest) requestTermination();
     if (message !== readyQuery) return;
     replica.readBarrier(performance.now() + readTimeoutMs, (error) => {
       const { term, leader } = replica.status();

@@ -2,6 +2,7 @@
  * Serves `quorate auth reset`, which recovers from an admin lockout. It needs no login, because anyone who can open the
  * socket could also modify the member's files.
  */
+
 import { once } from 'node:events';
 import { mkdir, rm } from 'node:fs/promises';
 import { createServer, type Server, type Socket } from 'node:net';
@@ -9,6 +10,7 @@ import { QuorateError } from '../base/errors.js';
 import { MEMBER } from '../base/ids.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
+import { platform } from '../base/platform.js';
 import { asError } from '../core/machine/failure.js';
 import { checkAuthName } from '../core/model/validate.js';
 import type { OutcomeCallback } from '../replica/types.js';
@@ -59,7 +61,7 @@ export class ResetListener {
   };
 
   private async open(): Promise<void> {
-    if (process.platform === 'win32') throw new Error('Node.js does not support Unix sockets on Windows');
+    if (!platform.hasUnixSockets) throw new Error('Node.js does not support Unix sockets on Windows');
     await this.close();
     await mkdir(resetDirectory(this.dataDirectory), { mode: 0o700 });
     const server = createServer({ allowHalfOpen: true }, (socket) => void this.serve(socket));

@@ -3,7 +3,9 @@
  * for, so handlers are installed at startup. Until a command takes over, they terminate the process as the default
  * action would.
  */
+
 import { constants } from 'node:os';
+import { platform } from '../base/platform.js';
 import { classifyHangup } from './hangup.js';
 
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
@@ -49,6 +51,11 @@ export function onFirstTerminationSignal(
   });
 }
 
+/** Acts as if SIGTERM had arrived. On Windows, a real SIGTERM would terminate the process without running handlers. */
+export function requestTermination(): void {
+  onSignal('SIGTERM');
+}
+
 function onSignal(signal: NodeJS.Signals): void {
   if (signal === 'SIGHUP') void onHangup();
   else listener.end(signal === 'SIGINT' ? signal : 'SIGTERM');
@@ -64,6 +71,6 @@ async function onHangup(): Promise<void> {
 /** Re-raises the signal so that the parent process sees it. That does not terminate PID 1, hence the exit(). */
 function exitNow(signal: TerminationSignal): void {
   process.off(signal, onSignal);
-  process.kill(process.pid, signal);
+  if (platform.hasSignals) process.kill(process.pid, signal);
   process.exit(128 + constants.signals[signal]);
 }

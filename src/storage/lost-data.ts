@@ -1,8 +1,10 @@
 /** Handles a member that has lost data, including the case where no majority has intact data to restore it from. */
-import { readdir, rename } from 'node:fs/promises';
+
+import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { AUDIT_DIRECTORY } from '../base/audit-directory.js';
 import { ExitCode, FatalError } from '../base/errors.js';
+import { renamePath } from '../base/platform.js';
 import { syncDirectory } from '../base/sync-directory.js';
 import { termAfterLoss } from '../core/raft/accepted-loss.js';
 import type { CorruptDirectory } from './corruption.js';
@@ -47,16 +49,17 @@ export async function quarantine(damaged: CorruptDirectory): Promise<string> {
     throw damaged.withAdvice(
       `${aside} was already moved aside because it was corrupt, and repeated corruption suggests a failing disk: check or replace the disk, then remove ${aside} and restart this member`,
     );
-  await rename(damaged.directory, aside);
+  await renamePath(damaged.directory, aside);
   await syncDirectory(path.dirname(aside));
   return aside;
 }
 
 /** Moves the audit log back from a corrupt directory, because the other members have no copy of it. Best effort. */
 export async function restoreAuditLog(directory: string): Promise<void> {
-  await rename(path.join(quarantinePathOf(directory), AUDIT_DIRECTORY), path.join(directory, AUDIT_DIRECTORY)).catch(
-    () => {},
-  );
+  await renamePath(
+    path.join(quarantinePathOf(directory), AUDIT_DIRECTORY),
+    path.join(directory, AUDIT_DIRECTORY),
+  ).catch(() => {});
 }
 
 /**

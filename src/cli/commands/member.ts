@@ -5,6 +5,7 @@ import { ExitCode, FatalError } from '../../base/errors.js';
 import type { Credentials, TlsOptions } from '../../client/index.js';
 import { loadSettings } from '../../member/settings/settings.js';
 import type { MemberStart } from '../../member/start-member.js';
+import { requestTermination } from '../../member/termination-signals.js';
 import { givenCredentials } from '../call.js';
 import { address, endpoints, filePath, size } from '../parse.js';
 
@@ -170,6 +171,6 @@ function tlsOf(settings: string | undefined, name: string): TlsOptions | undefin
 /** Stops the member when the IPC channel to `quorate up` closes, so that it does not outlive its parent. */
 function stopWithParent(): void {
   if (!process.connected) return;
-  process.once('disconnect', () => process.kill(process.pid, 'SIGTERM'));
+  process.once('disconnect', requestTermination);
   process.channel?.unref();
 }

@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import type { Command } from 'commander';
+import { platform } from '../../base/platform.js';
 import { callCommand, callSettings, printResult } from '../call.js';
 import { consoleAddress } from '../console-address.js';
 import { probeMs, queryMembers } from '../member-views.js';
@@ -9,7 +10,6 @@ import type { Terminal } from '../terminal.js';
 
 /** A failing opener exits immediately. If it is still running after this time, assume that the browser has started. */
 const openingMs = 1_000;
-const openers: Partial<Record<NodeJS.Platform, string>> = { darwin: 'open', win32: 'explorer' };
 
 export function uiCommand(terminal: Terminal): Command {
   return callCommand('ui', 'open the web console in a browser')
@@ -38,14 +38,15 @@ Examples:
 }
 
 function opened(url: string, env: Terminal['environment']): Promise<boolean> {
-  const opener = env.BROWSER || (openers[process.platform] ?? 'xdg-open');
+  const opener = env.BROWSER || platform.urlOpener;
   const child = spawn(opener, [url], { env, stdio: 'ignore', detached: true });
   child.unref();
   let timer: NodeJS.Timeout;
   return new Promise<boolean>((resolve) => {
     timer = setTimeout(resolve, openingMs, true);
     child.once('error', () => resolve(false));
-    // Windows Explorer always exits with code 1.
-    child.once('exit', (code) => resolve(code === 0 || opener === openers.win32));
+    child.once('exit', (code) =>
+      resolve(code === 0 || (opener === platform.urlOpener && code === platform.urlOpenerSuccessCode)),
+    );
   }).finally(() => clearTimeout(timer));
 }

@@ -2,7 +2,7 @@
  * Caches the bundle chunks that a command uses, with their V8 code cache. The file contains a JSON header line, then
  * the compiled code and source of each chunk.
  */
-import { fstatSync, readFileSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, readFileSync, readSync } from 'node:fs';
 import { Script } from 'node:vm';
 import { openCache, writeCache } from '../../base/cache-file.js';
 
@@ -22,6 +22,7 @@ export class CodeCache {
   /** A reader for each chunk. The code buffer that it returns is valid only until the next chunk is read. */
   private readonly parts = new Map<string, () => Part>();
   private readonly scripts: Script[] = [];
+  private readonly file: number | undefined;
 
   /** @param stamp identifies the bundle and the Node.js version */
   constructor(
@@ -29,7 +30,8 @@ export class CodeCache {
     private readonly stamp: string,
   ) {
     try {
-      this.index(openCache(name));
+      this.file = openCache(name);
+      this.index(this.file);
     } catch {
       this.parts.clear();
     }
@@ -52,6 +54,8 @@ export class CodeCache {
         const { code, source } = read();
         return { name, codeBytes: code.length, bytes: Buffer.concat([code, Buffer.from(source)]) };
       });
+      // Windows cannot replace a file that is open.
+      if (this.file !== undefined) closeSync(this.file);
       const head: Header = {
         stamp: this.stamp,
         lengths: parts.map(({ name, codeBytes, bytes }) => [name, codeBytes, bytes.length]),

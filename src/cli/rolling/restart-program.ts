@@ -1,10 +1,9 @@
 /** Runs the operator's command that restarts one member. */
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { parseAddress } from '../../base/address.js';
 import type { ClusterMember } from '../../client/index.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
-import { cannotStart } from '../run/program.js';
+import { cannotStart, startProgram } from '../run/program.js';
 
 const placeholders = /\{(name|host)\}/g;
 /** Names come from the cluster, and ssh passes arguments to a shell, so each must be one word and not an option. */
@@ -34,7 +33,7 @@ export function checkLines(template: readonly string[], members: readonly Cluste
  * --json output stays valid.
  */
 export async function runLine([file = '', ...rest]: readonly string[]): Promise<void> {
-  const child = spawn(file, rest, { stdio: ['inherit', process.stderr.fd, 'inherit'] });
+  const child = startProgram(file, rest, { stdio: ['inherit', process.stderr.fd, 'inherit'] });
   await once(child, 'exit').catch((error: NodeJS.ErrnoException) => {
     throw cannotStart(file, error);
   });

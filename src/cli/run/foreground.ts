@@ -1,22 +1,27 @@
 /** Runs a program in the foreground and waits for it: an editor, or the program of `config env`. */
-import { spawn } from 'node:child_process';
+
+import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { isatty } from 'node:tty';
+import { signalChild } from '../../base/platform.js';
 import { cannotStart, shellExitCode } from './program.js';
 import { Signals } from './signals.js';
 
 /** The terminal already sends these signals to the program. Many programs treat a second Ctrl-C as a forced exit. */
 const terminalSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT', 'SIGWINCH'];
 
-/** Returns the program's exit code. */
-export async function runInForeground(file: string, words: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
+/**
+ * Returns the program's exit code.
+ * @param file the program's name, for error messages
+ */
+export async function runInForeground(file: string, start: () => ChildProcess): Promise<number> {
   let signals: Signals | undefined;
   try {
-    const child = spawn(file, words, { stdio: 'inherit', env });
+    const child = start();
     // In a container, `docker kill` signals only PID 1, even with a terminal.
     const sharesSignals = process.pid !== 1 && [0, 1, 2].some(isatty);
     signals = new Signals((signal) => {
-      if (!sharesSignals || !terminalSignals.includes(signal)) child.kill(signal);
+      if (!sharesSignals || !terminalSignals.includes(signal)) signalChild(child, signal);
     });
     signals.handOver();
     await once(child, 'exit');

@@ -1,6 +1,8 @@
 /** The child process of `quorate run`: starts it, forwards signals and reports its exit code. */
-import { type ChildProcess, spawn } from 'node:child_process';
+
+import type { ChildProcess, SpawnOptions } from 'node:child_process';
 import { constants } from 'node:os';
+import { platform, signalChild, spawnProgram } from '../../base/platform.js';
 import { CommandError } from '../exit-codes.js';
 
 /** The shell's exit codes for a program that is not found or not executable. */
@@ -17,10 +19,10 @@ export class Program {
 
   /**
    * Starts the program with this process's stdio. It runs in its own session, so that Ctrl-C reaches only `quorate
-   * run`, which drains the instance first.
+   * run`, which drains the instance first. Not on Windows, where a detached program would lose its console.
    */
   constructor(file: string, arguments_: readonly string[], environment: NodeJS.ProcessEnv) {
-    this.child = spawn(file, arguments_, { stdio: 'inherit', detached: true, env: environment });
+    this.child = startProgram(file, arguments_, { stdio: 'inherit', detached: platform.hasSignals, env: environment });
     this.exited = new Promise((resolve, reject) => {
       this.child.once('error', (error: NodeJS.ErrnoException) => {
         this.hasExited = true;
@@ -46,7 +48,7 @@ export class Program {
   signal(signal: NodeJS.Signals): void {
     if (!this.running) return;
     if (signal === 'SIGTERM' || signal === 'SIGINT') this.terminationSignal = signal;
-    this.child.kill(signal);
+    signalChild(this.child, signal);
   }
 
   /** Sends SIGTERM, then SIGKILL to the process group if the program is still running after `graceMs`. */
@@ -61,13 +63,22 @@ export class Program {
 
   /** Signals the program's process group, which includes children that have not created their own group. */
   private signalGroup(signal: NodeJS.Signals): void {
-    if (this.pid === undefined) return;
+    if (this.pid === undefined || !platform.hasSignals) return;
     try {
       process.kill(-this.pid, signal);
     } catch (error) {
       // ESRCH means that the group has no processes left.
       if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) throw error;
     }
+  }
+}
+
+/** @throws CommandError if the program is rejected at once. Most failures are reported by the "error" event. */
+export function startProgram(file: string, args: readonly string[], options: SpawnOptions): ChildProcess {
+  try {
+    return spawnProgram(file, args, options);
+  } catch (error) {
+    throw error instanceof Error ? cannotStart(file, error) : error;
   }
 }
 

@@ -3,7 +3,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { memberGcFlags, withHeap } from '../../base/memory.js';
 import { packageFile } from '../../base/package.js';
-import { type ReadyResponse, readyQuery } from '../../member/parent-channel.js';
+import { platform } from '../../base/platform.js';
+import { type ReadyResponse, readyQuery, stopRequest } from '../../member/parent-channel.js';
 import { errorMessageOf } from './log-line.js';
 import { Lines } from './prefix.js';
 
@@ -97,7 +98,9 @@ export class MemberProcess {
   }
 
   signal(signal: 'SIGTERM' | 'SIGKILL'): void {
-    if (this.running) this.child.kill(signal);
+    if (!this.running) return;
+    if (signal === 'SIGTERM' && !platform.hasSignals) this.child.send(stopRequest, () => {});
+    else this.child.kill(signal);
   }
 
   private onClose(code: number | null, signal: NodeJS.Signals | null): Exit {

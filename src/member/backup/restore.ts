@@ -3,10 +3,12 @@
  * membership from the new settings. The old membership is dropped, because a member ID must never exist in two
  * clusters.
  */
+
 import { createHash } from 'node:crypto';
-import { mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises';
+import { mkdir, readdir, rm, rmdir } from 'node:fs/promises';
 import path from 'node:path';
 import { ExitCode, FatalError } from '../../base/errors.js';
+import { renamePath } from '../../base/platform.js';
 import { syncDirectory } from '../../base/sync-directory.js';
 import type { HardState, Membership, SnapshotMeta } from '../../core/raft/types.js';
 import { encodeStoredMeta, type StoredMeta } from '../../storage/records.js';
@@ -167,7 +169,7 @@ async function moveIntoPlace(directory: string): Promise<void> {
     await rmdir(directory).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOENT') throw error;
     });
-    await rename(stagingPath(directory), directory);
+    await renamePath(stagingPath(directory), directory);
     await syncDirectory(path.dirname(directory));
   } catch (error) {
     throw fileFailure(directory, 'write', error);

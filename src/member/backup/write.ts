@@ -1,7 +1,9 @@
 /** Writes snapshot files atomically, readable only by their owner. */
+
 import { createHash } from 'node:crypto';
-import { type FileHandle, open, rename, rm } from 'node:fs/promises';
+import { type FileHandle, open, rm } from 'node:fs/promises';
 import path from 'node:path';
+import { renamePath } from '../../base/platform.js';
 import { syncDirectory } from '../../base/sync-directory.js';
 import { footerOf, type SnapshotFileMetadata } from '../../storage/snapshot-file-layout.js';
 import { inspectSnapshot, type SnapshotSummary } from './inspect.js';
@@ -36,7 +38,7 @@ export async function writeVerified<Summary>(
     await fill(handle, file, chunks, metadata);
     await handle.close();
     const summary = await verify(partial);
-    await rename(partial, file).catch((error: unknown) => {
+    await renamePath(partial, file).catch((error: unknown) => {
       throw fileFailure(file, 'write', error);
     });
     await syncDirectory(path.dirname(file));

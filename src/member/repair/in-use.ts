@@ -1,16 +1,19 @@
 /** Ensures that a data directory is not in use while it is read. */
+
 import type { Stats } from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { ExitCode, FatalError } from '../../base/errors.js';
+import { openExclusively, platform } from '../../base/platform.js';
 import { fileFailure } from '../backup/snapshot-error.js';
 
 /**
  * @throws FatalError if a member is running in the directory, because the read would be inconsistent. A running member
- * is detected by its file lock where the OS lists locks, and otherwise by changes to the files.
+ * is detected by its file lock on Linux and Windows, and otherwise by changes to the files.
  */
 export async function readUnused<T>(directory: string, read: () => Promise<T>): Promise<T> {
   const before = await listing(directory);
+  if (await isOpenExclusively(path.join(directory, 'LOCK'))) throw inUse(directory, '');
   const holder = await lockHolder(path.join(directory, 'LOCK'));
   if (holder !== undefined) throw inUse(directory, ` (process ${holder})`);
   const found = await read().catch(async (error: unknown) => {
@@ -38,6 +41,19 @@ async function listing(directory: string): Promise<string> {
     return `${name} ${found?.size} ${found?.mtimeMs}`;
   });
   return (await Promise.all(files)).join('\n');
+}
+
+async function isOpenExclusively(file: string): Promise<boolean> {
+  if (!platform.locksByOpening) return false;
+  try {
+    // Do not create the file: the directory must stay unchanged.
+    await stat(file);
+    const handle = await openExclusively(file);
+    await handle?.close();
+    return handle === undefined;
+  } catch {
+    return false;
+  }
 }
 
 /** Finds the PID that holds the lock in /proc/locks (Linux). Trying to acquire the lock would have side effects. */

@@ -1,6 +1,7 @@
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
+import { platform } from '../../base/platform.js';
 
 /** Uses 32 MiB and takes about 100 ms. Each hash records its own cost, so this default can be raised. */
 export const defaultCost = 15;
@@ -12,8 +13,8 @@ const idleMs = 120_000;
 const program = `
   const { scryptSync } = require('node:crypto');
   const { parentPort } = require('node:worker_threads');
-  // Yield CPU to request handling. Priorities are per thread only on Linux (setpriority(2)).
-  if (process.platform === 'linux') try { require('node:os').setPriority(10); } catch {}
+  // Yield CPU to request handling.
+  if (${platform.hasThreadPriorities}) try { require('node:os').setPriority(10); } catch {}
   parentPort.on('message', ({ password, salt, N }) =>
     parentPort.postMessage(scryptSync(password, salt, 32, { N, r: 8, p: 1, maxmem: 2048 * N })));
 `;

@@ -1,8 +1,10 @@
 /**
  * The master key file: each line has a name and a 32-byte key in base64. Error messages never quote the file's content.
  */
+
 import { readFileSync, statSync } from 'node:fs';
 import { limits } from '../../base/limits.js';
+import { platform } from '../../base/platform.js';
 import { decodeTextFile } from '../../base/text-file.js';
 import { MasterKey, newKey } from './cipher.js';
 
@@ -41,7 +43,7 @@ function textOf(file: string): string {
   const stats = statSync(file);
   if (!stats.isFile()) throw new Error('is not a regular file');
   if (stats.size > limits.keyFileBytes) throw new Error(`exceeds ${limits.keyFileBytes} bytes`);
-  if (process.platform !== 'win32' && stats.mode & forbiddenModes)
+  if (platform.hasFileModes && stats.mode & forbiddenModes)
     throw new Error('is accessible to other users; run "chmod 600" on it');
   const { text, problem } = decodeTextFile(readFileSync(file));
   if (problem !== undefined) throw new Error(problem);

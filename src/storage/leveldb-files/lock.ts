@@ -1,16 +1,19 @@
 /** Locks a data directory without opening its database, which would modify the files. */
+
 import { mkdir, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { Level } from 'level';
+import { openExclusively, platform } from '../../base/platform.js';
 
 const LOCK = 'LOCK';
 
 /**
- * Runs `act` while holding the directory's lock. Only LevelDB can take that lock, so this opens a temporary empty
+ * Runs `act` while holding the directory's lock. Only LevelDB can take an fcntl() lock, so this opens a temporary empty
  * database whose LOCK file is a symlink to the real one.
  * @throws LevelDB's error if another process holds the lock
  */
 export async function withLock<T>(directory: string, act: () => Promise<T>): Promise<T> {
+  if (platform.locksByOpening) return withExclusiveOpen(directory, act);
   const empty = path.join(directory, 'locked');
   await rm(empty, { recursive: true, force: true });
   await mkdir(empty, { mode: 0o700 });
@@ -22,5 +25,15 @@ export async function withLock<T>(directory: string, act: () => Promise<T>): Pro
   } finally {
     await rm(empty, { recursive: true, force: true });
     await database.close();
+  }
+}
+
+async function withExclusiveOpen<T>(directory: string, act: () => Promise<T>): Promise<T> {
+  const lock = await openExclusively(path.join(directory, LOCK));
+  if (!lock) throw Object.assign(new Error(`${LOCK} is open in another process`), { code: 'LEVEL_LOCKED' });
+  try {
+    return await act();
+  } finally {
+    await lock.close();
   }
 }

@@ -38,7 +38,7 @@ export class SyncMarker {
   /** Call this right after LevelDB has opened. The existing marker stays until the first synced batch. */
   static async open(directory: string, links: HardLinks): Promise<SyncMarker> {
     const [[number, name] = [0, '']] = [...(await logsIn(directory))].slice(-1);
-    const log = await open(path.join(directory, name));
+    const log = await openLog(path.join(directory, name));
     await links.create(name);
     return new SyncMarker(directory, links, await openMarker(directory), log, number);
   }
@@ -64,7 +64,7 @@ export class SyncMarker {
   async follow(synced: boolean): Promise<boolean> {
     const newer = [...(await logsIn(this.directory))].filter(([number]) => number > this.number);
     for (const [number, name] of newer) {
-      const log = await open(path.join(this.directory, name)).catch((error: unknown) => {
+      const log = await openLog(path.join(this.directory, name)).catch((error: unknown) => {
         // This log has already been flushed to a table and deleted.
         if (isMissing(error)) return undefined;
         throw error;
@@ -132,6 +132,11 @@ export class SyncMarker {
     writeMarker(this.bytes, { number: this.number, length: this.synced }, this.previous);
     writeSync(this.file.fd, this.bytes, 0, MARKER_BYTES, 0);
   }
+}
+
+/** Nothing is written through this handle, but fsync needs write access on Windows. */
+function openLog(file: string): Promise<FileHandle> {
+  return open(file, 'r+');
 }
 
 async function logsIn(directory: string): Promise<ReadonlyMap<number, string>> {

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { type Command, Option } from 'commander';
+import { platform } from '../../../base/platform.js';
 import { loadSettings } from '../../../member/settings/settings.js';
 import { findListening, requestReset } from '../../auth/local-member.js';
 import { authName, checkLoginName, lines } from '../../auth/names.js';
@@ -41,7 +42,7 @@ Examples:
     )
     .action(async (user: string, options: Options, command: Command) => {
       checkLoginName(user);
-      if (process.platform === 'win32')
+      if (!platform.hasUnixSockets)
         throw new CommandError('this command needs a Unix socket: run it on a member that is not on Windows');
       const directory = await runningMember(options);
       const member = await requestReset(directory, user, await newPassword(user, options, terminal));

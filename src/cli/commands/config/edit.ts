@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Command } from 'commander';
 import { contentTypeFor } from '../../../base/content-type.js';
+import { platform, spawnShell } from '../../../base/platform.js';
 import { strangeEncoding } from '../../../base/text-file.js';
 import { checkHasValue } from '../../../client/document.js';
 import type { ConfigDocument } from '../../../client/index.js';
@@ -102,14 +103,11 @@ async function edit(draft: Draft, terminal: Terminal): Promise<Uint8Array | unde
 }
 
 async function runEditor(file: string, { environment, interactive }: Terminal): Promise<void> {
-  const isWindows = process.platform === 'win32';
-  const editor = environment.VISUAL || environment.EDITOR || (interactive && (isWindows ? 'notepad' : 'vi'));
+  const editor = environment.VISUAL || environment.EDITOR || (interactive && platform.defaultEditor);
   if (!editor)
     throw new CommandError('cannot open an editor without a terminal: set EDITOR, or use "quorate config put"');
-  // As in Git, the variable is a shell command. The file name is passed as an argument, never interpolated.
-  const code = isWindows
-    ? await runInForeground('cmd', ['/c', ...editor.split(' '), file], environment)
-    : await runInForeground('/bin/sh', ['-c', `exec ${editor} "$1"`, 'sh', file], environment);
+  // As in Git, the variable is a shell command.
+  const code = await runInForeground(editor, () => spawnShell(editor, file, { stdio: 'inherit', env: environment }));
   if (code !== 0)
     throw new CommandError(
       `the editor ${editor} exited with code ${code}, so nothing was changed; set VISUAL or EDITOR to use another editor`,

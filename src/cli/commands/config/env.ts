@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { spawnProgram } from '../../../base/platform.js';
 import { shellWord } from '../../../base/shell-word.js';
 import { decodeTextFile } from '../../../base/text-file.js';
 import { checkHasValue } from '../../../client/document.js';
@@ -36,8 +37,11 @@ Examples:
     )
     .action(async (prefix: DocumentName, [program, ...words]: string[], _options: object, self: Command) => {
       const variables = await withClient(self, terminal, ({ client }) => variablesUnder(client.config, prefix));
-      if (program !== undefined)
-        throw new ProgramExit(await runInForeground(program, words, { ...terminal.environment, ...variables }));
+      if (program !== undefined) {
+        const env = { ...terminal.environment, ...variables };
+        const start = () => spawnProgram(program, words, { stdio: 'inherit', env });
+        throw new ProgramExit(await runInForeground(program, start));
+      }
       const format = formatOf(self);
       if (format) return printResult(terminal, format, variables, String);
       for (const [name, value] of Object.entries(variables))
