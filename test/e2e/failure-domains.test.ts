@@ -17,7 +17,7 @@ const background = {
   'eureka-peers': 'protocols/eureka/peers/peer-link#PeerLink.replicate',
   'service-catalog': 'protocols/quorate/http/catalog#Catalog.list',
   'zookeeper-sessions': 'protocols/zookeeper/zookeeper#ZooKeeper.check',
-  'canary-analysis': 'server/config/canary/analyzer#ReleaseGuard.look',
+  'canary-analysis': 'server/config/canary/analyzer#CanaryAnalyzer.analyze',
   'scheduled-proposals': 'server/config/proposal-schedule#ProposalSchedule.needsClocks',
   'history-retention': 'server/config/history-retention#HistoryRetention.purgeExpired',
   'master-keys': 'server/peer-query/master-key-monitor#MasterKeyMonitor.check',
@@ -30,13 +30,13 @@ const atStart = {
   audit: 'server/audit/heads#Heads.commit',
 };
 const serving = {
-  requests: 'server/http/http-server#HttpSide.sendNotFound',
+  requests: 'server/http/http-server#HttpServer.sendNotFound',
   watches: 'server/registry/mirror#InstanceMirror.onChanges',
-  'event-feed': 'protocols/quorate/http/event-feed#EventFeed.tell',
+  'event-feed': 'protocols/quorate/http/event-feed#EventFeed.broadcast',
 };
 const dnsQuery = 'protocols/dns/server#DnsServer.nameServers';
 const snapshots = 'member/backup/schedule#SnapshotSchedule.save';
-const applying = 'core/machine/state-machine#Machine.apply';
+const applying = 'core/machine/state-machine#StateMachine.apply';
 const unguardedTimer = 'replica/ticker#Ticker.due';
 
 async function member(methods: string[], { settings = '', failing = [] as string[] } = {}) {
