@@ -1,4 +1,6 @@
 /** The Quorate client for TypeScript and JavaScript. This is the entry point of `import … from 'quorate'`. */
+import './bundler-support.js';
+
 export { Code, QuorateError, type Reason } from '../base/errors.js';
 export type { Log } from '../base/log.js';
 export type { MergeRules } from '../base/merge-rules.js';

@@ -3,6 +3,7 @@
  * server's layers and schemas, and are a separate import so that other applications do not load them. Errors never
  * quote the document, because bindings report them to the cluster.
  */
+import './bundler-support.js';
 import { declaredFormat } from '../base/content-type.js';
 import { readProperties } from '../base/formats/assignments.js';
 import { childrenOf, doubleOf, isNonFinite, isNull, isNumber, isScalar, type Node } from '../base/formats/node.js';

@@ -2,6 +2,7 @@
  * Importing `quorate/grpc` registers Quorate's name resolver and load balancing policies with grpc-js. Any grpc-js
  * client can then call a service by name, with a target such as `quorate:///compute?namespace=prod&zone=a`.
  */
+import '../bundler-support.js';
 import { experimental } from '@grpc/grpc-js';
 import { BalancerConfig, lbName, ownPolicies } from './balancer-config.js';
 import { ServiceLoadBalancer } from './load-balancer.js';

@@ -1,7 +1,7 @@
 /** gRPC server reflection (v1 and v1alpha), which lets tools such as grpcurl discover the API. */
 
-import path from 'node:path';
 import { load } from '../../base/load.js';
+import { packageFile } from '../../base/package.js';
 import type { RequestStreamHandler, StreamCall } from '../../net/grpc/call.js';
 import type { GrpcServer } from '../../net/grpc/server.js';
 import { INVALID_ARGUMENT, NOT_FOUND, OK } from '../../net/grpc/status.js';
@@ -9,7 +9,7 @@ import { DecodeError } from '../../wire/proto/decode-error.js';
 import { DescriptorSet } from '../../wire/proto/descriptor-set.js';
 import { definitions } from '../../wire/proto/gen/reflection-definitions.js';
 import { Reader } from '../../wire/proto/reader.js';
-import { type Message, protoDirectory, Schema } from '../../wire/proto/schema.js';
+import { type Message, Schema } from '../../wire/proto/schema.js';
 
 const healthFile = 'grpc/health/v1/health.proto';
 /** The proto files exposed through reflection, along with their imports. Internal proto files are excluded. */
@@ -91,7 +91,7 @@ function notFound(what: string): ReflectionResponse {
 
 /** Resolves a proto import name to a file path. */
 export function pathOf(name: string): string {
-  if (name !== healthFile) return path.join(protoDirectory, name);
+  if (name !== healthFile) return packageFile(`proto/${name}`);
   return (load('grpc-health-check') as typeof import('grpc-health-check')).protoPath;
 }
 

@@ -7,12 +7,8 @@
 import protobuf from 'protobufjs/light.js';
 import { asBuffer } from '../../base/bytes.js';
 import { tooManyElements } from '../../base/limit-errors.js';
-import { packageFile } from '../../base/package.js';
 import { DecodeError } from './decode-error.js';
 import { exceedsElements } from './element-count.js';
-
-/** The directory of the .proto files. */
-export const protoDirectory = packageFile('proto');
 
 const noBytes = Buffer.alloc(0);
 

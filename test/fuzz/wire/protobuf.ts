@@ -3,9 +3,10 @@ import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import protobuf from 'protobufjs';
 import { present } from '../../../src/base/assert.js';
-import { protoDirectory } from '../../../src/wire/proto/schema.js';
+import { packageFile } from '../../../src/base/package.js';
 import { type Fields, fieldsOf, isFields, isList, toBytes, toInteger, type Value } from '../value.js';
 
+const protoDirectory = packageFile('proto');
 const root = new protobuf.Root();
 root.resolvePath = (_origin, file) => path.resolve(protoDirectory, file);
 for (const folder of ['quorate/v1', 'etcd'])
