@@ -5,15 +5,18 @@
 import { credentials, type ServiceError, status } from '@grpc/grpc-js';
 import type { QuorateClient } from 'quorate';
 import { useClient } from 'quorate/grpc';
-import { z } from 'zod';
 import { type ComputeClient, compute, type Result, type Task } from './compute.js';
+import { property, schema } from './schema.js';
 
 export interface Answer extends Result {
   readonly operation: string;
 }
 
 /** The schema of the documents in the namespace `demo`. */
-const settings = z.object({ operation: z.enum(['multiply', 'add']) });
+const settings = schema('operation to be multiply or add', (documents) => {
+  const operation = property(documents, 'operation');
+  return operation === 'multiply' || operation === 'add' ? { operation } : undefined;
+});
 
 /** Generous, so that a slow response on a busy host does not count as a failure. */
 const deadlineMs = 30_000;

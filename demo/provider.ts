@@ -7,8 +7,8 @@
 import { Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData, status } from '@grpc/grpc-js';
 import { HealthImplementation } from 'grpc-health-check';
 import { connect } from 'quorate';
-import { z } from 'zod';
 import { compute, type Result, type Task } from './compute.js';
+import { property, schema } from './schema.js';
 
 const {
   PORT = '5000',
@@ -26,7 +26,10 @@ const quorate = connect({ endpoints: QUORATE_ENDPOINTS });
 const limits = quorate.config.bind(
   'demo',
   { key: 'compute/limits.json' },
-  z.object({ largest: z.number() }).default({ largest: 1_000 }),
+  schema('{ "largest": a number }', (value = { largest: 1_000 }) => {
+    const largest = property(value, 'largest');
+    return typeof largest === 'number' ? { largest } : undefined;
+  }),
 );
 await limits.ready();
 const takes = (x: number, y: number) => Math.max(x, y) <= limits.current.largest;

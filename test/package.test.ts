@@ -1,6 +1,15 @@
 /** What is installed, and what the package brings along. */
 import { readFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { isBuiltin } from 'node:module';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { build } from 'esbuild';
+import { expect, onTestFinished, test } from 'vitest';
+import { packageFile } from '../src/base/package.js';
+import { runOrThrow } from './compat/processes.js';
+import { protoFiles } from './compat/raw.js';
+import { freePort } from './support/ports.js';
 
 interface Manifest {
   readonly files: readonly string[];
@@ -14,7 +23,7 @@ const read = <T>(file: string): T => JSON.parse(readFileSync(new URL(`../${file}
 // Members read the files of the database themselves: another version may write others.
 test.each(['level', 'classic-level'])('%s is installed once, in the version that the code was written for', (name) => {
   const { packages } = read<Lock>('package-lock.json');
-  const installed = Object.keys(packages).filter((path) => path.endsWith(`node_modules/${name}`));
+  const installed = Object.keys(packages).filter((place) => place.endsWith(`node_modules/${name}`));
   expect(installed).toEqual([`node_modules/${name}`]);
   expect(read<Manifest>('package.json').dependencies[name]).toBe(packages[`node_modules/${name}`]?.version);
 });
@@ -24,9 +33,8 @@ test.each(['@grpc/grpc-js', 'protobufjs'])('%s accepts patch releases only', (na
   expect(read<Manifest>('package.json').dependencies[name]).toMatch(/^~\d+\.\d+\.\d+$/);
 });
 
-test('the package has what its README links to, and nothing that only a build needs', () => {
+test('the package has what its README links to', () => {
   const { files } = read<Manifest>('package.json');
-  expect(files).toEqual(expect.arrayContaining(['!dist/**/*.map', '!dist/.tsbuildinfo']));
   const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8');
   const links = [...readme.matchAll(/\]\((?!https?:)([^)#]+)/g)].map(([, link = '']) => link);
   expect(links.length).toBeGreaterThan(10);
@@ -34,4 +42,59 @@ test('the package has what its README links to, and nothing that only a build ne
   const isPacked = (link: string) =>
     link === 'LICENSE' || files.some((file) => link === file || link.startsWith(`${file}/`));
   expect(links.filter((link) => !isPacked(link))).toEqual([]);
+});
+
+const text = (file: string) => readFileSync(packageFile(file), 'utf8');
+/** The files of dist that npm packs. */
+const published = () => [...text('dist/.npmignore').matchAll(/^!\/(.+)$/gm)].map(([, file = '']) => file);
+const dependencies = Object.keys(read<Manifest>('package.json').dependencies);
+
+test('the server is published only in the bundle, in one format', () => {
+  const files = published();
+  expect(files).toEqual(expect.arrayContaining(['bin/quorate.cjs', 'cli/main.js', 'client/index.js']));
+  expect(files.filter((file) => !/^(?:base|bin|client|console|net|wire)\//.test(file))).toEqual(['cli/main.js']);
+  expect(files.filter((file) => file.endsWith('.map'))).toEqual([]);
+  expect(files.filter((file) => /\bLevelStore ?= ?class\b/.test(text(`dist/${file}`)))).toHaveLength(1);
+});
+
+test('no dependency is also bundled', () => {
+  const bundled = [...text('dist/bin/LICENSES.txt').matchAll(/^(\S+) \d+\.\d+\.\d+ \(/gm)].map(([, name = '']) => name);
+  expect(bundled).toContain('zod');
+  expect(bundled.filter((name) => dependencies.includes(name))).toEqual([]);
+});
+
+test('the published files import only dependencies', () => {
+  const imports = /(?:^(?:import|export) .*from |\brequire\(|\bload\d*\()['"]((?:@[\w-]+\/)?[\w-]+)[\w./-]*['"]/gm;
+  const names = published()
+    .filter((file) => !file.startsWith('console/'))
+    .flatMap((file) => [...text(`dist/${file}`).matchAll(imports)].map(([, name = '']) => name));
+  expect(names).toContain('level');
+  expect(new Set(names.filter((name) => !isBuiltin(name) && !dependencies.includes(name)))).toEqual(new Set());
+});
+
+test.each(['cjs', 'esm'] as const)('the client runs in an esbuild bundle in %s format', async (format) => {
+  const directory = await mkdtemp(path.join(tmpdir(), 'quorate-bundle-'));
+  onTestFinished(() => rm(directory, { recursive: true, force: true }));
+  const outfile = path.join(directory, format === 'cjs' ? 'app.cjs' : 'app.mjs');
+  const contents = `
+    import { connect } from './dist/client/index.js';
+    import { useClient } from './dist/client/grpc/index.js';
+    import { parseYaml } from './dist/client/parsers.js';
+    const quorate = connect({ endpoints: '127.0.0.1:${await freePort()}' });
+    useClient(quorate);
+    console.log(parseYaml({ value: Buffer.from('a: 1') }).a);
+    quorate.config.get('prod/a', { timeoutMs: 200 })
+      .catch((error) => console.log(error.name))
+      .finally(() => quorate.close());`;
+  const stdin = { contents, resolveDir: packageFile('.') };
+  const { warnings } = await build({ stdin, outfile, format, bundle: true, platform: 'node', logLevel: 'silent' });
+  expect(warnings).toEqual([]);
+  expect(await runOrThrow([process.execPath, outfile], { cwd: directory })).toBe('1\nQuorateError\n');
+});
+
+test('every public .proto file has Go and Java options', () => {
+  const files = protoFiles(packageFile('proto')).filter((file) => !file.startsWith('quorate/internal/'));
+  expect(files).toContain('quorate/v1/config.proto');
+  for (const option of ['go_package', 'java_package', 'java_multiple_files', 'java_outer_classname'])
+    expect(files.filter((file) => !text(`proto/${file}`).includes(`\noption ${option} = `))).toEqual([]);
 });

@@ -6,7 +6,8 @@ import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { root } from './project.mjs';
+import { shippedFiles } from './shipped.mjs';
 
 /** The steps, in order. `reads` and `makes` are files or directories; `state` is the tool's incremental build file. */
 const steps = {
@@ -27,9 +28,10 @@ const steps = {
     makes: ['dist/cli/main.js', 'dist/bin'],
     run: () => node('tools/bundle.mjs'),
   },
+  published: { reads: ['src'], makes: ['dist/.npmignore'], run: listPublishedFiles },
 };
 
-const readByAll = ['package-lock.json', 'tools'];
+const readByAll = ['package.json', 'package-lock.json', 'tools'];
 const records = 'dist/.built';
 
 function generateTypes() {
@@ -46,6 +48,11 @@ function generateTypes() {
   node('tools/definitions.mjs', 'native', 'camel', ...protos('proto/quorate', 'proto/google'));
   node('tools/definitions.mjs', 'etcd', 'keep', ...protos('proto/etcd'));
   node('tools/definitions.mjs', 'reflection', 'camel', ...protos('proto/grpc/reflection/v1'));
+}
+
+/** Makes `npm pack` skip everything else in `dist`. */
+function listPublishedFiles() {
+  writeFileSync('dist/.npmignore', ['*', '!*/', ...shippedFiles().map((file) => `!/${file}`), ''].join('\n'));
 }
 
 function node(...line) {
@@ -82,7 +89,7 @@ function build(name, { reads, makes, state, run }) {
   writeFileSync(record, [digest, ...filesIn(makes)].join('\n'));
 }
 
-process.chdir(fileURLToPath(new URL('..', import.meta.url)));
+process.chdir(root);
 const named = process.argv.slice(2);
 for (const name of named.length > 0 ? named : Object.keys(steps)) {
   if (!steps[name]) throw new Error(`unknown step ${name}; the steps are ${Object.keys(steps).join(', ')}`);

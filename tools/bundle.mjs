@@ -1,149 +1,146 @@
 /**
- * Bundles the CLI and its dependencies into a few files, because loading hundreds of modules would dominate a member's
- * startup. `dist/cli/start.js` is the unbundled equivalent, for profiling and for tests that replace a module.
+ * Bundles the CLI, the server and its worker threads into one set of chunks in dist/bin, because loading hundreds of
+ * files would dominate startup. Packages in `dependencies` stay external, so that nothing is installed twice.
+ * `dist/cli/start.js` is the same program unbundled, for profiles and for tests that replace a module.
  */
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { build, transform } from 'esbuild';
 import { licensesOf } from './licenses.mjs';
+import { manifest, root } from './project.mjs';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
-const parts = path.join(root, 'dist/bin');
-/** How long obsolete chunks are kept, because running members may still load them. */
+const target = path.join(root, 'dist/bin');
+/** How long the chunks of an earlier build are kept, because running members may still load them. */
 const keptMs = 86_400_000;
-/** Provides `require` for bundled CommonJS packages. */
-const requireBanner =
-  "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);";
+const threads = {
+  'reading-thread': 'src/storage/leveldb-files/reading-thread.ts',
+  'content-thread': 'src/server/config/worker/content-thread.ts',
+};
+const common = { absWorkingDir: root, bundle: true, platform: 'node', target: 'node20', write: false };
 
 async function bundle() {
   const { outputFiles, metafile } = await build({
-    absWorkingDir: root,
-    entryPoints: {
-      'bin/start': 'src/cli/start.ts',
-      'bin/reading-thread': 'src/storage/leveldb-files/reading-thread.ts',
-    },
-    outdir: 'dist',
-    chunkNames: 'bin/[name]-[hash]',
-    bundle: true,
+    ...common,
+    entryPoints: { start: 'src/cli/start.ts', ...threads },
+    outdir: target,
+    entryNames: '[name]-[hash]',
+    chunkNames: '[name]-[hash]',
+    outExtension: { '.js': '.cjs' },
+    // esbuild can split only ES modules. asScript() converts them.
     splitting: true,
     format: 'esm',
-    platform: 'node',
-    target: 'node20',
-    sourcemap: true,
-    sourcesContent: false,
-    // `level` locates its native binding relative to its own path.
-    external: ['level'],
-    banner: { js: requireBanner },
+    external: Object.keys(manifest.dependencies),
     metafile: true,
     logLevel: 'warning',
-    write: false,
   });
-  // Put a content hash into the entry's name, like those of the other chunks.
-  const entry = outputFiles.find((file) => file.path === path.join(parts, 'start.js'));
-  entry.path = path.join(parts, `start-${Buffer.from(entry.hash, 'base64').toString('hex')}.js`);
-  const scripts = await Promise.all(
-    outputFiles.filter((file) => /(?<!reading-thread)\.js$/.test(file.path)).map(asScript),
-  );
-  mkdirSync(parts, { recursive: true });
-  const thread = await contentThread();
-  const inputs = Object.keys({ ...metafile.inputs, ...thread.metafile.inputs });
-  const licenses = { path: path.join(parts, 'LICENSES.txt'), contents: licensesOf(inputs) };
-  const made = new Map(
-    [...outputFiles, ...thread.outputFiles, licenses, ...scripts, ...(await launchers(entry))].map((file) => [
-      file.path,
-      Buffer.from(file.contents),
-    ]),
-  );
-  for (const [file, contents] of made) replace(file, contents);
-  for (const name of readdirSync(parts)) {
-    const file = path.join(parts, name);
+  const outputs = Object.entries(metafile.outputs).map(([file, output]) => ({
+    name: `./${path.basename(file)}`,
+    ...output,
+  }));
+  const chunkOf = (source) => outputs.find(({ entryPoint }) => entryPoint === source).name;
+  const texts = new Map(outputFiles.map((file) => [`./${path.basename(file.path)}`, file.text]));
+  const live = new Set(outputs.filter((output) => mayReassignExports(output, texts)).map(({ name }) => name));
+  const scripts = [...texts].map(async ([name, text]) => [name, await asScript(text, live.has(name), live)]);
+  const threadFiles = Object.entries(threads).map(async ([name, source]) => [
+    `${name}.js`,
+    await threadLauncher(chunkOf(source)),
+  ]);
+  const files = [
+    ...(await Promise.all([...scripts, ...threadFiles])),
+    ['LICENSES.txt', licensesOf(Object.keys(metafile.inputs))],
+    ['quorate.cjs', await mainLauncher(chunkOf('src/cli/start.ts'))],
+    // Service units and scripts refer to this path. It is an ES module, and so starts slightly slower.
+    [
+      '../cli/main.js',
+      "#!/usr/bin/env node\nimport { createRequire } from 'node:module';\ncreateRequire(import.meta.url)('../bin/quorate.cjs');\n",
+    ],
+  ];
+  const made = new Map(files.map(([name, text]) => [path.join(target, name), text]));
+  for (const [file, text] of made) replace(file, text);
+  for (const name of readdirSync(target)) {
+    const file = path.join(target, name);
     if (!made.has(file) && statSync(file).mtimeMs < Date.now() - keptMs) rmSync(file);
   }
 }
 
-/** Bundles the worker thread separately, because sharing code with the CLI would split the CLI into more chunks. */
-function contentThread() {
-  return build({
-    absWorkingDir: root,
-    entryPoints: ['src/server/config/worker/content-thread.ts'],
-    outdir: parts,
-    bundle: true,
-    format: 'esm',
-    platform: 'node',
+/** Whether an export can change after the chunk has run: it is declared with `let`, or its module is run lazily. */
+function mayReassignExports({ name, inputs }, texts) {
+  const exportsVariable = (file) => /^export let /m.test(readFileSync(path.join(root, file), 'utf8'));
+  return texts.get(name).includes('__esm(') || Object.keys(inputs).some(exportsVariable);
+}
+
+/** Parses `a, b as c` into `[['a', 'a'], ['b', 'c']]`. */
+function bindingsOf(list) {
+  return list.split(',').map((each) => {
+    const [name, alias = name] = each.trim().split(' as ');
+    return [name, alias];
+  });
+}
+
+/**
+ * Converts a chunk to the form that src/cli/launch/chunks.ts runs: a function that fills `module.exports`. Imports
+ * become constants, because esbuild's own conversion would call a getter on every use. Only `live` chunks need getters.
+ */
+async function asScript(text, isLive, live) {
+  const linked = text
+    .replace(/^import \{([^}]+)\} from "(\.\/[^"]+)";$/gm, (statement, list, chunk) => {
+      const names = bindingsOf(list).map(([name, local]) => `${name}: ${local}`);
+      return live.has(chunk) ? statement : `const { ${names.join(', ')} } = require("${chunk}");`;
+    })
+    .replace(/^export \{([^}]+)\};$/m, (_, list) => {
+      const properties = bindingsOf(list).map(([local, name]) =>
+        isLive ? `get ${name}() { return ${local}; }` : `${name}: ${local}`,
+      );
+      return `module.exports = { __esModule: true, ${properties.join(', ')} };`;
+    });
+  const { code } = await transform(linked, {
+    format: 'cjs',
     target: 'node20',
-    banner: { js: requireBanner },
-    metafile: true,
-    write: false,
+    supported: { 'dynamic-import': false },
+    // The CLI passes a cheaper clock, because Node loads nine modules for `performance`.
+    define: { 'import.meta.url': 'scriptUrl', 'performance.now': 'monotonicMs' },
+    // Names are kept for stack traces.
+    minifyWhitespace: true,
+    lineLimit: 200,
+    legalComments: 'none',
+    logLevel: 'error',
   });
+  return `(function (module, require, scriptUrl, monotonicMs) {'use strict';${code}})\n`;
 }
 
-/** Converts an export list to CommonJS. esbuild would add its own helpers to each chunk and define each name twice. */
-function exportsOf(names) {
-  const getters = names.split(',').map((each) => {
-    const [local, exported = local] = each.trim().split(' as ');
-    return `get ${exported}() { return ${local}; }`;
-  });
-  return `module.exports = { __esModule: true, ${getters.join(', ')} };`;
-}
-
-/** Converts a chunk to the form that the launcher loads: a function that fills `module.exports`. */
-async function asScript(part) {
-  const { code } = await transform(
-    part.text.replace(requireBanner, '').replace(/^export \{([^}]*)\};$/m, (_, names) => exportsOf(names)),
-    {
-      format: 'cjs',
-      target: 'node20',
-      supported: { 'dynamic-import': false },
-      define: {
-        'import.meta.url': 'scriptUrl',
-        // The `long` package would initialize WebAssembly on load, and works as well without it.
-        WebAssembly: 'undefined',
-        // The same clock, without the nine modules that Node.js loads for `performance`.
-        'performance.now': 'uptimeMs',
-      },
-      minify: true,
-      lineLimit: 200,
-      legalComments: 'none',
-      logLevel: 'error',
-    },
-  );
-  return {
-    path: part.path.replace(/js$/, 'cjs'),
-    contents: `(function (module, require, scriptUrl, uptimeMs) {'use strict';${code}})\n`,
-  };
-}
-
-async function launchers(entry) {
+async function mainLauncher(entryChunk) {
   const { outputFiles } = await build({
-    absWorkingDir: root,
+    ...common,
     entryPoints: ['src/cli/launch/launcher.ts'],
-    outfile: 'dist/bin/quorate.cjs',
-    bundle: true,
-    platform: 'node',
-    target: 'node20',
-    external: ['./start-*'],
-    define: { firstPart: JSON.stringify(`./${path.basename(entry.path)}`), 'import.meta.url': 'scriptUrl' },
+    define: { entryChunk: JSON.stringify(entryChunk), 'import.meta.url': 'scriptUrl' },
     banner: { js: "'use strict';\nconst scriptUrl = require('node:url').pathToFileURL(__filename).href;" },
-    write: false,
   });
-  // The entry point that service units and scripts refer to. Its location makes it an ES module, which starts slightly
-  // slower.
-  const main =
-    "#!/usr/bin/env node\nimport { createRequire } from 'node:module';\ncreateRequire(import.meta.url)('../bin/quorate.cjs');\n";
-  return [...outputFiles, { path: path.join(root, 'dist/cli/main.js'), contents: main }];
+  return outputFiles[0].text;
 }
 
-/** Replaces a file atomically, and only if it has changed, because members and the CLI may be running from it. */
-function replace(file, contents) {
+/** An ES module, because a thread's file has the same name in the unbundled program. */
+async function threadLauncher(entryChunk) {
+  const { outputFiles } = await build({
+    ...common,
+    entryPoints: ['src/cli/launch/thread.ts'],
+    format: 'esm',
+    define: { entryChunk: JSON.stringify(entryChunk), __dirname: 'import.meta.dirname' },
+    banner: { js: "import { createRequire } from 'node:module';\nconst require = createRequire(import.meta.url);" },
+  });
+  return outputFiles[0].text;
+}
+
+/** Writes atomically, and only if the content has changed, because members and commands may be running from here. */
+function replace(file, text) {
   try {
-    if (readFileSync(file).equals(contents)) return;
+    if (readFileSync(file, 'utf8') === text) return;
   } catch {
-    // The file does not exist yet.
+    // The file is new.
   }
-  const own = `${file}.${process.pid}`;
-  writeFileSync(own, contents, { mode: 0o755 });
-  renameSync(own, file);
+  const temporary = `${file}.${process.pid}`;
+  mkdirSync(path.dirname(file), { recursive: true });
+  writeFileSync(temporary, text, { mode: text.startsWith('#!') ? 0o755 : 0o644 });
+  renameSync(temporary, file);
 }
 
 await bundle();

@@ -4,12 +4,11 @@
  */
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 import { licensesOf } from './licenses.mjs';
+import { root } from './project.mjs';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
 const source = 'src/console';
 const target = path.join(root, 'dist/console');
 

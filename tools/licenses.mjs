@@ -1,12 +1,10 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { root } from './project.mjs';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
-
-/** Returns the license texts of the packages that the bundled files come from. */
+/** Returns the licenses of the packages that a bundle's input files belong to. */
 export function licensesOf(files) {
-  const packages = new Set(files.flatMap((file) => /^node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []));
+  const packages = new Set(files.flatMap((file) => /^(?:.*\/)?node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []));
   const texts = [...packages].sort().map((directory) => {
     const { name, version, license } = JSON.parse(readFileSync(path.join(root, directory, 'package.json'), 'utf8'));
     return `${name} ${version} (${license})\n\n${licenseIn(path.join(root, directory))}`;
@@ -15,11 +13,8 @@ export function licensesOf(files) {
 }
 
 function licenseIn(directory) {
-  for (const name of ['LICENSE', 'LICENSE.md', 'LICENSE.txt', 'license', 'LICENCE'])
-    try {
-      return readFileSync(path.join(directory, name), 'utf8');
-    } catch {
-      // Try the next file name.
-    }
-  return '';
+  return readdirSync(directory)
+    .filter((name) => /^(?:licen[cs]e|notice)/i.test(name))
+    .map((name) => readFileSync(path.join(directory, name), 'utf8'))
+    .join('\n');
 }

@@ -11,6 +11,10 @@ const deploymentImages = [['npm', 'run', 'archive', '--silent'], ts('test/deploy
 export const tasks = {
   verify: {
     compat: ['Compatibility with every release (5 min; needs a full clone)', ts('test/compat/main.ts')],
+    install: [
+      "Both npm packages and the archive, installed in every supported way, and Go and Java code from the .proto files (10 min; needs a registry, Go, Java, Maven and Debian's protobuf-compiler and libarchive-tools)",
+      vitest('test/install/vitest.config.ts'),
+    ],
     deploy: [
       'docs/operations/deploy.md on hosts in network namespaces; parts: systemd, slow-links, container, compose, kubernetes (15 min; needs root)',
       ...deploymentImages,

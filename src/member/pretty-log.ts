@@ -1,10 +1,9 @@
 /** The human-readable log format: "time LEVEL: message field=value". */
+import { prettyFactory } from 'pino-pretty';
 import { escapeTerminalControls } from '../base/control-characters.js';
-import { load } from '../base/load.js';
 
 /** Returns a formatter for JSON log lines. The only escape sequences in its output are its own colors. */
 export function prettyFormatter(colorize: boolean): (line: string) => string {
-  const { prettyFactory } = load('pino-pretty') as typeof import('pino-pretty');
   const prettify = prettyFactory({
     colorize,
     translateTime: 'SYS:HH:MM:ss.l',

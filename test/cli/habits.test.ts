@@ -1,6 +1,6 @@
 /** Behavior common to all commands, and the operator commands. */
 import { execFile } from 'node:child_process';
-import { cpSync, readFileSync, statSync, truncateSync } from 'node:fs';
+import { cpSync, readFileSync, statSync, symlinkSync, truncateSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -201,6 +201,7 @@ it('ui opens the console of a reachable member', async () => {
 it('config get runs without the large packages and repairs a truncated code cache', async () => {
   for (const name of ['package.json', 'dist/bin'])
     cpSync(packageFile(name), name, { recursive: true, filter: (file) => !/\.(?:js|map)$/.test(file) });
+  symlinkSync(packageFile('node_modules'), 'node_modules');
   await quorate('config put prod/a 1');
   const cache = 'dist/.cache/config.code';
   const get = async () => {

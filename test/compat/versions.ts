@@ -27,8 +27,8 @@ export interface Versions extends Readonly<Record<Version, Installed>> {
 
 const home = import.meta.dirname;
 const root = path.join(home, '../..');
-/** The programs are compiled with the new version's declarations. */
-const compilers = ['typescript', '@types/node'];
+/** The programs' own dependencies. They are compiled with the new version's declarations. */
+const programDependencies = ['typescript', '@types/node', 'zod'];
 
 export async function installRelease(parent: string, release: Release, checkout: Installed): Promise<Versions> {
   const work = path.join(parent, release.version);
@@ -45,7 +45,7 @@ export async function installCheckout(parent: string): Promise<Installed> {
   const { dependencies }: { dependencies: Record<string, string> } = JSON.parse(
     readFileSync(path.join(root, 'package.json'), 'utf8'),
   );
-  for (const name of [...Object.keys(dependencies), ...compilers]) {
+  for (const name of [...Object.keys(dependencies), ...programDependencies]) {
     const link = path.join(directory, 'node_modules', name);
     mkdirSync(path.dirname(link), { recursive: true });
     symlinkSync(path.join(root, 'node_modules', name), link);

@@ -37,9 +37,10 @@ export class CodeCache {
     }
   }
 
-  compile(name: string, filename: string): Script {
+  /** @param wrap turns the file's text into the script */
+  compile(name: string, filename: string, wrap = (text: string) => text): Script {
     const cached = this.parts.get(name)?.();
-    const source = cached?.source ?? readFileSync(filename, 'utf8');
+    const source = cached?.source ?? wrap(readFileSync(filename, 'utf8'));
     const script = new Script(source, { filename, cachedData: cached?.code });
     this.scripts.push(script);
     this.parts.set(name, () => ({ source, code: script.createCachedData() }));

@@ -4,10 +4,12 @@
  * compile, so compiled code is cached between runs. Node 20 can cache only scripts, not modules, so the build emits
  * each chunk as a script (tools/bundle.mjs).
  */
+import { cachedRequire } from './cached-packages.js';
+import { plainRuntime, runChunks } from './chunks.js';
 import { CodeCache } from './code-cache.js';
 
 /** The entry chunk, defined by the build. Its name contains a hash of the entire bundle. */
-declare const firstPart: string;
+declare const entryChunk: string;
 
 /** Built-in modules that are loaded lazily. They can take milliseconds to load, and are often imported but unused. */
 const seldomUsed = new Set(
@@ -21,30 +23,19 @@ function requireLazily(name: string): object {
   return new Proxy({}, { get: (_, key) => require(name)[key], ownKeys: () => Object.keys(require(name)) });
 }
 
-const uptimeMs = () => process.uptime() * 1_000;
+/** Dependencies that many commands load. */
+const oftenUsed = /^(?:protobufjs|yaml)(?:\/|$)/;
 
-function runParts(cache: CodeCache): void {
-  const modules = new Map<string, { exports: object }>();
-  function requirePart(name: string): object {
-    let found = modules.get(name);
-    if (!found) {
-      const isPart = name.startsWith('./');
-      found = { exports: isPart ? {} : requireLazily(name) };
-      modules.set(name, found);
-      if (isPart)
-        cache.compile(name, `${__dirname}/${name.slice('./'.length, -'js'.length)}cjs`).runInThisContext()(
-          found,
-          requirePart,
-          import.meta.url,
-          uptimeMs,
-        );
-    }
-    return found.exports;
-  }
+function runCommand(cache: CodeCache): void {
+  const requireCached = cachedRequire(cache);
   process.once('exit', (code) => code === 0 && cache.save());
   // All output has been written by then, and exiting directly is faster than Node's own teardown.
   process.once('beforeExit', () => process.exit());
-  requirePart(firstPart);
+  runChunks(entryChunk, {
+    compile: (name, filename) => cache.compile(name, filename),
+    require: (name) => (oftenUsed.test(name) ? requireCached(name) : requireLazily(name)),
+    now: () => process.uptime() * 1_000,
+  });
 }
 
 /**
@@ -57,6 +48,5 @@ function cacheName(line: readonly string[]): string {
 }
 
 const line = process.argv.slice(2);
-// A member is long-running, so it uses ES modules: calls between modules are faster than calls between scripts.
-if (line[0] === 'member') void import(firstPart);
-else runParts(new CodeCache(`${cacheName(line)}.code`, `${firstPart} ${process.version} ${process.arch}`));
+if (line[0] === 'member') runChunks(entryChunk, plainRuntime);
+else runCommand(new CodeCache(`${cacheName(line)}.code`, `${entryChunk} ${process.version} ${process.arch}`));

@@ -11,12 +11,10 @@ import { verifyFiles } from './verify.js';
 const port = present(parentPort, 'this module must run in a worker thread');
 let ahead = 0;
 
-try {
-  const records = await open(workerData as Task);
-  if (records) await read(records);
-} catch (error) {
-  port.postMessage(failureOf(error));
-}
+// The bundle's chunks are scripts, which cannot use top-level await.
+open(workerData as Task)
+  .then((records) => records && read(records))
+  .catch((error: unknown) => port.postMessage(failureOf(error)));
 
 async function open({ directory, share, range }: Task): Promise<MergingReader | undefined> {
   const live = await verifyFiles(directory, share);

@@ -1,0 +1,41 @@
+/** Decides which files of `dist` are published. The others are the unbundled server and CLI, which only tests use. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { root } from './project.mjs';
+
+export const dist = path.join(root, 'dist');
+
+const moduleImports = /\b(?:from |import |import\()['"](\.[^'"]+\.js)['"]/g;
+const chunkImports = /"(\.\/[\w.-]+-[A-Z0-9]{8}\.cjs)"/g;
+
+/** Returns `entries` and all that they import, as paths relative to `dist`. Declarations import declarations. */
+export function withImports(entries) {
+  const files = new Set(entries);
+  for (const file of files) {
+    const text = readFileSync(path.join(dist, file), 'utf8');
+    for (const [, specifier] of text.matchAll(file.startsWith('bin/') ? chunkImports : moduleImports)) {
+      const imported = path.posix.join(path.posix.dirname(file), specifier);
+      files.add(file.endsWith('.d.ts') ? imported.replace(/\.js$/, '.d.ts') : imported);
+    }
+  }
+  return [...files];
+}
+
+function filesIn(directory) {
+  return readdirSync(path.join(dist, directory), { recursive: true }).map(
+    (file) => `${directory}/${file.replaceAll(path.sep, '/')}`,
+  );
+}
+
+/** Returns the published files, relative to `dist`. */
+export function shippedFiles() {
+  // tsc leaves the output of deleted sources behind.
+  const hasSource = (file) => existsSync(path.join(root, 'src', file.replace(/\.(?:js|d\.ts)$/, '.ts')));
+  const client = filesIn('client').filter((file) => /\.(?:js|d\.ts)$/.test(file) && hasSource(file));
+  return [
+    ...withImports([...client, 'bin/quorate.cjs', 'bin/reading-thread.js', 'bin/content-thread.js']),
+    'bin/LICENSES.txt',
+    'cli/main.js',
+    ...filesIn('console').filter((file) => /\.(?:gz|txt)$/.test(file)),
+  ].sort();
+}
