@@ -1,4 +1,5 @@
 /** Converts service instances between the API message and the proto3 JSON stored in the key space. */
+
 import { AssertionFailure } from '../../base/assert.js';
 import { decodeJson } from '../../base/bytes.js';
 import { Health } from '../../wire/proto/gen/quorate/v1/Health.js';
@@ -17,6 +18,7 @@ import {
 } from './instance-status.js';
 import type { KeyVersion } from './key-version.js';
 import { StoredFields } from './stored-fields.js';
+import { displayText } from './stored-text.js';
 import {
   checkAddress,
   checkInstanceId,
@@ -160,7 +162,7 @@ export function instanceFromVersion(version: KeyVersion): Instance {
     checks: json.checks?.map(healthCheckFromJson) ?? [],
     ports: json.ports ?? {},
     health: healthOfName(json.health),
-    healthReason: json.healthReason ?? '',
+    healthReason: json.health === 'SUSPECT' ? displayText(json.healthReason ?? '') : (json.healthReason ?? ''),
     healthChangedAtMs: Number(json.healthChangedAtMs ?? json.registeredAtMs ?? 0),
     statusReason: json.statusReason ?? '',
     statusChangedAtMs: Number(json.statusChangedAtMs ?? json.registeredAtMs ?? 0),

@@ -2,10 +2,10 @@
 
 import { assert } from '../../base/assert.js';
 import { asBuffer } from '../../base/bytes.js';
-import { QuorateError, reasons } from '../../base/errors.js';
+import { reasons } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { denied } from '../../core/machine/auth/errors.js';
-import { asError } from '../../core/machine/failure.js';
+import { asError, forDisplay } from '../../core/machine/failure.js';
 import type { BulkFailure, Outcome } from '../../core/machine/types.js';
 import { need } from '../../core/model/grant.js';
 import type { ConfigChange } from '../../core/model/publication.js';
@@ -107,7 +107,7 @@ class BulkStreamHandler implements BidiHandler<Buffer> {
   private onOutcome({ first, last }: BulkPacket, { result }: Outcome): void {
     this.waiting.shift();
     if (result.kind === 'error') {
-      this.call.fail(new QuorateError(result.reason, result.message, result.metadata));
+      this.call.fail(asError(result));
       return;
     }
     assert(result.kind === 'bulk', `unexpected ${result.kind} result for a bulk command`);
@@ -135,6 +135,6 @@ class BulkStreamHandler implements BidiHandler<Buffer> {
 }
 
 function toRejection(first: number, { position, error }: BulkFailure): BulkRefusalIn {
-  const { reason, message, metadata } = error;
+  const { reason, message, metadata } = forDisplay(error);
   return { number: first + position, code: reasons[reason], reason, message, metadata: { ...metadata } };
 }

@@ -4,6 +4,7 @@ import { isDenial, QuorateError } from '../../base/errors.js';
 import { type Revision, revision as revisionOf } from '../../base/ids.js';
 import { responseBuffersFull } from '../../base/limit-errors.js';
 import type { Command } from '../../core/machine/commands/all.js';
+import { forDisplay } from '../../core/machine/failure.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Outcome, Result } from '../../core/machine/types.js';
 import type { RequiredPermission } from '../../core/model/grant.js';
@@ -111,7 +112,7 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
     done: (result: ResultOf<Kind>, revision: Revision, machine: StateMachine) => void,
   ): void {
     this.execute(command, requestId, (outcome) => {
-      if (outcome.result.kind === 'error') this.failWith(outcome.result);
+      if (outcome.result.kind === 'error') this.failWith(forDisplay(outcome.result));
       else done(resultOf(outcome, kind), outcome.revision, this.machine);
     });
   }

@@ -12,6 +12,7 @@ import type { ProposalMoveCommand } from '../../core/machine/commands/proposal-m
 import type { Outcome } from '../../core/machine/types.js';
 import { fullName } from '../../core/model/config-keys.js';
 import type { Proposal } from '../../core/model/proposal.js';
+import { displayText } from '../../core/model/stored-text.js';
 import type { Alarms } from '../../replica/monitor/alarms.js';
 import type { Replica } from '../../replica/types.js';
 import { actionsOf } from '../audit/actions.js';
@@ -140,7 +141,10 @@ export class ProposalSchedule {
     if (state === 'TEMPORARY' && why !== '') this.blocked.set(id, this.now() + retryMs);
     if (state === 'TEMPORARY' && why === before.why) return;
     const level = before.state === 'TEMPORARY' ? 'error' : 'warn';
-    log[level]({ proposal: id, state }, `proposal ${id} is due, but ${why || 'it does not have enough approvals'}`);
+    log[level](
+      { proposal: id, state },
+      `proposal ${id} is due, but ${displayText(why) || 'it does not have enough approvals'}`,
+    );
   }
 
   /** The alarm names no documents, because anyone who can read the cluster status sees alarms. */

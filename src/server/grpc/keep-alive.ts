@@ -1,9 +1,10 @@
 import { assert, present } from '../../base/assert.js';
-import { QuorateError } from '../../base/errors.js';
+import type { QuorateError } from '../../base/errors.js';
 import { ANONYMOUS, type LeaseId, type Principal, type Revision } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { NOT_ALLOWED } from '../../core/machine/commands/lease-keep-alive.js';
+import { asError } from '../../core/machine/failure.js';
 import type { Outcome } from '../../core/machine/types.js';
 import type { OutcomeCallback, Replica } from '../../replica/types.js';
 import { CommandQueue } from '../../replica/writes/command-queue.js';
@@ -204,5 +205,5 @@ export class KeepAliveStream<Req> implements BidiHandler<Req>, RenewalOwner<Req>
 function errorOf(outcome: Outcome | undefined): QuorateError {
   const result = present(outcome, 'a command has either an error or an outcome').result;
   assert(result.kind === 'error', `unexpected ${result.kind} result for a keep-alive command`);
-  return new QuorateError(result.reason, result.message, result.metadata);
+  return asError(result);
 }

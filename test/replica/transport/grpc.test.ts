@@ -68,7 +68,7 @@ describe('GrpcTransport', () => {
       to: A,
       incarnation: 1,
       ...newcomer,
-      founded: true,
+      bootstrapped: true,
       address: '',
     };
     return rawStream(address, handshakeMetadata({ ...handshake, ...different }), cleanups);
@@ -97,7 +97,7 @@ describe('GrpcTransport', () => {
   it('readmits the current data directory after a stale copy answered a clock query, but rejects that copy', async () => {
     const { create } = await cluster();
     const a = await start(create(A));
-    const peerStatus = () => ({ ...newcomer, founded: true });
+    const peerStatus = () => ({ ...newcomer, bootstrapped: true });
 
     /** Returns true if A accepts B when B starts from the data directory of incarnation `from`. */
     async function accepts(incarnation: number, from: number): Promise<boolean> {
@@ -189,7 +189,7 @@ describe('GrpcTransport', () => {
       ['a wrong recipient', { to: C }, /the caller expects member c: the peer addresses in the settings disagree/],
       [
         'a sender that is not in the settings',
-        { from: 5 as MemberId, founded: false },
+        { from: 5 as MemberId, bootstrapped: false },
         /member 5 is not in the membership known to member a0+1/,
       ],
       [

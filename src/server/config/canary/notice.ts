@@ -4,6 +4,7 @@ import { revision } from '../../../base/ids.js';
 import type { Log } from '../../../base/log.js';
 import { withoutQuote } from '../../../core/model/canary-analysis.js';
 import type { Release } from '../../../core/model/release.js';
+import { displayText } from '../../../core/model/stored-text.js';
 import { onRelease } from '../../audit/actions.js';
 import type { Audit } from '../../audit/audit.js';
 
@@ -16,6 +17,6 @@ const notices = {
 
 export function noteMove({ namespace, id, state, why, movedAt }: Release, log: Log, audit: Pick<Audit, 'note'>): void {
   const { move, level, text } = notices[state];
-  log[level]({ namespace, release: id, state }, `release ${id} ${text}: ${withoutQuote(why)}`);
+  log[level]({ namespace, release: id, state }, `release ${id} ${text}: ${displayText(withoutQuote(why))}`);
   audit.note({ via: 'member' }, onRelease({ namespace, id, move }), 'ok', revision(movedAt));
 }

@@ -1,4 +1,5 @@
 /** Read permission on any one of a release's documents allows reading the release. Unreadable documents are omitted. */
+
 import { limits } from '../../../../base/limits.js';
 import { releaseNotFound } from '../../../../core/machine/commands/release-move.js';
 import { asError } from '../../../../core/machine/failure.js';
@@ -6,6 +7,7 @@ import type { StateMachine } from '../../../../core/machine/state-machine.js';
 import { type AnalysisResult, type Counts, withoutQuote } from '../../../../core/model/canary-analysis.js';
 import { need } from '../../../../core/model/grant.js';
 import { currentStep, isOpen, type Release, type ReleasedVersion } from '../../../../core/model/release.js';
+import { displayText } from '../../../../core/model/stored-text.js';
 import { checkConfigKey, checkLimit, checkNamespace, checkNotNegative } from '../../../../core/model/validate.js';
 import type { Access } from '../../../../server/call/access.js';
 import { headerOf } from '../../../../server/call/header.js';
@@ -113,8 +115,9 @@ function baselineCounts({ chosen, rest, baseline }: AnalysisResult): Counts | un
  * An analysis explanation may quote any document version in the release. The quote is removed unless the caller can
  * read all of those versions and none has been redacted.
  */
-export function visibleExplanation(call: Access, release: Release, why: string): string {
+export function visibleExplanation(call: Access, release: Release, stored: string): string {
   const { namespace, versions } = release;
+  const why = displayText(stored);
   const redacted = withoutQuote(why);
   if (redacted === why || readable(call, release).length < versions.length) return redacted;
   const isRedacted = versions.some(
