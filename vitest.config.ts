@@ -29,7 +29,7 @@ const longAlone = [
 
 /** Files that fake timers, mock a module or count open sockets, so each needs its own process. */
 const alone = [
-  'test/base/{complaints,host-lookup,platform,timers}.test.ts',
+  'test/base/{throttled-log,host-lookup,platform,timers}.test.ts',
   'test/client/{client,long-timeouts}.test.ts',
   'test/protocols/etcd/watch-leader.test.ts',
   'test/protocols/quorate/watch-*.test.ts',

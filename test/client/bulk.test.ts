@@ -246,7 +246,7 @@ describe('client.bulk()', () => {
       stream.refuse('NO_QUORUM');
       return false;
     };
-    const bulk = cluster.client().bulk({ timeoutMs: 60 });
+    const bulk = cluster.client().bulk({ timeoutMs: 2_000 });
     await bulk.put('a', '1');
     await expect(bulk.flush()).rejects.toMatchObject({ reason: 'NO_QUORUM' });
   });

@@ -43,9 +43,9 @@ export const bugs: readonly PlantedBug[] = [
     edits: [
       {
         file: 'src/protocols/quorate/watch-stream.ts',
-        find: '    this.news = after;\n    this.follow(after);\n',
+        find: '    this.lastChange = after;\n    this.follow(after);\n',
         replace:
-          '    this.news = after;\n    this.follow(Math.min(after + 1, this.replica.machine.revision) as Revision);\n',
+          '    this.lastChange = after;\n    this.follow(Math.min(after + 1, this.replica.machine.revision) as Revision);\n',
       },
     ],
   },

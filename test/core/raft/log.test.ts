@@ -35,7 +35,7 @@ describe('log', () => {
 
   it('rejects gaps and decreasing terms', () => {
     const log = make(logOf(1, 2));
-    expect(() => log.push(entry(4, 2))).toThrow('gap');
+    expect(() => log.push(entry(4, 2))).toThrow('must directly follow');
     expect(() => log.push(entry(3, 1))).toThrow('lower term');
   });
 

@@ -87,7 +87,7 @@ describe('identical blocking queries', () => {
   it('all end when the member stops', async () => {
     const all = [await waiting(), await waiting()];
     void consul.api.server.stop(0);
-    for (const { answer } of all) expect(await answer).toMatch(/^500 .*stopping/);
+    for (const { answer } of all) expect(await answer).toMatch(/^500 .*shutting down/);
     expect(watches()).toBe(0);
   });
 });

@@ -168,7 +168,7 @@ it('counts processes that share a name, and warns before it starts', async () =>
   expect(output).toContain(warning);
   await config.consumers(name, { waitMs: 60_000 });
   await judge();
-  expect((await config.releases.list('prod').next()).value?.why).toContain('3 of 3 that had it refused it');
+  expect((await config.releases.list('prod').next()).value?.why).toContain('3 of 3 canaries rejected the release');
 });
 
 it.each([
@@ -188,7 +188,7 @@ it.each([
   await judgeTimes(2);
   expect((await config.releases.list('prod').next()).value).toMatchObject({
     state: 'TAKEN_BACK',
-    why: expect.stringMatching(/^1 of 1 that had it FAILING.*: instance prod\/web\/w3: down/),
+    why: expect.stringMatching(/^1 of 1 canaries failing.*: instance prod\/web\/w3: down/),
   });
 });
 
@@ -207,8 +207,8 @@ it('selects a healthy canary, and rolls back although others were failing before
 });
 
 it.each([
-  ['FOR_ALL', ['w0'], [], '1 of 3 that had it FAILING, 1 of 3 before the step'],
-  ['TAKEN_BACK', ['w0'], ['w1'], '2 of 3 that had it FAILING, 1 of 3 before the step (prod/web/w1: down)'],
+  ['FOR_ALL', ['w0'], [], '1 of 3 canaries failing, 1 of 3 before the step'],
+  ['TAKEN_BACK', ['w0'], ['w1'], '2 of 3 canaries failing, 1 of 3 before the step (prod/web/w1: down)'],
   ['RUNNING', names(3), [], 'all that have it were already failing before the step'],
 ])('compares health with the pre-step baseline if there is no control group: %s', async (state, before, after, why) => {
   const { config, startInstances, setHealthOf, canaries, judgeTimes } = await fleet();
@@ -223,8 +223,8 @@ it.each([
 });
 
 it.each([
-  ['TAKEN_BACK', 2, 100, '100 of 1000 calls failed with it, 2 of 1000 before the step'],
-  ['FOR_ALL', 100, 105, '0 of 1 that had it FAILING, 0 of 1 before the step'],
+  ['TAKEN_BACK', 2, 100, '100 of 1000 canary requests failed, 2 of 1000 before the step'],
+  ['FOR_ALL', 100, 105, '0 of 1 canaries failing, 0 of 1 before the step'],
 ])('compares errors with the pre-step baseline if there is no control group: %s', async (state, before, after, why) => {
   const { config, start, watches, canaries, judgeTimes } = await fleet();
   const { client, bound } = await start({ name: 'w' });

@@ -132,7 +132,9 @@ describe('a release', () => {
 
   it('of overrides leaves no trace when aborted, and cannot add layers', async () => {
     const { id } = await config.release('prod/mid', { mid: 2 }, { part: 'own' });
-    expect(await said(config.put('prod/base', {}, { replace: true }))).toContain('prod/mid, which builds on this');
+    expect(await said(config.put('prod/base', {}, { replace: true }))).toContain(
+      'prod/mid uses this document as a layer',
+    );
     api().replica.apply(move(id, 'BACK'));
     await config.put('prod/base', { base: 2 });
     expect(await json('prod/app')).toEqual({ base: 2, mid: 1, side: 1, own: 1 });

@@ -119,7 +119,7 @@ describe('a temporary change of a layer', () => {
     await config.put(layer, { a: 3 });
     await twoHoursPass();
     expect([await json(), alarms]).toEqual([{ a: 3, b: 1 }, []]);
-    expect(logError).toHaveBeenCalledWith(expect.anything(), expect.stringContaining('it was not undone'));
+    expect(logError).toHaveBeenCalledWith(expect.anything(), expect.stringContaining('the change was not reverted'));
   });
 
   it('overlaps with a temporary change of a dependent, and both are undone', async () => {

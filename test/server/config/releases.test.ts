@@ -88,7 +88,7 @@ it('a release is rolled back when its canary fails, and is repeated only when fo
   await having(0);
   expect(audited).toEqual(['config back']);
   expect((await quorate('config', 'history', name)).output).toContain(
-    'rolled back after 20 s: 1 of 1 that had it FAILING, 0 of 3 others (prod/web/w2: NOT_SERVING)',
+    'rolled back after 20 s: 1 of 1 canaries failing, 0 of 3 others (prod/web/w2: NOT_SERVING)',
   );
   await expect(config.rollback(name, 2)).rejects.toMatchObject({ reason: 'TAKEN_BACK' });
   expect(await quorate('config', 'rollback', name, '--to', '2', '--again')).toMatchObject({ code: 0 });
@@ -111,7 +111,7 @@ it.each([
     vi.spyOn(replica.peerQueries, 'linkTo').mockImplementation(() => ({ connection, lostAtMs: Date.now() - agoMs }));
     say('w0', 'FAILING');
     await judgeFor(10_000);
-    const why = expect.stringContaining(state === 'RUNNING' ? 'no response from n9' : '1 of 1 that had it FAILING');
+    const why = expect.stringContaining(state === 'RUNNING' ? 'no response from n9' : '1 of 1 canaries failing');
     expect(await config.releases.get(release)).toMatchObject({ state, judgement: { why } });
     expect((await config.consumers(name)).silentMembers).toEqual(state === 'RUNNING' ? ['n9'] : []);
   },
@@ -126,7 +126,7 @@ it('a release waits for an operator when 70% of the service fails for an unrelat
   await judgeFor(0);
   expect(await release.ended()).toMatchObject({
     state: 'WAITING',
-    why: 'the guard cannot tell: 6 of 9 fail without it',
+    why: 'canary analysis is inconclusive: 6 of 9 consumers on the stable version are failing',
   });
   await config.releases.move(release, 'NEXT');
   await having(3);
@@ -137,7 +137,7 @@ it('a release selects another consumer when its only canary has left', async () 
   const release = await config.release(name, { limit: 2 }, { byHand: true });
   await (await having(1))[0]?.client.close();
   await until('the limit is raised', () =>
-    judge().then(async () => (await config.releases.get(release)).why === 'nobody had it'),
+    judge().then(async () => (await config.releases.get(release)).why === 'no consumer had the release'),
   );
   await having(2);
 });
@@ -203,7 +203,7 @@ it('shows the text of a rejection only to callers who may read all documents of 
   await until('the consumer has rejected it', async () => (await ofAll.consumers('prod/b')).refused === 1);
   await judge();
   expect((await ofAll.releases.get(release)).why).toContain('private is wrong');
-  const why = '1 of 1 that had it refused it';
+  const why = '1 of 1 canaries rejected the release';
   expect(await ofOne.releases.get(release)).toMatchObject({ why, judgement: { why } });
   await expect(ofOne.put('prod/a', '1')).rejects.toThrow(`(${why})`);
 });

@@ -18,7 +18,7 @@ async function reviewed(approvals = 1) {
 it('no write path bypasses review, even for an administrator', async () => {
   const { config, client } = (await reviewed()).root;
   for (const write of [() => config.put(name, '2'), () => config.delete(name), () => config.release(name, '2')])
-    expect(await said(write())).toBe('REVIEW_NEEDED: prod asks for 1 approval: use "quorate config propose"');
+    expect(await said(write())).toBe('REVIEW_NEEDED: prod requires 1 approval: use "quorate config propose"');
   const refused: string[] = [];
   const bulk = client.bulk({ onRefused: ({ error }) => refused.push(error.reason) });
   await bulk.publish(name, '2');
@@ -104,11 +104,11 @@ it('a layer cannot bypass review', async () => {
   const { config } = root;
   await config.put('base/all', { a: 1 });
   const layered = [{ name: 'prod/app', put: {}, layers: ['base/all'] }];
-  expect(await said(config.proposals.propose(layered))).toContain('base must ask for as many');
+  expect(await said(config.proposals.propose(layered))).toContain('base must require as many');
   await config.putNamespace('base', { approvals: 1 });
   const { output } = await root.command('config layers prod/app base/all --propose --json');
   await bob.config.proposals.approve(JSON.parse(output).id);
-  expect(await said(config.putNamespace('base', { approvals: 0 }))).toContain('base must ask for as many');
+  expect(await said(config.putNamespace('base', { approvals: 0 }))).toContain('base must require as many');
 });
 
 it('a release of a secret with a schema stays encrypted through proposal, amendment and approval', async () => {

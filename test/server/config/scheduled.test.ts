@@ -45,7 +45,7 @@ describe('a scheduled change', () => {
     const { id } = await propose({ at: '+1h' });
     await config.put(name, '2');
     await clocksSay(2);
-    const why = 'prod/limit has version 2 now, the proposal was made for 1';
+    const why = 'prod/limit is now at version 2, but the proposal is based on version 1';
     expect(await config.proposals.get(id)).toMatchObject({ state: 'OUTDATED', why });
     expect((await quorate(`config propose --renew ${id}`)).output).toMatch(
       /-2\n.*\+9\n.*is waiting for its scheduled time/s,
@@ -95,7 +95,7 @@ describe('a scheduled change', () => {
     [{ at: '+2h', until: '+1h' }, 'must be after the publish time'],
     [{ until: '+1h', rollout: {} }, 'cannot be combined with a rollout'],
     [{ approvals: 11 }, '1 to 10'],
-    [{}, 'a review needs users'],
+    [{}, 'reviews require authentication'],
   ])('is rejected with %j', async (options, sentence) => {
     expect(await said(propose(options))).toContain(sentence);
   });

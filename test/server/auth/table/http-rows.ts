@@ -77,7 +77,7 @@ export const httpRows: readonly Row[] = [
   row('DELETE /users/{user}/roles/{role}', ['admin'], { user: 'user1', role: 'user1' }),
   row('GET /roles', ['admin'], {}),
   row('GET /secrets', ['admin'], {}),
-  row('POST /forget/{namespace}/{key...}', ['admin'], { ...document, version: 1 }, { fails: /is in force/ }),
+  row('POST /forget/{namespace}/{key...}', ['admin'], { ...document, version: 1 }, { fails: /is in use/ }),
   row('POST /purge/{namespace}', ['admin'], { namespace: 'prod' }),
   row('GET /audit', ['audit'], {}),
   row('GET /openapi.json', 'nothing', {}),

@@ -18,7 +18,7 @@ const value = Buffer.from('1');
 /** Permissions on an existing release are tested in test/server/config/releases.test.ts. */
 export const noRelease = { fails: /has no release/, lists: true } as const;
 /** Permissions on an existing proposal are tested in test/server/config/review.test.ts. */
-export const noProposal = { fails: /is no proposal/, lists: true } as const;
+export const noProposal = { fails: /proposal \d+ does not exist/, lists: true } as const;
 export const approves = ['config approve prod'];
 export const document = { namespace: 'prod', key: 'web/a' };
 export const schema = { namespace: 'prod', pattern: 'web/*' };
@@ -135,7 +135,7 @@ export const nativeRows: readonly Row[] = [
   ...['users', 'roles', 'tokens'].map((kind) =>
     grpc(authService.list, ['admin'], { kind, name: 'user1' }, { variant: kind }),
   ),
-  grpc(configService.forget, ['admin'], { ...document, version: 1 }, { fails: /is in force/ }),
+  grpc(configService.forget, ['admin'], { ...document, version: 1 }, { fails: /is in use/ }),
   grpc(configService.purge, ['admin'], { namespace: 'prod' }),
   grpc(secretService.status, ['admin'], {}),
   grpc(secretService.useMasterKey, ['admin'], { name: 'k1' }, { fails: /no key file/ }),
