@@ -46,7 +46,7 @@ const alone = [
 const processes = [
   'test/{cli,console,docs,e2e}/**/*.test.ts',
   'test/protocols/consul/{compare-run,clients/*}.test.ts',
-  'test/protocols/etcd/{auth-scenarios,gateway,refusals}.test.ts',
+  'test/protocols/etcd/{auth-scenarios,gateway,invalid-requests}.test.ts',
 ];
 
 const project = (name: string, include: string[], exclude: string[], options = {}) =>

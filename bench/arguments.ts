@@ -82,7 +82,7 @@ export function parseBenchArguments(args: readonly string[]): BenchOptions {
   const { quick, list, help, tls, directory, store } = values;
   if (store !== undefined && store !== 'etcd' && store !== 'quorate')
     throw new Error(`--store must be etcd or quorate, not ${store}`);
-  const runs = whole('runs', values.runs) ?? (quick ? 1 : 5);
+  const runs = parseInteger('runs', values.runs) ?? (quick ? 1 : 5);
   return {
     ...{ quick, list, help, tls, directory, store, runs, against: againstOf(values) },
     seconds: positive('seconds', values.seconds) ?? (quick ? 1.5 : 5),
@@ -117,7 +117,7 @@ function positive(name: string, text: string | boolean | undefined): number | un
   return value;
 }
 
-export function whole(name: string, text: string | boolean | undefined): number | undefined {
+export function parseInteger(name: string, text: string | boolean | undefined): number | undefined {
   const value = positive(name, text);
   if (value !== undefined && !Number.isInteger(value)) throw new Error(`--${name} must be a whole number`);
   return value;

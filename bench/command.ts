@@ -10,7 +10,7 @@ import { table } from '../src/cli/table.js';
 import { TestCluster } from '../test/support/cluster.js';
 
 const { values } = parseArgs({ options: { runs: { type: 'string', default: '41' } } });
-const mostTimes = 2.5;
+const maxRatio = 2.5;
 
 /**
  * Returns the user and system time of all threads, as reported by the shell. Clears the environment, because
@@ -57,9 +57,9 @@ try {
       [...rows, first].map(({ name, taken }) => [name, Math.round(median(taken)), times(taken).toFixed(2)]),
     ),
   );
-  const isMet = rows.every(({ isBound, taken }) => !isBound || times(taken) <= mostTimes);
+  const isMet = rows.every(({ isBound, taken }) => !isBound || times(taken) <= maxRatio);
   console.log(
-    `quorate config get takes ${isMet ? 'at most' : 'MORE than'} ${mostTimes} times the CPU time of node -e 0`,
+    `quorate config get takes ${isMet ? 'at most' : 'MORE than'} ${maxRatio} times the CPU time of node -e 0`,
   );
   process.exitCode = isMet ? 0 : 1;
 } finally {

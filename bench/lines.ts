@@ -20,7 +20,7 @@ const { values } = parseArgs({
     only: { type: 'string', default: '' },
   },
 });
-const lines: Readonly<Record<string, Quality | undefined>> = {
+const links: Readonly<Record<string, Quality | undefined>> = {
   'one switch': undefined,
   '60 ms': { roundTripMs: 60 },
   '60 ms, 1 % loss': { roundTripMs: 60, lossPercent: 1 },
@@ -101,7 +101,7 @@ try {
   await members.settled(all);
   const setElection = `echo 'raft: { election: ${values.election} }' > /etc/quorate/settings.yml; systemctl restart quorate`;
   if (values.election) for (const host of all) await site.on(host, setElection);
-  for (const [name, quality] of Object.entries(lines).filter(([each]) => each.includes(values.only))) {
+  for (const [name, quality] of Object.entries(links).filter(([each]) => each.includes(values.only))) {
     console.error(`measuring: ${name}`);
     if (quality) await site.spread(all, quality);
     rows.push([name, ...(await calls(members)), await failovers(members)]);

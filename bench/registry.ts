@@ -38,20 +38,20 @@ const namespace = 'bench';
 const serviceName = (n: number): string => `service-${n}`;
 
 /** Longer than the usual test timeout, to allow for a busy host. */
-const patienceMs = 120_000;
+const timeoutMs = 120_000;
 
 const cluster = await TestCluster.prepare({ timers: 'default' });
 const connections = new Connections(cluster.endpoints, 20);
 const counts: HeartbeatCounts = { sent: 0, answered: 0, lost: 0 };
 const owners: Owner[] = [];
 /** When each watcher received its last change. The counters track all events, and those for the wrong service. */
-const toldAt = new Float64Array(watchers);
+const receivedAt = new Float64Array(watchers);
 let told = 0;
-let toldWrongly = 0;
+let misdelivered = 0;
 
 try {
   for (const { name } of cluster.members) cluster.boot(name);
-  const leader = await until('there is a leader', () => cluster.leader().catch(() => undefined), patienceMs);
+  const leader = await until('there is a leader', () => cluster.leader().catch(() => undefined), timeoutMs);
   const began = performance.now();
   const telling = setInterval(() => console.error(`${owners.length} instances so far`), 30_000);
   await inParallel(services * perService, 200, async (n) => {
@@ -67,9 +67,9 @@ try {
   await inParallel(watchers, 50, async (n) => {
     const service = serviceName(Math.floor(n / audience));
     await watchService(connections.take(), { namespace, service }, (instance) => {
-      toldAt[n] = performance.now();
+      receivedAt[n] = performance.now();
       told++;
-      if (!instance.startsWith(`${service}-`)) toldWrongly++;
+      if (!instance.startsWith(`${service}-`)) misdelivered++;
     });
   });
   // Wait for JIT compilation and the background work left by the registrations.
@@ -121,8 +121,8 @@ async function measureChanges(): Promise<void> {
     if (status === InstanceStatus.DRAINING) draining.add(id);
     await call(connections.take(), registryService.setStatus, { ...name, status });
     for (const watcher of concerned) {
-      await until('the watcher receives the change', () => (toldAt[watcher] ?? 0) > at);
-      latencies.push((toldAt[watcher] ?? Number.NaN) - at);
+      await until('the watcher receives the change', () => (receivedAt[watcher] ?? 0) > at);
+      latencies.push((receivedAt[watcher] ?? Number.NaN) - at);
     }
     expected += concerned.length;
     await delay(20);
@@ -138,6 +138,6 @@ function report(latencies: readonly number[], expected: number): void {
     `${changes} changes, from the request to each of ${audience} watchers: p50 ${at(0.5)} ms, p99 ${at(0.99)} ms, maximum ${at(1)} ms`,
   );
   console.log(
-    `  watchers received ${told} events (expected ${expected}), ${toldWrongly} of them for the wrong service`,
+    `  watchers received ${told} events (expected ${expected}), ${misdelivered} of them for the wrong service`,
   );
 }

@@ -18,7 +18,7 @@ export async function runAll(
   stores: readonly StoreKind[],
   options: BenchOptions,
   results: Results,
-  tell: (line: string) => void,
+  report: (line: string) => void,
 ): Promise<void> {
   for (let run = 1; run <= options.runs; run++) {
     const notes = new Map<string, number>();
@@ -26,18 +26,18 @@ export async function runAll(
       const rows = wantedRows(stage, options);
       if (rows.length === 0) continue;
       for (const store of stores) {
-        tell(`run ${run} of ${options.runs}, ${stage.name}, ${store.name}`);
-        await runStage(stage, rows, store, run, notes, options, results, tell);
+        report(`run ${run} of ${options.runs}, ${stage.name}, ${store.name}`);
+        await runStage(stage, rows, store, run, notes, options, results, report);
       }
     }
   }
 }
 
-function tellMeasured(tell: (line: string) => void, name: string, value: string, measured: Measured): void {
+function reportMeasured(report: (line: string) => void, name: string, value: string, measured: Measured): void {
   const { details = {}, failures } = measured;
   const more = Object.entries(details).map(([detail, number]) => `${detail} ${quantity(number, '/s').slice(0, -2)}`);
-  tell(`  ${name.padEnd(22)} ${value.padStart(12)}   ${more.join(', ')}`);
-  for (const sentence of failures) tell(`    FAILED: ${sentence}`);
+  report(`  ${name.padEnd(22)} ${value.padStart(12)}   ${more.join(', ')}`);
+  for (const message of failures) report(`    FAILED: ${message}`);
 }
 
 function warmUpOf(ms: number): number {
@@ -52,11 +52,11 @@ async function runStage(
   notes: Map<string, number>,
   { quick, runs, seconds, directory }: BenchOptions,
   results: Results,
-  tell: (line: string) => void,
+  report: (line: string) => void,
 ): Promise<void> {
   const record = (row: Row, measured: Measured): void => {
     results.add(row, store.name, run, measured);
-    tellMeasured(tell, row.name, quantity(measured.value, row.unit), measured);
+    reportMeasured(report, row.name, quantity(measured.value, row.unit), measured);
   };
   // Flush the previous stage's dirty pages, so that they do not slow this one.
   spawnSync('sync');

@@ -1,6 +1,6 @@
 /** Starts a canary release of a document that passes validation but breaks the providers. */
 import type { QuorateClient } from 'quorate';
-import { inTime, say } from './story.js';
+import { say, withTimeout } from './story.js';
 
 export const limitsDocument = 'demo/compute/limits.json';
 
@@ -10,7 +10,10 @@ export async function badRelease({ config, registry }: QuorateClient): Promise<b
   await list.ready();
   const failing = () => [...list.current.values()].filter(({ health }) => health === 'FAILING');
   const until = (what: string, holds: () => boolean) =>
-    inTime(what, new Promise<void>((resolve) => (holds() ? resolve() : list.onChange(() => holds() && resolve()))));
+    withTimeout(
+      what,
+      new Promise<void>((resolve) => (holds() ? resolve() : list.onChange(() => holds() && resolve()))),
+    );
 
   say(`an operator mistakes 0 for "no limit" and releases ${limitsDocument} as {"largest":0}`);
   const steps = [{ count: 1 }, { percent: 50 }].map((step) => ({ ...step, services: ['demo/compute'] }));
@@ -27,7 +30,7 @@ export async function badRelease({ config, registry }: QuorateClient): Promise<b
   say(`${broken} has the new version and rejects every request; the consumer retries on other providers`);
   say(`${broken} fails its health check and gets no more traffic`);
 
-  const { state, why, movedAtMs, beganAtMs } = await inTime('the release to end', release.ended());
+  const { state, why, movedAtMs, beganAtMs } = await withTimeout('the release to end', release.ended());
   say(
     `after ${Math.round((movedAtMs - beganAtMs) / 1_000)} s, canary analysis ends the release automatically (${state}):`,
   );

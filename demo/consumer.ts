@@ -8,7 +8,7 @@ import { useClient } from 'quorate/grpc';
 import { type ComputeClient, compute, type Result, type Task } from './compute.js';
 import { property, schema } from './schema.js';
 
-export interface Answer extends Result {
+export interface Reply extends Result {
   readonly operation: string;
 }
 
@@ -58,7 +58,7 @@ export class Consumer {
   }
 
   /** Calls a provider with the currently configured operation. */
-  async ask(x: number, y: number): Promise<Answer> {
+  async ask(x: number, y: number): Promise<Reply> {
     const task = { x, y, operation: this.settings.current.operation };
     const deadline = Date.now() + deadlineMs;
     try {
@@ -66,12 +66,12 @@ export class Consumer {
     } catch (error) {
       // gRPC does not retry once response headers have arrived, and a provider may die before it sends the rest.
       if (!(error instanceof Error) || (error as ServiceError).code !== status.UNAVAILABLE) throw error;
-      const answer = await this.call(task, deadline);
-      return { ...answer, attempt: answer.attempt + 1 };
+      const reply = await this.call(task, deadline);
+      return { ...reply, attempt: reply.attempt + 1 };
     }
   }
 
-  private call(task: Task, deadline: number): Promise<Answer> {
+  private call(task: Task, deadline: number): Promise<Reply> {
     return new Promise((resolve, reject) =>
       this.client.Calculate(task, { deadline }, (error, result) =>
         error ? reject(error) : resolve({ ...result, operation: task.operation }),

@@ -10,7 +10,7 @@ import { Cluster } from './cluster.js';
 import { Consumer } from './consumer.js';
 import { Load, type Phase } from './load.js';
 import { ProviderRun } from './runs.js';
-import { cleanUps, inTime, say } from './story.js';
+import { cleanUps, say, withTimeout } from './story.js';
 
 const ms = (duration: number) => `${Math.round(duration)} ms`;
 
@@ -37,16 +37,16 @@ export async function failover(): Promise<number> {
   await pause(2_000);
 
   load.phase('operation changed');
-  const inForce = changeSeen(load);
+  const inEffect = changeSeen(load);
   const published = performance.now();
   await quorate.config.put('demo/operation', 'add', { author: 'demo', comment: 'live change' });
   const acknowledgedMs = performance.now() - published;
-  const changeMs = (await inForce) - published;
+  const changeMs = (await inEffect) - published;
   say(`demo/operation was changed to add: acknowledged after ${ms(acknowledgedMs)}, in effect after ${ms(changeMs)}`);
   await pause(2_000);
 
   load.phase('bad release');
-  const isTakenBack = await badRelease(quorate);
+  const isRolledBack = await badRelease(quorate);
 
   load.phase('provider stopped');
   const stopped = performance.now();
@@ -62,7 +62,7 @@ export async function failover(): Promise<number> {
   p2?.kill();
   const providerKilled = performance.now();
   say('p2 and its "quorate run" were killed with SIGKILL; p2 stays registered until its 2 s lease expires');
-  await inTime('the lease of p2 to expire', gone);
+  await withTimeout('the lease of p2 to expire', gone);
   const goneMs = performance.now() - providerKilled;
   say(`p2 was removed from the registry ${ms(goneMs)} after it was killed`);
 
@@ -94,9 +94,10 @@ export async function failover(): Promise<number> {
   console.log(`dead provider deregistered      ${ms(goneMs)} after SIGKILL (lease: 2 s)`);
   console.log(`first write after failover      ${ms(writeMs)} after the leader was killed`);
   for (const failure of load.failures) console.log(`failed: ${failure}`);
-  const well = isTakenBack && load.failures.length === 0 && registered.join() === 'p1,p4,p5' && operation === 'add';
-  console.log(well ? '\nNothing failed.' : '\nSomething failed.');
-  return well ? 0 : 1;
+  const succeeded =
+    isRolledBack && load.failures.length === 0 && registered.join() === 'p1,p4,p5' && operation === 'add';
+  console.log(succeeded ? '\nNothing failed.' : '\nSomething failed.');
+  return succeeded ? 0 : 1;
 
   async function leader(): Promise<string> {
     return (await quorate.cluster.status()).leaderName;
@@ -110,13 +111,13 @@ export async function failover(): Promise<number> {
 /** Resolves to the time of the first response that uses the new operation. */
 function changeSeen(load: Load): Promise<number> {
   const seen = new Promise<number>((resolve) => {
-    load.onAnswer = ({ operation }) => {
+    load.onReply = ({ operation }) => {
       if (operation !== 'add') return;
-      load.onAnswer = () => {};
+      load.onReply = () => {};
       resolve(performance.now());
     };
   });
-  return inTime('the new operation to take effect', seen);
+  return withTimeout('the new operation to take effect', seen);
 }
 
 function report(phases: readonly Phase[]): string {

@@ -1,8 +1,8 @@
 /** Sends requests at a steady rate and counts them by the demo phase in which they were sent. */
-import type { Answer, Consumer } from './consumer.js';
+import type { Consumer, Reply } from './consumer.js';
 
 /** Limits the requests in flight, so that an overloaded host sends fewer requests instead of building a backlog. */
-const mostUnderWay = 50;
+const maxInFlight = 50;
 
 export interface Phase {
   readonly title: string;
@@ -18,7 +18,7 @@ export class Load {
   /** The messages of the first few failures. */
   readonly failures: string[] = [];
   /** Called with every response. */
-  onAnswer: (answer: Answer) => void = () => {};
+  onReply: (reply: Reply) => void = () => {};
   private readonly timer: NodeJS.Timeout;
   private readonly running = new Set<Promise<void>>();
   private serial = 0;
@@ -36,7 +36,7 @@ export class Load {
       const due = Math.floor(((performance.now() - begin) * perSecond) / 1_000);
       while (this.due < due) {
         this.due++;
-        if (this.running.size < mostUnderWay) this.send();
+        if (this.running.size < maxInFlight) this.send();
       }
     }, 5);
   }
@@ -60,13 +60,12 @@ export class Load {
     phase.asked++;
     const request = this.consumer
       .ask(x, y)
-      .then((answer) => {
-        const expected = answer.operation === 'add' ? x + y : x * y;
-        if (answer.result !== expected)
-          throw new Error(`${answer.operation} of ${x} and ${y} returned ${answer.result}`);
+      .then((reply) => {
+        const expected = reply.operation === 'add' ? x + y : x * y;
+        if (reply.result !== expected) throw new Error(`${reply.operation} of ${x} and ${y} returned ${reply.result}`);
         phase.answered++;
-        if (answer.attempt > 1) phase.retried++;
-        this.onAnswer(answer);
+        if (reply.attempt > 1) phase.retried++;
+        this.onReply(reply);
       })
       .catch((error: Error) => {
         phase.failed++;

@@ -14,15 +14,15 @@ export async function cleanUp(): Promise<void> {
   for (const undo of cleanUps.splice(0).reverse()) await undo().catch((error: Error) => console.error(error.message));
 }
 
-export async function inTime<T>(what: string, promise: Promise<T>): Promise<T> {
-  const patience = new AbortController();
-  const late = pause(60_000, undefined, { signal: patience.signal }).then(() => {
+export async function withTimeout<T>(what: string, promise: Promise<T>): Promise<T> {
+  const timeout = new AbortController();
+  const late = pause(60_000, undefined, { signal: timeout.signal }).then(() => {
     throw new Error(`timed out after one minute waiting for ${what}`);
   });
   late.catch(() => {});
   try {
     return await Promise.race([promise, late]);
   } finally {
-    patience.abort();
+    timeout.abort();
   }
 }

@@ -51,7 +51,7 @@ const escapes = /\bas\s+any\b|[:<,|&]\s*any\b|\bany\s*\[|\bas\s+unknown\s+as\b/g
 const suppressions = /@ts-(?:ignore|expect-error|nocheck)|biome-ignore|eslint-disable/g;
 
 /** Nonstandard terms and their standard replacements. See docs/start/concepts.md. */
-const ownWords: Readonly<Record<string, string>> = {
+const nonstandardTerms: Readonly<Record<string, string>> = {
   door: 'server, protocol',
   founder: 'bootstraps',
   lane: 'queue',
@@ -222,12 +222,12 @@ describe('src', () => {
   });
 
   it('uses standard terminology', () => {
-    const own = new RegExp(`\\b(?:${Object.keys(ownWords).join('|')})s?\\b`, 'gi');
+    const own = new RegExp(`\\b(?:${Object.keys(nonstandardTerms).join('|')})s?\\b`, 'gi');
     // CLI output is exempt, because its text may mention lanes.
     const named = files.filter(({ path }) => !path.startsWith('src/cli/'));
     const wrong = named.flatMap(({ path, code }) =>
       (code.match(own) ?? []).map(
-        (word) => `${path}: ${word}, which is ${ownWords[word.toLowerCase()] ?? 'another word'}`,
+        (word) => `${path}: ${word}, which is ${nonstandardTerms[word.toLowerCase()] ?? 'another word'}`,
       ),
     );
     expect(wrong).toEqual([]);

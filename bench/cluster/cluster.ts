@@ -15,7 +15,7 @@ import { usage } from '../usage.js';
 import { enableUsers } from './users.js';
 
 const startMs = 180_000;
-const askMs = 2_000;
+const statusTimeoutMs = 2_000;
 const keptOutput = 16_384;
 
 export interface MemberPlan {
@@ -50,7 +50,7 @@ const clusters = new Set<Cluster>();
 
 /** Kill all members when this process exits. */
 process.on('exit', () => {
-  for (const cluster of clusters) cluster.abandon();
+  for (const cluster of clusters) cluster.stopSync();
 });
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => process.exit(130));
 
@@ -161,7 +161,9 @@ export class Cluster {
       `${this.kind.name} has a leader`,
       async () => {
         const states = await Promise.all(
-          running.map(({ client }) => ask(client, maintenanceService.status, {}, askMs).catch(() => undefined)),
+          running.map(({ client }) =>
+            ask(client, maintenanceService.status, {}, statusTimeoutMs).catch(() => undefined),
+          ),
         );
         const leaders = new Set(states.map((state) => state?.leader ?? '0'));
         const [leader] = leaders;
@@ -192,7 +194,7 @@ export class Cluster {
   }
 
   /** A synchronous stop(), for use while this process is exiting. */
-  abandon(): void {
+  stopSync(): void {
     for (const child of this.processes.values()) child.kill('SIGKILL');
     rmSync(this.directory, { recursive: true, force: true });
   }

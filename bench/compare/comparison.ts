@@ -1,5 +1,5 @@
 /** The samples of one row, and their statistics. */
-import { type Estimate, estimate, fewestSamples } from './statistics.js';
+import { type Estimate, estimate, minSamples } from './statistics.js';
 
 export interface Side {
   /** CPU time per request in microseconds, summed over all members. */
@@ -53,7 +53,7 @@ export class Comparison {
   }
 
   get hasEnough(): boolean {
-    return this.samples.length >= fewestSamples;
+    return this.samples.length >= minSamples;
   }
 
   get verdict(): Verdict {

@@ -49,7 +49,7 @@ async function addressesOf(cluster: Cluster, target: Target): Promise<readonly s
 
 function sliceOf(record: Record): Slice {
   const [latencyMs = Number.NaN] = record.latencies.percentiles([0.5]);
-  return { seconds: record.seconds, latencyMs, failures: record.complaints() };
+  return { seconds: record.seconds, latencyMs, failures: record.failureMessages() };
 }
 
 /** Returns a session that sends the same requests in the same order to every cluster. */

@@ -9,17 +9,17 @@ import { Comparison } from './comparison.js';
 import { compareFailovers, failoverRow } from './failover.js';
 import { loads } from './loads.js';
 import { comparisonTable, verdictText } from './report.js';
-import { playRound, type Row } from './round.js';
+import { type Row, runRound } from './round.js';
 import { compareStarts, type StartRow, startRows } from './start.js';
-import { fewestSamples } from './statistics.js';
+import { minSamples } from './statistics.js';
 
 /** A round is lost if members fail to start or lose contact. This many in a row end the comparison. */
-const mostLostRounds = 3;
+const maxLostRounds = 3;
 /** The maximum pairs of startups, and the fraction of the time that startup and failover rows may use. */
-const mostStarts = 12;
+const maxStarts = 12;
 const startShare = 1 / 3;
 /** The maximum pairs of kills. Individual pauses vary by about 50%. */
-const mostKills = 40;
+const maxKills = 40;
 
 export const comparedRows: readonly { readonly name: string; readonly about: string }[] = [
   ...loads,
@@ -58,7 +58,7 @@ export async function compareWith(
 
   const all = [...rows.map(({ comparison }) => comparison), ...started];
   console.log(`\n${comparisonTable(all)}`);
-  const failures = all.flatMap((one) => one.failures.map((sentence) => `${one.name}, ${sentence}`));
+  const failures = all.flatMap((one) => one.failures.map((message) => `${one.name}, ${message}`));
   if (failures.length > 0) console.log(`\nDiscarded rounds:\n${failures.join('\n')}`);
   const worse = all.filter((one) => one.isWorseBy(against.worst));
   const unknown = all.filter(({ verdict }) => verdict === 'unknown');
@@ -80,12 +80,12 @@ async function runStarts(
     all.push(start, memory);
     console.error(about);
     try {
-      const isOver = () => isSettled(start) || start.samples.length >= mostStarts || performance.now() > end;
+      const isOver = () => isSettled(start) || start.samples.length >= maxStarts || performance.now() > end;
       await compareStarts(kinds, keys, [start, memory], directory, isOver);
     } catch (error) {
       start.failures.push(messageOf(error));
     }
-    for (const one of [start, memory]) tell(one);
+    for (const one of [start, memory]) reportProgress(one);
   }
   return all;
 }
@@ -98,12 +98,12 @@ async function runFailovers(
   const failover = new Comparison(failoverRow.name, failoverRow.about, 'latencyMs');
   console.error(failover.about);
   try {
-    const isOver = () => failover.samples.length >= mostKills || (failover.hasEnough && performance.now() > end);
+    const isOver = () => failover.samples.length >= maxKills || (failover.hasEnough && performance.now() > end);
     await compareFailovers(kinds, failover, directory, isOver);
   } catch (error) {
     failover.failures.push(messageOf(error));
   }
-  tell(failover);
+  reportProgress(failover);
   return failover;
 }
 
@@ -121,16 +121,16 @@ async function runRounds(
     if (open.length === 0) return;
     console.error(`round ${round}`);
     try {
-      await playRound(kinds, open, round, directory, tell, warmUps);
+      await runRound(kinds, open, round, directory, reportProgress, warmUps);
       lost = 0;
     } catch (error) {
       console.error(`  lost: ${messageOf(error)}`);
-      if (++lost === mostLostRounds) throw error;
+      if (++lost === maxLostRounds) throw error;
     }
-    const needed = fewestSamples * (performance.now() - began);
+    const needed = minSamples * (performance.now() - began);
     if (round === 1 && began + needed > end)
       console.error(
-        `a verdict needs ${fewestSamples} rounds, which will take ${Math.ceil(needed / 60_000)} minutes: raise --minutes, or select fewer rows with --only`,
+        `a verdict needs ${minSamples} rounds, which will take ${Math.ceil(needed / 60_000)} minutes: raise --minutes, or select fewer rows with --only`,
       );
   }
 }
@@ -145,7 +145,7 @@ function messageOf(error: unknown): string {
 }
 
 /** Prints a progress line with the last sample's ratio and the verdict so far. */
-function tell(comparison: Comparison): void {
+function reportProgress(comparison: Comparison): void {
   const { name, samples, judgedBy } = comparison;
   const last = samples.at(-1);
   const ratio = last ? ((last.new[judgedBy] ?? Number.NaN) / (last.old[judgedBy] ?? Number.NaN)).toFixed(3) : '';

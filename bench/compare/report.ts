@@ -3,7 +3,7 @@
 import { median } from '../loads/samples.js';
 import { aligned, quantity } from '../table.js';
 import type { Comparison, Measure, Ratio } from './comparison.js';
-import { fewestSamples } from './statistics.js';
+import { minSamples } from './statistics.js';
 
 const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
 
@@ -25,7 +25,7 @@ export function verdictText(comparison: Comparison): string {
   const { verdict, samples } = comparison;
   const ratio = comparison.ratio();
   if (verdict === 'unknown' || !ratio)
-    return `not known: ${samples.length} rounds without a failure, ${fewestSamples} are needed`;
+    return `not known: ${samples.length} rounds without a failure, ${minSamples} are needed`;
   const { middle, low, high } = ratio;
   const [worse, better] = comparison.judgedBy === 'memoryMiB' ? ['more', 'less'] : ['slower', 'faster'];
   if (verdict === 'alike') return `no difference seen within ±${percent(Math.max(1 - low, high - 1))}`;

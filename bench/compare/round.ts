@@ -10,7 +10,7 @@ import type { Load, Session, Slice } from './loads.js';
 /** The ABBA order makes any steady drift in the host or the members affect both sides equally. */
 const turns = [0, 1, 1, 0] as const;
 /** With few rows, the slices are repeated until they have taken as long as the setup, but at most this often. */
-const mostTimes = 8;
+const maxRepeats = 8;
 
 export interface Row {
   readonly load: Load;
@@ -78,16 +78,16 @@ class Player {
 /** Writes every key that the rows read. */
 export async function fill({ addresses }: Cluster): Promise<void> {
   const filled = await runOnce({ addresses, callers: 64 }, puts);
-  if (filled.failed > 0) throw new Error(`the store could not be filled: ${filled.complaints().join('; ')}`);
+  if (filled.failed > 0) throw new Error(`the store could not be filled: ${filled.failureMessages().join('; ')}`);
 }
 
 /** Adds a sample to each row. `kinds` is the old side, then the new one. `report` is called after each row. */
-export async function playRound(
+export async function runRound(
   kinds: readonly [StoreKind, StoreKind],
   rows: readonly Row[],
   round: number,
   directory: string,
-  tell: (comparison: Comparison) => void,
+  report: (comparison: Comparison) => void,
   warmUps = 1,
 ): Promise<void> {
   const clusters: Cluster[] = [];
@@ -99,22 +99,22 @@ export async function playRound(
     await Promise.all(clusters.map(fill));
     const readyMs = performance.now() - began;
     for (const { load, comparison } of rows) {
-      await playRow(clusters, load, comparison, round, readyMs / rows.length, warmUps).catch((error: unknown) => {
+      await runRow(clusters, load, comparison, round, readyMs / rows.length, warmUps).catch((error: unknown) => {
         comparison.failures.push(`round ${round}: ${error instanceof Error ? error.message : String(error)}`);
       });
-      tell(comparison);
+      report(comparison);
     }
   } finally {
     await Promise.all(clusters.map((cluster) => cluster.stop()));
   }
 }
 
-async function playRow(
+async function runRow(
   clusters: readonly Cluster[],
   load: Load,
   comparison: Comparison,
   round: number,
-  leastMs: number,
+  minMs: number,
   warmUps: number,
 ): Promise<void> {
   const players: Player[] = [];
@@ -126,12 +126,12 @@ async function playRow(
     for (const player of players) player.reset();
     const ends = await Promise.all(players.map((player) => player.meter()));
     const began = performance.now();
-    for (let times = 0; times === 0 || (times < mostTimes && performance.now() - began < leastMs); times++)
+    for (let times = 0; times === 0 || (times < maxRepeats && performance.now() - began < minMs); times++)
       for (const turn of turns) await players[(turn + round + times) % 2]?.play();
     await Promise.all(ends.map((end) => end()));
     const failures = [...(await old.failures()), ...(await now.failures())];
     if (failures.length === 0) comparison.samples.push({ old: old.side, new: now.side });
-    else comparison.failures.push(...failures.map((sentence) => `round ${round}: ${sentence}`));
+    else comparison.failures.push(...failures.map((message) => `round ${round}: ${message}`));
   } finally {
     await Promise.all(players.map((player) => player.close()));
   }

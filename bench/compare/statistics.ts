@@ -11,7 +11,7 @@ export interface Estimate {
 }
 
 /** The smallest sample size for which a 95% interval exists. */
-export const fewestSamples = 6;
+export const minSamples = 6;
 const tail = 0.025;
 
 export function estimate(samples: readonly number[]): Estimate {

@@ -7,7 +7,7 @@ import { prefixed } from '../driver/frames.js';
 export const namespace = 'bench';
 export const value = Buffer.alloc(256, 'x');
 
-const mostConnections = 999;
+const maxConnections = 999;
 const tickMs = 2;
 
 /** Watches of one document, spread over the members. */
@@ -26,10 +26,10 @@ export class Audience {
   /** @param asConsumers whether the watches identify themselves as consumers, which older members ignore */
   static async open(addresses: readonly string[], key: string, size: number, asConsumers: boolean): Promise<Audience> {
     const connections: Connection[] = [];
-    while (connections.length < Math.min(size, mostConnections)) connections.push(...(await openAll(addresses)));
+    while (connections.length < Math.min(size, maxConnections)) connections.push(...(await openAll(addresses)));
     const audience = new Audience(connections, key, size);
     await audience.put();
-    const snapshots = audience.allHear();
+    const snapshots = audience.allReceived();
     for (let n = 0; n < size; n++) audience.watch(n, asConsumers);
     await snapshots;
     return audience;
@@ -37,7 +37,7 @@ export class Audience {
 
   /** Publishes a version, and resolves when all watches have received it. */
   async publish(): Promise<void> {
-    await Promise.all([this.allHear(), this.put()]);
+    await Promise.all([this.allReceived(), this.put()]);
   }
 
   /**
@@ -66,7 +66,7 @@ export class Audience {
     return call(this.connectionOf(0), configService.put, { namespace, key: this.key, value });
   }
 
-  private allHear(): Promise<void> {
+  private allReceived(): Promise<void> {
     this.missing = this.size;
     return new Promise((resolve, reject) => {
       this.waiter = { resolve, reject };

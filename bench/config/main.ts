@@ -5,7 +5,7 @@
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { whole } from '../arguments.js';
+import { parseInteger } from '../arguments.js';
 import { Cluster } from '../cluster/cluster.js';
 import { quorate, quorateWith } from '../cluster/quorate.js';
 import { estimate } from '../compare/statistics.js';
@@ -18,9 +18,9 @@ import { measureReports } from './reports.js';
 
 const text = { type: 'string' } as const;
 const { values } = parseArgs({ options: { against: text, subscribers: text, reporters: text, rounds: text } });
-const subscribers = whole('subscribers', values.subscribers) ?? 1_000;
-const reporters = whole('reporters', values.reporters) ?? 10_000;
-const rounds = whole('rounds', values.rounds) ?? 16;
+const subscribers = parseInteger('subscribers', values.subscribers) ?? 1_000;
+const reporters = parseInteger('reporters', values.reporters) ?? 10_000;
+const rounds = parseInteger('rounds', values.rounds) ?? 16;
 const warmUps = Math.ceil(rounds / 4);
 
 /** Microseconds per operation. */

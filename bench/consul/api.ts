@@ -1,7 +1,7 @@
 /** A client for Consul's API, with one keep-alive connection per request in flight. */
 import { Agent, request } from 'node:http';
 
-export interface Answer {
+export interface ApiResponse {
   readonly status: number;
   readonly index: number;
   readonly text: string;
@@ -13,7 +13,7 @@ export class Api {
   /** @param address host:port */
   constructor(readonly address: string) {}
 
-  ask(method: 'GET' | 'PUT', path: string, body = ''): Promise<Answer> {
+  ask(method: 'GET' | 'PUT', path: string, body = ''): Promise<ApiResponse> {
     return new Promise((resolve, reject) => {
       const headers = { 'content-length': Buffer.byteLength(body) };
       const asked = request(`http://${this.address}/v1/${path}`, { method, headers, agent: this.agent }, (response) => {

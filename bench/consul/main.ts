@@ -12,7 +12,7 @@ import { TestCluster } from '../../test/support/cluster.js';
 import { Api } from './api.js';
 import { ConsulAgent } from './consul-agent.js';
 import { reportCost } from './reports.js';
-import { answerTimes, ownAnswerTimes } from './waiting.js';
+import { ownResponseTimes, responseTimes } from './waiting.js';
 
 const { values } = parseArgs({
   options: {
@@ -32,14 +32,14 @@ const agent = values.consul === undefined ? undefined : await ConsulAgent.start(
 try {
   const [first = '', second = '', third = ''] = cluster.endpoints;
   if (parts.includes('waiting')) {
-    const own = await ownAnswerTimes(new Api(first), new Api(second), Number(values.waiting));
+    const own = await ownResponseTimes(new Api(first), new Api(second), Number(values.waiting));
     console.log(
       `${values.waiting} blocking queries, each for its own service: median ${own[own.length >> 1]?.toFixed(1)} ms, maximum ${own.at(-1)?.toFixed(1)} ms`,
     );
     const count = Number(values.waiting);
     // Warm up the client code on another member, so that the first changes measure a cold member and not cold clients.
-    await answerTimes(new Api(third), new Api(second), count, false, 'rehearsal');
-    const { changes, woken } = await answerTimes(new Api(first), new Api(second), count, values['ask-at-once']);
+    await responseTimes(new Api(third), new Api(second), count, false, 'rehearsal');
+    const { changes, woken } = await responseTimes(new Api(first), new Api(second), count, values['ask-at-once']);
     const row = (place: number) => changes.map((times) => times.at(place)?.toFixed(0).padStart(4)).join('');
     console.log(`${count} blocking queries for one service: ${woken} woke for another service; latency per change, ms`);
     console.log(`  first        ${row(0)}\n  median       ${row(count >> 1)}\n  last         ${row(-1)}`);

@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import type { Answer } from './api.js';
+import type { ApiResponse } from './api.js';
 
 /** A read buffer shared by all connections. */
 const buffer = Buffer.alloc(64 * 1024);
@@ -16,7 +16,7 @@ export class Waiter {
   constructor(
     private readonly address: string,
     private readonly path: string,
-    private readonly onAnswer: (answer: Answer) => void,
+    private readonly onResponse: (answer: ApiResponse) => void,
   ) {
     const { hostname: host, port } = new URL(`http://${address}`);
     const callback = (length: number): boolean => {
@@ -43,6 +43,6 @@ export class Waiter {
     const text = all.slice(headEnd + 4);
     if (text.length < Number(/content-length: (\d+)/i.exec(all)?.[1])) return;
     this.received = '';
-    this.onAnswer({ status: Number(all.slice(9, 12)), index: Number(/x-consul-index: (\d+)/i.exec(all)?.[1]), text });
+    this.onResponse({ status: Number(all.slice(9, 12)), index: Number(/x-consul-index: (\d+)/i.exec(all)?.[1]), text });
   }
 }

@@ -3,7 +3,7 @@
  */
 import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
 import { until } from '../../test/support/until.js';
-import type { Answer, Api } from './api.js';
+import type { Api, ApiResponse } from './api.js';
 import { Waiter } from './waiter.js';
 
 export interface Times {
@@ -24,7 +24,7 @@ const askMs = 1_000;
  * @param asksAtOnce whether each query is repeated as soon as it returns, which delays reading the other responses in
  * this process. Otherwise they are repeated after all have returned.
  */
-export async function answerTimes(
+export async function responseTimes(
   member: Api,
   other: Api,
   count: number,
@@ -35,7 +35,7 @@ export async function answerTimes(
   await register(1);
   const path = `health/service/${service}?passing`;
   const index = await indexWhenKnown(member, path);
-  let arrivals: { readonly at: number; readonly answer: Answer }[] = [];
+  let arrivals: { readonly at: number; readonly answer: ApiResponse }[] = [];
   const waiters = Array.from({ length: count }, () => {
     const waiter: Waiter = new Waiter(member.address, path, (answer) => {
       arrivals.push({ at: performance.now(), answer });
@@ -52,7 +52,7 @@ export async function answerTimes(
   for (let port = 2; woken === 0 && changes.length < sharedChanges; port++) {
     const changedAt = performance.now();
     await Promise.all([register(port), pollUntil(() => arrivals.length >= count)]);
-    for (const { answer } of arrivals) mustTell(answer, port);
+    for (const { answer } of arrivals) assertChange(answer, port);
     changes.push(arrivals.map(({ at }) => at - changedAt));
     if (!asksAtOnce) for (const waiter of waiters) waiter.ask(arrivals[0]?.answer.index ?? 0);
     arrivals = [];
@@ -66,7 +66,7 @@ export async function answerTimes(
  * Measures blocking queries that each wait for their own service, changing some services one by one. Returns sorted
  * times.
  */
-export async function ownAnswerTimes(member: Api, other: Api, count: number): Promise<readonly number[]> {
+export async function ownResponseTimes(member: Api, other: Api, count: number): Promise<readonly number[]> {
   const register = (i: number, Port: number) => other.put('agent/service/register', { Name: `own${i}`, Port });
   for (let i = 0; i < ownChanges; i++) await register(i, 1);
   const pathOf = (i: number) => `health/service/own${i}?passing`;
@@ -76,7 +76,7 @@ export async function ownAnswerTimes(member: Api, other: Api, count: number): Pr
   const waiters: Waiter[] = [];
   const answers = Array.from(
     { length: count },
-    (_, i) => new Promise<Answer>((resolve) => waiters.push(new Waiter(member.address, pathOf(i), resolve))),
+    (_, i) => new Promise<ApiResponse>((resolve) => waiters.push(new Waiter(member.address, pathOf(i), resolve))),
   );
   for (const waiter of waiters) waiter.ask(index);
   await delay(connectMs);
@@ -85,7 +85,7 @@ export async function ownAnswerTimes(member: Api, other: Api, count: number): Pr
     const changedAt = performance.now();
     const [answer] = await Promise.all([awaited, register(i, 2)]);
     times.push(performance.now() - changedAt);
-    mustTell(answer, 2);
+    assertChange(answer, 2);
   }
   for (const waiter of waiters) waiter.close();
   return times.sort((a, b) => a - b);
@@ -98,7 +98,7 @@ function indexWhenKnown(member: Api, path: string): Promise<number> {
   });
 }
 
-function mustTell({ status, text }: Answer, port: number): void {
+function assertChange({ status, text }: ApiResponse, port: number): void {
   if (status !== 200 || !text.includes(`"Port":${port},`))
     throw new Error(`the response does not contain the change: ${status} ${text}`);
 }

@@ -78,7 +78,7 @@ async function main(): Promise<number> {
     });
     if (failure) throw failure;
     const after = await cluster.state();
-    const complaints = record.complaints();
+    const complaints = record.failureMessages();
     if (after.term !== before.term) complaints.push('a leader was elected during the run');
     const trends = trendsOf(samples);
     for (const { what, middle, last, flat } of trends)

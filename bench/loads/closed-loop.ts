@@ -9,7 +9,7 @@ import type { Request } from './requests.js';
 /** Callers share connections, as concurrent requests in one program do. */
 const callersPerConnection = 64;
 /** A request without a response after this time counts as lost. */
-const patienceMs = 30_000;
+const timeoutMs = 30_000;
 
 export interface Callers {
   /** The members' host:port addresses. Callers are spread over them; a single caller uses them round-robin. */
@@ -80,8 +80,8 @@ async function withCallers(
     const all = Promise.all(callers.map(({ ended }) => ended));
     if (run) {
       await run(callers);
-      const unanswered = await Promise.race([all.then(() => 0), delay(patienceMs, 1, { ref: false })]);
-      if (unanswered > 0) record.fail(`some requests had no response after ${patienceMs / 1_000} s`);
+      const unanswered = await Promise.race([all.then(() => 0), delay(timeoutMs, 1, { ref: false })]);
+      if (unanswered > 0) record.fail(`some requests had no response after ${timeoutMs / 1_000} s`);
     } else await all;
   } finally {
     for (const connection of connections) connection.close();

@@ -87,7 +87,7 @@ class Keeper {
     if (this.stream) this.stream.writePrefixed(this.message);
     else
       this.stream = this.connection.stream(leaseKeepAlive.path, this.message, {
-        onMessage: (bytes, start, end) => this.onAnswer(bytes, start, end),
+        onMessage: (bytes, start, end) => this.onResponse(bytes, start, end),
         onEnd: (status, text) => {
           this.record.fail(`status ${status}: ${text}`);
           this.onEnded();
@@ -95,7 +95,7 @@ class Keeper {
       });
   }
 
-  private onAnswer(bytes: Buffer, start: number, end: number): void {
+  private onResponse(bytes: Buffer, start: number, end: number): void {
     try {
       checkTtl(bytes, start, end);
       this.record.done(performance.now() - this.sentAt);

@@ -8,7 +8,7 @@ import { Record } from './record.js';
 import type { Request } from './requests.js';
 
 const connectionsPerMember = 8;
-const patienceMs = 30_000;
+const timeoutMs = 30_000;
 /** If the generator falls further behind than this, it cannot offer the rate and the measurement is invalid. */
 const largestDelayMs = 1_000;
 
@@ -76,9 +76,9 @@ export async function runOpenLoop(load: OpenLoop): Promise<OpenLoopResult> {
     record.end();
     await load.onEnd?.();
     clearInterval(timer);
-    const patience = performance.now() + patienceMs;
-    while (ended < sent && performance.now() < patience) await delay(5);
-    if (ended < sent) record.fail(`${sent - ended} requests had no response after ${patienceMs / 1_000} s`);
+    const deadline = performance.now() + timeoutMs;
+    while (ended < sent && performance.now() < deadline) await delay(5);
+    if (ended < sent) record.fail(`${sent - ended} requests had no response after ${timeoutMs / 1_000} s`);
   } finally {
     clearInterval(timer);
     closeAll(connections);

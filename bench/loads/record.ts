@@ -1,7 +1,7 @@
 import { Samples } from './samples.js';
 
 /** The maximum number of distinct failures to report. */
-const toldKinds = 5;
+const maxReportedFailures = 5;
 
 /** The results of a load. A request is measured if it completes between begin() and end(). */
 export class Record {
@@ -55,14 +55,14 @@ export class Record {
     if (revision > this.acknowledged) this.acknowledged = revision;
   }
 
-  fail(sentence: string): void {
+  fail(message: string): void {
     this.failed++;
-    this.failures.set(sentence, (this.failures.get(sentence) ?? 0) + 1);
+    this.failures.set(message, (this.failures.get(message) ?? 0) + 1);
   }
 
   /** Returns one message per distinct failure, most frequent first. */
-  complaints(): string[] {
+  failureMessages(): string[] {
     const kinds = [...this.failures].sort((a, b) => b[1] - a[1]);
-    return kinds.slice(0, toldKinds).map(([sentence, count]) => `${count} × ${sentence}`);
+    return kinds.slice(0, maxReportedFailures).map(([message, count]) => `${count} × ${message}`);
   }
 }

@@ -6,7 +6,7 @@ import {
   _etcdserverpb_Compare_CompareTarget as CompareTarget,
 } from '../../src/wire/proto/gen/etcdserverpb/Compare.js';
 import { prefixed } from '../driver/frames.js';
-import { checkPut, checkRange, checkTxn, checkWrite, type Expected } from './answers.js';
+import { checkPut, checkRange, checkTxn, checkWrite, type Expected } from './responses.js';
 
 export interface Request {
   readonly path: string;

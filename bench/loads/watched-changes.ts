@@ -6,7 +6,7 @@ import { put } from './requests.js';
 import { numbered, numberedKey, Watchers, type WatchPlan } from './watchers.js';
 
 /** An event that has not arrived after this time counts as lost. */
-const patienceMs = 20_000;
+const timeoutMs = 20_000;
 
 export interface FanOut {
   readonly plan: Omit<WatchPlan, 'addresses'>;
@@ -60,9 +60,9 @@ export class WatchedChanges {
     clearInterval(this.timer);
     const { watchers, count } = this;
     const wanted = count * this.fanOut.watchersOfKey;
-    const end = performance.now() + patienceMs;
+    const end = performance.now() + timeoutMs;
     while ((watchers.told < wanted || this.acknowledged < count) && performance.now() < end) await delay(10);
-    const failures = [...watchers.complaints];
+    const failures = [...watchers.failures];
     if (watchers.told !== wanted)
       failures.push(`${count} changes produced ${watchers.told} watch events, expected ${wanted}`);
     return failures;
@@ -86,7 +86,7 @@ export class WatchedChanges {
       onMessage: () => {},
       onEnd: (status, text) => {
         if (status === 0) this.acknowledged++;
-        else watchers.complain(`a change failed with status ${status}: ${text}`);
+        else watchers.fail(`a change failed with status ${status}: ${text}`);
       },
     });
   }

@@ -36,7 +36,7 @@ export function numbered(change: number): Buffer {
 export class Watchers {
   /** Milliseconds from sending a change to its delivery, for changes from `measureFrom` on. */
   delays = new Samples();
-  readonly complaints: string[] = [];
+  readonly failures: string[] = [];
   private measureFrom = Number.POSITIVE_INFINITY;
   told = 0;
   private readonly sentAt: number[] = [];
@@ -74,15 +74,15 @@ export class Watchers {
     this.sentAt[change] = performance.now();
   }
 
-  onTold(change: number): void {
+  onDelivered(change: number): void {
     this.told++;
     const at = this.sentAt[change];
-    if (at === undefined) this.complain('a watch received a change that was never made');
+    if (at === undefined) this.fail('a watch received a change that was never made');
     else if (change >= this.measureFrom) this.delays.add(performance.now() - at);
   }
 
-  complain(sentence: string): void {
-    if (this.complaints.length < 5) this.complaints.push(sentence);
+  fail(message: string): void {
+    if (this.failures.length < 5) this.failures.push(message);
   }
 
   close(): void {
@@ -125,13 +125,13 @@ class WatchStream implements Receiver {
         this.onEvent(bytes, message.start, message.end);
       } else if (field === 3) this.created += message.number();
       else if (field === 4) {
-        if (message.number() === 1) this.watchers.complain('a watch was canceled');
+        if (message.number() === 1) this.watchers.fail('a watch was canceled');
       } else message.skip();
     }
   }
 
   onEnd(status: number, text: string): void {
-    this.watchers.complain(`a watch stream ended with status ${status}: ${text}`);
+    this.watchers.fail(`a watch stream ended with status ${status}: ${text}`);
   }
 
   private onEvent(bytes: Buffer, start: number, end: number): void {
@@ -161,10 +161,10 @@ class WatchStream implements Receiver {
     }
     const { watchers, last } = this;
     // Concurrent changes may be applied in any order, so only the order of revisions is checked.
-    if (Number.isNaN(change)) watchers.complain('a watch received a value that was never written');
-    else if (revision <= (last.get(key) ?? 0)) watchers.complain('a watch received a revision out of order or twice');
+    if (Number.isNaN(change)) watchers.fail('a watch received a value that was never written');
+    else if (revision <= (last.get(key) ?? 0)) watchers.fail('a watch received a revision out of order or twice');
     last.set(key, revision);
-    watchers.onTold(change);
+    watchers.onDelivered(change);
   }
 }
 

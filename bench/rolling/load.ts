@@ -24,7 +24,7 @@ const documents = 100;
  * If the load falls further behind than this, it skips requests, because catching up would starve it further. The
  * reported rate shows this.
  */
-const mostLateMs = 100;
+const maxLagMs = 100;
 
 export class SteadyLoad {
   private readonly namespace = `load-${randomUUID()}`;
@@ -33,7 +33,7 @@ export class SteadyLoad {
   /** By document: the number of acknowledged puts, and the last version that the watch saw. */
   private readonly written = new Map<string, number>();
   private readonly seen = new Map<string, number>();
-  private readonly underWay = new Set<Promise<unknown>>();
+  private readonly inFlight = new Set<Promise<unknown>>();
   private readonly ending = new AbortController();
   private watches = 0;
   private timer: NodeJS.Timeout | undefined;
@@ -63,7 +63,7 @@ export class SteadyLoad {
   async end(): Promise<LoadReport> {
     clearInterval(this.timer);
     const seconds = (performance.now() - this.begunAt) / 1_000;
-    await Promise.all(this.underWay);
+    await Promise.all(this.inFlight);
     this.notePause();
     const unequal = () => [...this.written].filter(([name, puts]) => this.seen.get(name) !== puts);
     await until('the watch has seen every put', () => unequal().length === 0, 15_000).catch(() => {});
@@ -114,7 +114,7 @@ export class SteadyLoad {
     let dueAt = this.begunAt;
     this.timer = setInterval(() => {
       const now = performance.now();
-      for (dueAt = Math.max(dueAt, now - mostLateMs); dueAt <= now; dueAt += intervalMs) this.call(this.calls++, dueAt);
+      for (dueAt = Math.max(dueAt, now - maxLagMs); dueAt <= now; dueAt += intervalMs) this.call(this.calls++, dueAt);
     }, intervalMs);
   }
 
@@ -124,9 +124,9 @@ export class SteadyLoad {
       .catch((error: unknown) => this.failures.push(`${name}: ${error}`))
       .finally(() => {
         this.slowestCallMs = Math.max(this.slowestCallMs, performance.now() - dueAt);
-        this.underWay.delete(call);
+        this.inFlight.delete(call);
       });
-    this.underWay.add(call);
+    this.inFlight.add(call);
   }
 
   private async put(name: string): Promise<void> {

@@ -55,7 +55,7 @@ function supervise(name: string): void {
   writeFileSync(path.join(work, `${name}.pid`), String(child.pid));
   child.once('exit', (code) => {
     if (code === 0) supervise(name);
-    else if (installed) console.log(`${name} exited with code ${code}: ${cluster.lastWords(name)}`);
+    else if (installed) console.log(`${name} exited with code ${code}: ${cluster.lastLogLines(name)}`);
   });
 }
 

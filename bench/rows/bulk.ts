@@ -56,7 +56,11 @@ async function measureStreams(setting: Setting, addresses: readonly string[]): P
       );
     const { addresses: all } = cluster;
     const read = await runClosedLoop({ addresses: all, callers: 64, requests: gets, warmUpMs: 0, ms: readBackMs });
-    return { value: perSecond, details: { written, ...cpu.shares }, failures: [...failures, ...read.complaints()] };
+    return {
+      value: perSecond,
+      details: { written, ...cpu.shares },
+      failures: [...failures, ...read.failureMessages()],
+    };
   } finally {
     writing = false;
     await Promise.all(clients.map((client) => client.close()));

@@ -77,7 +77,7 @@ export async function measureCalls(
     onEnd: () => cpu.end(),
   });
   const after = await cluster.state();
-  const failures = record.complaints();
+  const failures = record.failureMessages();
   if (after.revision - before.revision !== record.writes)
     failures.push(
       `${record.writes} writes were acknowledged, but the revision rose by ${after.revision - before.revision}`,
@@ -106,7 +106,7 @@ export const callRows: readonly Row[] = operations.flatMap((operation) =>
 export async function prepareCalls({ cluster, warmUpMs }: Pick<Setting, 'cluster' | 'warmUpMs'>): Promise<void> {
   const { addresses } = cluster;
   const filled = await runOnce({ addresses, callers: 64 }, puts);
-  if (filled.failed > 0) throw new Error(`the store could not be filled: ${filled.complaints().join('; ')}`);
+  if (filled.failed > 0) throw new Error(`the store could not be filled: ${filled.failureMessages().join('; ')}`);
   for (const { requests } of operations)
     await runClosedLoop({ addresses, callers: 64, requests, warmUpMs, ms: warmUpMs });
 }

@@ -56,7 +56,7 @@ export const scanCosts: Stage = {
   name: 'costs of scans',
   async prepare({ cluster: { addresses } }) {
     const filled = await runOnce({ addresses, callers: 4 }, stored().batches(keysOfTxn));
-    if (filled.failed > 0) throw new Error(`the store could not be filled: ${filled.complaints().join('; ')}`);
+    if (filled.failed > 0) throw new Error(`the store could not be filled: ${filled.failureMessages().join('; ')}`);
   },
   rows: [
     {
@@ -79,7 +79,7 @@ export const scanCosts: Stage = {
         const before = await rested(cluster);
         const read = await runOnce({ addresses: cluster.addresses.slice(0, 1), callers: 1 }, pages);
         const seconds = (await cluster.cpuSeconds()) - before;
-        return { value: (1e6 * seconds) / pages.length / pageKeys, failures: read.complaints() };
+        return { value: (1e6 * seconds) / pages.length / pageKeys, failures: read.failureMessages() };
       },
     },
   ],

@@ -47,7 +47,7 @@ export const diskBytes: Row = {
     return {
       value: bytes / cluster.members.length / (record.writes * bytesPerPut),
       details: { writes: record.writes, bytes },
-      failures: record.complaints(),
+      failures: record.failureMessages(),
     };
   },
 };

@@ -16,7 +16,7 @@ const kills = 20;
 const quickKills = 2;
 /** The interval between writes through each follower, regardless of responses. */
 const everyMs = 5;
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 /** The pause between kills, so that every member catches up. */
 const calmMs = 1_000;
 
@@ -45,11 +45,11 @@ async function pause(cluster: Cluster, leader: MemberPlan): Promise<number> {
   };
   const timer = setInterval(() => connections.forEach(write), everyMs);
   try {
-    await until('writes flow', () => flowing > 100, patienceMs);
+    await until('writes flow', () => flowing > 100, timeoutMs);
     const exit = cluster.signal(leader, 'SIGKILL');
     killedAt = performance.now();
     await exit;
-    const at = await until('writes flow again', () => acknowledgedAt, patienceMs, 1);
+    const at = await until('writes flow again', () => acknowledgedAt, timeoutMs, 1);
     return at - killedAt;
   } finally {
     clearInterval(timer);
@@ -93,6 +93,6 @@ export const failover: Stage = {
   rows: [row],
   async prepare({ cluster }) {
     const filled = await runOnce({ addresses: cluster.addresses, callers: 64 }, puts);
-    if (filled.failed > 0) throw new Error(`the store could not be filled: ${filled.complaints().join('; ')}`);
+    if (filled.failed > 0) throw new Error(`the store could not be filled: ${filled.failureMessages().join('; ')}`);
   },
 };

@@ -54,7 +54,7 @@ async function measureKeepAlives(setting: Setting): Promise<Measured> {
 
 function measured(record: Record, cpu: CpuMeter): Measured {
   const [p50 = Number.NaN, p99 = Number.NaN] = record.latencies.percentiles([0.5, 0.99]);
-  return { value: record.perSecond, details: { p50, p99, ...cpu.shares }, failures: record.complaints() };
+  return { value: record.perSecond, details: { p50, p99, ...cpu.shares }, failures: record.failureMessages() };
 }
 
 export const leases: readonly Row[] = [

@@ -6,9 +6,9 @@ import { until } from '../../test/support/until.js';
 import type { Cluster, MemberPlan } from '../cluster/cluster.js';
 import { ask } from '../driver/ask.js';
 import { prefixed } from '../driver/frames.js';
-import { checkWrite } from '../loads/answers.js';
 import { runOnce } from '../loads/closed-loop.js';
 import type { Request } from '../loads/requests.js';
+import { checkWrite } from '../loads/responses.js';
 import { median } from '../loads/samples.js';
 import { bytesOnDisk } from './disk.js';
 import type { Measured, Row, Setting, Stage } from './row.js';
@@ -21,7 +21,7 @@ const valueBytes = 256;
 const calmMs = 10_000;
 const quickCalmMs = 3_000;
 const restarts = 3;
-const patienceMs = 300_000;
+const timeoutMs = 300_000;
 
 const countOf = ({ quick }: Setting): number => (quick ? fewKeys : manyKeys);
 const digitsOf = (n: number): string => String(n).padStart(8, '0');
@@ -43,10 +43,10 @@ function* fill(keys: number): Generator<Request> {
 /** Writes the keys, and checks that every member has them. */
 export async function fillWith(keys: number, { addresses }: Cluster): Promise<void> {
   const filled = await runOnce({ addresses, callers: 16 }, fill(keys));
-  if (filled.failed > 0) throw new Error(`the store could not be filled: ${filled.complaints().join('; ')}`);
+  if (filled.failed > 0) throw new Error(`the store could not be filled: ${filled.failureMessages().join('; ')}`);
   for (const address of addresses) {
     const all = { key: Buffer.from('million/'), range_end: Buffer.from('million0'), count_only: true };
-    const { count } = await ask(address, kvService.range, all, patienceMs);
+    const { count } = await ask(address, kvService.range, all, timeoutMs);
     if (Number(count) !== keys) throw new Error(`${address} has ${count} keys, not ${keys}`);
   }
 }
@@ -101,10 +101,10 @@ export async function restartOf(cluster: Cluster, member: MemberPlan, keys: numb
   await until(
     'the restarted member responds',
     async () => {
-      const answer = await ask(member.client, kvService.range, { key }, patienceMs).catch(() => undefined);
+      const answer = await ask(member.client, kvService.range, { key }, timeoutMs).catch(() => undefined);
       return answer?.kvs[0]?.value.equals(valueAt(last));
     },
-    patienceMs,
+    timeoutMs,
     10,
   );
   return performance.now() - began;

@@ -1,8 +1,8 @@
 /** Fixed-rate puts: latency at half of etcd's peak throughput, and goodput at twice the store's own peak. */
 import { runOpenLoop } from '../loads/open-loop.js';
+import { BackgroundLeases } from './background-leases.js';
 import { measureCalls, puts } from './calls.js';
 import { CpuMeter } from './cpu-meter.js';
-import { LeasesUnderWay } from './leases-under-way.js';
 import type { Measured, Row, Setting } from './row.js';
 
 const bestRows = ['put-512-spread', 'put-512-leader'] as const;
@@ -44,7 +44,7 @@ export const latencyAtHalf: Row = {
     return {
       value: p99,
       details: { rate, perSecond: record.perSecond, p50, p999, ...cpu.shares },
-      failures: record.complaints(),
+      failures: record.failureMessages(),
     };
   },
 };
@@ -61,7 +61,7 @@ export const overload: Row = {
     const { cluster, warmUpMs, quick } = setting;
     const best = await bestRate(setting, cluster.kind.name);
     const before = await cluster.state();
-    const leases = await LeasesUnderWay.start(cluster.addresses);
+    const leases = await BackgroundLeases.start(cluster.addresses);
     const cpu = new CpuMeter(setting);
     const { record, refused, offered } = await runOpenLoop({
       ...{ addresses: cluster.addresses, rate: 2 * best, requests: puts, warmUpMs, mayFail: true },
@@ -73,7 +73,7 @@ export const overload: Row = {
     const useful = record.latencies.countUpTo(uselessMs);
     const elections = Number(after.term) - Number(before.term);
     const [p50 = Number.NaN, p99 = Number.NaN] = record.latencies.percentiles([0.5, 0.99]);
-    const failures = record.complaints();
+    const failures = record.failureMessages();
     // etcd's elections and lost leases are recorded, but do not fail the run.
     if (cluster.kind.name === 'quorate') {
       if (elections > 0) failures.push(`${elections} elections under overload`);

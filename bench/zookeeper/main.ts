@@ -65,7 +65,7 @@ interface Sample {
 
 async function connectTo(endpoints: readonly string[], pids: readonly number[]): Promise<Store> {
   const open = async (_: unknown, at: number) => {
-    const client = await Client.openPatiently(endpoints[at % endpoints.length] ?? '');
+    const client = await Client.openWithRetry(endpoints[at % endpoints.length] ?? '');
     client.wire.keepAlive(client.terms.timeoutMs);
     client.wire.onReply = () => {};
     await client.must('create', `/${at}`, { data: value.toString() });

@@ -20,7 +20,7 @@ export async function brokenShop(): Promise<never> {
   console.log('Press Ctrl-C to stop the demo and remove its data.\n');
 
   for (let before = faults; ; await pause(100)) {
-    const now = faults.filter((fault) => fault.isThere(shop));
+    const now = faults.filter((fault) => fault.isPresent(shop));
     for (const fault of before) if (!now.includes(fault)) say(`fixed: ${fault.mended}`);
     for (const fault of now) if (!before.includes(fault)) say(`broken again: ${fault.complaint}`);
     if (now.length === 0 && before.length > 0)

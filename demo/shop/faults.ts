@@ -9,7 +9,7 @@ interface Fault {
   readonly complaint: string;
   readonly mended: string;
   cause(shop: Shop): Promise<unknown>;
-  isThere(shop: Shop): boolean;
+  isPresent(shop: Shop): boolean;
 }
 
 const fails = ({ status, health }: Instance) => status === 'UP' && health === 'FAILING';
@@ -24,7 +24,7 @@ export const faults: readonly Fault[] = [
         author: 'ben',
         comment: 'give zone b its own database',
       }),
-    isThere: (shop) => !shop.isWhole('checkout'),
+    isPresent: (shop) => !shop.isHealthy('checkout'),
   },
   {
     complaint: 'One payments host gets no traffic, although its maintenance is over.',
@@ -34,19 +34,19 @@ export const faults: readonly Fault[] = [
         operator: 'cleo',
         reason: 'kernel update, back in ten minutes',
       }),
-    isThere: (shop) => !shop.isWhole('payments'),
+    isPresent: (shop) => !shop.isHealthy('payments'),
   },
   {
     complaint: 'A decommissioned images host is still reported as failing.',
     mended: 'the decommissioned host of prod/images is no longer reported as failing',
-    cause: (shop) => shop.registerScrapped('images', 'i-old'),
-    isThere: (shop) => shop.instances('images').some(fails),
+    cause: (shop) => shop.registerDecommissioned('images', 'i-old'),
+    isPresent: (shop) => shop.instances('images').some(fails),
   },
 ];
 
 /** Injects all faults and resolves when their symptoms are visible. */
 export async function breakShop(shop: Shop): Promise<void> {
   await Promise.all(faults.map((fault) => fault.cause(shop)));
-  await until('the faults are visible', () => faults.every((fault) => fault.isThere(shop)));
+  await until('the faults are visible', () => faults.every((fault) => fault.isPresent(shop)));
   await until('both instances of checkout in zone b fail', () => shop.instances('checkout').filter(fails).length === 2);
 }

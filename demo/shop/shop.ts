@@ -55,7 +55,7 @@ export class Shop {
     await publishDocuments(this.quorate);
     await Promise.all((Object.keys(services) as Service[]).map((service) => this.startService(service)));
     const picker = new ServicePicker(this.quorate.registry, { namespace });
-    const order = async () => this.orders[(await allAnswer(picker, ['web'])) ? 'served' : 'failed']++;
+    const order = async () => this.orders[(await allSucceed(picker, ['web'])) ? 'served' : 'failed']++;
     this.customers = setInterval(() => void order(), 250);
   }
 
@@ -64,12 +64,12 @@ export class Shop {
   }
 
   /** Returns true if all expected instances of the service can receive traffic. */
-  isWhole(service: Service): boolean {
+  isHealthy(service: Service): boolean {
     return this.instances(service).filter(isUsable).length >= services[service].zones.length;
   }
 
   /** Registers an instance with a one-day lease at an address where nothing listens. */
-  async registerScrapped(service: Service, id: string): Promise<void> {
+  async registerDecommissioned(service: Service, id: string): Promise<void> {
     const instance = { ...(await instanceOf(service, id, 'a')), version: '1.9.0' };
     await this.quorate.registry.grant(instance, { ttlMs: 86_400_000 });
   }
@@ -84,7 +84,7 @@ export class Shop {
     const { zones } = services[service];
     this.views.set(service, this.quorate.registry.view(namespace, service, { subscriber: false }));
     await Promise.all(zones.map((zone, i) => this.startInstance(service, `${service[0]}-${i + 1}`, zone)));
-    await until(`${service} is ready`, () => this.isWhole(service));
+    await until(`${service} is ready`, () => this.isHealthy(service));
   }
 
   private async startInstance(service: Service, id: string, zone: string): Promise<void> {
@@ -94,7 +94,7 @@ export class Shop {
     const { metadata, isReady = () => true, answer = () => id } = await this.programOf(client, service, zone);
     const picker = new ServicePicker(client.registry, { namespace, zone });
     const works = async (path?: string) =>
-      isReady() && (path === '/ready' || allAnswer(picker, services[service].calls));
+      isReady() && (path === '/ready' || allSucceed(picker, services[service].calls));
     const server = createServer(({ url }, response) => {
       void works(url).then((isWell) => response.writeHead(isWell ? 200 : 503).end(answer()));
     });
@@ -126,7 +126,7 @@ async function instanceOf(service: Service, id: string, zone: string): Promise<I
   return { namespace, service, id, zone, address: '127.0.0.1', port, version: '2.14.0', checks: [check] };
 }
 
-async function allAnswer(picker: ServicePicker, called: readonly Service[]): Promise<boolean> {
+async function allSucceed(picker: ServicePicker, called: readonly Service[]): Promise<boolean> {
   const answers = async (service: Service) => {
     const response = await fetchFrom(picker, service, '/order');
     await response.arrayBuffer();

@@ -14,7 +14,7 @@ export class Programs {
   private ending = false;
 
   /** @param warn receives the programs' standard error lines and reports of failed programs */
-  constructor(private readonly complain: (line: string) => void) {}
+  constructor(private readonly warn: (line: string) => void) {}
 
   /** Resolves when the program prints a line that matches `ready`. */
   start(
@@ -25,12 +25,12 @@ export class Programs {
   ): Promise<Program> {
     return new Promise((resolve, reject) => {
       const child = this.spawn(name, command, args, environment);
-      const said: string[] = [];
+      const output: string[] = [];
       const onLine = (line: string) => {
-        said.push(line);
+        output.push(line);
         if (!ready.test(line)) return;
         lines.off('line', onLine);
-        resolve({ pid: child.pid ?? 0, said });
+        resolve({ pid: child.pid ?? 0, said: output });
       };
       const lines = createInterface(child.stdout).on('line', onLine);
       child.once('error', reject);
@@ -70,9 +70,9 @@ export class Programs {
     if (child.pid !== undefined) this.running.add(child);
     child.once('close', (code, signal) => {
       this.running.delete(child);
-      if (!this.ending && code !== 0) this.complain(`${name} has exited (${signal ?? `exit code ${code}`})`);
+      if (!this.ending && code !== 0) this.warn(`${name} has exited (${signal ?? `exit code ${code}`})`);
     });
-    createInterface(child.stderr).on('line', (line) => this.complain(`${name}: ${line}`));
+    createInterface(child.stderr).on('line', (line) => this.warn(`${name}: ${line}`));
     return child;
   }
 }

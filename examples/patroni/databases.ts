@@ -30,7 +30,7 @@ interface Report {
 
 /** PostgreSQL does not run as root. */
 const nobody = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined;
-const patienceMs = 120_000;
+const timeoutMs = 120_000;
 
 export class Databases implements Application {
   /** The first server starts as the primary. */
@@ -80,7 +80,7 @@ export class Databases implements Application {
       const report = (await response?.json()) as Report | undefined;
       return report && holds(report) && report;
     };
-    return until(`${name} ${what}`, look, patienceMs, 200);
+    return until(`${name} ${what}`, look, timeoutMs, 200);
   }
 
   private async add(name: string, { endpoints }: Store, directory: string): Promise<Server> {

@@ -32,8 +32,8 @@ it.each([
   ['2027-03-01 09:00 CST', 'has an unknown time zone'],
   ['2027-03-01 09:00 Europe/Atlantis', 'has an unknown time zone'],
   ['2027-03-01 09:00 +25:00', 'has an unknown time zone'],
-])('rejects %s', (text, sentence) => {
-  expect(() => parseInstant(text, 'at', now)).toThrow(`at "${text}" ${sentence}`);
+])('rejects %s', (text, message) => {
+  expect(() => parseInstant(text, 'at', now)).toThrow(`at "${text}" ${message}`);
 });
 
 it('formats a time in UTC, in local time and relative to now', () => {

@@ -11,26 +11,26 @@ afterEach(() => {
 
 it('logs each cause at most once a minute, and immediately after a reset', () => {
   const log = new Warnings();
-  const complaints = new ThrottledLog(log);
-  const tell = () => {
-    complaints.warn('cluster', {}, 'other cluster');
-    complaints.warn('sender', {}, 'other sender');
+  const throttled = new ThrottledLog(log);
+  const warn = () => {
+    throttled.warn('cluster', {}, 'other cluster');
+    throttled.warn('sender', {}, 'other sender');
   };
   for (let second = 0; second < 60; second++) {
-    tell();
+    warn();
     vi.advanceTimersByTime(1_000);
   }
   expect(log.lines).toEqual(['other cluster', 'other sender']);
-  tell();
+  warn();
   expect(log.lines).toHaveLength(4);
-  complaints.reset('sender');
-  tell();
+  throttled.reset('sender');
+  warn();
   expect(log.lines.slice(4)).toEqual(['other sender']);
 });
 
 it('logs a different kind of the same cause immediately', () => {
   const log = new Warnings();
-  const complaints = new ThrottledLog(log);
-  for (const kind of ['reset', 'untrusted', 'reset', 'untrusted']) complaints.warn('tls', {}, kind, kind);
+  const throttled = new ThrottledLog(log);
+  for (const kind of ['reset', 'untrusted', 'reset', 'untrusted']) throttled.warn('tls', {}, kind, kind);
   expect(log.lines).toEqual(['reset', 'untrusted']);
 });

@@ -22,7 +22,7 @@ import { fullDisk, mountDisk } from './faults/full-disk.js';
 import { linkFaults } from './faults/links.js';
 import { adding, removing, replacing } from './faults/membership.js';
 import { processFaults } from './faults/processes.js';
-import { plan, strikeUntil } from './faults/schedule.js';
+import { injectUntil, plan } from './faults/schedule.js';
 import { type MemberChange, Recorder, readHistory } from './history.js';
 import { huntAll } from './planted/hunt.js';
 import { reportOf } from './report.js';
@@ -33,7 +33,7 @@ import { World } from './world.js';
 /** The fault-free period at the end, long enough for the last leases to expire and for watches to see it. */
 const calmMs = 7_000;
 /** The maximum number of violations printed per validator. */
-const mostTold = 20;
+const maxPrinted = 20;
 
 const { values } = parseArgs({
   options: {
@@ -78,8 +78,8 @@ async function record(directory: string, seed: number, durationMs: number, membe
   const recorder = new Recorder(directory);
   const world = await World.prepare(seededRandom(seed + 1), members, values.tls);
   let started = performance.now();
-  const tell = (sentence: string) =>
-    console.log(`${((performance.now() - started) / 1_000).toFixed(1).padStart(6)} s  ${sentence}`);
+  const report = (message: string) =>
+    console.log(`${((performance.now() - started) / 1_000).toFixed(1).padStart(6)} s  ${message}`);
   let unmount: (() => Promise<unknown>) | undefined;
   const calls = new AbortController();
   // Every caller listens to this signal.
@@ -89,7 +89,7 @@ async function record(directory: string, seed: number, durationMs: number, membe
     unmount = await mountDisk(world, diskMember);
     if (unmount) world.stays.add(diskMember);
     for (const name of world.names) await world.boot(name);
-    await world.whole();
+    await world.awaitRecovery();
     started = performance.now();
     const traffic = new Traffic(world, { recorder, random: world.random, signal: calls.signal });
     await traffic.start();
@@ -97,7 +97,7 @@ async function record(directory: string, seed: number, durationMs: number, membe
     const changes = [adding, removing, replacing].map((make) => make(change));
     const disks = [damage, ...(unmount ? [fullDisk(diskMember)] : [])];
     const faults = [...processFaults, ...linkFaults, ...disks, ...changes];
-    await strikeUntil(started + durationMs - calmMs, world, plan(seededRandom(seed), faults), recorder, tell);
+    await injectUntil(started + durationMs - calmMs, world, plan(seededRandom(seed), faults), recorder, report);
     if (world.problems.length === 0) await delay(calmMs, undefined, { signal: world.signal }).catch(() => undefined);
     calls.abort();
     await traffic.finish();
@@ -106,7 +106,7 @@ async function record(directory: string, seed: number, durationMs: number, membe
       await recordFinalStates(world, recorder);
     }
     await traffic.stopWatches();
-    tell(`on disk: ${await world.diskUse()}`);
+    report(`on disk: ${await world.diskUse()}`);
     if (world.problems.length > 0 || values.keep)
       for (const name of world.cluster.started)
         await writeFile(path.join(directory, `${name}.log`), world.cluster.output(name));
@@ -152,10 +152,10 @@ async function judge(directory: string, problems: readonly string[]): Promise<bo
       const finding = validate(history);
       const checked = Object.entries(finding.checked).map(([what, count]) => `${count} ${what}`);
       console.log(`  ${name.padEnd(9)} ${finding.violations.length} violations; checked ${checked.join(', ')}`);
-      for (const sentence of finding.violations.slice(0, mostTold)) console.log(`    VIOLATION ${sentence}`);
+      for (const message of finding.violations.slice(0, maxPrinted)) console.log(`    VIOLATION ${message}`);
       violations += finding.violations.length;
     }
   } else console.log('  not run: the run ended early');
-  for (const sentence of problems) console.log(`  VIOLATION ${sentence}`);
+  for (const message of problems) console.log(`  VIOLATION ${message}`);
   return violations === 0;
 }

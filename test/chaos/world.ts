@@ -9,7 +9,7 @@ import { until } from '../support/until.js';
 import { Network } from './network.js';
 
 /** The time limit for the cluster to recover after a fault. */
-const wholeWithinMs = 60_000;
+const recoveryTimeoutMs = 60_000;
 /** The time limits for a status request, without and with the state hash. */
 const statusWithinMs = 2_000;
 const hashWithinMs = 20_000;
@@ -28,7 +28,7 @@ export class World {
   /** A client that knows all members, for membership changes. */
   readonly operator: QuorateClient;
   /** Notified when members join and leave. */
-  guests: { come(name: string): void; go(name: string): void } = { come() {}, go() {} };
+  listener: { onJoined(name: string): void; onRemoved(name: string): void } = { onJoined() {}, onRemoved() {} };
 
   private constructor(
     readonly cluster: TestCluster,
@@ -59,8 +59,8 @@ export class World {
     return this.cluster.members.map(({ name }) => name);
   }
 
-  problem(sentence: string): void {
-    this.problems.push(sentence);
+  problem(message: string): void {
+    this.problems.push(message);
     this.broken.abort();
   }
 
@@ -92,7 +92,7 @@ export class World {
 
   /** Allocates a name and addresses for a new member, without starting it. */
   async newcomer(): Promise<TestMember> {
-    const member = await this.cluster.newcomer(`n${++this.made}`);
+    const member = await this.cluster.prepareJoiner(`n${++this.made}`);
     await this.network.add(member, this.cluster.directory);
     return member;
   }
@@ -100,7 +100,7 @@ export class World {
   /** Records that a new member has joined. */
   joined(name: string): void {
     this.probes.set(name, this.cluster.pinned(name));
-    this.guests.come(name);
+    this.listener.onJoined(name);
   }
 
   /** Checks that a removed member logs its removal and exits with 0, then forgets the member. */
@@ -113,7 +113,7 @@ export class World {
         `the removed member ${name} ${code === 'none' ? 'kept running' : `exited with code ${code}`}: ${lastLine(this.cluster.output(name))}`,
       );
     await this.cluster.kill(name);
-    this.guests.go(name);
+    this.listener.onRemoved(name);
     this.probes.delete(name);
     this.cluster.leave(name);
     this.network.remove(name);
@@ -165,7 +165,7 @@ export class World {
    * Returns a function to poll. It checks that the members agree on a leader and have applied everything that was
    * committed when they first agreed.
    */
-  wholeness(): () => Promise<boolean> {
+  recoveryCheck(): () => Promise<boolean> {
     let goal: number | undefined;
     return async () => {
       const states = await this.asOne();
@@ -176,9 +176,9 @@ export class World {
     };
   }
 
-  async whole(): Promise<void> {
+  async awaitRecovery(): Promise<void> {
     try {
-      await until('the cluster has recovered', this.wholeness(), wholeWithinMs);
+      await until('the cluster has recovered', this.recoveryCheck(), recoveryTimeoutMs);
     } catch {
       const states = await this.statuses();
       const told = this.names.map((name, i) => {
@@ -187,7 +187,7 @@ export class World {
           ? `${name} ${state.role} term ${state.term} leader ${state.leaderName} applied ${state.appliedIndex}${state.recovering ? ' recovering' : ''}`
           : `${name} unreachable`;
       });
-      this.problem(`the cluster has not recovered ${wholeWithinMs} ms after the fault ended: ${told.join('; ')}`);
+      this.problem(`the cluster has not recovered ${recoveryTimeoutMs} ms after the fault ended: ${told.join('; ')}`);
     }
   }
 

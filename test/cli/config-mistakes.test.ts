@@ -1,9 +1,9 @@
 /** Commands that succeed, or almost succeed, but may not do what the user intended. */
 import { expect, it } from 'vitest';
-import { ruledMember } from '../server/config/ruled-member.js';
+import { configMember } from '../server/config/config-member.js';
 import { startMember } from '../server/secrets/fixture.js';
 
-const { quorate, client } = ruledMember();
+const { quorate, client } = configMember();
 const person = { interactive: true };
 
 it("a document's format follows its own name, not its layer's", async () => {

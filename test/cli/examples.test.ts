@@ -18,9 +18,9 @@ const examples = await helpExamples();
 const home = process.cwd();
 const replaced = new Map<string, string>();
 let cluster: TestCluster;
-let up: ReturnType<typeof begin> | undefined;
+let up: ReturnType<typeof startCommand> | undefined;
 
-function begin(words: readonly string[]) {
+function startCommand(words: readonly string[]) {
   const terminal = new FakeTerminal();
   Object.assign(terminal.environment, { PATH: process.env.PATH, EDITOR: 'cp server.js', BROWSER: 'true' });
   terminal.ask = async (question) => (question.includes('[y/N]') ? 'y' : 'a long password');
@@ -31,80 +31,83 @@ function begin(words: readonly string[]) {
   return { terminal, ended };
 }
 
-async function toItsEnd(words: readonly string[]): Promise<string> {
-  const { terminal, ended } = begin(words);
+async function runToCompletion(words: readonly string[]): Promise<string> {
+  const { terminal, ended } = startCommand(words);
   expect(await ended, `${terminal.output}${terminal.errors.join('\n')}`).toBe(0);
   return terminal.output;
 }
 
-type Way = (words: readonly string[]) => Promise<unknown>;
+type Runner = (words: readonly string[]) => Promise<unknown>;
 
-const untilCtrlC: Way = async (words) => {
-  const { terminal, ended } = begin(words);
+const untilCtrlC: Runner = async (words) => {
+  const { terminal, ended } = startCommand(words);
   await until('it prints', () => terminal.output || terminal.errors[0]);
   terminal.press();
   expect([await ended, ...terminal.errors]).toEqual([0]);
 };
 
 const after =
-  (...lines: string[]): Way =>
+  (...lines: string[]): Runner =>
   async (words) => {
-    for (const line of lines) await toItsEnd(wordsOf(line));
-    await toItsEnd(words);
+    for (const line of lines) await runToCompletion(wordsOf(line));
+    await runToCompletion(words);
   };
 
 /** Retries a command that is rejected until a member has caught up. */
-const whenReady: Way = (words) => until('it is taken', async () => (await begin(words).ended) === 0 || undefined);
+const whenReady: Runner = (words) =>
+  until('it is taken', async () => (await startCommand(words).ended) === 0 || undefined);
 
-const ofProposal =
-  (options = ''): Way =>
+const withProposal =
+  (options = ''): Runner =>
   async (words) => {
-    const { id } = JSON.parse(await toItsEnd(wordsOf(`config propose prod/motd hi --at +1h --json ${options}`.trim())));
+    const { id } = JSON.parse(
+      await runToCompletion(wordsOf(`config propose prod/motd hi --at +1h --json ${options}`.trim())),
+    );
     replaced.set('41310', String(id));
-    await toItsEnd(words);
+    await runToCompletion(words);
   };
 
-const inTurn = (...names: string[]) => Object.fromEntries(names.map((name) => [name, toItsEnd]));
+const inOrder = (...names: string[]) => Object.fromEntries(names.map((name) => [name, runToCompletion]));
 
-const beginning: Record<string, Way> = {
+const firstCommands: Record<string, Runner> = {
   async init(words) {
     mkdirSync('empty');
     process.chdir('empty');
-    await toItsEnd(words).finally(() => process.chdir('..'));
+    await runToCompletion(words).finally(() => process.chdir('..'));
   },
   async up(words) {
-    up = begin(words);
+    up = startCommand(words);
     await until('it is ready', () => up?.terminal.output.match(/^console: http:\/\/127\.0\.0\.1:\d+\/$/m) ?? undefined);
   },
-  ...inTurn('cluster wait', 'config put', 'config edit', 'config pull'),
+  ...inOrder('cluster wait', 'config put', 'config edit', 'config pull'),
   'config rollback': after('config put prod/db/url 3'),
   'config diff': after('config put prod/app.json {}'),
-  ...inTurn('config release', 'config pause', 'config advance', 'config abort'),
+  ...inOrder('config release', 'config pause', 'config advance', 'config abort'),
   'config promote': after('config release prod/web/limits.json {}'),
-  'config proposal': ofProposal(),
-  'config withdraw': ofProposal(),
+  'config proposal': withProposal(),
+  'config withdraw': withProposal(),
   'config watch': untilCtrlC,
   'service register': untilCtrlC,
   'service instances': after('service register prod/compute 10.0.0.5:8080 --id i1 --ttl 1h --detach'),
   'service watch': untilCtrlC,
-  export: async (words) => save('everything.jsonl', await toItsEnd(words)),
-  ...inTurn('snapshot save', 'certs ca', 'role add', 'grant', 'user add'),
-  ...inTurn('secrets keygen', 'secrets use'),
+  export: async (words) => save('everything.jsonl', await runToCompletion(words)),
+  ...inOrder('snapshot save', 'certs ca', 'role add', 'grant', 'user add'),
+  ...inOrder('secrets keygen', 'secrets use'),
   'secrets rotate': after('config put prod/db/password --secret x'),
   'token create': after('user add ci --role web --no-password'),
   'snapshot restore': after('init --cluster new --members 1 --settings new/new.yml'),
 };
 
-const ending: Record<string, Way> = {
+const lastCommands: Record<string, Runner> = {
   // Runs after the import, which does not overwrite layered documents.
   'config layers': after('config put base/defaults.yaml {}', 'config put env/eu.yaml {}'),
-  ...inTurn('config delete', 'service deregister'),
-  'auth reset': (words) => toItsEnd(['auth', 'enable']).then(() => whenReady(words)),
+  ...inOrder('config delete', 'service deregister'),
+  'auth reset': (words) => runToCompletion(['auth', 'enable']).then(() => whenReady(words)),
   async 'config approve'(words) {
-    await toItsEnd(wordsOf('user add author --role root --user root'));
-    await ofProposal('--user author')(words);
+    await runToCompletion(wordsOf('user add author --role root --user root'));
+    await withProposal('--user author')(words);
   },
-  ...inTurn('user passwd', 'auth disable', 'token revoke', 'revoke', 'user revoke', 'user delete', 'role delete'),
+  ...inOrder('user passwd', 'auth disable', 'token revoke', 'revoke', 'user revoke', 'user delete', 'role delete'),
   'cluster replace': whenReady,
   'cluster add': after('cluster remove n4'),
   'cluster promote'(words) {
@@ -115,9 +118,9 @@ const ending: Record<string, Way> = {
   async 'data check'(words) {
     up?.terminal.press();
     expect(await up?.ended).toBe(0);
-    await toItsEnd(words);
+    await runToCompletion(words);
   },
-  ...inTurn('data rescue', 'data accept-loss'),
+  ...inOrder('data rescue', 'data accept-loss'),
   async member(words) {
     const member = start(cluster, ...words);
     await until('the member responds', () => cluster.pinned('n1').cluster.status()).finally(() =>
@@ -128,7 +131,7 @@ const ending: Record<string, Way> = {
 };
 
 /** Commands without special setup need no entry above. */
-const others = [...examples.keys()].filter((name) => !(name in beginning || name in ending));
+const others = [...examples.keys()].filter((name) => !(name in firstCommands || name in lastCommands));
 
 beforeAll(async () => {
   cluster = await TestCluster.prepare();
@@ -137,7 +140,7 @@ beforeAll(async () => {
   for (const file of ['web.schema.json', 'limits.json']) save(file, '{}');
   mkdirSync('new');
   const [port] = await freePorts(1);
-  const { client, peer } = await cluster.newcomer('n4');
+  const { client, peer } = await cluster.prepareJoiner('n4');
   replaced
     .set('127.0.0.1:7104', client)
     .set('127.0.0.1:7204', peer)
@@ -153,8 +156,11 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-it.each(Object.entries({ ...beginning, ...inTurn(...others), ...ending }))('quorate %s', async (name, way) => {
-  const example = examples.get(name)?.find((words) => `${words.join(' ')} `.startsWith(`${name} `));
-  expect(example, 'its help ends with an example').toBeDefined();
-  await way(example ?? []);
-});
+it.each(Object.entries({ ...firstCommands, ...inOrder(...others), ...lastCommands }))(
+  'quorate %s',
+  async (name, runner) => {
+    const example = examples.get(name)?.find((words) => `${words.join(' ')} `.startsWith(`${name} `));
+    expect(example, 'its help ends with an example').toBeDefined();
+    await runner(example ?? []);
+  },
+);

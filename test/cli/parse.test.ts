@@ -17,28 +17,28 @@ import {
   serviceName,
 } from '../../src/cli/parse.js';
 
-const refuses = (parse: (text: string) => unknown, ...texts: string[]) => {
+const expectRejected = (parse: (text: string) => unknown, ...texts: string[]) => {
   for (const text of texts) expect(() => parse(text), text).toThrow(InvalidArgumentError);
 };
 
 describe('names', () => {
   it('splits a document name at the first slash', () => {
     expect(documentName('prod/db/url')).toEqual({ namespace: 'prod', key: 'db/url' });
-    refuses(documentName, '', 'prod', 'prod/', '/key');
+    expectRejected(documentName, '', 'prod', 'prod/', '/key');
   });
 
   it('accepts a namespace, with or without a key prefix', () => {
     expect(documentPrefix('prod')).toEqual({ namespace: 'prod', key: '' });
     expect(documentPrefix('prod/')).toEqual({ namespace: 'prod', key: '' });
     expect(documentPrefix('prod/db/')).toEqual({ namespace: 'prod', key: 'db/' });
-    refuses(documentPrefix, '', '/db');
+    expectRejected(documentPrefix, '', '/db');
   });
 
   it('parses two-part service names and three-part instance names', () => {
     expect(serviceName('prod/compute')).toEqual({ namespace: 'prod', service: 'compute' });
-    refuses(serviceName, 'prod', 'prod/', '/compute', 'prod/compute/i1');
+    expectRejected(serviceName, 'prod', 'prod/', '/compute', 'prod/compute/i1');
     expect(instanceName('prod/compute/i1')).toEqual({ namespace: 'prod', service: 'compute', id: 'i1' });
-    refuses(instanceName, 'prod/compute', 'prod/compute/', 'a/b/c/d');
+    expectRejected(instanceName, 'prod/compute', 'prod/compute/', 'a/b/c/d');
   });
 });
 
@@ -46,19 +46,19 @@ describe('addresses', () => {
   it('accepts host names, IPv4 and bracketed IPv6', () => {
     expect(address('db.internal:80')).toEqual({ host: 'db.internal', port: 80 });
     expect(address('[::1]:7101')).toEqual({ host: '::1', port: 7101 });
-    refuses(address, 'host', 'host:', ':80', 'host:70000', '::1:80');
+    expectRejected(address, 'host', 'host:', ':80', 'host:70000', '::1:80');
   });
 
   it('keeps paths unchanged, except for expanding ~/', () => {
     expect(['data/n1', '/srv/q', '-', 'a~b'].map(filePath)).toEqual(['data/n1', '/srv/q', '-', 'a~b']);
     expect(filePath('~/q.snapshot')).toBe(path.join(homedir(), 'q.snapshot'));
-    refuses(filePath, '$HOME/q.snapshot', '~ann/q.snapshot');
+    expectRejected(filePath, '$HOME/q.snapshot', '~ann/q.snapshot');
   });
 
   it('accepts endpoint lists and validates each entry', () => {
     expect(endpoints('a:1, b:2,')).toEqual(['a:1', 'b:2']);
     expect(endpoints('http://a:1/')).toEqual(['a:1']);
-    refuses(endpoints, '', ',', 'a:1,b');
+    expectRejected(endpoints, '', ',', 'a:1,b');
   });
 });
 
@@ -66,21 +66,21 @@ describe('numbers and durations', () => {
   it('accepts only integers', () => {
     expect(count('0')).toBe(0);
     expect(positive('12')).toBe(12);
-    refuses(count, '', '-1', '1.5', '1e3', '99999999999999999999');
-    refuses(positive, '0');
+    expectRejected(count, '', '-1', '1.5', '1e3', '99999999999999999999');
+    expectRejected(positive, '0');
   });
 
   it('requires a unit in a duration', () => {
     expect(duration('500ms')).toBe(500);
     expect(duration('1.5m')).toBe(90_000);
-    refuses(duration, '10', '', '-1s', '0s', '5 s');
+    expectRejected(duration, '10', '', '-1s', '0s', '5 s');
   });
 });
 
 describe('repeated options', () => {
   it('collects key=value pairs whose values may contain equals signs', () => {
     expect(pair('b=2=3', pair('a=1'))).toEqual({ a: '1', b: '2=3' });
-    refuses(pair, 'a', '=1');
+    expectRejected(pair, 'a', '=1');
   });
 
   it('collects lists', () => {

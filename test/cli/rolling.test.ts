@@ -13,19 +13,19 @@ const members = [1, 2, 3, 4].map(memberOf);
 const blank = { ...StatusResponse.decode(Buffer.alloc(0)), clusterId: 1, term: 1, revision: 1 };
 
 /** A member's responses to successive status polls. The last one repeats. */
-type Answers = (Partial<MemberStatus> | 'away')[];
+type StatusResponses = (Partial<MemberStatus> | 'away')[];
 
-class Played {
+class SimulatedCluster {
   readonly steps: string[] = [];
-  readonly answers = new Map<string, Answers>();
+  readonly responses = new Map<string, StatusResponses>();
   private leaderId = 1;
 
   constructor(private readonly startedAtMs = 1) {}
 
   async status({ endpoint }: { readonly endpoint?: string } = {}): Promise<MemberStatus> {
     const { id: memberId, name } = memberOf(Number(endpoint?.[1]));
-    const answers = this.answers.get(name) ?? [];
-    const answer = answers.length > 1 ? answers.shift() : answers[0];
+    const responses = this.responses.get(name) ?? [];
+    const answer = responses.length > 1 ? responses.shift() : responses[0];
     if (answer === 'away') throw new QuorateError('UNREACHABLE', 'away');
     const { leaderId, startedAtMs } = this;
     const role = memberId === leaderId ? 'LEADER' : 'FOLLOWER';
@@ -41,12 +41,12 @@ class Played {
     return { leaderId: this.leaderId, leaderName };
   }
 
-  roll(after: Answers | Error, waitMs = 0, chosen = members) {
+  roll(after: StatusResponses | Error, waitMs = 0, chosen = members) {
     const restart = async ({ name }: ClusterMember) => {
       if (after instanceof Error) throw after;
-      expect([...this.answers.values()].filter((left) => left.length > 1)).toEqual([]);
+      expect([...this.responses.values()].filter((left) => left.length > 1)).toEqual([]);
       this.steps.push(name);
-      this.answers.set(name, [...after]);
+      this.responses.set(name, [...after]);
     };
     const rolling = new RollingRestart(new Observer(this, members), { waitMs, settleMs: 0, restart, report() {} });
     return rolling.run(inRestartOrder(chosen, this.leaderId));
@@ -57,7 +57,7 @@ describe('a rolling restart', () => {
   const restarted = { startedAtMs: 2 };
 
   it('restarts learners first, and the leader last after transferring leadership to a restarted member', async () => {
-    const cluster = new Played();
+    const cluster = new SimulatedCluster();
     await cluster.roll([restarted]);
     expect(cluster.steps).toEqual(['n4', 'n2', 'n3', 'n2 leads', 'n1']);
   });
@@ -65,13 +65,13 @@ describe('a rolling restart', () => {
   it.each([1, 0])(
     'waits for a member that stops only after the restart command has exited (started at %i)',
     async (at) => {
-      const cluster = new Played(at);
+      const cluster = new SimulatedCluster(at);
       await cluster.roll([{}, 'away', { startedAtMs: 2 * at }], 60_000, members.slice(1, 3));
       expect(cluster.steps).toEqual(['n2', 'n3']);
     },
   );
 
-  it.each<[string, Answers | Error]>([
+  it.each<[string, StatusResponses | Error]>([
     ['the member is still the same process', [{}]],
     ['the member did not come back', ['away']],
     ['n4 does not respond', [restarted, 'away']],
@@ -80,14 +80,14 @@ describe('a rolling restart', () => {
     ['n4 does not follow n1', [{ ...restarted, leaderId: 0 }]],
     ['ssh exited with 255', new Error('ssh exited with 255')],
   ])('stops and explains how to resume: %s', async (why, after) => {
-    const cluster = new Played();
+    const cluster = new SimulatedCluster();
     await expect(cluster.roll(after)).rejects.toThrow(new RegExp(`^stopped at n4: .*${why}.* --only n4,n2,n3,n1$`));
     expect(cluster.steps).not.toContain('n2');
   });
 
   it('restarts no member while another one is down', async () => {
-    const cluster = new Played();
-    cluster.answers.set('n3', ['away']);
+    const cluster = new SimulatedCluster();
+    cluster.responses.set('n3', ['away']);
     await expect(cluster.roll([restarted])).rejects.toMatchObject({ exitCode: 5 });
     expect(cluster.steps).toEqual([]);
   });

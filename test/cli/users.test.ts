@@ -23,7 +23,7 @@ let folder: string;
 let token: string;
 const addressOf = ({ server }: Api) => `127.0.0.1:${server.port}`;
 
-function membersAre(...all: Api[]): void {
+function setMembers(...all: Api[]): void {
   const members = all.map((each, i) => ({
     ...api.replica.members[0],
     id: i + 1,
@@ -37,7 +37,7 @@ beforeEach(async () => {
   folder = mkdtempSync(path.join(tmpdir(), 'quorate-'));
   api = await startApi();
   users = new Users(api.replica);
-  membersAre(api);
+  setMembers(api);
   token = '';
 });
 
@@ -66,7 +66,7 @@ async function done(line: string, ...typed: string[]): Promise<string> {
 }
 
 const json = async (line: string, ...typed: string[]) => JSON.parse(await done(`${line} --json`, ...typed));
-const ending = (code: number, text: string) => ({ code, errors: expect.stringContaining(text) });
+const exitWith = (code: number, text: string) => ({ code, errors: expect.stringContaining(text) });
 
 describe('a command that queries every member', () => {
   it.each(['status', 'audit'])('logs in once: %s', async (command) => {
@@ -76,7 +76,7 @@ describe('a command that queries every member', () => {
     await gone.stop();
     const logins = vi.spyOn(Authenticator.prototype, 'login');
     onTestFinished(() => logins.mockRestore());
-    expect(await quorate(line, 'wrong')).toMatchObject(ending(6, 'LOGIN_FAILED'));
+    expect(await quorate(line, 'wrong')).toMatchObject(exitWith(6, 'LOGIN_FAILED'));
     expect(logins).toHaveBeenCalledTimes(1);
     const { output, errors } = await quorate(line, 'right');
     expect(output + errors).toMatch(/n1 +leader|audit logging is disabled on n1/);
@@ -85,16 +85,16 @@ describe('a command that queries every member', () => {
 });
 
 it('explains the errors for a secret passed as an argument and for a duplicate token name', async () => {
-  expect(await quorate('whoami --token abc')).toMatchObject(ending(2, 'secrets are read from files'));
+  expect(await quorate('whoami --token abc')).toMatchObject(exitWith(2, 'secrets are read from files'));
   await done('user add ci --no-password');
   await done('token create a --for ci');
-  expect(await quorate('token create a --for ci')).toMatchObject(ending(4, 'another name'));
+  expect(await quorate('token create a --for ci')).toMatchObject(exitWith(4, 'another name'));
 });
 
 describe('auth enable', () => {
   it('lists anonymous callers from all members and reports unreachable members', async () => {
     const [other, gone] = [await startApi(), await startApi()];
-    membersAre(api, other, gone);
+    setMembers(api, other, gone);
     await gone.stop();
     await done('grant anonymous metrics');
     for (const each of [api, other]) await done(`config put prod/a 1 --endpoints ${addressOf(each)}`);
@@ -108,13 +108,13 @@ describe('auth enable', () => {
   });
 
   it('requires confirmation and a repeated password', async () => {
-    expect(await quorate('auth enable')).toMatchObject(ending(2, '--yes'));
-    expect(await quorate('auth enable --yes')).toMatchObject(ending(2, '--new-password-file'));
-    expect(await quorate('auth enable', '')).toMatchObject(ending(1, 'nothing was changed'));
-    expect(await quorate('auth enable', 'y', 'a', 'b')).toMatchObject(ending(2, 'do not match'));
+    expect(await quorate('auth enable')).toMatchObject(exitWith(2, '--yes'));
+    expect(await quorate('auth enable --yes')).toMatchObject(exitWith(2, '--new-password-file'));
+    expect(await quorate('auth enable', '')).toMatchObject(exitWith(1, 'nothing was changed'));
+    expect(await quorate('auth enable', 'y', 'a', 'b')).toMatchObject(exitWith(2, 'do not match'));
     await done('auth enable', 'y', 'a', 'a');
     expect(await json('auth status')).toEqual({ enabled: true });
-    expect(await quorate('auth enable')).toMatchObject(ending(4, 'already'));
+    expect(await quorate('auth enable')).toMatchObject(exitWith(4, 'already'));
     expect(await quorate('--user root status', 'a')).toMatchObject({ code: 0, questions: ['Password for root: '] });
     await done('auth disable --user root', 'a');
     expect(await json('auth status')).toMatchObject({ enabled: false, users: 1 });
@@ -139,9 +139,9 @@ describe('with authentication enabled', () => {
     expect(await done('who-can read prod/web/limits.json')).toMatch(/^ann +web/m);
     expect(await done('who-can manage prod/web')).not.toContain('ann');
     await done('user passwd --user ann', 'piped', 'new', 'new');
-    expect(await quorate('status --user ann', 'piped')).toMatchObject(ending(6, 'LOGIN_FAILED'));
+    expect(await quorate('status --user ann', 'piped')).toMatchObject(exitWith(6, 'LOGIN_FAILED'));
     await done('revoke web config write prod/web/*');
-    expect(await quorate('config watch prod/web/ --user ann', 'new')).toMatchObject(ending(6, 'quorate whoami'));
+    expect(await quorate('config watch prod/web/ --user ann', 'new')).toMatchObject(exitWith(6, 'quorate whoami'));
     await done('user grant ann root');
     await done('user revoke ann web');
     expect(await done('user list')).toMatch(/^ann +yes +root$/m);
@@ -161,12 +161,12 @@ describe('with authentication enabled', () => {
     await done(`config put prod/a 1 --token-file ${file}`);
     expect(await json('config get prod/a')).toMatchObject({ author: 'ci' });
     expect(await quorate(`token create lost --out ${folder}/no/file`)).toMatchObject(
-      ending(1, 'the token was revoked'),
+      exitWith(1, 'the token was revoked'),
     );
     expect(await quorate(`token create lost --out ${folder}`)).toMatchObject({ code: 2 });
     expect((await json('token list')).tokens).toMatchObject([{ name: 'deploy', grants: ['config write prod/*'] }]);
     await done('token revoke deploy --for ci');
-    expect(await quorate(`whoami --token-file ${file}`)).toMatchObject(ending(6, 'INVALID_TOKEN'));
+    expect(await quorate(`whoami --token-file ${file}`)).toMatchObject(exitWith(6, 'INVALID_TOKEN'));
     token = await done('token create own');
     expect(await done('whoami')).toContain('root, authenticated by token');
   });
@@ -183,7 +183,7 @@ describe('with authentication enabled', () => {
   it('the register permission allows draining an instance', async () => {
     token = users.with('service register prod/web').secret;
     await done('service register prod/web 127.0.0.1:80 --id a --detach');
-    expect(await quorate('service drain prod/web/a')).toMatchObject(ending(0, 'lasts only until'));
+    expect(await quorate('service drain prod/web/a')).toMatchObject(exitWith(0, 'lasts only until'));
     expect(await json('service status prod/web/a UP')).toMatchObject({ status: 'UP' });
     expect(await quorate('service drain prod/other/a')).toMatchObject({ code: 6 });
   });
@@ -194,7 +194,7 @@ describe('with authentication enabled', () => {
     const whole = await done('export');
     expect(whole).toMatch(/text\/csv.*\n.*text\/plain/);
     token = users.with('key read *').secret;
-    expect(await quorate('export')).toMatchObject({ ...ending(6, '"config read *"'), output: '' });
+    expect(await quorate('export')).toMatchObject({ ...exitWith(6, '"config read *"'), output: '' });
     token = users.with('config read prod').secret;
     expect(await done('export --documents prod/')).toBe(whole);
   });

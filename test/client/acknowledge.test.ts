@@ -22,14 +22,14 @@ interface Asked {
 let cluster: FakeCluster;
 let streams: Asked[];
 /** The acknowledgments that the members received, as 'member: revision' or 'member: leaving'. */
-let heard: string[];
+let received: string[];
 /** The number of upcoming acknowledgments that a member reports as from an unknown subscriber. */
 let unknown: number;
 
 beforeEach(async () => {
   cluster = await FakeCluster.start(2);
   streams = [];
-  heard = [];
+  received = [];
   unknown = 0;
   for (const [at, member] of cluster.members.entries()) {
     member.onStream(watch, (request: WatchRegistryRequest, stream: FakeStream<WatchRegistryResponseIn>) => {
@@ -39,8 +39,8 @@ beforeEach(async () => {
     });
     member.onUnary<AcknowledgeRequest, AcknowledgeResponseIn>(acknowledge, (request, call) => {
       expect(request.subscriber).toBe(streams.at(-1)?.request.subscriber);
-      heard.push(`${at}: ${request.leaving ? 'leaving' : request.revision}`);
-      call.answer({ header: { revision: 5 }, known: unknown-- <= 0 });
+      received.push(`${at}: ${request.leaving ? 'leaving' : request.revision}`);
+      call.respond({ header: { revision: 5 }, known: unknown-- <= 0 });
     });
   }
 });
@@ -59,39 +59,39 @@ describe('a view', () => {
     expect(streams[0]?.request.subscriber).toMatch(/^[A-Za-z0-9._:-]{1,128}$/);
     let acted = 0;
     view.onChange(({ revision }) => {
-      expect(heard).toEqual([]);
+      expect(received).toEqual([]);
       acted = revision;
     });
     streams[0]?.stream.send({ header: { revision: 6 }, changes: { updated: [instance('c', 6)] } });
     streams[0]?.stream.send(draining(7));
-    await until('the member has the acknowledgment', () => heard.length > 0);
+    await until('the member has the acknowledgment', () => received.length > 0);
     expect(acted).toBe(7);
-    expect(heard).toEqual(['0: 7']);
+    expect(received).toEqual(['0: 7']);
   });
 
   test('acknowledges other changes after the batching delay', async () => {
     const view = client(5).registry.view('prod', 'compute');
     await view.ready();
-    await until('the snapshot is acknowledged', () => heard.includes('0: 5'));
+    await until('the snapshot is acknowledged', () => received.includes('0: 5'));
     streams[0]?.stream.send({ header: { revision: 6 }, changes: { updated: [instance('c', 6)] } });
-    await until('the change is acknowledged', () => heard.includes('0: 6'));
+    await until('the change is acknowledged', () => received.includes('0: 6'));
   });
 
   test('repeats the acknowledgment until the member knows the subscriber', async () => {
     unknown = 2;
     const view = client(5).registry.view('prod', 'compute');
     await view.ready();
-    await until('the member knows it', () => heard.length === 3);
-    expect(heard).toEqual(['0: 5', '0: 5', '0: 5']);
+    await until('the member knows it', () => received.length === 3);
+    expect(received).toEqual(['0: 5', '0: 5', '0: 5']);
   });
 
   test('acknowledges its revision to the next member without waiting for an event', async () => {
     const view = client(5).registry.view('prod', 'compute');
     await view.ready();
-    await until('the first has heard', () => heard.length === 1);
+    await until('the first has heard', () => received.length === 1);
     cluster.member(0).kill();
-    await until('the next has heard', () => heard.length === 2);
-    expect(heard).toEqual(['0: 5', '1: 5']);
+    await until('the next has heard', () => received.length === 2);
+    expect(received).toEqual(['0: 5', '1: 5']);
     expect(streams[1]?.request).toMatchObject({ subscriber: streams[0]?.request.subscriber, afterRevision: 5 });
   });
 
@@ -102,18 +102,18 @@ describe('a view', () => {
     await view.ready();
     await until('the first is asked', () => asked === 1);
     streams[0]?.stream.cut();
-    await until('the next has heard', () => heard.length === 1, 5_000);
-    expect(heard).toEqual(['1: 5']);
+    await until('the next has heard', () => received.length === 1, 5_000);
+    expect(received).toEqual(['1: 5']);
     streams[1]?.stream.send(draining(6));
-    await until('the next has heard more', () => heard.includes('1: 6'));
+    await until('the next has heard more', () => received.includes('1: 6'));
   });
 
   test('notifies the member when it is closed', async () => {
     const view = client(60_000).registry.view('prod', 'compute', { subscriber: 'me' });
     await view.ready();
     view.close();
-    await until('the member has the acknowledgment', () => heard.length === 1);
-    expect(heard).toEqual(['0: leaving']);
+    await until('the member has the acknowledgment', () => received.length === 1);
+    expect(received).toEqual(['0: leaving']);
     expect(streams[0]?.request.subscriber).toBe('me');
   });
 
@@ -121,7 +121,7 @@ describe('a view', () => {
     const quorate = client(60_000);
     await quorate.registry.view('prod', 'compute').ready();
     await quorate.close();
-    expect(heard).toEqual(['0: leaving']);
+    expect(received).toEqual(['0: leaving']);
   });
 
   test('does not delay closing its client for long', async () => {
@@ -141,7 +141,7 @@ describe('a view', () => {
     view.close();
     await until('the stream is canceled', () => streams[0]?.stream.cancelled);
     expect(streams[0]?.request.subscriber).toBe('');
-    expect(heard).toEqual([]);
+    expect(received).toEqual([]);
   });
 
   test('works with members that do not implement acknowledgments', async () => {
@@ -165,10 +165,10 @@ test('a watch acknowledges an event when the next one is requested', async () =>
   await events.next();
   streams[0]?.stream.send(draining(6));
   expect((await events.next()).value).toMatchObject({ revision: 6 });
-  expect(heard).toEqual([]);
+  expect(received).toEqual([]);
   const next = events.next();
-  await until('the member has the acknowledgment', () => heard.length === 1);
-  expect(heard).toEqual(['0: 6']);
+  await until('the member has the acknowledgment', () => received.length === 1);
+  expect(received).toEqual(['0: 6']);
   events.close();
   await next;
 });
@@ -183,16 +183,16 @@ test('a watch acknowledges a draining instance immediately, even with more event
     streams[0]?.stream.send(draining(revision + 1));
   }
   // This response uses the same connection, so the events have arrived once it completes.
-  cluster.member(0).onUnary(registryService.getService, (_request, call) => call.answer({}));
+  cluster.member(0).onUnary(registryService.getService, (_request, call) => call.respond({}));
   await registry.getService('prod', 'compute');
   let acted = 5;
   for (const revision of [6, 7, 8, 9]) {
     expect((await events.next()).value).toMatchObject({ revision });
-    await until(`the member has heard of ${acted}`, () => heard.at(-1) === `0: ${acted}`);
+    await until(`the member has heard of ${acted}`, () => received.at(-1) === `0: ${acted}`);
     acted = revision;
   }
   const next = events.next();
-  await until('the member has heard of the last', () => heard.at(-1) === '0: 9');
+  await until('the member has heard of the last', () => received.at(-1) === '0: 9');
   events.close();
   await next;
 });

@@ -7,7 +7,7 @@ import { until } from '../support/until.js';
 import { type FakeBulk, FakeCluster, type FakeMember } from './fake-server.js';
 
 /** The server side of bulk writes. It tracks each stream's sequence number and records the accepted keys in order. */
-class Taker {
+class FakeBulkServer {
   readonly requests: BulkWriteRequest[] = [];
   readonly keys: string[] = [];
   private readonly heads = new Map<string, number>();
@@ -23,7 +23,7 @@ class Taker {
     this.requests.push(request);
     const last = this.heads.get(stream) ?? 0;
     if (first > last + 1) {
-      call.refuse(last === 0 ? 'STREAM_EXPIRED' : 'STREAM_GAP');
+      call.reject(last === 0 ? 'STREAM_EXPIRED' : 'STREAM_GAP');
       return;
     }
     if (first === last + 1) {
@@ -31,7 +31,7 @@ class Taker {
       this.heads.set(stream, last + operations.length);
     }
     const upTo = first + operations.length - 1;
-    call.answer({ upTo, header: { revision: 1 + this.keys.length } });
+    call.respond({ upTo, header: { revision: 1 + this.keys.length } });
   }
 
   forget(): void {
@@ -41,11 +41,11 @@ class Taker {
 
 describe('client.bulk()', () => {
   let cluster: FakeCluster;
-  let taker: Taker;
+  let server: FakeBulkServer;
   beforeEach(async () => {
     cluster = await FakeCluster.start(2);
-    taker = new Taker();
-    for (const member of cluster.members) member.onBulk((request, stream) => taker.take(request, stream, member));
+    server = new FakeBulkServer();
+    for (const member of cluster.members) member.onBulk((request, stream) => server.take(request, stream, member));
   });
   afterEach(() => cluster.stop());
 
@@ -56,13 +56,13 @@ describe('client.bulk()', () => {
     const bulk = cluster.client().bulk({ author: 'ann', onAcknowledged: (upTo) => acknowledged.push(upTo) });
     for (const key of names(3_000)) await bulk.put(key, `value of ${key}`);
     expect(await bulk.flush()).toEqual({ number: 3_000, revision: 3_001, refused: 0 });
-    expect(taker.keys).toEqual(names(3_000));
-    expect(taker.requests.length).toBeLessThan(20);
-    expect(taker.requests[0]).toMatchObject({ first: 1, acknowledged: 0, author: 'ann' });
+    expect(server.keys).toEqual(names(3_000));
+    expect(server.requests.length).toBeLessThan(20);
+    expect(server.requests[0]).toMatchObject({ first: 1, acknowledged: 0, author: 'ann' });
     expect(acknowledged.at(-1)).toEqual({ number: 3_000, revision: 3_001 });
     await bulk.put('more', Buffer.from('x'));
     expect((await bulk.end()).number).toBe(3_001);
-    expect(taker.requests.at(-1)).toMatchObject({ first: 3_001, acknowledged: 3_000 });
+    expect(server.requests.at(-1)).toMatchObject({ first: 3_001, acknowledged: 3_000 });
     expect(bulk.written).toBe(3_001);
   });
 
@@ -75,7 +75,7 @@ describe('client.bulk()', () => {
     await bulk.publish('app/db/url', 'text', { contentType: 'text/plain', ifVersion: 300 });
     await bulk.unpublish({ namespace: 'app', key: 'x' }, { ifVersion: 0 });
     await bulk.end();
-    expect(taker.requests.flatMap(({ operations }) => operations)).toMatchObject([
+    expect(server.requests.flatMap(({ operations }) => operations)).toMatchObject([
       { action: 0, key: Buffer.from('käse'), value: Buffer.from('ü'), lease: 'a1' },
       { action: 0, key: Buffer.from([0, 255]), value: Buffer.from([1, 2]), lease: '' },
       { action: 0, key: Buffer.from('empty'), value: Buffer.alloc(0) },
@@ -89,7 +89,7 @@ describe('client.bulk()', () => {
   test('applies backpressure while the window is full', async () => {
     const held: FakeBulk[] = [];
     const requests: BulkWriteRequest[] = [];
-    taker.onRequest = (request, stream) => {
+    server.onRequest = (request, stream) => {
       held.push(stream);
       requests.push(request);
       return false;
@@ -105,20 +105,20 @@ describe('client.bulk()', () => {
     await until('it is held up', () => requests.length > 0);
     for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
     expect(written).toBe(99);
-    taker.onRequest = () => true;
-    taker.answer(requests[0] as BulkWriteRequest, held[0] as FakeBulk);
+    server.onRequest = () => true;
+    server.answer(requests[0] as BulkWriteRequest, held[0] as FakeBulk);
     await writing;
     await bulk.end();
-    expect(taker.keys).toEqual(names(250));
+    expect(server.keys).toEqual(names(250));
   });
 
   test('resends unacknowledged packets unchanged when the stream breaks or the member dies', async () => {
     let seen = 0;
-    taker.onRequest = (request, stream, member) => {
+    server.onRequest = (request, stream, member) => {
       seen++;
       // The packet is applied, but its response is lost.
       if (seen === 3 || seen === 7) {
-        taker.answer(request, { ...stream, answer: () => {} });
+        server.answer(request, { ...stream, respond: () => {} });
         stream.cut();
         return false;
       }
@@ -131,12 +131,12 @@ describe('client.bulk()', () => {
     const bulk = cluster.client().bulk();
     for (const key of names(6_000)) await bulk.put(key, 'v');
     expect((await bulk.end()).number).toBe(6_000);
-    expect(taker.keys).toEqual(names(6_000));
+    expect(server.keys).toEqual(names(6_000));
   });
 
   test('retransmits after a sequence gap', async () => {
     let lost = false;
-    taker.onRequest = ({ first }) => {
+    server.onRequest = ({ first }) => {
       if (lost || first !== 513) return true;
       lost = true;
       return false;
@@ -144,7 +144,7 @@ describe('client.bulk()', () => {
     const bulk = cluster.client().bulk();
     for (const key of names(3_000)) await bulk.put(key, 'v');
     await bulk.end();
-    expect(taker.keys).toEqual(names(3_000));
+    expect(server.keys).toEqual(names(3_000));
     expect(lost).toBe(true);
   });
 
@@ -152,14 +152,14 @@ describe('client.bulk()', () => {
     const bulk = cluster.client().bulk();
     await bulk.put('a', '1');
     await bulk.flush();
-    taker.forget();
+    server.forget();
     await bulk.put('b', '2');
     expect(await bulk.flush()).toMatchObject({ number: 2 });
     await bulk.put('c', '3');
     expect(await bulk.end()).toMatchObject({ number: 3 });
-    expect(taker.keys).toEqual(['a', 'b', 'c']);
-    expect(new Set(taker.requests.map(({ stream }) => stream)).size).toBe(2);
-    expect(taker.requests.at(-1)).toMatchObject({ first: 2, acknowledged: 1 });
+    expect(server.keys).toEqual(['a', 'b', 'c']);
+    expect(new Set(server.requests.map(({ stream }) => stream)).size).toBe(2);
+    expect(server.requests.at(-1)).toMatchObject({ first: 2, acknowledged: 1 });
   });
 
   test('fails with OUTCOME_UNKNOWN if the stream expired with a packet in flight', async () => {
@@ -167,28 +167,28 @@ describe('client.bulk()', () => {
     await bulk.put('a', '1');
     await bulk.flush();
     let calls = 0;
-    taker.onRequest = (_, stream) => {
+    server.onRequest = (_, stream) => {
       if (++calls > 1) return true;
-      taker.forget();
+      server.forget();
       stream.cut();
       return false;
     };
     await bulk.put('b', '2');
     await expect(bulk.flush()).rejects.toMatchObject({ reason: 'OUTCOME_UNKNOWN' });
     await expect(bulk.put('c', '3')).rejects.toMatchObject({ reason: 'OUTCOME_UNKNOWN' });
-    expect(taker.keys).toEqual(['a']);
+    expect(server.keys).toEqual(['a']);
   });
 
   describe('rejected operations', () => {
     beforeEach(() => {
-      taker.onRequest = (request, stream) => {
+      server.onRequest = (request, stream) => {
         const upTo = request.first + request.operations.length - 1;
         const refusals = request.operations.flatMap(({ key }, i) =>
           key.toString().startsWith('bad')
             ? [{ number: request.first + i, code: 3, reason: 'RESERVED_KEY', message: 'no', metadata: { a: 'b' } }]
             : [],
         );
-        stream.answer({ upTo, header: { revision: 9 }, refusals });
+        stream.respond({ upTo, header: { revision: 9 }, refusals });
         return false;
       };
     });
@@ -221,8 +221,8 @@ describe('client.bulk()', () => {
   });
 
   test('an invalid request ends the writer', async () => {
-    taker.onRequest = (_, stream) => {
-      stream.refuse('INVALID_FIELD');
+    server.onRequest = (_, stream) => {
+      stream.reject('INVALID_FIELD');
       return false;
     };
     const bulk = cluster.client().bulk();
@@ -238,12 +238,12 @@ describe('client.bulk()', () => {
     await bulk.put('b', Buffer.alloc(1_000_000));
     await bulk.put('c', Buffer.alloc(1_000_000));
     expect((await bulk.end()).number).toBe(2);
-    expect(taker.requests).toHaveLength(2);
+    expect(server.requests).toHaveLength(2);
   });
 
   test('times out with the last error received', async () => {
-    taker.onRequest = (_, stream) => {
-      stream.refuse('NO_QUORUM');
+    server.onRequest = (_, stream) => {
+      stream.reject('NO_QUORUM');
       return false;
     };
     const bulk = cluster.client().bulk({ timeoutMs: 2_000 });
@@ -253,7 +253,7 @@ describe('client.bulk()', () => {
 
   test('moves on from an unresponsive member', async () => {
     let asked = 0;
-    taker.onRequest = () => asked++ > 0;
+    server.onRequest = () => asked++ > 0;
     const bulk = cluster.client({}, { hedgeAfterMs: 50 }).bulk();
     await bulk.put('a', '1');
     expect((await bulk.end()).number).toBe(1);
@@ -261,7 +261,7 @@ describe('client.bulk()', () => {
   });
 
   test('closing the client ends writers', async () => {
-    taker.onRequest = () => false;
+    server.onRequest = () => false;
     const client = cluster.client();
     const bulk = client.bulk();
     await bulk.put('a', '1');

@@ -41,7 +41,7 @@ describe('the value of a document', () => {
     put = undefined;
     member.onUnary(configService.put, (request, call) => {
       put = request;
-      call.answer({ header, version: 1 });
+      call.respond({ header, version: 1 });
     });
   });
 
@@ -96,7 +96,7 @@ describe('the value of a document', () => {
     const published: PublishRequest[] = [];
     member.onUnary(configService.publish, (request, call) => {
       published.push(request);
-      call.answer({ header, versions: [1] });
+      call.respond({ header, versions: [1] });
     });
     await client.config.publish([{ name: 'prod/a', put: { limit: 10 } }]);
     const [change] = published[0]?.changes ?? [];
@@ -109,7 +109,7 @@ describe('the value of a document', () => {
     const operations: string[] = [];
     member.onBulk((request, stream) => {
       for (const { value, contentType } of request.operations) operations.push(`${contentType} ${value}`);
-      stream.answer({ upTo: request.first + request.operations.length - 1, header });
+      stream.respond({ upTo: request.first + request.operations.length - 1, header });
     });
     const bulk = client.bulk();
     await bulk.publish('prod/a', { limit: 10 });
@@ -127,7 +127,7 @@ describe('numbers, strings and names', () => {
     registered = undefined;
     member.onUnary(registryService.register, (request, call) => {
       registered = request.instance;
-      call.answer({ header, lease: 'a', ttlMs: request.ttlMs });
+      call.respond({ header, lease: 'a', ttlMs: request.ttlMs });
     });
   });
   const register = (changes: object) => client.registry.grant(untyped<InstanceData>({ ...instance, ...changes }));
@@ -164,8 +164,8 @@ describe('numbers, strings and names', () => {
     [{ status: 'dwn' }, 'status must be one of UP, DRAINING, DOWN, STARTING, not the string "dwn"'],
     [{ checks: [{ kind: 'https' }] }, 'the kind of a health check must be grpc, http or tcp, not the string "https"'],
     [{ checks: { kind: 'tcp' } }, 'checks must be an array, not an object (Object)'],
-  ])('%j is rejected: %s', async (given, sentence) => {
-    await expect(register(given)).rejects.toMatchObject({ name: 'TypeError', message: sentence });
+  ])('%j is rejected: %s', async (given, message) => {
+    await expect(register(given)).rejects.toMatchObject({ name: 'TypeError', message: message });
     expect(registered).toBeUndefined();
   });
 
@@ -179,7 +179,7 @@ describe('numbers, strings and names', () => {
     const zones: string[][] = [];
     member.onUnary(registryService.listInstances, (request, call) => {
       zones.push(request.selector?.zones ?? []);
-      call.answer({ header, instances: [] });
+      call.respond({ header, instances: [] });
     });
     await client.registry.listInstances('prod', 'web', { zones: untyped<string[]>('eu-1') });
     await client.registry.listInstances('prod', 'web', { zones: untyped<string[]>(new Set(['eu-1', 'eu-2'])) });
@@ -190,11 +190,11 @@ describe('numbers, strings and names', () => {
     const seen: unknown[] = [];
     member.onUnary(configService.put, (request, call) => {
       seen.push(request.ifVersion);
-      call.answer({ header, version: 6 });
+      call.respond({ header, version: 6 });
     });
     member.onUnary(configService.list, (request, call) => {
       seen.push(request.keysOnly);
-      call.answer({ header });
+      call.respond({ header });
     });
     await client.config.put('prod/a', 'x', { ifVersion: untyped<number>('5') });
     await client.config.put('prod/a', 'x', { ifVersion: untyped<number>({ low: 5, high: 0, unsigned: false }) });
@@ -212,7 +212,7 @@ describe('numbers, strings and names', () => {
 
 describe('client-side options', () => {
   test('a timeout may be a numeric string, and a non-numeric one is rejected instead of crashing the process', async () => {
-    member.onUnary(configService.get, (_request, call) => call.refuse('CONFIG_NOT_FOUND'));
+    member.onUnary(configService.get, (_request, call) => call.reject('CONFIG_NOT_FOUND'));
     const timeouts = [untyped<number>('4000'), Number.POSITIVE_INFINITY, 4_000.5];
     for (const timeoutMs of timeouts) expect(await client.config.get('prod/a', { timeoutMs })).toBeUndefined();
     for (const timeoutMs of [untyped<number>('4s'), Number.NaN, untyped<number>('')])

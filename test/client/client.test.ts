@@ -29,7 +29,7 @@ describe('a client', () => {
     for (const [position, member] of cluster.members.entries())
       member.onUnary(configService.get, (_request, call) => {
         asked.push(position);
-        call.refuse('CONFIG_NOT_FOUND');
+        call.reject('CONFIG_NOT_FOUND');
       });
     for (const random of [0, 0.49, 0.5, 0.99]) await cluster.client({ random: () => random }).config.get('prod/a');
     expect(asked).toEqual([0, 0, 1, 1]);
@@ -40,11 +40,11 @@ describe('a client', () => {
       member.onStream(configService.watch, (request, stream) => {
         if (request.afterRevision === undefined) stream.send({ header: { revision: 5 }, snapshot: { documents: [] } });
       });
-      member.onUnary(registryService.register, (_request, call) => call.answer({ lease: 'aa', ttlMs: 30 }));
-      member.onUnary(registryService.deregister, (_request, call) => call.answer({}));
+      member.onUnary(registryService.register, (_request, call) => call.respond({ lease: 'aa', ttlMs: 30 }));
+      member.onUnary(registryService.deregister, (_request, call) => call.respond({}));
       member.onKeepAlive(({ lease }, stream) => stream.write({ lease, ttlMs: 30 }));
       member.onUnary(configService.put, () => {});
-      member.onUnary(configService.delete, (_request, call) => call.refuse('MEMBER_STARTING'));
+      member.onUnary(configService.delete, (_request, call) => call.reject('MEMBER_STARTING'));
     }
     const count = (kind: RegExp) => process.getActiveResourcesInfo().filter((name) => kind.test(name)).length;
     await until('the sockets of former tests are gone', () => count(/TCPSocket/) === 0);
@@ -70,7 +70,7 @@ describe('a client', () => {
 
   test('requests the status of a specific member without retrying', async () => {
     cluster.member(1).onUnary(clusterService.status, (_request, call) =>
-      call.answer({
+      call.respond({
         header: { clusterId: 7, memberId: 8, term: 9, revision: 10 },
         name: 'n2',
         role: 'LEADER',
@@ -100,13 +100,13 @@ describe('a client', () => {
   test('lists members, transfers leadership and compacts', async () => {
     const member = cluster.member(0);
     const n1 = { id: 1, name: 'n1', clientAddress: 'a:1', peerAddress: 'a:2' };
-    member.onUnary(clusterService.listMembers, (_request, call) => call.answer({ members: [n1], leaderId: 1 }));
+    member.onUnary(clusterService.listMembers, (_request, call) => call.respond({ members: [n1], leaderId: 1 }));
     member.onUnary(clusterService.transferLeadership, (request, call) =>
-      call.answer({ leaderId: 2, leaderName: request.to }),
+      call.respond({ leaderId: 2, leaderName: request.to }),
     );
     member.onUnary(clusterService.compact, (request, call) => {
       expect(request.requestId).not.toBe('');
-      call.answer({ compactedRevision: request.revision });
+      call.respond({ compactedRevision: request.revision });
     });
     const quorate = cluster.client();
     expect(await quorate.cluster.members()).toEqual({ members: [{ ...n1, learner: false }], leaderId: 1 });
@@ -120,12 +120,12 @@ describe('a client', () => {
     const { address } = member;
     const members = [{ id: 1, name: 'n1', clientAddress: address, peerAddress: 'a:1' }, unstarted];
     member.onUnary(clusterService.listMembers, (_request, call) =>
-      call.answer({ header: { membersHash: 5 }, members }),
+      call.respond({ header: { membersHash: 5 }, members }),
     );
     const removed: number[] = [];
     member.onUnary(clusterService.removeMember, ({ id }, call) => {
       removed.push(id);
-      call.answer({ header: { membersHash: 5 } });
+      call.respond({ header: { membersHash: 5 } });
     });
     const quorate = cluster.client();
     await quorate.cluster.removeMember('abc');
@@ -143,10 +143,10 @@ describe('a client', () => {
       stream.send({ chunk: Buffer.from('c'), sha256: 'hash' });
       stream.end();
     });
-    const image = cluster.client().cluster.snapshot();
-    expect(await image.next()).toMatchObject({ done: false, value: Buffer.from('ab') });
-    expect(await image.next()).toMatchObject({ done: false, value: Buffer.from('c') });
-    expect(await image.next()).toEqual({ done: true, value: 'hash' });
+    const backup = cluster.client().cluster.snapshot();
+    expect(await backup.next()).toMatchObject({ done: false, value: Buffer.from('ab') });
+    expect(await backup.next()).toMatchObject({ done: false, value: Buffer.from('c') });
+    expect(await backup.next()).toEqual({ done: true, value: 'hash' });
 
     member.onStream(clusterService.snapshot, (_request, stream) => {
       stream.send({ chunk: Buffer.from('ab') });
@@ -155,7 +155,7 @@ describe('a client', () => {
     const early = cluster.client().cluster.snapshot();
     await early.next();
     await expect(early.next()).rejects.toMatchObject({ reason: 'UNREACHABLE' });
-    member.onStream(clusterService.snapshot, (_request, stream) => stream.refuse('MEMBER_STARTING'));
+    member.onStream(clusterService.snapshot, (_request, stream) => stream.reject('MEMBER_STARTING'));
     await expect(cluster.client().cluster.snapshot().next()).rejects.toMatchObject({ reason: 'MEMBER_STARTING' });
   });
 
@@ -164,7 +164,7 @@ describe('a client', () => {
     const summary = { name: 'compute', instances: 3, up: 2 };
     member.onUnary(registryService.listServices, (request, call) => {
       expect(request.namespace).toBe('prod');
-      call.answer({ services: [summary] });
+      call.respond({ services: [summary] });
     });
     member.onUnary(registryService.listInstances, (request, call) => {
       expect(request).toMatchObject({
@@ -172,7 +172,7 @@ describe('a client', () => {
         service: 'compute',
         selector: { statuses: [1, 2], zones: ['z1'], metadata: { a: 'b' } },
       });
-      call.answer({ instances: [{ id: 'c1', status: 2, metadata: { a: 'b' }, lease: 'ff' }] });
+      call.respond({ instances: [{ id: 'c1', status: 2, metadata: { a: 'b' }, lease: 'ff' }] });
     });
     const { registry } = cluster.client();
     expect(await registry.listServices('prod')).toEqual([summary]);

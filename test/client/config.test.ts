@@ -38,7 +38,7 @@ describe('config calls', () => {
   test('get returns the document with its text and JSON', async () => {
     member.onUnary(configService.get, (request, call) => {
       expect(request).toMatchObject({ namespace: 'prod', key: 'db/url', version: 4, read: null });
-      call.answer({ header, document });
+      call.respond({ header, document });
     });
     const found = await config.get('prod/db/url', { version: 4 });
     expect(found).toMatchObject({ ...document, deleted: false });
@@ -55,7 +55,7 @@ describe('config calls', () => {
   ] as const)('releases.%s sends the move %s', async (method, move) => {
     member.onUnary(releaseService.move, (request, call) => {
       expect(request).toMatchObject({ namespace: 'prod', id: 7, move: moveNumbers[move], ifStep: 2 });
-      call.answer({ header, release: { namespace: 'prod', id: 7 } });
+      call.respond({ header, release: { namespace: 'prod', id: 7 } });
     });
     expect(await config.releases[method]({ namespace: 'prod', id: 7 }, { ifStep: 2 })).toMatchObject({ id: 7 });
   });
@@ -67,7 +67,7 @@ describe('config calls', () => {
   ])('release accepts the options %j', async (options) => {
     member.onUnary(releaseService.begin, (request, call) => {
       expect(request.rollout).toMatchObject({ byHand: true, acceptRefusals: 2 });
-      call.answer({ header, release: { namespace: 'prod', id: 7 } });
+      call.respond({ header, release: { namespace: 'prod', id: 7 } });
     });
     expect(await config.release('prod/db/url', 'x', options)).toMatchObject({ id: 7 });
   });
@@ -75,7 +75,7 @@ describe('config calls', () => {
   test.each(['redact', 'forget'] as const)('%s erases one version', async (method) => {
     member.onUnary(configService.forget, (request, call) => {
       expect(request).toMatchObject({ namespace: 'prod', key: 'db/url', version: 3 });
-      call.answer({ header });
+      call.respond({ header });
     });
     expect(await config[method]('prod/db/url', 3)).toMatchObject({ revision: 12 });
   });
@@ -87,7 +87,7 @@ describe('config calls', () => {
   ])('get with %j sends the consumer name %s', async (options, name) => {
     member.onUnary(configService.get, (request, call) => {
       expect(request.consumer?.name).toBe(name);
-      call.answer({ header, document });
+      call.respond({ header, document });
     });
     expect(await cluster.client({ consumer: { name: 'canary' } }).config.get('prod/db/url', options)).toBeDefined();
   });
@@ -95,7 +95,7 @@ describe('config calls', () => {
   test('get sends the read options', async () => {
     member.onUnary(configService.get, (request, call) => {
       expect(request.read).toMatchObject({ consistency: 1, minRevision: 9 });
-      call.answer({ header, document: { namespace: 'prod', key: 'empty' } });
+      call.respond({ header, document: { namespace: 'prod', key: 'empty' } });
     });
     const found = await config.get(
       { namespace: 'prod', key: 'empty' },
@@ -107,7 +107,7 @@ describe('config calls', () => {
 
   test('get returns undefined for a missing document or version, and rejects on other errors', async () => {
     member.onUnary(configService.get, (request, call) =>
-      call.refuse(request.version > 0 ? 'VERSION_NOT_FOUND' : request.key === 'a' ? 'CONFIG_NOT_FOUND' : 'INVALID_KEY'),
+      call.reject(request.version > 0 ? 'VERSION_NOT_FOUND' : request.key === 'a' ? 'CONFIG_NOT_FOUND' : 'INVALID_KEY'),
     );
     expect(await config.get('prod/a')).toBeUndefined();
     expect(await config.get('prod/a', { version: 3 })).toBeUndefined();
@@ -123,7 +123,7 @@ describe('config calls', () => {
     member.onUnary(configService.put, (request, call) => {
       expect(request).toMatchObject({ contentType: 'application/json', author: 'me' });
       expect(request.value.toString()).toBe('{"a":[1,2]}');
-      call.answer({ header, version: 1 });
+      call.respond({ header, version: 1 });
     });
     expect(await config.putJson('prod/a', { a: [1, 2] }, { author: 'me' })).toEqual({ version: 1, revision: 12 });
     await expect(config.putJson('prod/a', undefined)).rejects.toMatchObject({ reason: 'INVALID_FIELD' });
@@ -132,11 +132,11 @@ describe('config calls', () => {
   test('delete and rollback send their condition', async () => {
     member.onUnary(configService.delete, (request, call) => {
       expect(request).toMatchObject({ key: 'a', ifVersion: 0, comment: 'c' });
-      call.answer({ header, version: 2 });
+      call.respond({ header, version: 2 });
     });
     member.onUnary(configService.rollback, (request, call) => {
       expect(request).toMatchObject({ key: 'a', toVersion: 1, ifVersion: 2 });
-      call.answer({ header, version: 3 });
+      call.respond({ header, version: 3 });
     });
     expect(await config.delete('prod/a', { ifVersion: 0, comment: 'c' })).toEqual({ version: 2, revision: 12 });
     expect(await config.rollback('prod/a', 1, { ifVersion: 2 })).toEqual({ version: 3, revision: 12 });
@@ -146,7 +146,7 @@ describe('config calls', () => {
     const seen: PublishRequest[] = [];
     member.onUnary(configService.publish, (request, call) => {
       seen.push(request);
-      call.answer({ header, versions: [4, 1] });
+      call.respond({ header, versions: [4, 1] });
     });
     const answer = await config.publish(
       [
@@ -172,7 +172,7 @@ describe('config calls', () => {
     member.onUnary(configService.list, (request, call) => {
       seen.push(request);
       const page = request.pageToken === '' ? 0 : Number(request.pageToken);
-      call.answer({
+      call.respond({
         header,
         documents: [{ ...document, key: `k${page}` }],
         nextPageToken: page < 2 ? String(page + 1) : '',
@@ -192,7 +192,7 @@ describe('config calls', () => {
   test('history returns versions', async () => {
     member.onUnary(configService.history, (request, call) => {
       expect(request).toMatchObject({ limit: 2, beforeVersion: 9, withoutValues: true });
-      call.answer({ header, versions: [{ ...document, version: 8, deleted: true }, document] });
+      call.respond({ header, versions: [{ ...document, version: 8, deleted: true }, document] });
     });
     const versions = await config.history('prod/a', { limit: 2, beforeVersion: 9, withoutValues: true });
     expect(versions.map(({ version, deleted }) => [version, deleted])).toEqual([

@@ -27,13 +27,13 @@ function checksum(...instances: readonly { id: string; revision: number }[]): nu
 let cluster: FakeCluster;
 let requests: WatchRegistryRequest[];
 let streams: FakeStream<WatchRegistryResponseIn>[];
-let complaints: string[];
+let errors: string[];
 
 beforeEach(async () => {
   cluster = await FakeCluster.start(1);
   requests = [];
   streams = [];
-  complaints = [];
+  errors = [];
   cluster.member(0).onStream(registryService.watch, (request: WatchRegistryRequest, stream) => {
     requests.push(request);
     streams.push(stream);
@@ -46,7 +46,7 @@ const snapshot = (revision: number, instances: readonly ReturnType<typeof instan
   send({ header: { revision }, snapshot: { instances: [...instances] }, checksum: sum });
 
 function events(afterRevision?: number) {
-  const log: Log = { ...silentLog, error: (_fields, message) => complaints.push(message) };
+  const log: Log = { ...silentLog, error: (_fields, message) => errors.push(message) };
   const watch = cluster.client({ log }).registry.watch({ namespace: 'prod', progress: true, afterRevision });
   return async (): Promise<RegistryEvent | undefined> => (await watch.next()).value;
 }
@@ -63,7 +63,7 @@ test('a watch with matching checksums is not restarted', async () => {
   send({ header: { revision: 9 }, progress: {}, checksum: checksum(c) });
   send({ header: { revision: 10 }, changes: { removed: [ref('a')] }, checksum: 0 });
   for (const revision of [6, 7, 9, 10]) expect(await next()).toMatchObject({ revision });
-  expect([requests.length, complaints]).toEqual([1, []]);
+  expect([requests.length, errors]).toEqual([1, []]);
 });
 
 test.each<[string, (missed: number) => WatchRegistryResponseIn]>([
@@ -82,7 +82,7 @@ test.each<[string, (missed: number) => WatchRegistryResponseIn]>([
   snapshot(8, [a, b, c], checksum(a, b, c));
   expect(await next()).toMatchObject({ kind: 'snapshot', revision: 8, resync: true });
   expect(requests).toHaveLength(2);
-  expect(complaints).toEqual(['a watch has diverged from the store; restarting it with a snapshot']);
+  expect(errors).toEqual(['a watch has diverged from the store; restarting it with a snapshot']);
 });
 
 test('a snapshot with a wrong checksum is logged and still delivered', async () => {
@@ -93,7 +93,7 @@ test('a snapshot with a wrong checksum is logged and still delivered', async () 
   expect(await first).toMatchObject({ kind: 'snapshot', revision: 5 });
   send({ header: { revision: 6 }, changes: { updated: [instance('b', 6)] }, checksum: 2 });
   expect(await next()).toMatchObject({ kind: 'changes', revision: 6 });
-  expect([requests.length, complaints]).toEqual([1, ['a watch snapshot does not match its checksum']]);
+  expect([requests.length, errors]).toEqual([1, ['a watch snapshot does not match its checksum']]);
 });
 
 test('a watch resumed by its caller skips the checksum comparison', async () => {
@@ -102,7 +102,7 @@ test('a watch resumed by its caller skips the checksum comparison', async () => 
   await until('the watch has started', () => streams.length === 1);
   send({ header: { revision: 6 }, changes: { updated: [instance('b', 6)] }, checksum: 12 });
   expect(await first).toMatchObject({ kind: 'changes', revision: 6 });
-  expect(complaints).toEqual([]);
+  expect(errors).toEqual([]);
 });
 
 test('a view counts its resyncs after a checksum mismatch', async () => {

@@ -24,8 +24,8 @@ import type { Method } from '../../src/wire/proto/schema.js';
 
 /** A unary call received by a fake member. */
 export interface FakeCall<Res extends object> {
-  answer(response: Res): void;
-  refuse(reason: Reason | string, code?: Code, metadata?: Record<string, string>): void;
+  respond(response: Res): void;
+  reject(reason: Reason | string, code?: Code, metadata?: Record<string, string>): void;
   /** Fails like a transport error, with a status code but no error details. */
   fail(code: number, text: string): void;
   readonly cancelled: boolean;
@@ -39,7 +39,7 @@ export interface FakeStream<Res extends object> {
   /** False while the client applies backpressure. */
   readonly ready: boolean;
   end(): void;
-  refuse(reason: Reason | string): void;
+  reject(reason: Reason | string): void;
   /** Aborts the stream as a lost connection would. */
   cut(): void;
   readonly cancelled: boolean;
@@ -49,8 +49,8 @@ export type FakeKeepAlive = ServerDuplexStream<KeepAliveRequest, KeepAliveRespon
 
 /** The response side of a bulk write stream. */
 export interface FakeBulk {
-  answer(response: BulkWriteResponseIn): void;
-  refuse(reason: Reason): void;
+  respond(response: BulkWriteResponseIn): void;
+  reject(reason: Reason): void;
   cut(): void;
 }
 
@@ -100,8 +100,8 @@ export class FakeMember {
         (call: ServerUnaryCall<Req, Res>, done: sendUnaryData<Res>) => {
           const current = this.handlers.get(method.path) as typeof handler;
           current(call.request, {
-            answer: (response) => done(null, response),
-            refuse: (reason, code, metadata) => done(refusal(reason, code, metadata)),
+            respond: (response) => done(null, response),
+            reject: (reason, code, metadata) => done(errorStatus(reason, code, metadata)),
             fail: (code, details) => done({ code, details }),
             get cancelled() {
               return call.cancelled;
@@ -132,7 +132,7 @@ export class FakeMember {
               return !call.writableNeedDrain;
             },
             end: () => call.end(),
-            refuse: (reason) => call.emit('error', refusal(reason)),
+            reject: (reason) => call.emit('error', errorStatus(reason)),
             cut: () => call.emit('error', { code: 14, details: 'cut' }),
             get cancelled() {
               return call.cancelled;
@@ -181,8 +181,8 @@ export class FakeMember {
             stream.emit('error', error);
           };
           const fake: FakeBulk = {
-            answer: (response) => void stream.write(response),
-            refuse: (reason) => fail(refusal(reason)),
+            respond: (response) => void stream.write(response),
+            reject: (reason) => fail(errorStatus(reason)),
             cut: () => fail({ code: 14, details: 'cut' }),
           };
           stream.on('data', (request: BulkWriteRequest) => {
@@ -206,7 +206,11 @@ export class FakeMember {
   }
 }
 
-function refusal(reason: string, code = reasons[reason as Reason] as number, metadata: Record<string, string> = {}) {
+function errorStatus(
+  reason: string,
+  code = reasons[reason as Reason] as number,
+  metadata: Record<string, string> = {},
+) {
   const info = ErrorInfo.encode({ reason, domain: 'quorate', metadata });
   const rich = [{ type_url: 'type.googleapis.com/google.rpc.ErrorInfo', value: info }];
   const ms = Number(metadata.retryAfterMs ?? 0);

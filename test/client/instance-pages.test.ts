@@ -13,13 +13,13 @@ const page = (ids: readonly string[], next?: string, paged = true): InstancePage
 const idsOf = (instances: readonly Instance[]) => instances.map(({ id }) => id);
 
 /** A fake member that returns the given responses in order and records the requested page tokens. */
-function member(...answers: (InstancePage | QuorateError)[]) {
+function member(...responses: (InstancePage | QuorateError)[]) {
   const tokens: string[] = [];
   const ask = async ({ pageToken }: { pageToken: string }): Promise<InstancePage> => {
     tokens.push(pageToken);
-    const answer = answers.shift();
-    if (!answer || answer instanceof QuorateError) throw answer;
-    return answer;
+    const response = responses.shift();
+    if (!response || response instanceof QuorateError) throw response;
+    return response;
   };
   return { ask, tokens };
 }

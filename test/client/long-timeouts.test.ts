@@ -31,7 +31,7 @@ describe.each([hours720, Number.MAX_SAFE_INTEGER, Number.MAX_VALUE, Infinity])('
   test('lets a request wait, whether set on the request or on the client', async () => {
     const replies: (() => void)[] = [];
     cluster.member(0).onUnary(configService.put, (_request, call) => {
-      replies.push(() => call.answer({ header, version: 1 }));
+      replies.push(() => call.respond({ header, version: 1 }));
     });
     const puts = [
       client.config.put('prod/a', '1', { timeoutMs }),

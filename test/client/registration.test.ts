@@ -28,17 +28,17 @@ describe('a registration', () => {
       member.onUnary(registryService.register, (request, call) => {
         granted.push(request);
         if (request.lease !== '' && !leases.has(request.lease)) {
-          call.refuse('LEASE_NOT_FOUND');
+          call.reject('LEASE_NOT_FOUND');
           return;
         }
         const lease = request.lease || (0xa0 + granted.length).toString(16);
         leases.set(lease, performance.now() + request.ttlMs);
-        call.answer({ header: { revision: granted.length }, lease, ttlMs: request.ttlMs || ttlMs });
+        call.respond({ header: { revision: granted.length }, lease, ttlMs: request.ttlMs || ttlMs });
       });
       member.onUnary(registryService.deregister, (request, call) => {
         deregistered.push(request);
         leases.delete(request.lease);
-        call.answer({ header: { revision: 99 } });
+        call.respond({ header: { revision: 99 } });
       });
       renewOn(position);
     }
@@ -124,8 +124,8 @@ describe('a registration', () => {
     let refusals = 0;
     cluster.member(0).onUnary(registryService.register, (_request, call) => {
       refusals++;
-      if (refusals < 3) call.refuse('INVALID_FIELD');
-      else call.answer({ lease: 'bb', ttlMs });
+      if (refusals < 3) call.reject('INVALID_FIELD');
+      else call.respond({ lease: 'bb', ttlMs });
     });
     leases.clear();
     leases.set('bb', Number.POSITIVE_INFINITY);
@@ -159,7 +159,7 @@ describe('a registration', () => {
       registry.register(instance, { ttlMs }),
       registry.register({ ...instance, id: 'c2' }, { ttlMs }),
     ]);
-    cluster.member(0).onUnary(registryService.deregister, (_request, call) => call.refuse('LEASE_MISMATCH'));
+    cluster.member(0).onUnary(registryService.deregister, (_request, call) => call.reject('LEASE_MISMATCH'));
     await replaced.close();
     for (const member of cluster.members) member.kill();
     await cutOff.close({ timeoutMs: 50 });
@@ -187,7 +187,7 @@ describe('a registration', () => {
       member.onUnary(registryService.setStatus, (request, call) => {
         statuses.push(request.status);
         expect(request).toMatchObject({ lease: registration.lease, operatorName: '' });
-        call.answer({});
+        call.respond({});
       });
     const { registry } = cluster.client();
     const registration = await registry.register(instance, { ttlMs });
@@ -236,8 +236,8 @@ describe('a registration', () => {
     const registrations = await Promise.all(calls.map(() => registry.register(instance, { ttlMs: 60_000 })));
     for (const member of cluster.members)
       for (const method of [registryService.register, registryService.setStatus, registryService.drain])
-        member.onUnary(method, (_request: object, call: { refuse(reason: Reason): void }) =>
-          call.refuse('LEASE_MISMATCH'),
+        member.onUnary(method, (_request: object, call: { reject(reason: Reason): void }) =>
+          call.reject('LEASE_MISMATCH'),
         );
     for (const [i, registration] of registrations.entries()) {
       await expect(calls[i]?.(registration)).rejects.toMatchObject({ reason: 'LEASE_MISMATCH' });
@@ -261,7 +261,7 @@ describe('a registration', () => {
     let answer: (() => void) | undefined;
     cluster.member(0).onUnary(registryService.register, (request, call) => {
       sent.push(request);
-      answer = () => call.answer({ lease: 'dd', ttlMs });
+      answer = () => call.respond({ lease: 'dd', ttlMs });
       if (sent.length > 1) answer();
     });
     leases.clear();
@@ -287,13 +287,13 @@ describe('a registration', () => {
           if (answerLater && request.lease === '') {
             later = () => {
               leases.set(lease, performance.now() + request.ttlMs);
-              call.answer({ lease, ttlMs });
+              call.respond({ lease, ttlMs });
             };
-          } else if (request.instance?.zone === 'wrong') call.refuse('INVALID_FIELD');
-          else if (request.lease !== '' && !leases.has(request.lease)) call.refuse('LEASE_NOT_FOUND');
+          } else if (request.instance?.zone === 'wrong') call.reject('INVALID_FIELD');
+          else if (request.lease !== '' && !leases.has(request.lease)) call.reject('LEASE_NOT_FOUND');
           else {
             leases.set(lease, performance.now() + request.ttlMs);
-            call.answer({ lease, ttlMs: request.ttlMs || ttlMs });
+            call.respond({ lease, ttlMs: request.ttlMs || ttlMs });
           }
         });
     });
@@ -331,7 +331,7 @@ describe('a registration', () => {
     const registration = await registry.register(instance, { ttlMs });
     let answer: (() => void) | undefined;
     cluster.member(0).onUnary(registryService.register, (_request, call) => {
-      answer = () => call.answer({ lease: 'cc', ttlMs });
+      answer = () => call.respond({ lease: 'cc', ttlMs });
     });
     leases.clear();
     await until('re-registration has started', () => answer);

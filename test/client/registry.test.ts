@@ -22,8 +22,8 @@ describe('putService', () => {
     for (const member of cluster.members)
       member.onUnary<PutServiceRequest, PutServiceResponseIn>(registryService.putService, (request, call) => {
         asked.push(request);
-        if (request.ifVersion === 7) call.refuse('VERSION_MISMATCH');
-        else call.answer({ header: { revision: 12 }, version: 3 });
+        if (request.ifVersion === 7) call.reject('VERSION_MISMATCH');
+        else call.respond({ header: { revision: 12 }, version: 3 });
       });
   });
 
@@ -62,7 +62,7 @@ describe('putService', () => {
     const { registry } = cluster.client();
     cluster.member(0).onUnary<PutServiceRequest, PutServiceResponseIn>(registryService.putService, (request, call) => {
       asked.push(request);
-      call.refuse('NO_QUORUM');
+      call.reject('NO_QUORUM');
     });
     await registry.putService('prod', 'a', {});
     await registry.putService('prod', 'b', {});
@@ -93,7 +93,7 @@ describe('getService', () => {
     for (const member of cluster.members)
       member.onUnary<GetServiceRequest, GetServiceResponseIn>(registryService.getService, (request, call) => {
         asked.push(request);
-        call.answer(answer);
+        call.respond(answer);
       });
   });
 

@@ -22,7 +22,7 @@ describe('a unary call', () => {
   beforeEach(async () => {
     cluster = await FakeCluster.start(3);
     puts = cluster.members.map(() => []);
-    for (const position of puts.keys()) onPut(position, (call) => call.answer(published));
+    for (const position of puts.keys()) onPut(position, (call) => call.respond(published));
   });
   afterEach(() => cluster.stop());
 
@@ -57,9 +57,9 @@ describe('a unary call', () => {
     const knows = (addresses: string[]): void =>
       first.onUnary(clusterService.listMembers, (_, call) => {
         asked++;
-        call.answer({ header: { membersHash }, members: addresses.map((clientAddress) => ({ clientAddress })) });
+        call.respond({ header: { membersHash }, members: addresses.map((clientAddress) => ({ clientAddress })) });
       });
-    onPut(0, (call) => call.answer({ ...published, header: { membersHash } }));
+    onPut(0, (call) => call.respond({ ...published, header: { membersHash } }));
     knows([first.address]);
     const { config } = cluster.client({ endpoints: first.address }, { membersMs: 0 });
     const putUntil = (what: string, reached: () => boolean): Promise<true> =>
@@ -76,7 +76,7 @@ describe('a unary call', () => {
   });
 
   test('fails over to the next member immediately, with the same request ID', async () => {
-    onPut(0, (call) => call.refuse('MEMBER_STOPPING'));
+    onPut(0, (call) => call.reject('MEMBER_STOPPING'));
     onPut(1, (call) => call.fail(status.UNAVAILABLE, 'gone'));
     expect(await cluster.client({}, { backoffStartMs: 60_000 }).config.put(name, 'x')).toMatchObject({ version: 3 });
     expect(asked()).toEqual([1, 1, 1]);
@@ -85,7 +85,7 @@ describe('a unary call', () => {
   });
 
   test('does not start with a member that recently failed', async () => {
-    onPut(0, (call) => call.refuse('MEMBER_STOPPING'));
+    onPut(0, (call) => call.reject('MEMBER_STOPPING'));
     const { config } = cluster.client();
     await config.put(name, 'x');
     await config.put(name, 'y');
@@ -110,14 +110,14 @@ describe('a unary call', () => {
   });
 
   test('resolves OUTCOME_UNKNOWN by retrying on another member', async () => {
-    onPut(0, (call) => call.refuse('OUTCOME_UNKNOWN'));
+    onPut(0, (call) => call.reject('OUTCOME_UNKNOWN'));
     expect(await cluster.client().config.put(name, 'x')).toMatchObject({ version: 3 });
     expect(new Set(requestIds()).size).toBe(1);
     expect(asked()).toEqual([1, 1, 0]);
   });
 
   test('fails over on UNAVAILABLE with an unknown reason', async () => {
-    onPut(0, (call) => call.refuse('MEMBER_RESTING', Code.UNAVAILABLE));
+    onPut(0, (call) => call.reject('MEMBER_RESTING', Code.UNAVAILABLE));
     expect(await cluster.client().config.put(name, 'x')).toMatchObject({ version: 3 });
     expect(asked()).toEqual([1, 1, 0]);
   });
@@ -130,14 +130,14 @@ describe('a unary call', () => {
 
   test('is retried in rounds until a member can serve it', async () => {
     cluster.member(0).kill();
-    onPut(1, (call) => call.refuse('MEMBER_STARTING'));
-    onPut(2, (call, nth) => (nth < 4 ? call.refuse('NO_QUORUM') : call.answer(published)));
+    onPut(1, (call) => call.reject('MEMBER_STARTING'));
+    onPut(2, (call, nth) => (nth < 4 ? call.reject('NO_QUORUM') : call.respond(published)));
     expect(await cluster.client().config.put(name, 'x')).toMatchObject({ version: 3 });
     expect(new Set(requestIds()).size).toBe(1);
   });
 
   test('backs off before retrying an overloaded member', async () => {
-    onPut(0, (call, nth) => (nth === 1 ? call.refuse('OVERLOADED') : call.answer(published)));
+    onPut(0, (call, nth) => (nth === 1 ? call.reject('OVERLOADED') : call.respond(published)));
     expect(await cluster.client().config.put(name, 'x')).toMatchObject({ version: 3 });
     expect(asked()).toEqual([2, 0, 0]);
   });
@@ -146,8 +146,8 @@ describe('a unary call', () => {
     const times: number[] = [];
     onPut(0, (call, nth) => {
       times.push(performance.now());
-      if (nth === 1) call.refuse('OVERLOADED', undefined, { retryAfterMs: '200' });
-      else call.answer(published);
+      if (nth === 1) call.reject('OVERLOADED', undefined, { retryAfterMs: '200' });
+      else call.respond(published);
     });
     // The first random value selects the first endpoint. Later values give the maximum jitter.
     const randoms = [0];
@@ -158,7 +158,7 @@ describe('a unary call', () => {
   });
 
   test('fails immediately if the retry delay exceeds its deadline', async () => {
-    onPut(0, (call) => call.refuse('OVERLOADED', undefined, { retryAfterMs: '5000' }));
+    onPut(0, (call) => call.reject('OVERLOADED', undefined, { retryAfterMs: '5000' }));
     const error = await failed(cluster.client({ timeoutMs: 4_000 }).config.put(name, 'x'));
     expect(error).toMatchObject({ reason: 'OVERLOADED', metadata: { retryAfterMs: '5000' } });
     expect(asked()).toEqual([1, 0, 0]);
@@ -192,7 +192,7 @@ describe('a unary call', () => {
     const large = config.put(name, Buffer.alloc(1 << 20), { timeoutMs: 90_000 });
     await until('the first member has it', () => hung.length === 1);
     await config.put(name, 'small');
-    hung[0]?.answer({ header: { revision: 9 }, version: 8 });
+    hung[0]?.respond({ header: { revision: 9 }, version: 8 });
     expect(await large).toMatchObject({ version: 8 });
   });
 
@@ -201,7 +201,7 @@ describe('a unary call', () => {
     onPut(0, (call) => {
       hung = call;
     });
-    onPut(1, () => hung?.answer({ header: { revision: 9 }, version: 8 }));
+    onPut(1, () => hung?.respond({ header: { revision: 9 }, version: 8 }));
     expect(await cluster.client({}, { hedgeAfterMs: 150 }).config.put(name, 'x')).toEqual({ version: 8, revision: 9 });
     expect(asked()).toEqual([1, 1, 0]);
   });
@@ -217,7 +217,7 @@ describe('a unary call', () => {
     let timeLeftMs = 0;
     onPut(0, (call) => {
       timeLeftMs = call.timeLeftMs;
-      call.answer(published);
+      call.respond(published);
     });
     await cluster.client({ timeoutMs: 4_000 }).config.put(name, 'x');
     expect(timeLeftMs).toBeGreaterThan(3_000);
@@ -225,9 +225,9 @@ describe('a unary call', () => {
   });
 
   test('fails with NO_QUORUM if any member reported it, even if others did not respond', async () => {
-    onPut(0, (call, nth) => call.refuse(nth === 1 ? 'NO_QUORUM' : 'MEMBER_STARTING'));
+    onPut(0, (call, nth) => call.reject(nth === 1 ? 'NO_QUORUM' : 'MEMBER_STARTING'));
     onPut(1, () => {});
-    onPut(2, (call) => call.refuse('MEMBER_STARTING'));
+    onPut(2, (call) => call.reject('MEMBER_STARTING'));
     expect(
       await failed(cluster.client({}, { hedgeAfterMs: 40 }).config.put(name, 'x', { timeoutMs: 2_000 })),
     ).toMatchObject({
@@ -252,7 +252,7 @@ describe('a unary call', () => {
   });
 
   test('is not retried after a definitive error, and reports its reason, code, message and metadata', async () => {
-    onPut(0, (call) => call.refuse('VERSION_MISMATCH', undefined, { version: '5' }));
+    onPut(0, (call) => call.reject('VERSION_MISMATCH', undefined, { version: '5' }));
     const error = await failed(cluster.client().config.put(name, 'x', { ifVersion: 4 }));
     expect(error).toMatchObject({
       reason: 'VERSION_MISMATCH',
@@ -265,7 +265,7 @@ describe('a unary call', () => {
   });
 
   test('reports an unknown reason as UNKNOWN with the original reason and code', async () => {
-    onPut(0, (call) => call.refuse('QUOTA_EXCEEDED', Code.PERMISSION_DENIED));
+    onPut(0, (call) => call.reject('QUOTA_EXCEEDED', Code.PERMISSION_DENIED));
     expect(await failed(cluster.client().config.put(name, 'x'))).toMatchObject({
       reason: 'UNKNOWN',
       metadata: { reason: 'QUOTA_EXCEEDED', code: 'PERMISSION_DENIED' },
@@ -303,7 +303,7 @@ describe('a unary call', () => {
     expect(await first).toMatchObject({ reason: 'CANCELLED', code: Code.CANCELLED });
     await until('the member hears of it', () => hung?.cancelled);
 
-    for (const position of puts.keys()) onPut(position, (call) => call.refuse('MEMBER_STARTING'));
+    for (const position of puts.keys()) onPut(position, (call) => call.reject('MEMBER_STARTING'));
     const between = new AbortController();
     const second = failed(config.put(name, 'x', { signal: between.signal, timeoutMs: 120_000 }));
     await until('everyone was asked', () => asked()[2] === 1);
@@ -324,7 +324,7 @@ describe('a unary call', () => {
   test('succeeds among 200 concurrent calls whose member dies', async () => {
     onPut(0, (call, nth) => {
       if (nth === 100) cluster.member(0).kill();
-      else if (nth < 50) call.answer(published);
+      else if (nth < 50) call.respond(published);
     });
     const { config } = cluster.client();
     const calls = Array.from({ length: 200 }, (_, i) => config.put(`prod/k${i}`, 'x'));

@@ -94,7 +94,7 @@ describe('a view', () => {
 
   test('reports the reason if its watch is rejected', async () => {
     for (const member of cluster.members)
-      member.onStream(configService.watch, (_request, stream) => stream.refuse('INVALID_NAME'));
+      member.onStream(configService.watch, (_request, stream) => stream.reject('INVALID_NAME'));
     const view = cluster.client().config.view({ namespace: '-' });
     await expect(view.ready()).rejects.toMatchObject({ reason: 'INVALID_NAME' });
     expect(view.error?.reason).toBe('INVALID_NAME');

@@ -293,7 +293,7 @@ describe('a config watch', () => {
       stream.send(snapshot(5, ['a']));
       stream.end();
     });
-    onWatch(1, (stream) => stream.refuse('REVISION_IN_FUTURE'));
+    onWatch(1, (stream) => stream.reject('REVISION_IN_FUTURE'));
     onWatch(2, (stream) => stream.send(changes(6, 'b')));
     expect(await read(2, watchAll())).toEqual(['snapshot 5: a', 'changes 6: b']);
     expect(requests.map(({ afterRevision }) => afterRevision)).toEqual([undefined, 5, 5]);
@@ -316,7 +316,7 @@ describe('a config watch', () => {
     });
     const emptied = (stream: Stream, request: WatchConfigRequest) => {
       if (request.afterRevision === undefined) stream.send(snapshot(2, ['new']));
-      else stream.refuse('REVISION_IN_FUTURE');
+      else stream.reject('REVISION_IN_FUTURE');
     };
     for (const position of [1, 2]) onWatch(position, emptied);
     const client = cluster.client();
@@ -327,14 +327,14 @@ describe('a config watch', () => {
   });
 
   test('throws for an explicit future revision or an invalid request', async () => {
-    for (const position of [0, 1, 2]) onWatch(position, (stream) => stream.refuse('REVISION_IN_FUTURE'));
+    for (const position of [0, 1, 2]) onWatch(position, (stream) => stream.reject('REVISION_IN_FUTURE'));
     const { config } = cluster.client();
     await expect(read(1, config.watch({ namespace: 'prod', afterRevision: 99 }))).rejects.toMatchObject({
       reason: 'REVISION_IN_FUTURE',
     });
-    onWatch(0, (stream) => stream.refuse('INVALID_NAME'));
-    onWatch(1, (stream) => stream.refuse('INVALID_NAME'));
-    onWatch(2, (stream) => stream.refuse('INVALID_NAME'));
+    onWatch(0, (stream) => stream.reject('INVALID_NAME'));
+    onWatch(1, (stream) => stream.reject('INVALID_NAME'));
+    onWatch(2, (stream) => stream.reject('INVALID_NAME'));
     const watch = config.watch({ namespace: '-' });
     await expect(watch.next()).rejects.toMatchObject({ reason: 'INVALID_NAME' } satisfies Partial<QuorateError>);
     expect(await watch.next()).toEqual({ done: true, value: undefined });

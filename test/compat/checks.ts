@@ -5,7 +5,7 @@ import { short } from './difference.js';
 
 /** Generous, so that a busy host does not cause failures. */
 const eventuallyMs = 300_000;
-const longestReason = 400;
+const maxReasonLength = 400;
 
 export interface Count {
   passed: number;
@@ -41,12 +41,12 @@ export class Checks {
   fail(name: string, why: unknown): void {
     this.count.failed++;
     const reason = messageOf(why).replaceAll(/\s*\n\s*/g, ' ');
-    console.log(`FAIL ${this.group}: ${name}: ${reason.slice(0, longestReason)}`);
+    console.log(`FAIL ${this.group}: ${name}: ${reason.slice(0, maxReasonLength)}`);
   }
 
   /** Prints information that does not count as a pass or a failure. */
-  note(sentence: string): void {
-    console.log(`note ${this.group}: ${sentence}`);
+  note(message: string): void {
+    console.log(`note ${this.group}: ${message}`);
   }
 }
 
@@ -60,7 +60,7 @@ export async function eventually<Found>(
   probe: () => Found | undefined | false | Promise<Found | undefined | false>,
 ): Promise<Found> {
   let last: unknown;
-  const patient = async () => {
+  const safeProbe = async () => {
     try {
       return await probe();
     } catch (error) {
@@ -69,7 +69,7 @@ export async function eventually<Found>(
     }
   };
   try {
-    return await until(what, patient, eventuallyMs, 150);
+    return await until(what, safeProbe, eventuallyMs, 150);
   } catch (error) {
     throw last === undefined ? error : new Error(`${messageOf(error)} (${messageOf(last)})`, { cause: last });
   }

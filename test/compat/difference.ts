@@ -1,7 +1,7 @@
 /** Compares a response with its recording. All recorded fields must match, and new fields are allowed. */
 import { isDeepStrictEqual } from 'node:util';
 
-const mostShown = 160;
+const maxShown = 160;
 
 /** A placeholder in a recording for a value of which only the type is guaranteed. */
 interface AnyOfType {
@@ -61,5 +61,5 @@ export function typeOf(value: unknown): string {
 
 export function short(value: unknown): string {
   const text = JSON.stringify(value) ?? String(value);
-  return text.length > mostShown ? `${text.slice(0, mostShown)}…` : text;
+  return text.length > maxShown ? `${text.slice(0, maxShown)}…` : text;
 }

@@ -16,11 +16,11 @@ interface WireKey {
   readonly version: string;
   readonly lease: string;
 }
-interface RangeAnswer {
+interface RangeResponse {
   readonly header: { readonly revision: string };
   readonly kvs: readonly WireKey[];
 }
-interface WatchAnswer {
+interface WatchResponse {
   readonly events: readonly { readonly type: string; readonly kv: WireKey }[];
 }
 
@@ -49,14 +49,14 @@ export interface Dump {
 }
 
 export async function dump(raw: Raw): Promise<Dump> {
-  const all = await raw.insist<RangeAnswer>('etcdserverpb.KV/Range', everything);
-  const status = await raw.insist<{ compacted_revision: string }>('quorate.v1.ClusterService/Status');
+  const all = await raw.callWithRetry<RangeResponse>('etcdserverpb.KV/Range', everything);
+  const status = await raw.callWithRetry<{ compacted_revision: string }>('quorate.v1.ClusterService/Status');
   const revision = Number(all.header.revision);
   const compacted = Number(status.compacted_revision);
   const keys = all.kvs.map(keyOf);
   const old: Record<string, Key[]> = {};
   for (const at of [compacted + 1, Math.floor((compacted + revision) / 2)]) {
-    const { kvs } = await raw.insist<RangeAnswer>('etcdserverpb.KV/Range', { ...everything, revision: at });
+    const { kvs } = await raw.callWithRetry<RangeResponse>('etcdserverpb.KV/Range', { ...everything, revision: at });
     old[at] = kvs.map(keyOf);
   }
   return {
@@ -72,7 +72,7 @@ export async function dump(raw: Raw): Promise<Dump> {
 /** Returns the events of the revisions `from` to `to`, as reported by a watch. */
 export async function historyOf(raw: Raw, from: number, to: number): Promise<Event[]> {
   if (from > to) return [];
-  const answers = await raw.stream<WatchAnswer>(
+  const answers = await raw.stream<WatchResponse>(
     'etcdserverpb.Watch/Watch',
     { create_request: { ...everything, start_revision: from } },
     (all) => all.at(-1)?.events.some(({ kv }) => Number(kv.mod_revision) >= to) ?? false,
@@ -83,9 +83,9 @@ export async function historyOf(raw: Raw, from: number, to: number): Promise<Eve
 
 async function leasesOf(raw: Raw): Promise<Record<string, Lease>> {
   const found: Record<string, Lease> = {};
-  const { leases } = await raw.insist<{ leases: { ID: string }[] }>('etcdserverpb.Lease/LeaseLeases');
+  const { leases } = await raw.callWithRetry<{ leases: { ID: string }[] }>('etcdserverpb.Lease/LeaseLeases');
   for (const { ID } of leases) {
-    const { grantedTTL, TTL, keys } = await raw.insist<{ grantedTTL: string; TTL: string; keys: Buffer[] }>(
+    const { grantedTTL, TTL, keys } = await raw.callWithRetry<{ grantedTTL: string; TTL: string; keys: Buffer[] }>(
       'etcdserverpb.Lease/LeaseTimeToLive',
       { ID, keys: true },
     );
@@ -95,7 +95,7 @@ async function leasesOf(raw: Raw): Promise<Record<string, Lease>> {
 }
 
 async function membersOf(raw: Raw): Promise<unknown[]> {
-  const { members } = await raw.insist<{ members: { name: string }[] }>('quorate.v1.ClusterService/ListMembers');
+  const { members } = await raw.callWithRetry<{ members: { name: string }[] }>('quorate.v1.ClusterService/ListMembers');
   return members.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
@@ -103,7 +103,7 @@ async function documentsOf(raw: Raw, keys: readonly Key[]): Promise<Record<strin
   const found: Record<string, unknown> = {};
   for (const name of namesIn(keys, /^\/quorate\/history\/([^/]+\/.+)\/\d{10}$/)) {
     const [namespace, key] = splitName(name);
-    const { versions } = await raw.insist<{ versions: unknown }>('quorate.v1.ConfigService/History', {
+    const { versions } = await raw.callWithRetry<{ versions: unknown }>('quorate.v1.ConfigService/History', {
       namespace,
       key,
     });
@@ -116,11 +116,10 @@ async function servicesOf(raw: Raw, keys: readonly Key[]): Promise<Record<string
   const found: Record<string, unknown> = {};
   for (const each of namesIn(keys, /^\/quorate\/(?:registry|service|guard)\/([^/]+\/[^/]+)/)) {
     const [namespace, service] = splitName(each);
-    const { settings, statuses, healths } = await raw.insist<Record<'settings' | 'statuses' | 'healths', unknown>>(
-      'quorate.v1.RegistryService/GetService',
-      { namespace, name: service },
-    );
-    const { instances } = await raw.insist<{ instances: unknown }>('quorate.v1.RegistryService/ListInstances', {
+    const { settings, statuses, healths } = await raw.callWithRetry<
+      Record<'settings' | 'statuses' | 'healths', unknown>
+    >('quorate.v1.RegistryService/GetService', { namespace, name: service });
+    const { instances } = await raw.callWithRetry<{ instances: unknown }>('quorate.v1.RegistryService/ListInstances', {
       ...{ namespace, service },
     });
     found[each] = readable({ settings, statuses, healths, instances });

@@ -112,10 +112,10 @@ export class MixedCluster {
       async () => (child && hasEnded(child)) || (await fetch(`http://${this.address(name)}/readyz`)).ok,
     );
     if (child && hasEnded(child))
-      throw new Error(`${name} exited with code ${child.exitCode}: ${this.lastWords(name)}`);
+      throw new Error(`${name} exited with code ${child.exitCode}: ${this.lastLogLines(name)}`);
   }
 
-  lastWords(name: string): string {
+  lastLogLines(name: string): string {
     return readFileSync(this.logOf(name), 'utf8').trim().split('\n').slice(-2).join(' ').slice(-300);
   }
 

@@ -77,7 +77,7 @@ export class Raw {
   }
 
   /** Like call(), but retries transient errors. Use it only for idempotent requests. */
-  async insist<Answer extends object>(name: string, request: object = {}): Promise<Answer> {
+  async callWithRetry<Answer extends object>(name: string, request: object = {}): Promise<Answer> {
     for (let attempt = 1; ; attempt++) {
       try {
         return await this.call<Answer>(name, request);

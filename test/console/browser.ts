@@ -27,7 +27,7 @@ const offline = [
 ];
 
 /** Long enough to catch only hangs, because everything is much slower on a busy host. */
-const patienceMs = 45_000;
+const timeoutMs = 45_000;
 
 export function launchBrowser(): Promise<Browser> {
   if (executablePath === undefined) throw new Error(missingBrowser);
@@ -48,7 +48,7 @@ export class Visitor {
       viewport: { width: 1280, height: 800 },
       ...options,
     });
-    context.setDefaultTimeout(patienceMs);
+    context.setDefaultTimeout(timeoutMs);
     const visitor = new Visitor(context);
     context.on('weberror', (thrown) => visitor.faults.push(thrown.error().stack || thrown.error().message));
     context.on('request', (request) => {

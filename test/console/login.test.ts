@@ -57,12 +57,12 @@ describeInBrowser('the console with authentication enabled', (visit) => {
     const site = await foreignSite(`<a href="${view}">look</a><iframe src="${view}"></iframe>
       <form method="post" enctype="text/plain" action="${write}"><button name='{"toVersion":1,"comment":"' value='"}'>win</button></form>`);
     // Cookies are not isolated by port, so another port of the member's host is same-site.
-    const neighbour = site.replace('localhost', '127.0.0.1');
-    const page = await (await visit([...cluster.endpoints, site, neighbour])).open(`/login?next=//${site}/`);
+    const neighbor = site.replace('localhost', '127.0.0.1');
+    const page = await (await visit([...cluster.endpoints, site, neighbor])).open(`/login?next=//${site}/`);
     await logIn(page, 'root');
     await page.waitForURL(`${ours}/`);
 
-    for (const host of [neighbour, site]) {
+    for (const host of [neighbor, site]) {
       const [framed] = await Promise.all([page.waitForResponse(view), page.goto(`http://${host}/`)]);
       expect(framed.status()).toBe(403);
       for (const method of ['GET', 'DELETE']) {

@@ -1,6 +1,6 @@
 /** Runs the image of deploy/Containerfile on three hosts, with the commands of docs/operations/deploy.md. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Machines } from '../support/machines.js';
+import { Hosts } from '../support/hosts.js';
 import { Desk } from './desk.js';
 import { underLoad } from './load.js';
 import { Members } from './members.js';
@@ -9,7 +9,7 @@ import { hosts, page, programs } from './site.js';
 
 const all = hosts(1, 2, 3);
 const names = ['n1', 'n2', 'n3'];
-const machines = Machines.make(all);
+const machines = Hosts.make(all);
 const desk = new Desk();
 let members: Members;
 

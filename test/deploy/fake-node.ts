@@ -5,7 +5,7 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Machines } from '../support/machines.js';
+import type { Hosts } from '../support/hosts.js';
 import { api } from './control-plane.js';
 import { namespace, type Pod, type ProbeName, runArguments } from './pod.js';
 import { podman } from './podman.js';
@@ -30,7 +30,7 @@ export class FakeNode {
   private loop: Promise<void> | undefined;
 
   constructor(
-    private readonly machines: Machines,
+    private readonly machines: Hosts,
     private readonly directory: string,
   ) {
     this.hostsFile = path.join(directory, 'hosts');

@@ -4,8 +4,8 @@
  */
 import path from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { Running } from '../support/command.js';
-import { Machines } from '../support/machines.js';
+import { RunningCommand } from '../support/command.js';
+import { Hosts } from '../support/hosts.js';
 import { missingTool } from '../support/tool.js';
 import { until } from '../support/until.js';
 import { api, ControlPlane } from './control-plane.js';
@@ -30,7 +30,7 @@ const elsewhere = '10.0.0.150';
 
 describe.skipIf(isMissing)('on Kubernetes', () => {
   const controlPlane = new ControlPlane();
-  let machines: Machines;
+  let machines: Hosts;
   let desk: Desk;
   let node: FakeNode;
 
@@ -53,7 +53,7 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
     type(`kubectl -n quorate delete pvc data-${pod} --wait=false; kubectl -n quorate delete pod ${pod}`);
 
   beforeAll(async () => {
-    machines = Machines.make([elsewhere]);
+    machines = Hosts.make([elsewhere]);
     desk = new Desk();
     node = new FakeNode(machines, desk.directory);
     machines.enter(programs);
@@ -81,7 +81,7 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
     // A private mount namespace gives only this program the pods' /etc/hosts.
     const withNames = ['unshare', '--mount', 'sh', '-c', 'mount --bind "$0" /etc/hosts && exec "$@"', node.hostsFile];
     const line = [...withNames, process.execPath, '--import=tsx', path.join(import.meta.dirname, 'pod-program.ts')];
-    const program = new Running(
+    const program = new RunningCommand(
       machines.start(elsewhere, line, { env: { ...process.env, QUORATE_CACERT: desk.file('certs/ca.crt') } }),
     );
     await until('the client is sending requests', () => program.output !== '' || program.errors !== '');

@@ -4,7 +4,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import type { Machines } from '../support/machines.js';
+import type { Hosts } from '../support/hosts.js';
 import { succeed } from './podman.js';
 
 export interface Quality {
@@ -24,7 +24,7 @@ export class Line {
   ) {}
 
   /** Routes the traffic between two hosts over a new link. Open connections survive. */
-  static async between(machines: Machines, a: string, b: string, quality: Quality): Promise<Line> {
+  static async between(machines: Hosts, a: string, b: string, quality: Quality): Promise<Line> {
     const left: End = [machines.nameOf(a), a, b];
     const right: End = [machines.nameOf(b), b, a];
     const ends = [left, right];

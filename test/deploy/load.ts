@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { QuorateClient } from '../../src/client/index.js';
-import { ViewingOnlooker } from '../support/onlookers.js';
+import { ViewObserver } from '../support/observers.js';
 import { until } from '../support/until.js';
 import { Workload } from '../support/workload.js';
 
@@ -17,7 +17,7 @@ export async function underLoad(
 ): Promise<void> {
   const name = `load${loads++}`;
   await client.registry.register({ namespace: 'prod', service: name, id: 'a', address: '10.0.0.200', port: 80 });
-  const onlooker = await ViewingOnlooker.of(client, name);
+  const onlooker = await ViewObserver.of(client, name);
   const load = new Workload([client], 4, name);
   const flowing = () => {
     const goal = load.acknowledged + 100;
@@ -35,5 +35,5 @@ export async function underLoad(
   }
   console.log(`${load.acknowledged} writes, longest pause ${Math.round(load.longestPause(begun))} ms`);
   assert.deepEqual([...load.failures, ...(await load.violations(client))], []);
-  assert.equal(onlooker.fewest, 1, 'the instance was missing');
+  assert.equal(onlooker.minInstances, 1, 'the instance was missing');
 }

@@ -4,7 +4,7 @@
  */
 import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { canMakeMachines } from '../support/machines.js';
+import { canCreateHosts } from '../support/hosts.js';
 import { missingTool } from '../support/tool.js';
 import { cache, images, podman, podmanEnvironment, succeed } from './podman.js';
 
@@ -50,7 +50,7 @@ async function makeImages(): Promise<void> {
 }
 
 const missing = Object.entries(tools).flatMap(([name, debian]) => missingTool(name, debian) ?? []);
-if (!canMakeMachines) missing.push('NOT TRIED: network namespaces need Linux, root and iproute2');
+if (!canCreateHosts) missing.push('NOT TRIED: network namespaces need Linux, root and iproute2');
 if (missing.length > 0) {
   console.error(missing.join('\n'));
   process.exit(1);

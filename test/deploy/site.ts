@@ -4,7 +4,7 @@
  */
 import path from 'node:path';
 import { Page, root } from '../docs/page.js';
-import { Machines } from '../support/machines.js';
+import { Hosts } from '../support/hosts.js';
 import { Line, type Quality } from './line.js';
 import { Members } from './members.js';
 import { images, podman } from './podman.js';
@@ -24,7 +24,7 @@ const clocks: Readonly<Record<string, string>> = {
 };
 
 export class Site {
-  readonly machines = Machines.make([]);
+  readonly machines = Hosts.make([]);
   private readonly containers: string[] = [];
   private readonly lines: Line[] = [];
   private members: Members | undefined;

@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { guardedApi } from '../server/config/guarded-api.js';
+import { startAnalysisApi } from '../server/config/analysis-api.js';
 import { until } from '../support/until.js';
 import { Page } from './page.js';
 import { callsIn } from './shell.js';
@@ -10,7 +10,7 @@ import { UserProject } from './user-project.js';
 
 it('promotes a manual release, then rolls back an invalid one automatically', async () => {
   const page = new Page('docs/guides/canary-releases.md');
-  const { endpoint, quorate, client, judge } = await guardedApi();
+  const { endpoint, quorate, client, judge } = await startAnalysisApi();
   const project = await UserProject.make();
   onTestFinished(() => project.remove());
   const runCommands = async (block = '') => {

@@ -1,10 +1,10 @@
 /** Runs the commands in docs/guides/review.md from top to bottom. */
 import { expect, it } from 'vitest';
 import { save } from '../cli/workplace.js';
-import { ruledMember } from '../server/config/ruled-member.js';
+import { configMember } from '../server/config/config-member.js';
 import { Page } from './page.js';
 
-const { quorate, client, users } = ruledMember();
+const { quorate, client, users } = configMember();
 
 it('schedules, withdraws, reviews and overrides', async () => {
   users().enable();

@@ -1,10 +1,10 @@
 /** The commands in the schemas and layers guide print the output that it shows. `…` stands for any text. */
 import { expect, it } from 'vitest';
 import { save } from '../cli/workplace.js';
-import { ruledMember } from '../server/config/ruled-member.js';
+import { configMember } from '../server/config/config-member.js';
 import { Page } from './page.js';
 
-const { quorate } = ruledMember();
+const { quorate } = configMember();
 
 function patternOf(shown: string): RegExp {
   const escaped = shown.trim().replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');

@@ -11,16 +11,16 @@ import { limits } from '../../src/base/limits.js';
 import { clusterIdOf, memberIdOf } from '../../src/member/settings/identity.js';
 import { type Handshake, handshakeMetadata, type SentMetadata } from '../../src/replica/transport/handshake.js';
 import { configService, registryService } from '../../src/wire/proto/gen/quorate.js';
-import { type Cleanups, rawStream, throwAt } from '../replica/transport/raw-peer.js';
+import { type Cleanups, rawStream, sendBytes } from '../replica/transport/raw-peer.js';
 import { ApiClient, collect, type WireError } from '../server/api-client.js';
 import { TestCluster } from '../support/cluster.js';
-import { Bystanders, type Callers, callersOf, expectUndisturbed, termOf } from '../support/undisturbed.js';
+import { BackgroundLoad, type Callers, callersOf, expectUndisturbed, termOf } from '../support/undisturbed.js';
 import { until } from '../support/until.js';
 
 let cluster: TestCluster;
 let callers: Callers;
 let term: number;
-let bystanders: Bystanders;
+let backgroundLoad: BackgroundLoad;
 const cleanups: Cleanups = [];
 
 beforeAll(async () => {
@@ -31,11 +31,11 @@ beforeAll(async () => {
 afterAll(() => cluster.stop());
 
 beforeEach(() => {
-  bystanders = new Bystanders(cluster, callers);
+  backgroundLoad = new BackgroundLoad(cluster, callers);
 });
 afterEach(async () => {
   for (const cleanup of cleanups.splice(0)) await cleanup();
-  expect(await bystanders.stop()).toEqual([]);
+  expect(await backgroundLoad.stop()).toEqual([]);
   await expectUndisturbed(cluster, callers, term);
 });
 
@@ -49,20 +49,20 @@ const noise = Buffer.concat(Array.from({ length: 3_000 }, (_, i) => hash('sha256
  * Sends bytes and waits until the member closes or resets the connection, or sends GOAWAY. After GOAWAY the member
  * stops reading and closes the connection later.
  */
-async function throwUntilRefused(address: string, bytes: Buffer): Promise<void> {
+async function sendUntilRejected(address: string, bytes: Buffer): Promise<void> {
   const socket = connect(portOf(address), '127.0.0.1');
-  let heard = Buffer.alloc(0);
+  let received = Buffer.alloc(0);
   socket.on('error', () => undefined);
   socket.on('data', (data) => {
-    heard = Buffer.concat([heard, data]);
-    if (heard.includes(Buffer.from('070000000000', 'hex'))) socket.destroy();
+    received = Buffer.concat([received, data]);
+    if (received.includes(Buffer.from('070000000000', 'hex'))) socket.destroy();
   });
   socket.end(bytes);
   await new Promise((resolve) => socket.once('close', resolve));
 }
 
-describe.each(['client', 'peer'] as const)('the %s port', (door) => {
-  const addresses = () => cluster.members.map((member) => member[door]);
+describe.each(['client', 'peer'] as const)('the %s port', (portKind) => {
+  const addresses = () => cluster.members.map((member) => member[portKind]);
 
   it.each([
     ['random bytes', noise],
@@ -73,14 +73,14 @@ describe.each(['client', 'peer'] as const)('the %s port', (door) => {
     ['an HTTP/2 preface and then random frames', Buffer.concat([preface, emptySettings, noise])],
     ['a frame that claims 16 MB', Buffer.concat([preface, emptySettings, Buffer.from('ffffff000000000001', 'hex')])],
   ])('survives %s', async (_title, bytes) => {
-    await Promise.all(addresses().map((address) => throwUntilRefused(address, bytes)));
+    await Promise.all(addresses().map((address) => sendUntilRejected(address, bytes)));
   });
 
   it('survives a thousand short connections', async () => {
     const [address] = addresses() as [string];
     let left = 1_000;
     const knock = async () => {
-      while (left-- > 0) await throwAt(address, left % 2 === 0 ? preface : Buffer.of(0));
+      while (left-- > 0) await sendBytes(address, left % 2 === 0 ? preface : Buffer.of(0));
     };
     await Promise.all(Array.from({ length: 100 }, knock));
   });

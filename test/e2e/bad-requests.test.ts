@@ -28,7 +28,7 @@ beforeAll(async () => {
   await cluster.client().config.put('kept/doc', 'first');
 });
 afterAll(async () => {
-  for (const door of protocols) door.close();
+  for (const api of protocols) api.close();
   await cluster.stop();
 });
 
@@ -36,24 +36,24 @@ afterEach(() => expectUndisturbed(cluster, callers, term));
 
 const revision = async () => (await cluster.client('n1').config.listPage('kept')).revision;
 
-interface Refusal {
+interface RejectedRequest {
   readonly title: string;
   /** Sends the request and returns its error. */
-  send(door: ApiClient): ReturnType<ApiClient['failure']>;
+  send(api: ApiClient): ReturnType<ApiClient['failure']>;
   readonly reason: Reason;
   readonly metadata: Readonly<Record<string, string>>;
 }
 
-function refusal<Req extends object>(
+function rejected<Req extends object>(
   title: string,
   method: Method<Req, object, object, object>,
   request: Req,
   reason: Reason,
   metadata: Readonly<Record<string, string>> | string = {},
-): Refusal {
+): RejectedRequest {
   return {
     title,
-    send: (door) => door.failure(method, request),
+    send: (api) => api.failure(method, request),
     reason,
     metadata: typeof metadata === 'string' ? { field: metadata } : metadata,
   };
@@ -68,97 +68,99 @@ const changes = (count: number) =>
 const instance = { namespace: 'kept', service: 'compute', id: 'i1', address: '127.0.0.1', port: 1 };
 const instanceRef = { namespace: 'kept', service: 'compute', id: 'i1' };
 const register = (title: string, ttlMs: number) =>
-  refusal(title, registry.register, { instance, ttlMs }, 'INVALID_TTL', 'ttl_ms');
+  rejected(title, registry.register, { instance, ttlMs }, 'INVALID_TTL', 'ttl_ms');
 const far = 1_000_000_000;
 
-const refusals: Refusal[] = [
-  refusal('an empty namespace', put, { ...doc, namespace: '', value }, 'INVALID_NAME', 'namespace'),
-  refusal('a namespace with a space', put, { ...doc, namespace: 'a b', value }, 'INVALID_NAME', 'namespace'),
-  refusal('a namespace with a slash', get, { ...doc, namespace: 'a/b' }, 'INVALID_NAME', 'namespace'),
-  refusal('a namespace with a NUL', get, { ...doc, namespace: 'a\0' }, 'INVALID_NAME', 'namespace'),
-  refusal(
+const rejectedRequests: RejectedRequest[] = [
+  rejected('an empty namespace', put, { ...doc, namespace: '', value }, 'INVALID_NAME', 'namespace'),
+  rejected('a namespace with a space', put, { ...doc, namespace: 'a b', value }, 'INVALID_NAME', 'namespace'),
+  rejected('a namespace with a slash', get, { ...doc, namespace: 'a/b' }, 'INVALID_NAME', 'namespace'),
+  rejected('a namespace with a NUL', get, { ...doc, namespace: 'a\0' }, 'INVALID_NAME', 'namespace'),
+  rejected(
     'a namespace of 129 letters',
     put,
     { ...doc, namespace: 'n'.repeat(129), value },
     'INVALID_NAME',
     'namespace',
   ),
-  refusal('an empty key', put, { ...doc, key: '', value }, 'INVALID_KEY', 'key'),
-  refusal('a key that begins with a slash', put, { ...doc, key: '/doc', value }, 'INVALID_KEY', 'key'),
-  refusal('a key outside ASCII', put, { ...doc, key: 'schlüssel', value }, 'INVALID_KEY', 'key'),
-  refusal('a key of 513 characters', put, { ...doc, key: tooLong, value }, 'INVALID_KEY', 'key'),
-  refusal('a prefix of 513 characters', list, { namespace: 'kept', prefix: tooLong }, 'INVALID_KEY', 'prefix'),
-  refusal(
+  rejected('an empty key', put, { ...doc, key: '', value }, 'INVALID_KEY', 'key'),
+  rejected('a key that begins with a slash', put, { ...doc, key: '/doc', value }, 'INVALID_KEY', 'key'),
+  rejected('a key outside ASCII', put, { ...doc, key: 'schlüssel', value }, 'INVALID_KEY', 'key'),
+  rejected('a key of 513 characters', put, { ...doc, key: tooLong, value }, 'INVALID_KEY', 'key'),
+  rejected('a prefix of 513 characters', list, { namespace: 'kept', prefix: tooLong }, 'INVALID_KEY', 'prefix'),
+  rejected(
     'a service with a colon',
     registry.listInstances,
     { ...instanceRef, service: 'a:b' },
     'INVALID_NAME',
     'service',
   ),
-  refusal('an empty instance id', registry.deregister, { ...instanceRef, id: '' }, 'INVALID_NAME', 'id'),
-  refusal('a value of 1 MiB and a byte', put, { ...doc, value: tooBig }, 'VALUE_TOO_LARGE', 'value'),
-  refusal(
+  rejected('an empty instance id', registry.deregister, { ...instanceRef, id: '' }, 'INVALID_NAME', 'id'),
+  rejected('a value of 1 MiB and a byte', put, { ...doc, value: tooBig }, 'VALUE_TOO_LARGE', 'value'),
+  rejected(
     'two values of 1 MiB in one publish request',
     publish,
     { changes: ['a', 'b'].map((key) => ({ ...doc, key, put: { value: Buffer.alloc(limits.configValueBytes) } })) },
     'REQUEST_TOO_LARGE',
   ),
-  refusal('129 changes', publish, { changes: changes(129) }, 'TOO_MANY_CHANGES', 'changes'),
-  refusal(
+  rejected('129 changes', publish, { changes: changes(129) }, 'TOO_MANY_CHANGES', 'changes'),
+  rejected(
     '129 preconditions',
     publish,
     { changes: changes(1), preconditions: changes(129).map(({ key }) => ({ namespace: 'kept', key, version: 0 })) },
     'TOO_MANY_CHANGES',
     'preconditions',
   ),
-  refusal('a duplicate key', publish, { changes: [...changes(1), ...changes(1)] }, 'DUPLICATE_KEY', {
+  rejected('a duplicate key', publish, { changes: [...changes(1), ...changes(1)] }, 'DUPLICATE_KEY', {
     namespace: 'kept',
     key: 'k0',
   }),
-  refusal('a change that does nothing', publish, { changes: [...changes(1), doc] }, 'INVALID_FIELD', 'changes[1]'),
+  rejected('a change that does nothing', publish, { changes: [...changes(1), doc] }, 'INVALID_FIELD', 'changes[1]'),
   register('a TTL of 0', 0),
   register('a negative TTL', -1),
   register('a TTL of 999 ms', limits.minTtlMs - 1),
   register('a TTL of a day and a millisecond', limits.maxTtlMs + 1),
   register('a TTL of 285,000 years', Number.MAX_SAFE_INTEGER),
-  refusal('an unknown lease', registry.register, { instance, lease: 'abc123' }, 'LEASE_NOT_FOUND', { lease: 'abc123' }),
-  refusal('a malformed lease ID', registry.register, { instance, lease: 'ABC?' }, 'INVALID_FIELD', 'lease'),
-  refusal('an unknown instance', registry.deregister, instanceRef, 'INSTANCE_NOT_FOUND', instanceRef),
-  refusal('a wrong version', put, { ...doc, value, ifVersion: 7 }, 'VERSION_MISMATCH', {
+  rejected('an unknown lease', registry.register, { instance, lease: 'abc123' }, 'LEASE_NOT_FOUND', {
+    lease: 'abc123',
+  }),
+  rejected('a malformed lease ID', registry.register, { instance, lease: 'ABC?' }, 'INVALID_FIELD', 'lease'),
+  rejected('an unknown instance', registry.deregister, instanceRef, 'INSTANCE_NOT_FOUND', instanceRef),
+  rejected('a wrong version', put, { ...doc, value, ifVersion: 7 }, 'VERSION_MISMATCH', {
     ...doc,
     expected: '7',
     actual: '1',
   }),
-  refusal('a version that must not exist', put, { ...doc, value, ifVersion: 0 }, 'VERSION_MISMATCH', {
+  rejected('a version that must not exist', put, { ...doc, value, ifVersion: 0 }, 'VERSION_MISMATCH', {
     ...doc,
     expected: '0',
     actual: '1',
   }),
-  refusal('a wrong version in a delete', config.delete, { ...doc, ifVersion: 2 }, 'VERSION_MISMATCH', {
+  rejected('a wrong version in a delete', config.delete, { ...doc, ifVersion: 2 }, 'VERSION_MISMATCH', {
     ...doc,
     expected: '2',
     actual: '1',
   }),
-  refusal(
+  rejected(
     'a wrong version in the last of many changes',
     publish,
     { changes: [...changes(127), { ...doc, put: { value }, ifVersion: 3 }] },
     'VERSION_MISMATCH',
     { ...doc, expected: '3', actual: '1' },
   ),
-  refusal('a negative version', get, { ...doc, version: -1 }, 'INVALID_FIELD', 'version'),
-  refusal('an unknown version', rollback, { ...doc, toVersion: 9 }, 'VERSION_NOT_FOUND', {
+  rejected('a negative version', get, { ...doc, version: -1 }, 'INVALID_FIELD', 'version'),
+  rejected('an unknown version', rollback, { ...doc, toVersion: 9 }, 'VERSION_NOT_FOUND', {
     ...doc,
     version: '9',
   }),
-  refusal('an unknown document', config.delete, { ...doc, key: 'none' }, 'CONFIG_NOT_FOUND', {
+  rejected('an unknown document', config.delete, { ...doc, key: 'none' }, 'CONFIG_NOT_FOUND', {
     namespace: 'kept',
     key: 'none',
   }),
-  refusal('an invalid page token', list, { namespace: 'kept', pageToken: 'abc' }, 'INVALID_PAGE_TOKEN', 'page_token'),
+  rejected('an invalid page token', list, { namespace: 'kept', pageToken: 'abc' }, 'INVALID_PAGE_TOKEN', 'page_token'),
 ];
 
-describe.each(refusals)('$title', ({ send, reason, metadata }) => {
+describe.each(rejectedRequests)('$title', ({ send, reason, metadata }) => {
   let before: number;
   beforeEach(async () => {
     before = await revision();
@@ -192,10 +194,10 @@ describe('a revision', () => {
     const current = await revision();
     const metadata = { revision: String(current + far), current: String(current) };
     const compacted = await Promise.all(
-      protocols.map((door) => door.failure(clusterService.compact, { revision: current + far })),
+      protocols.map((api) => api.failure(clusterService.compact, { revision: current + far })),
     );
-    const watches = protocols.map((door) =>
-      collect(door.serverStream(config.watch, { namespace: 'kept', afterRevision: current + far })),
+    const watches = protocols.map((api) =>
+      collect(api.serverStream(config.watch, { namespace: 'kept', afterRevision: current + far })),
     );
     const watched = (await Promise.all(watches)).map(({ error }) => error);
     for (const error of [...compacted, ...watched])
@@ -204,7 +206,7 @@ describe('a revision', () => {
 
   it('in the future makes a read time out with a message that names the revision', async () => {
     const read = { consistency: Consistency.SERIALIZABLE, minRevision: far };
-    const errors = await Promise.all(protocols.map((door) => door.failureWithin(1_000, get, { ...doc, read })));
+    const errors = await Promise.all(protocols.map((api) => api.failureWithin(1_000, get, { ...doc, read })));
     for (const error of errors) {
       expect(error).toMatchObject({ code: Code.UNAVAILABLE, reason: 'NO_QUORUM' });
       expect(error.text).toContain(`revision ${far}`);
@@ -212,7 +214,7 @@ describe('a revision', () => {
   });
 
   it("that is compacted fails a compaction and a list's next page, and makes a watch resync", async () => {
-    const [door] = protocols as [ApiClient];
+    const [api] = protocols as [ApiClient];
     const client = cluster.client();
     await client.config.publish(changes(3).map(({ key }) => ({ name: `paged/${key}`, put: 'x' })));
     const page = await client.config.listPage('paged', { pageSize: 1 });
@@ -223,9 +225,9 @@ describe('a revision', () => {
 
     const metadata = { revision: String(page.revision), compacted: String(compactedRevision) };
     const refused = { code: Code.OUT_OF_RANGE, reason: 'REVISION_COMPACTED', metadata };
-    expect(await door.failure(clusterService.compact, { revision: page.revision })).toMatchObject(refused);
+    expect(await api.failure(clusterService.compact, { revision: page.revision })).toMatchObject(refused);
     const next = { namespace: 'paged', pageToken: page.nextPageToken ?? '', pageSize: 1 };
-    expect(await door.failure(list, next)).toMatchObject(refused);
+    expect(await api.failure(list, next)).toMatchObject(refused);
     for await (const event of client.config.watch({ namespace: 'paged', afterRevision: page.revision })) {
       expect(event).toMatchObject({ kind: 'snapshot', resync: true });
       expect(event.kind === 'snapshot' && event.items.map((item) => item.text())).toEqual(['y', 'x', 'x']);
@@ -237,8 +239,8 @@ describe('a revision', () => {
 describe('an unknown lease', () => {
   it('is reported on the keep-alive stream, which stays open', async () => {
     const { lease } = await cluster.client().registry.grant(instance, { ttlMs: 60_000 });
-    const [door] = protocols as [ApiClient];
-    const stream = door.bidi(registry.keepAlive);
+    const [api] = protocols as [ApiClient];
+    const stream = api.bidi(registry.keepAlive);
     const answers = collect(stream);
     for (const id of ['abc123', lease]) stream.write({ lease: id });
     stream.end();

@@ -25,16 +25,16 @@ describe('watches of departed clients', () => {
 
   /** Opens config and registry watches on one connection, and waits until the member counts them. */
   async function opened(deadlineMs?: number) {
-    const door = new ApiClient(Number(cluster.endpoints[0]?.split(':')[1]));
+    const api = new ApiClient(Number(cluster.endpoints[0]?.split(':')[1]));
     const options = deadlineMs === undefined ? {} : { deadline: Date.now() + deadlineMs };
     const documents = { namespace: 'gone' };
     const instances = { namespace: 'gone', services: ['s'] };
-    const config = Array.from({ length: each }, () => door.serverStream(configService.watch, documents, options));
-    const registry = Array.from({ length: each }, () => door.serverStream(registryService.watch, instances, options));
+    const config = Array.from({ length: each }, () => api.serverStream(configService.watch, documents, options));
+    const registry = Array.from({ length: each }, () => api.serverStream(registryService.watch, instances, options));
     const streams = [...config, ...registry];
     const ends = [...config.map((stream) => collect(stream)), ...registry.map((stream) => collect(stream))];
     await until('the member counts them', async () => (await watchers()) === streams.length);
-    return { door, streams, ends };
+    return { door: api, streams, ends };
   }
 
   const forgotten = () => until('the member has forgotten them', async () => (await watchers()) === 0);

@@ -1,7 +1,7 @@
 /** Concurrent changes to schemas and layers through two members. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { ConfigClient } from '../../src/client/index.js';
-import { said } from '../server/config/ruled-member.js';
+import { outcomeText } from '../server/config/config-member.js';
 import { TestCluster } from '../support/cluster.js';
 import { until } from '../support/until.js';
 
@@ -23,7 +23,7 @@ beforeAll(async () => {
 afterAll(() => cluster.stop());
 
 async function reasons(...calls: Promise<unknown>[]): Promise<string[]> {
-  return (await Promise.all(calls.map(said))).map((answer) => answer.replace(/:.*/, '')).sort();
+  return (await Promise.all(calls.map(outcomeText))).map((answer) => answer.replace(/:.*/, '')).sort();
 }
 
 it('only one of a document and a conflicting schema takes effect', async () => {
@@ -54,7 +54,7 @@ it('a killed leader still enforces schemas and layers after a restart', async ()
   cluster.boot(leader);
   const { config } = cluster.pinned(leader);
   await until('the member responds', () => config.get('prod/a'));
-  expect(await said(config.put('prod/a', {}))).toContain('prod/app: "a" is missing');
+  expect(await outcomeText(config.put('prod/a', {}))).toContain('prod/app: "a" is missing');
   await config.put('prod/a', { a: 99 });
   expect((await config.get('prod/app'))?.json()).toMatchObject({ a: 99 });
 });

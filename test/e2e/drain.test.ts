@@ -18,14 +18,14 @@ describe('a drain', () => {
   const compute = (id: string) => ({ namespace: 'prod', service: 'compute', id, address: '127.0.0.1', port: 5_000 });
 
   /** Returns a client that connects to the first member first. */
-  function ofFirst(): QuorateClient {
+  function clientOfFirstMember(): QuorateClient {
     const client = connect({ endpoints: cluster.endpoints, random: () => 0 });
     clients.push(client);
     return client;
   }
 
   /** Returns a subscriber that has read the snapshot and acknowledges nothing until it reads again. */
-  async function hesitant(client: QuorateClient, subscriber: string) {
+  async function slowSubscriber(client: QuorateClient, subscriber: string) {
     const watch = client.registry.watch({ namespace: 'prod', services: ['compute'], subscriber });
     await watch.next();
     return watch;
@@ -41,7 +41,7 @@ describe('a drain', () => {
         return view;
       }),
     );
-    const watch = await hesitant(cluster.client('n3'), 'hesitant');
+    const watch = await slowSubscriber(cluster.client('n3'), 'hesitant');
     let over = false;
     const drained = cluster
       .client('n1')
@@ -72,7 +72,7 @@ describe('a drain', () => {
   it('waits for a subscriber whose member is killed meanwhile', async () => {
     const { registry } = cluster.client('n2');
     await registry.grant(compute('b'), { ttlMs: 60_000 });
-    const watch = await hesitant(ofFirst(), 'moving');
+    const watch = await slowSubscriber(clientOfFirstMember(), 'moving');
     let over = false;
     const drained = registry.drain(compute('b'), { waitMs: 60_000 }).finally(() => {
       over = true;

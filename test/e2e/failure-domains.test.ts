@@ -91,7 +91,7 @@ describe('an exception inside a fault boundary', () => {
     await client.config.put('prod/a', '1');
     await client.config.release('prod/a', '2', { steps: [{ count: 1, forMs: 600_000 }] });
     await client.config.proposals.propose([{ name: 'prod/b', put: '1' }], { at: '+1h' });
-    const session = await Client.openPatiently(address, { timeoutMs: 120_000 });
+    const session = await Client.openWithRetry(address, { timeoutMs: 120_000 });
     await cluster.injectFaults(Object.values(background));
     await register('web', { checks: [{ kind: 'tcp', intervalMs: 500, timeoutMs: 500, rise: 1 }] });
     const check = { HTTP: `http://${address}/livez`, Interval: '1s' };

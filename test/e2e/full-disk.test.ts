@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ExitCode } from '../../src/base/errors.js';
 import { TestCluster } from '../support/cluster.js';
 import { expectEqualStates } from '../support/equal-states.js';
-import { lastWordsOf } from '../support/member-run.js';
+import { fatalMessageOf } from '../support/member-run.js';
 
 const run = promisify(execFile);
 const tmpfs = (directory: string) => run('mount', ['-t', 'tmpfs', '-o', 'size=16m', 'none', directory]);
@@ -68,7 +68,7 @@ describe.skipIf(!mountable)('a full disk', () => {
       });
       for (let n = 0; !ended && n < 500; n++) await write(`full/key-${n}`);
       await end;
-      const sentence = await lastWordsOf(cluster, victim, ExitCode.DISK, 0);
+      const sentence = await fatalMessageOf(cluster, victim, ExitCode.DISK, 0);
       expect(sentence).toContain(cluster.dataDirectory(victim));
       expect(sentence).toMatch(/the disk is full; free some space and restart this member/);
       for (let n = 0; n < 20; n++) await write(`full/after-${n}`);

@@ -12,15 +12,15 @@ import { TestCluster } from '../support/cluster.js';
 import { until } from '../support/until.js';
 
 /** Returns an instance's response to its nth probe: an HTTP status, or none. */
-type Answer = (knock: number) => number | 'silence';
+type ProbeResponse = (probe: number) => number | 'silence';
 
 /** An instance with a configurable response that counts its probes. */
 class Endpoint {
-  knocks = 0;
-  answer: Answer = () => 200;
+  probes = 0;
+  answer: ProbeResponse = () => 200;
   port = 0;
   private readonly server: Server = createServer((_request, response) => {
-    const status = this.answer(this.knocks++);
+    const status = this.answer(this.probes++);
     if (status !== 'silence') response.writeHead(status).end();
   });
 
@@ -83,30 +83,30 @@ describe('health checks', () => {
   }
 
   it.each([
-    ['is gone', (sick: Endpoint) => sick.down(), /^http check of \/ready on port \d+: connection refused$/],
+    ['is gone', (unhealthy: Endpoint) => unhealthy.down(), /^http check of \/ready on port \d+: connection refused$/],
     [
       'answers nothing',
-      (sick: Endpoint) => {
-        sick.answer = () => 'silence';
+      (unhealthy: Endpoint) => {
+        unhealthy.answer = () => 'silence';
       },
       /: timed out after 400 ms$/,
     ],
     [
       'returns an error status',
-      (sick: Endpoint) => {
-        sick.answer = () => 503;
+      (unhealthy: Endpoint) => {
+        unhealthy.answer = () => 503;
       },
       /: returned HTTP 503$/,
     ],
   ] as const)('detect an instance that %s within fall × interval + timeout + 1 s', async (what, fails, reason) => {
-    const sick = await endpoint();
+    const unhealthy = await endpoint();
     const service = what.replaceAll(' ', '-');
-    await register(service, 'sick', sick.port);
+    await register(service, 'sick', unhealthy.port);
     const { seen, now } = await follow(service, 'sick');
     await until('it passes', () => seen.at(-1) === 'PASSING');
-    await until('it was probed again', () => sick.knocks > 1);
+    await until('it was probed again', () => unhealthy.probes > 1);
     const start = performance.now();
-    await fails(sick);
+    await fails(unhealthy);
     await until('it fails', () => seen.at(-1) === 'FAILING');
     expect(performance.now() - start).toBeLessThan(fall * intervalMs + timeoutMs + 1_000);
     expect(now()?.healthReason).toMatch(reason);
@@ -114,14 +114,14 @@ describe('health checks', () => {
 
   it('ignore an instance that flaps on every probe, and never change faster than the thresholds allow', async () => {
     const flapping = await endpoint();
-    flapping.answer = (knock) => (knock % 2 === 0 ? 200 : 503);
+    flapping.answer = (probe) => (probe % 2 === 0 ? 200 : 503);
     await register('flapping', 'one', flapping.port);
     const { seen } = await follow('flapping', 'one');
-    await until('it was probed often', () => flapping.knocks >= 12);
+    await until('it was probed often', () => flapping.probes >= 12);
     expect(seen.filter((health) => health !== 'UNCHECKED')).toEqual(['PASSING']);
-    const begin = flapping.knocks;
-    flapping.answer = (knock) => ((knock - begin) % 5 < 3 ? 503 : 200);
-    await until('three cycles have passed', () => flapping.knocks - begin > 15, 30_000);
+    const begin = flapping.probes;
+    flapping.answer = (probe) => ((probe - begin) % 5 < 3 ? 503 : 200);
+    await until('three cycles have passed', () => flapping.probes - begin > 15, 30_000);
     const changes = seen.filter((health) => health !== 'UNCHECKED').slice(1);
     expect(changes.slice(0, 6)).toEqual(['FAILING', 'PASSING', 'FAILING', 'PASSING', 'FAILING', 'PASSING']);
     expect(changes.length).toBeLessThanOrEqual(7);
@@ -140,12 +140,12 @@ describe('health checks', () => {
       const { seen, now } = await follow(`of-${victim}`, id);
       await until('it passes', () => seen.at(-1) === 'PASSING');
       const start = performance.now();
-      const before = watched.knocks;
-      await until('it was probed some times', () => watched.knocks - before >= 6);
+      const before = watched.probes;
+      await until('it was probed some times', () => watched.probes - before >= 6);
       expect(performance.now() - start).toBeGreaterThan(4 * intervalMs);
       await cluster.kill(victim);
-      const killed = watched.knocks;
-      await until('another one probes it', () => watched.knocks > killed + 1, 10_000);
+      const killed = watched.probes;
+      await until('another one probes it', () => watched.probes > killed + 1, 10_000);
       expect(seen.at(-1)).toBe('PASSING');
       await watched.down();
       await until('it fails', () => seen.at(-1) === 'FAILING');

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { TestCluster } from '../support/cluster.js';
-import { expectNoneHeldUp } from '../support/held-up.js';
+import { expectNoStalls } from '../support/stalls.js';
 import { until } from '../support/until.js';
 
 const ttlMs = 5_000;
@@ -104,7 +104,7 @@ describe('leases', () => {
         times.push(performance.now() - start);
       }
       await watching;
-      expectNoneHeldUp(times, 2_000);
+      expectNoStalls(times, 2_000);
       // Some leases may expire and leave the self-preservation window before the majority does.
       if (off) expect(held).toBe(0);
       else expect(held).toBeGreaterThan(many / 3);

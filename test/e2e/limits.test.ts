@@ -5,7 +5,7 @@ import { JuteClient } from '../../src/cli/import/zookeeper/jute-client.js';
 import { MessageReader } from '../../src/net/grpc/message-reader.js';
 import { watchService } from '../../src/wire/proto/gen/etcd.js';
 import { message } from '../net/grpc/raw-client.js';
-import { queryFor } from '../protocols/dns/knowledge.js';
+import { queryFor } from '../protocols/dns/zones.js';
 import { get, post } from '../server/http/http-client.js';
 import { head, MiB, Peer } from '../server/limits/fixture.js';
 import { TestCluster } from '../support/cluster.js';
@@ -75,7 +75,7 @@ test('of 262,000 etcd watches on one stream, those beyond the limit are canceled
     for (let answer = reader.next(); answer; answer = reader.next()) answers.push(answer);
   });
   stream.write(Buffer.concat(requests));
-  await until('each has a response', () => answers.length === requests.length || !cluster.runs('n1'), 110_000);
+  await until('each has a response', () => answers.length === requests.length || !cluster.isRunning('n1'), 110_000);
   expect(response.decode(answers.at(-1) ?? Buffer.alloc(0)).cancel_reason).toContain('limits.watchMemory');
   expect(await metric('quorate_watchers')).toBeGreaterThan(30_000);
   await expectServing();

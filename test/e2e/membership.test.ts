@@ -4,7 +4,7 @@ import { ExitCode } from '../../src/base/errors.js';
 import type { ClusterMember } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
 import { expectEqualStates } from '../support/equal-states.js';
-import { lastWordsOf } from '../support/member-run.js';
+import { fatalMessageOf } from '../support/member-run.js';
 import { freePorts } from '../support/ports.js';
 import { until } from '../support/until.js';
 import { Workload } from '../support/workload.js';
@@ -164,7 +164,7 @@ describe('members', { timeout: 60_000 }, () => {
     await cluster.removeData('n4');
     const from = cluster.output('n4').length;
     cluster.boot('n4');
-    const sentence = await lastWordsOf(cluster, 'n4', ExitCode.DATA, from);
+    const sentence = await fatalMessageOf(cluster, 'n4', ExitCode.DATA, from);
     expect(sentence).toContain('n4 is a voter, but its data directory is empty');
     expect(sentence).toContain('quorate cluster replace n4 n4 --client');
   });

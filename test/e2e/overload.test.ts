@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it } from 'vitest';
 import { TestCluster } from '../support/cluster.js';
-import { expectNoneHeldUp } from '../support/held-up.js';
+import { expectNoStalls } from '../support/stalls.js';
 import { runTool } from '../support/tool.js';
 
 const load = fileURLToPath(new URL('../support/greedy-load.mjs', import.meta.url));
@@ -11,7 +11,7 @@ const RESOURCE_EXHAUSTED = '8';
 type Codes = Readonly<Record<string, number>>;
 
 /** Runs the load generator in another process and returns its response counts by status code. */
-async function greed(address: string, callers: number, ms: number): Promise<Codes> {
+async function runLoad(address: string, callers: number, ms: number): Promise<Codes> {
   const { code, output } = await runTool(process.execPath, [load, address, String(callers), String(ms)]);
   expect(code).toBe(0);
   return JSON.parse(output) as Codes;
@@ -29,7 +29,7 @@ describe('under overload', () => {
   const term = async () => (await cluster.pinned(await cluster.leader()).cluster.status()).term;
 
   /** Writes sequentially until `busy` settles. Returns the latencies in milliseconds, in ascending order. */
-  async function quietly(name: string, busy: Promise<unknown>): Promise<number[]> {
+  async function writeSequentially(name: string, busy: Promise<unknown>): Promise<number[]> {
     const client = cluster.pinned(name);
     const times: number[] = [];
     let over = false;
@@ -49,15 +49,15 @@ describe('under overload', () => {
     cluster = await TestCluster.start({ timers: 'default', limits: room });
     const leader = await cluster.leader();
     const { client: address } = cluster.member(leader);
-    await greed(address, 24, 1_000);
+    await runLoad(address, 24, 1_000);
     const before = await term();
     const states: string[] = [];
     const lease = { ttlMs: 3_000, onStateChange: (state: string) => void states.push(state) };
     const instance = { namespace: 'prod', service: 'quiet', id: 'one', address: '127.0.0.1', port: 5_000 };
     const registration = await cluster.pinned(leader).registry.register(instance, lease);
-    const fits = await greed(address, 24, 4_000);
-    const twice = greed(address, 48, 4_000);
-    const times = await quietly(leader, twice);
+    const fits = await runLoad(address, 24, 4_000);
+    const twice = runLoad(address, 48, 4_000);
+    const times = await writeSequentially(leader, twice);
     const { 0: done = 0, [RESOURCE_EXHAUSTED]: refused = 0, ...others } = await twice;
     expect(Object.keys(fits)).toEqual(['0']);
     expect(others).toEqual({});
@@ -65,7 +65,7 @@ describe('under overload', () => {
     // Rejected clients retry immediately. The rejections cost CPU time, and the load generator shares the host with the
     // member.
     expect(done).toBeGreaterThan((fits[0] ?? 0) / 3);
-    expectNoneHeldUp(times, 2_000);
+    expectNoStalls(times, 2_000);
     expect([await term(), registration.state, states]).toEqual([before, 'registered', ['registered']]);
     expect(await metric(leader, 'quorate_sheds_total{cause="connection"}')).toBeGreaterThanOrEqual(refused);
     await registration.close();
@@ -76,8 +76,8 @@ describe('under overload', () => {
     for (const name of [await cluster.leader(), ...cluster.others(await cluster.leader()).slice(0, 1)]) {
       const { client: address } = cluster.member(name);
       const before = await term();
-      const greedy = greed(address, 2_000, 5_000);
-      const times = await quietly(name, greedy);
+      const greedy = runLoad(address, 2_000, 5_000);
+      const times = await writeSequentially(name, greedy);
       const codes = await greedy;
       // 2,000 requests in flight is a heavy load, but no reason for load shedding.
       expect(codes[0]).toBeGreaterThanOrEqual(2_000);

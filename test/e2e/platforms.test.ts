@@ -7,7 +7,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
 import { TestCluster } from '../support/cluster.js';
-import { Running } from '../support/command.js';
+import { RunningCommand } from '../support/command.js';
 import { until } from '../support/until.js';
 
 const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
@@ -22,7 +22,7 @@ async function emulate(platform: string) {
       cwd: cluster.directory,
       stdio: ['ignore', 'pipe', 'pipe'],
     });
-    const running = new Running(child);
+    const running = new RunningCommand(child);
     onTestFinished(async () => {
       running.signal('SIGTERM');
       await running.ended();

@@ -9,7 +9,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { ExitCode } from '../../src/base/errors.js';
 import { TestCluster, type TestMember } from '../support/cluster.js';
 import { expectEqualStates } from '../support/equal-states.js';
-import { lastWords, runToEnd } from '../support/member-run.js';
+import { fatalMessage, runToEnd } from '../support/member-run.js';
 import { freePorts } from '../support/ports.js';
 import { callersOf, expectUndisturbed, termOf } from '../support/undisturbed.js';
 
@@ -25,7 +25,7 @@ describe('a member refuses settings', () => {
   const refused = async (changed: string, name = 'n1') => {
     expect(changed === text && name === 'n1').toBe(false);
     await writeFile(cluster.settingsPath, changed);
-    return lastWords(await runToEnd(cluster.settingsPath, name), ExitCode.SETTINGS);
+    return fatalMessage(await runToEnd(cluster.settingsPath, name), ExitCode.SETTINGS);
   };
 
   it.each<[string, (text: string) => string, RegExp]>([
@@ -52,8 +52,8 @@ describe('a member refuses settings', () => {
     ],
     ['invalid YAML', (t) => `${t}log: [\n`, /cluster\.yml:\d+:\d+: not valid YAML/],
     ['nothing', () => '', /cluster\.yml:1:1: cluster is missing/],
-  ])('with %s', async (_title, change, sentence) => {
-    expect(await refused(change(text))).toMatch(sentence);
+  ])('with %s', async (_title, change, message) => {
+    expect(await refused(change(text))).toMatch(message);
   });
 
   it('that do not list it', async () => {
@@ -62,7 +62,7 @@ describe('a member refuses settings', () => {
 
   it('that do not exist', async () => {
     const run = await runToEnd(path.join(cluster.directory, 'none.yml'), 'n1');
-    expect(lastWords(run, ExitCode.SETTINGS)).toMatch(/none\.yml: this settings file does not exist; .*--settings/);
+    expect(fatalMessage(run, ExitCode.SETTINGS)).toMatch(/none\.yml: this settings file does not exist; .*--settings/);
   });
 });
 
@@ -73,15 +73,15 @@ describe('a member refuses a port that is in use', () => {
   });
   afterAll(() => cluster.stop());
 
-  it.each(['client', 'peer'] as const)('at the %s address', async (door) => {
-    const [{ [door]: address }] = cluster.members as [TestMember];
+  it.each(['client', 'peer'] as const)('at the %s address', async (portKind) => {
+    const [{ [portKind]: address }] = cluster.members as [TestMember];
     const server = createServer().listen(Number(address.split(':')[1]), '127.0.0.1');
     try {
       await once(server, 'listening');
-      const sentence = lastWords(await runToEnd(cluster.settingsPath, 'n1'), ExitCode.PORT);
-      expect(sentence).toContain(address);
-      expect(sentence).toMatch(/already in use: stop the other process|stop that process or change "peer"/);
-      expect(sentence).toContain('in the settings');
+      const message = fatalMessage(await runToEnd(cluster.settingsPath, 'n1'), ExitCode.PORT);
+      expect(message).toContain(address);
+      expect(message).toMatch(/already in use: stop the other process|stop that process or change "peer"/);
+      expect(message).toContain('in the settings');
     } finally {
       server.close();
     }
@@ -113,9 +113,9 @@ describe('a member refuses a data directory', () => {
 
   it('that another process uses', async () => {
     const run = await runToEnd(await otherSettings((text) => text), 'n1');
-    const sentence = lastWords(run, ExitCode.DATA);
-    expect(sentence).toContain(cluster.dataDirectory('n1'));
-    expect(sentence).toMatch(
+    const message = fatalMessage(run, ExitCode.DATA);
+    expect(message).toContain(cluster.dataDirectory('n1'));
+    expect(message).toMatch(
       /is in use by another process: stop the member that is using it, or give this member its own/,
     );
     await expectUndisturbed(cluster, callersOf(cluster), term);
@@ -125,9 +125,9 @@ describe('a member refuses a data directory', () => {
     await writeFile(path.join(cluster.directory, 'file'), '');
     for (const place of ['file', 'file/deeper']) {
       const run = await runToEnd(await otherSettings((text) => text.replace('data: data', `data: ${place}`)), 'n1');
-      const sentence = lastWords(run, ExitCode.DISK);
-      expect(sentence).toContain(path.join(cluster.directory, place, 'n1'));
-      expect(sentence).toMatch(/is a file; remove the file or choose another directory/);
+      const message = fatalMessage(run, ExitCode.DISK);
+      expect(message).toContain(path.join(cluster.directory, place, 'n1'));
+      expect(message).toMatch(/is a file; remove the file or choose another directory/);
     }
   });
 
@@ -136,7 +136,7 @@ describe('a member refuses a data directory', () => {
     for (const name of [a, b]) expect(await cluster.signal(name, 'SIGTERM')).toBe(ExitCode.OK);
 
     const other = await otherSettings((text) => text.replace('cluster: test', 'cluster: other'));
-    const foreign = lastWords(await runToEnd(other, a), ExitCode.DATA);
+    const foreign = fatalMessage(await runToEnd(other, a), ExitCode.DATA);
     expect(foreign).toContain(cluster.dataDirectory(a));
     expect(foreign).toMatch(/belongs to another cluster .*: give this member its own directory/);
 
@@ -151,9 +151,9 @@ describe('a member refuses a data directory', () => {
       [a, b],
       [b, a],
     ] as const) {
-      const sentence = lastWords(await runToEnd(cluster.settingsPath, name), ExitCode.DATA);
-      expect(sentence).toContain(cluster.dataDirectory(name));
-      expect(sentence).toContain(`belongs to member ${owner}, not to ${name}: give this member its own directory`);
+      const message = fatalMessage(await runToEnd(cluster.settingsPath, name), ExitCode.DATA);
+      expect(message).toContain(cluster.dataDirectory(name));
+      expect(message).toContain(`belongs to member ${owner}, not to ${name}: give this member its own directory`);
     }
 
     await swap();

@@ -11,7 +11,7 @@ import { until } from '../support/until.js';
 
 const detours = (directory: string) => path.join(directory, 'detours.json');
 
-async function lineBetween(cluster: TestCluster): Promise<Link[]> {
+async function linksBetween(cluster: TestCluster): Promise<Link[]> {
   const ports: Record<string, number> = {};
   const links: Link[] = [];
   for (const { peer } of cluster.members) {
@@ -28,8 +28,8 @@ async function lineBetween(cluster: TestCluster): Promise<Link[]> {
 it('a remote learner replicates, serves stale reads while its link is down, and then catches up', async () => {
   const cluster = await TestCluster.prepare({ members: 1, detours });
   onTestFinished(() => cluster.stop());
-  const { client: address } = await cluster.newcomer('far');
-  const line = await lineBetween(cluster);
+  const { client: address } = await cluster.prepareJoiner('far');
+  const line = await linksBetween(cluster);
   const dns = `127.0.0.1:${(await freePorts(1))[0]}`;
   const resolver = new Resolver();
   resolver.setServers([dns]);

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { RegistryEvent } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
-import { quorate, type Running, start } from '../support/command.js';
+import { quorate, type RunningCommand, start } from '../support/command.js';
 import { freePorts } from '../support/ports.js';
 import { until } from '../support/until.js';
 
@@ -22,7 +22,7 @@ console.log('is', process.env.QUORATE_INSTANCE, 'of', process.env.QUORATE_ENDPOI
 
 let cluster: TestCluster;
 let directory: string;
-const runs: Running[] = [];
+const runs: RunningCommand[] = [];
 beforeAll(async () => {
   directory = await mkdtemp(path.join(tmpdir(), 'quorate-run-'));
   await writeFile(path.join(directory, 'program.mjs'), program);
@@ -34,7 +34,7 @@ afterAll(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-function running(of: TestCluster, service: string, ...line: string[]): Running {
+function running(of: TestCluster, service: string, ...line: string[]): RunningCommand {
   const run = start(of, 'run', '--service', service, ...line);
   runs.push(run);
   return run;

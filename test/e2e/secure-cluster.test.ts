@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { canMakeMachines, Machines } from '../support/machines.js';
+import { canCreateHosts, Hosts } from '../support/hosts.js';
 import { missingTool } from '../support/tool.js';
 import { until } from '../support/until.js';
 
@@ -22,18 +22,18 @@ async function documented(): Promise<string[]> {
   return block.split('\n').filter((line) => line.startsWith('quorate '));
 }
 
-if (!canMakeMachines)
+if (!canCreateHosts)
   console.warn('skipped: a cluster on three machines needs network namespaces (Linux, root, iproute2)');
 
-describe.skipIf(!canMakeMachines)('members on three hosts', { timeout: 120_000 }, () => {
-  let machines: Machines;
+describe.skipIf(!canCreateHosts)('members on three hosts', { timeout: 120_000 }, () => {
+  let hosts: Hosts;
   let directory: string;
   let environment: NodeJS.ProcessEnv;
   const outputs = new Map<string, string>();
 
   /** Runs a shell command on that host, in the operator's directory. */
   const shell = (address: string, line: string) =>
-    machines.run(address, ['sh', '-c', line], { cwd: directory, env: environment });
+    hosts.run(address, ['sh', '-c', line], { cwd: directory, env: environment });
 
   beforeAll(async () => {
     directory = await mkdtemp(path.join(tmpdir(), 'quorate-'));
@@ -43,7 +43,7 @@ describe.skipIf(!canMakeMachines)('members on three hosts', { timeout: 120_000 }
       mode: 0o755,
     });
     environment = { ...process.env, PATH: `${programs}:${process.env.PATH}` };
-    machines = Machines.make(addresses);
+    hosts = Hosts.make(addresses);
     for (const line of await documented()) {
       const [, file] = /--join-file (\S+)/.exec(line) ?? [];
       if (file === undefined) {
@@ -55,7 +55,7 @@ describe.skipIf(!canMakeMachines)('members on three hosts', { timeout: 120_000 }
       const home = path.join(directory, address);
       await mkdir(home);
       await rename(path.join(directory, file), path.join(home, file));
-      const child = machines.start(address, ['sh', '-c', `exec ${line}`], {
+      const child = hosts.start(address, ['sh', '-c', `exec ${line}`], {
         cwd: home,
         env: environment,
         stdio: ['ignore', 'pipe', 'pipe'],
@@ -75,7 +75,7 @@ describe.skipIf(!canMakeMachines)('members on three hosts', { timeout: 120_000 }
     });
   });
   afterAll(async () => {
-    await machines?.remove();
+    await hosts?.remove();
     await rm(directory, { recursive: true, force: true });
   });
 
@@ -121,11 +121,11 @@ describe.skipIf(!canMakeMachines)('members on three hosts', { timeout: 120_000 }
   test('continue while the bootstrap member is partitioned, and let it rejoin', async () => {
     const at = (address: string, line: string, timeout = '60s') =>
       shell(address, `quorate config ${line} --endpoints ${address}:7101 --cacert certs/ca.crt --timeout ${timeout}`);
-    for (const other of [second, third]) machines.cut(first, other);
+    for (const other of [second, third]) hosts.cut(first, other);
     const [alone, together] = await Promise.all([at(first, 'put a/alone x', '1s'), at(second, 'put a/cut meanwhile')]);
     expect(alone).toMatch(/^error: /);
     expect(together).toContain('version 1');
-    machines.heal();
+    hosts.heal();
     expect(await at(first, 'get a/cut')).toContain('meanwhile');
   });
 });

@@ -110,7 +110,7 @@ describe.skipIf(noNamespaces)('as PID 1', () => {
   });
 
   it('a member stops while it is waiting to join a cluster', async () => {
-    const { client, peer } = await cluster.newcomer('n4');
+    const { client, peer } = await cluster.prepareJoiner('n4');
     const run = asProcess1(
       'member',
       '--name',

@@ -12,7 +12,7 @@ describe('when all disks are slow', () => {
   afterEach(() => cluster.stop());
 
   /** Sends a write and a read through every member concurrently. */
-  async function everyoneIsAnswered(round: string, timeoutMs: number): Promise<void> {
+  async function expectAllServed(round: string, timeoutMs: number): Promise<void> {
     const answers = cluster.members.flatMap(({ name }) => {
       const client = cluster.client(name);
       return [
@@ -28,15 +28,15 @@ describe('when all disks are slow', () => {
     await client.config.put('slow/first', 'fast');
     const leader = await cluster.leader();
     const { term } = await client.cluster.status();
-    await cluster.syncsTake(syncMs);
-    for (const round of ['one', 'two', 'three']) await everyoneIsAnswered(round, 30_000);
+    await cluster.setSyncDelay(syncMs);
+    for (const round of ['one', 'two', 'three']) await expectAllServed(round, 30_000);
     expect(await client.cluster.status()).toMatchObject({ leaderName: leader, term });
 
     await cluster.kill(leader);
     cluster.boot(leader);
-    await everyoneIsAnswered('after the election', 60_000);
+    await expectAllServed('after the election', 60_000);
     const next = await client.cluster.status();
-    await everyoneIsAnswered('once more', 30_000);
+    await expectAllServed('once more', 30_000);
     expect(await client.cluster.status()).toMatchObject({ leaderName: next.leaderName, term: next.term });
   }, 300_000);
 });

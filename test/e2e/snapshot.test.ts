@@ -8,7 +8,7 @@ import { ExitCode } from '../../src/base/errors.js';
 import { missingEtcd } from '../protocols/etcd/etcd-cluster.js';
 import { TestCluster } from '../support/cluster.js';
 import { quorate } from '../support/command.js';
-import { lastWords, runToEnd } from '../support/member-run.js';
+import { fatalMessage, runToEnd } from '../support/member-run.js';
 
 const execute = promisify(execFile);
 const missing = missingEtcd();
@@ -133,6 +133,6 @@ describe('backups', { timeout: 120_000 }, () => {
     // A member that is restored again cannot join the cluster, which has moved on.
     await fresh.removeData(first);
     await quorate(fresh, ...restore, '--name', first);
-    expect(lastWords(await runToEnd(fresh.settingsPath, first), ExitCode.DATA)).toContain('is an outdated copy');
+    expect(fatalMessage(await runToEnd(fresh.settingsPath, first), ExitCode.DATA)).toContain('is an outdated copy');
   });
 });

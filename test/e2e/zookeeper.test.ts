@@ -12,7 +12,7 @@ test('a killed leader ends no session, moves no lock, and loses or reorders no w
   const [atLeader = '', atFollower = ''] = [leader, ...cluster.others(leader)].map(
     (name) => cluster.member(name).client,
   );
-  const open = (address: string) => Client.openPatiently(address, { timeoutMs: 120_000 });
+  const open = (address: string) => Client.openWithRetry(address, { timeoutMs: 120_000 });
   const [holder, rival] = [await open(atLeader), await open(atFollower)];
   await holder.must('create', '/queue');
   const lock = await holder.must('create2', '/lock', { mode: Mode.ephemeral });
@@ -25,12 +25,12 @@ test('a killed leader ends no session, moves no lock, and loses or reorders no w
 
   // The member loads the session and the tree from its disk.
   cluster.boot(leader);
-  const back = await Client.openPatiently(atLeader, holder.terms, holder.zxid);
+  const back = await Client.openWithRetry(atLeader, holder.terms, holder.zxid);
   await back.send({ op: 'setWatches', since: holder.zxid, lists: [['/lock'], [], ['/queue']] });
   expect(back.events).toEqual(['children /queue']);
   expect((await back.must('exists', '/lock')).stat).toEqual(lock.stat);
   expect(await back.must('exists', '/queue')).toEqual(await rival.must('exists', '/queue'));
-  expect(await rival.news()).toEqual([]);
+  expect(await rival.takeEvents()).toEqual([]);
   await back.wire.close();
-  expect(await rival.news()).toEqual(['deleted /lock']);
+  expect(await rival.takeEvents()).toEqual(['deleted /lock']);
 });

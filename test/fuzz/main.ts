@@ -7,7 +7,7 @@ import { Command, InvalidArgumentError } from 'commander';
 import { shellWord } from '../../src/base/shell-word.js';
 import { operations } from './cases.js';
 import { abridged } from './failure.js';
-import { playRound, usesAuthentication } from './round.js';
+import { runRound, usesAuthentication } from './round.js';
 
 function positive(text: string): number {
   if (Number(text) > 0) return Number(text);
@@ -31,15 +31,15 @@ const interrupt = new AbortController();
 for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => interrupt.abort());
 const { signal } = interrupt;
 
-let played = 0;
-for (; played < rounds && performance.now() < minutes * 60_000; played++) {
-  const seed = firstSeed + played;
-  const begun = performance.now();
-  const tell = (text: string) =>
-    console.log(`${((performance.now() - begun) / 1_000).toFixed(1).padStart(6)} s  ${text}`);
+let completed = 0;
+for (; completed < rounds && performance.now() < minutes * 60_000; completed++) {
+  const seed = firstSeed + completed;
+  const startedAt = performance.now();
+  const report = (text: string) =>
+    console.log(`${((performance.now() - startedAt) / 1_000).toFixed(1).padStart(6)} s  ${text}`);
   console.log(`seed ${seed}, authentication ${usesAuthentication(seed) ? 'on' : 'off'}`);
-  const { counts, journal, failure } = await playRound({ seed, operations: chosen, signal, onPhase: tell });
-  tell(
+  const { counts, journal, failure } = await runRound({ seed, operations: chosen, signal, onPhase: report });
+  report(
     `${counts.accepted} requests accepted, ` +
       `${counts.rejected} rejected, ${counts.withheld} withheld; ${counts.replies} mock replies; ${counts.reads} reads`,
   );
@@ -60,4 +60,4 @@ for (; played < rounds && performance.now() < minutes * 60_000; played++) {
   // Requests of the failed round may still be waiting for their timeouts.
   process.exit(1);
 }
-console.log(`${played} rounds passed`);
+console.log(`${completed} rounds passed`);

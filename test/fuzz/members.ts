@@ -70,7 +70,7 @@ export class Members {
       const lines = cluster.output(name).split('\n');
       const unexpected = lines.filter((line) => !notUndone.test(line)).slice(0, 3);
       const output = abridged(unexpected.join('\n').replaceAll('\\n', '\n'), 4_000);
-      if (this.shouldRun && !cluster.runs(name)) return `${name} exited: ${output}`;
+      if (this.shouldRun && !cluster.isRunning(name)) return `${name} exited: ${output}`;
       if (output !== '') return `${name} printed: ${output}`;
     }
     return this.dns.malformed[0];

@@ -49,12 +49,12 @@ export function fieldMutations(sample: Value): FieldMutation[] {
 }
 
 /** Generates up to `max` mutations of any kind, including missing fields. */
-export function mutationsOf(sample: Value, most: number): fc.Arbitrary<Mutation[]> {
+export function mutationsOf(sample: Value, max: number): fc.Arbitrary<Mutation[]> {
   const nodes = nodesOf(sample);
   if (nodes.length === 0) return fc.constant([]);
   const removal = fc.constantFrom(...nodes).map(({ path }) => ({ path, value: undefined }));
   const change = fc.oneof(...fieldMutations(sample).map(({ source }) => source));
-  return fc.array(fc.oneof({ weight: 3, arbitrary: change }, { weight: 1, arbitrary: removal }), { maxLength: most });
+  return fc.array(fc.oneof({ weight: 3, arbitrary: change }, { weight: 1, arbitrary: removal }), { maxLength: max });
 }
 
 export function mutate(sample: Value, mutations: readonly Mutation[]): Value {

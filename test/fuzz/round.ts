@@ -68,7 +68,7 @@ export interface RoundOptions {
   readonly onPhase: (phase: string) => void;
 }
 
-export async function playRound({ seed, operations, signal, onPhase }: RoundOptions): Promise<RoundResult> {
+export async function runRound({ seed, operations, signal, onPhase }: RoundOptions): Promise<RoundResult> {
   const counts = { accepted: 0, rejected: 0, withheld: 0, replies: 0, reads: 0 };
   const journal: string[] = [];
   const onReply = (reply: string) => {

@@ -274,13 +274,13 @@ test('a serializable read with min_revision waits until the member has reached i
 
 describe('stop', () => {
   /** A grace period so long that a test times out if stop() waits for it. */
-  const aeon = 3_600_000;
+  const longGraceMs = 3_600_000;
 
   test('lets an in-flight call finish', async () => {
     api.replica.quorum = false;
     const write = api.client.call(configService.put, document);
     await until('the write waits', () => api.replica.waiting === 1);
-    const stopped = api.server.stop(aeon);
+    const stopped = api.server.stop(longGraceMs);
     api.replica.quorum = true;
     expect((await write).version).toBe(1);
     await stopped;
@@ -331,7 +331,7 @@ describe('stop', () => {
     await api.client.call(configService.put, document);
     // This request uses fetch, which keeps its connection alive.
     await post(api.server.port, '/v3/kv/put', '{"key":"YQ=="}');
-    await api.server.stop(aeon);
+    await api.server.stop(longGraceMs);
     silent.destroy();
   });
 
@@ -339,7 +339,7 @@ describe('stop', () => {
     api.replica.quorum = false;
     const write = post(api.server.port, '/v3/kv/put', '{"key":"YQ=="}');
     await until('the write waits', () => api.replica.waiting === 1);
-    const stopped = api.server.stop(aeon);
+    const stopped = api.server.stop(longGraceMs);
     api.replica.quorum = true;
     expect((await write).status).toBe(200);
     await stopped;

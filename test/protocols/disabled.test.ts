@@ -7,7 +7,7 @@ import { parseSettings } from '../../src/member/settings/settings.js';
 import { kvService, lockService, watchService } from '../../src/wire/proto/gen/etcd.js';
 import { collect } from '../server/api-client.js';
 import { get, post } from '../server/http/http-client.js';
-import { say } from './zookeeper/client.js';
+import { sendFourLetterWord } from './zookeeper/client.js';
 import { startMember } from './zookeeper/fixture.js';
 
 const key = Buffer.from('a');
@@ -46,7 +46,7 @@ test("ZooKeeper's protocol can be disabled", async () => {
   const { open, address, warnings } = await startMember({ enabled: { zookeeper: false } });
   await expect(open()).rejects.toThrow();
   expect(warnings).toEqual([expect.stringContaining('zookeeper.enabled')]);
-  expect(await say(address, 'ruok')).toContain('zookeeper.enabled');
+  expect(await sendFourLetterWord(address, 'ruok')).toContain('zookeeper.enabled');
 });
 
 const settingsWith = (enabled: string) => `cluster: c

@@ -26,7 +26,7 @@ class Trio {
     this.drains = ids.map((_id, i) => this.drainsOf(i, false));
   }
 
-  drainsOf(i: number, livedBefore: boolean): Drains {
+  drainsOf(i: number, restarted: boolean): Drains {
     return new Drains(
       hostOf(this, i),
       {
@@ -37,7 +37,7 @@ class Trio {
         this.now += this.msPerReading;
         return this.now;
       },
-      livedBefore,
+      restarted,
     );
   }
 

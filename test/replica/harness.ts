@@ -42,14 +42,14 @@ export interface Options {
 }
 
 /** Records the response to a request. */
-export class Answer {
+export class RecordedResponse {
   calls = 0;
   reason: string | undefined;
   outcome: Outcome | undefined;
   waiting: Waiting | undefined;
 
   /** 'OK' or the error reason. Undefined while the request is pending. */
-  get said(): string | undefined {
+  get status(): string | undefined {
     return this.calls === 0 ? undefined : (this.reason ?? 'OK');
   }
 }
@@ -74,7 +74,7 @@ export class TestMember {
   /** The first fatal error that the member reported. */
   fatal: unknown;
   /** Set when so many members have lost data that no intact majority remains. Lists the other affected members. */
-  hopeless: readonly string[] | undefined;
+  unrecoverable: readonly string[] | undefined;
   /** The disk stalls any write for which this returns true. */
   stuckAt: (synced: boolean) => boolean = () => false;
   /** The highest supported feature level, effective from the next start. */
@@ -108,10 +108,10 @@ export class TestMember {
     const run = ++this.starts;
     const { knownLevel } = this;
     const store = new MemoryStore(this.disk, { onFatal, now: () => 1_000_000 * run, knownLevel });
-    this.hopeless = undefined;
+    this.unrecoverable = undefined;
     const stored = await cluster.during(store.open(identity));
     const peers = infos.map((other) => other.id).filter((other) => other !== id);
-    const transport = cluster.network.create({ self: id, peers, standing: () => replica.peerStatus });
+    const transport = cluster.network.create({ self: id, peers, peerStatus: () => replica.peerStatus });
     const alive = (): boolean => this.starts === run && this.replica === replica;
     const replica = await cluster.during(
       MemberReplica.open({
@@ -139,7 +139,7 @@ export class TestMember {
         log: silentLog,
         onFatal,
         onUnrecoverable: (others) => {
-          this.hopeless = others;
+          this.unrecoverable = others;
         },
       }),
     );
@@ -179,7 +179,7 @@ export class TestMember {
   }
 
   /** Discards the latest synced writes. The next start detects the loss. */
-  loseEnd(writes: number): void {
+  loseLastWrites(writes: number): void {
     assert(!this.replica, 'the member is stopped');
     this.disk = this.disk.lose(writes);
   }
@@ -210,29 +210,31 @@ export class TestMember {
     await this.finishWrite();
   }
 
-  submit(command: Command, deadlineMs = 60_000, requestId = ''): Answer {
-    const answer = new Answer();
-    answer.waiting = this.running.submit(command, requestId, this.cluster.now + deadlineMs, (error, outcome) => {
-      answer.calls++;
-      answer.reason = error?.reason;
-      answer.outcome = outcome;
+  submit(command: Command, deadlineMs = 60_000, requestId = ''): RecordedResponse {
+    const response = new RecordedResponse();
+    response.waiting = this.running.submit(command, requestId, this.cluster.now + deadlineMs, (error, outcome) => {
+      response.calls++;
+      response.reason = error?.reason;
+      response.outcome = outcome;
     });
-    return answer;
+    return response;
   }
 
-  put(key: string, value?: string | Uint8Array): Answer {
+  put(key: string, value?: string | Uint8Array): RecordedResponse {
     return this.submit(put(key, value));
   }
 
   /** Starts a linearizable read. `seen` is the key's version when the read barrier completes. */
-  read(key: string, deadlineMs = 60_000): Answer & { seen: number | undefined } {
-    const answer: Answer & { seen: number | undefined } = Object.assign(new Answer(), { seen: undefined });
-    answer.waiting = this.running.readBarrier(this.cluster.now + deadlineMs, (error) => {
-      answer.calls++;
-      answer.reason = error?.reason;
-      if (!error) answer.seen = this.versionOf(key);
+  read(key: string, deadlineMs = 60_000): RecordedResponse & { seen: number | undefined } {
+    const response: RecordedResponse & { seen: number | undefined } = Object.assign(new RecordedResponse(), {
+      seen: undefined,
     });
-    return answer;
+    response.waiting = this.running.readBarrier(this.cluster.now + deadlineMs, (error) => {
+      response.calls++;
+      response.reason = error?.reason;
+      if (!error) response.seen = this.versionOf(key);
+    });
+    return response;
   }
 
   /** Returns the key's version, or 0 if the key does not exist. */
@@ -386,7 +388,7 @@ export class TestCluster {
   }
 
   /** Waits until every running member has applied and persisted the leader's entire log. */
-  async even(): Promise<void> {
+  async converged(): Promise<void> {
     await this.settle();
     await this.until('all members have applied the same entries', () => {
       const last = this.leader?.running.status().lastIndex;

@@ -5,7 +5,7 @@ it('runs no step after a failure, including steps that were already scheduled', 
   const due: (() => void)[] = [];
   const taken: string[] = [];
   const failures: unknown[] = [];
-  const slip = new Error('a slip');
+  const bug = new Error('a slip');
   const scheduler = {
     now: () => 0,
     wall: () => 0,
@@ -23,10 +23,10 @@ it('runs no step after a failure, including steps that were already scheduled', 
   expect(taken).toEqual(['turn', 'persist']);
   loop.schedule();
   loop.attempt(() => {
-    throw slip;
+    throw bug;
   });
   for (const turn of due.splice(0)) turn();
   loop.attempt(() => taken.push('message'));
   loop.schedule();
-  expect([taken, failures, due]).toEqual([['turn', 'persist'], [slip], []]);
+  expect([taken, failures, due]).toEqual([['turn', 'persist'], [bug], []]);
 });

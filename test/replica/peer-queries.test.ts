@@ -6,33 +6,33 @@ import type { PeerMessage, PeerQueryMessage } from '../../src/replica/transport/
 
 const [self, peer] = [1 as MemberId, 2 as MemberId];
 
-function asking(incarnation = 1, level: number = since.peerQueries) {
+function startQuery(incarnation = 1, level: number = since.peerQueries) {
   const sent: PeerQueryMessage[] = [];
   const send = (message: PeerMessage) => message.kind === 'inquiry' && sent.push(message);
-  const inquiries = new PeerQueries({
+  const queries = new PeerQueries({
     memberId: self,
     incarnation,
     transport: { isConnected: () => true, send },
     level: () => level,
     clock: { now: () => 0, wall: () => 0 },
   });
-  return { inquiries, sent, answer: inquiries.query(peer, Buffer.from('?'), 100) };
+  return { inquiries: queries, sent, answer: queries.query(peer, Buffer.from('?'), 100) };
 }
 
 it('sends no query below the required feature level', async () => {
-  const { answer, sent } = asking(1, since.first);
+  const { answer, sent } = startQuery(1, since.first);
   expect([await answer, sent]).toEqual([undefined, []]);
 });
 
 it('resolves to undefined on timeout or disconnect', async () => {
-  const [late, lost] = [asking(), asking()];
+  const [late, lost] = [startQuery(), startQuery()];
   late.inquiries.expire(100);
   lost.inquiries.onDisconnected(peer, false);
   expect([await late.answer, await lost.answer]).toEqual([undefined, undefined]);
 });
 
 it('ignores a response meant for an earlier incarnation', async () => {
-  const [earlier, now] = [asking(1), asking(2)];
+  const [earlier, now] = [startQuery(1), startQuery(2)];
   for (const [at, question] of [...earlier.sent, ...now.sent].entries())
     now.inquiries.onMessage({ ...question, from: peer, to: self, answer: true, data: Buffer.of(at) });
   expect(await now.answer).toEqual(Buffer.of(1));

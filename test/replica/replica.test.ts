@@ -46,9 +46,9 @@ const small = { keepLogBytes: 1_000_000 };
 
 async function fillLog(at: TestMember, puts = 12): Promise<void> {
   for (let i = 0; i < puts; i++) {
-    const answer = at.put(`large/${i}`, large);
-    await cluster.until('a large value is written', () => answer.calls > 0);
-    expect(answer.said).toBe('OK');
+    const response = at.put(`large/${i}`, large);
+    await cluster.until('a large value is written', () => response.calls > 0);
+    expect(response.status).toBe('OK');
   }
   await cluster.tick(2);
 }
@@ -56,26 +56,26 @@ async function fillLog(at: TestMember, puts = 12): Promise<void> {
 describe('a command', () => {
   it('submitted to a follower completes when that follower applies it', async () => {
     const { leader, followers } = await start();
-    const answer = followers[0].put('a');
-    expect(answer.said).toBeUndefined();
-    await cluster.until('the request completes', () => answer.calls > 0);
-    expect(answer.said).toBe('OK');
+    const response = followers[0].put('a');
+    expect(response.status).toBeUndefined();
+    await cluster.until('the request completes', () => response.calls > 0);
+    expect(response.status).toBe('OK');
     expect(followers[0].versionOf('a')).toBe(1);
-    await cluster.even();
+    await cluster.converged();
     expect([leader.versionOf('a'), followers[1].versionOf('a')]).toEqual([1, 1]);
   });
 
   it('is applied once when the leader dies before it is committed', async () => {
     const { leader, followers } = await start();
     lose(leader, undefined, 'appendRequest');
-    const answers = [0, 1, 2].map((i) => followers[0].put(`k${i}`));
+    const responses = [0, 1, 2].map((i) => followers[0].put(`k${i}`));
     await cluster.settle();
-    expect(answers.map(({ said }) => said)).toEqual([undefined, undefined, undefined]);
+    expect(responses.map(({ status }) => status)).toEqual([undefined, undefined, undefined]);
     await leader.crash();
     cluster.heal();
     await cluster.elected();
-    await cluster.even();
-    expect(answers.map(({ said, calls }) => [said, calls])).toEqual([0, 1, 2].map(() => ['OK', 1]));
+    await cluster.converged();
+    expect(responses.map(({ status, calls }) => [status, calls])).toEqual([0, 1, 2].map(() => ['OK', 1]));
     for (const member of cluster.running) expect([0, 1, 2].map((i) => member.versionOf(`k${i}`))).toEqual([1, 1, 1]);
   });
 
@@ -83,15 +83,15 @@ describe('a command', () => {
     const { leader, followers } = await start();
     const [caller, other] = followers;
     lose(leader, caller, 'appendRequest');
-    const answer = caller.put('a');
+    const response = caller.put('a');
     await cluster.settle();
     expect(other.versionOf('a')).toBe(1);
-    expect(answer.said).toBeUndefined();
+    expect(response.status).toBeUndefined();
     await leader.crash();
     cluster.heal();
     await cluster.elected();
-    await cluster.even();
-    expect([answer.said, answer.calls]).toEqual(['OK', 1]);
+    await cluster.converged();
+    expect([response.status, response.calls]).toEqual(['OK', 1]);
     const next = caller.put('a');
     await cluster.until('the next request completes', () => next.calls > 0);
     expect([caller.versionOf('a'), other.versionOf('a')]).toEqual([2, 2]);
@@ -100,15 +100,15 @@ describe('a command', () => {
   it("is applied once when the old leader's copy is overwritten", async () => {
     const { leader, followers } = await start();
     cluster.isolate(leader);
-    const answer = leader.put('a');
+    const response = leader.put('a');
     await cluster.settle();
     await cluster.until('the others have a leader', () =>
       followers.some(({ running }) => running.status().role === 'leader'),
     );
     cluster.heal();
-    await cluster.until('the request completes', () => answer.calls > 0);
-    await cluster.even();
-    expect(answer.said).toBe('OK');
+    await cluster.until('the request completes', () => response.calls > 0);
+    await cluster.converged();
+    expect(response.status).toBe('OK');
     for (const member of cluster.members) expect(member.versionOf('a')).toBe(1);
   });
 
@@ -128,8 +128,8 @@ describe('a command', () => {
     await caller.crash();
     await caller.start();
     await cluster.elected();
-    const answer = caller.put('a');
-    await cluster.until('the request completes', () => answer.calls > 0);
+    const response = caller.put('a');
+    await cluster.until('the request completes', () => response.calls > 0);
     for (const arrive of late) arrive();
     await cluster.tick(2);
     const next = caller.put('a');
@@ -144,13 +144,13 @@ describe('a command', () => {
     const lost = caller.put('lost');
     await cluster.settle();
     cluster.heal();
-    const answers = [];
+    const responses = [];
     for (let i = 0; i < 10; i++) {
-      answers.push(caller.put(`k${i}`));
+      responses.push(caller.put(`k${i}`));
       await cluster.tick(electionTicks / 2);
     }
-    expect(lost.said).toBe('OK');
-    expect(answers[5]?.said).toBe('OK');
+    expect(lost.status).toBe('OK');
+    expect(responses[5]?.status).toBe('OK');
   });
 
   it('fails with NO_QUORUM at its deadline and is not applied later if no leader received it', async () => {
@@ -158,25 +158,25 @@ describe('a command', () => {
     const [caller] = followers;
     cluster.isolate(caller);
     await cluster.until('it has lost its leader', () => caller.running.status().leader === undefined);
-    const answer = caller.submit(put('a'), 1_000);
+    const response = caller.submit(put('a'), 1_000);
     const next = caller.put('b');
     await cluster.tick(10);
-    expect(answer.said).toBeUndefined();
+    expect(response.status).toBeUndefined();
     await cluster.tick(11);
-    expect([answer.said, next.said]).toEqual(['NO_QUORUM', undefined]);
+    expect([response.status, next.status]).toEqual(['NO_QUORUM', undefined]);
     cluster.heal();
     await cluster.until('the next request completes', () => next.calls > 0);
-    expect([answer.calls, next.said]).toEqual([1, 'OK']);
+    expect([response.calls, next.status]).toEqual([1, 'OK']);
     expect([caller.versionOf('a'), caller.versionOf('b')]).toEqual([0, 1]);
   });
 
   it('that is canceled gets no response', async () => {
     const { followers } = await start();
-    const answer = followers[0].put('a');
-    answer.waiting?.cancel();
+    const response = followers[0].put('a');
+    response.waiting?.cancel();
     const next = followers[0].put('b');
     await cluster.until('the next request completes', () => next.calls > 0);
-    expect([answer.calls, followers[0].versionOf('a')]).toEqual([0, 0]);
+    expect([response.calls, followers[0].versionOf('a')]).toEqual([0, 0]);
   });
 });
 
@@ -187,13 +187,13 @@ describe('a linearizable read', () => {
     lose(leader, reader, 'appendRequest');
     const written = leader.put('a');
     await cluster.settle();
-    expect(written.said).toBe('OK');
+    expect(written.status).toBe('OK');
     const read = reader.read('a');
     await cluster.tick();
-    expect(read.said).toBeUndefined();
+    expect(read.status).toBeUndefined();
     cluster.heal();
     await cluster.until('the request completes', () => read.calls > 0);
-    expect([read.said, read.seen]).toEqual(['OK', 1]);
+    expect([read.status, read.seen]).toEqual(['OK', 1]);
   });
 
   it('on a partitioned leader does not return a stale value', async () => {
@@ -202,10 +202,10 @@ describe('a linearizable read', () => {
     const read = leader.read('a', 20 * electionMs);
     const written = followers[0].put('a');
     await cluster.until('the others have gone on', () => written.calls > 0);
-    expect(read.said).toBeUndefined();
+    expect(read.status).toBeUndefined();
     cluster.heal();
     await cluster.until('the request completes', () => read.calls > 0);
-    expect([read.said, read.seen]).toEqual(['OK', 1]);
+    expect([read.status, read.seen]).toEqual(['OK', 1]);
   });
 
   it('fails with NO_QUORUM at its deadline', async () => {
@@ -213,15 +213,15 @@ describe('a linearizable read', () => {
     cluster.isolate(leader);
     const read = leader.read('a', electionMs);
     await cluster.tick(electionTicks + 1);
-    expect(read.said).toBe('NO_QUORUM');
+    expect(read.status).toBe('NO_QUORUM');
   });
 
   it('ignores a read index that its member requested before restarting', async () => {
     const { leader, followers } = await start();
     const [reader, other] = followers;
     const before = leader.put('a');
-    await cluster.even();
-    expect(before.said).toBe('OK');
+    await cluster.converged();
+    expect(before.status).toBe('OK');
     // The first read's round stays open while a write through the other follower is acknowledged.
     lose(undefined, leader, 'heartbeatReply');
     reader.read('a');
@@ -229,7 +229,7 @@ describe('a linearizable read', () => {
     await reader.stop();
     const written = other.put('a');
     await cluster.settle();
-    expect(written.said).toBe('OK');
+    expect(written.status).toBe('OK');
     const lost: PeerMessage['kind'][] = ['appendRequest', 'readIndexRequest'];
     cluster.passes = ({ to, from, message }) =>
       message?.kind === 'heartbeatReply'
@@ -261,8 +261,8 @@ describe('a Raft snapshot', () => {
     const unsent = behind.put('unsent');
     cluster.heal();
     await cluster.until('both are answered', () => unseen.calls + unsent.calls > 1);
-    expect([unseen.said, unsent.said]).toEqual(['OUTCOME_UNKNOWN', 'OK']);
-    await cluster.even();
+    expect([unseen.status, unsent.status]).toEqual(['OUTCOME_UNKNOWN', 'OK']);
+    await cluster.converged();
     for (const member of cluster.members)
       expect([member.versionOf('unseen'), member.versionOf('unsent')]).toEqual([1, 1]);
     expect(behind.store?.chainHash).toBe(leader.store?.chainHash);
@@ -318,7 +318,7 @@ describe('a Raft snapshot', () => {
     await cluster.tick(electionTicks);
     expect(leader.fatal).toBeUndefined();
     await leader.unstick();
-    await cluster.even();
+    await cluster.converged();
   });
 });
 
@@ -326,14 +326,14 @@ describe('leadership', () => {
   it('can be transferred through any member without losing commands', async () => {
     const { leader, followers } = await start();
     const [target, other] = followers;
-    const answers = [leader, target, other].map((member) => member.put(`from/${member.id}`));
-    const wish = other.running.transferLeadership(target.id);
-    answers.push(leader.put('later'));
-    expect(await cluster.during(wish)).toBe(target.id);
+    const responses = [leader, target, other].map((member) => member.put(`from/${member.id}`));
+    const transfer = other.running.transferLeadership(target.id);
+    responses.push(leader.put('later'));
+    expect(await cluster.during(transfer)).toBe(target.id);
     expect(cluster.leader?.id).toBe(target.id);
-    await cluster.until('all are answered', () => answers.every(({ calls }) => calls > 0));
-    expect(answers.map(({ said }) => said)).toEqual(['OK', 'OK', 'OK', 'OK']);
-    await cluster.even();
+    await cluster.until('all are answered', () => responses.every(({ calls }) => calls > 0));
+    expect(responses.map(({ status }) => status)).toEqual(['OK', 'OK', 'OK', 'OK']);
+    await cluster.converged();
     for (const member of cluster.members) expect(member.versionOf('later')).toBe(1);
   });
 
@@ -344,10 +344,10 @@ describe('leadership', () => {
     });
     await expect(leader.running.transferLeadership(leader.id)).resolves.toBe(leader.id);
     cluster.isolate(leader);
-    const wish = leader.running.transferLeadership(followers[0].id);
-    const refused = expect(wish).rejects.toMatchObject({ reason: 'TRANSFER_FAILED' });
+    const transfer = leader.running.transferLeadership(followers[0].id);
+    const rejected = expect(transfer).rejects.toMatchObject({ reason: 'TRANSFER_FAILED' });
     await cluster.tick(2 * electionTicks + 1);
-    await refused;
+    await rejected;
   });
 
   it('transfer preserves the automatic compaction schedule', async () => {
@@ -370,16 +370,16 @@ describe('leadership', () => {
     const { leader, followers } = await start();
     const [target] = followers;
     lose(leader, target, 'timeoutNow');
-    const wish = leader.running.transferLeadership(target.id);
-    const refused = expect(wish).rejects.toMatchObject({ reason: 'TRANSFER_FAILED' });
+    const transfer = leader.running.transferLeadership(target.id);
+    const rejected = expect(transfer).rejects.toMatchObject({ reason: 'TRANSFER_FAILED' });
     await cluster.settle();
-    const answers = [leader.put('a'), target.put('b')];
+    const responses = [leader.put('a'), target.put('b')];
     await cluster.tick(electionTicks / 2);
-    answers.push(leader.put('c'));
+    responses.push(leader.put('c'));
     await cluster.tick(2 * electionTicks);
-    await refused;
+    await rejected;
     expect(cluster.leader).toBe(leader);
-    expect(answers.map(({ said }) => said)).toEqual(['OK', 'OK', 'OK']);
+    expect(responses.map(({ status }) => status)).toEqual(['OK', 'OK', 'OK']);
   });
 });
 
@@ -387,29 +387,29 @@ describe('a member', () => {
   it('that stops fails its pending requests and keeps its applied state, while the others continue', async () => {
     const { leader, followers } = await start();
     const done = leader.put('done');
-    await cluster.even();
+    await cluster.converged();
     cluster.isolate(leader);
     const written = leader.put('a');
     const read = leader.read('a');
     await cluster.settle();
     await leader.stop();
-    expect([done.said, written.said, read.said]).toEqual(['OK', 'MEMBER_STOPPING', 'MEMBER_STOPPING']);
+    expect([done.status, written.status, read.status]).toEqual(['OK', 'MEMBER_STOPPING', 'MEMBER_STOPPING']);
     cluster.heal();
     const next = followers[0].put('b');
     await cluster.until('the others go on', () => next.calls > 0);
     await leader.start();
     expect(leader.versionOf('done')).toBe(1);
     await cluster.elected();
-    await cluster.even();
+    await cluster.converged();
     expect([leader.versionOf('b'), leader.store?.chainHash]).toEqual([1, followers[0].store?.chainHash]);
   });
 
   it('that lost its data neither votes nor leads until it has caught up', async () => {
     const { leader, followers } = await start();
     const [lost, other] = followers;
-    const answer = leader.put('a');
-    await cluster.even();
-    expect(answer.said).toBe('OK');
+    const response = leader.put('a');
+    await cluster.converged();
+    expect(response.status).toBe('OK');
     await lost.crash();
     lost.loseData();
     await leader.crash();
@@ -466,7 +466,7 @@ it('keeps running when a request callback throws inside the loop', async () => {
   replica.readBarrier(Number.POSITIVE_INFINITY, bug);
   const later = leader.submit(put('b'));
   await cluster.tick(electionTicks);
-  expect(later.said).toBe('OK');
+  expect(later.status).toBe('OK');
   expect(replica.faults.counts.get('requests')).toBe(2);
   expect(replica.alarms).toMatchObject([{ kind: 'fault', message: expect.stringContaining('in: requests.') }]);
 });

@@ -7,9 +7,9 @@ import { type Key, NO_LEASE } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
 import type { BulkCommand, BulkOperation } from '../../src/core/machine/commands/bulk.js';
 import type { BulkResult } from '../../src/core/machine/types.js';
-import type { Answer } from './calls.js';
+import type { WriteResult } from './calls.js';
 import type { SimMember } from './members.js';
-import type { Surroundings } from './traffic.js';
+import type { WorkloadContext } from './traffic.js';
 
 interface Packet {
   readonly first: number;
@@ -17,7 +17,7 @@ interface Packet {
   readonly operations: readonly BulkOperation[];
 }
 
-const mostUnheard = 6;
+const maxUnacknowledged = 6;
 
 /** Picks the number of bulk senders. Most seeds get none, so that bulk writes do not crowd out other traffic. */
 export function drawSenders(random: Random): number {
@@ -27,11 +27,11 @@ export function drawSenders(random: Random): number {
 export class BulkSender {
   private readonly random: Random;
   private readonly stream: string;
-  private readonly unheard: Packet[] = [];
+  private readonly unacknowledged: Packet[] = [];
   /** How many of the unacknowledged packets have been sent to the current member. */
   private sent = 0;
   private last = 0;
-  private heard = 0;
+  private lastAcknowledged = 0;
   private member: SimMember | undefined;
   /** The member's current process. The call ends when that process dies. */
   private run: SimMember['replica'];
@@ -40,31 +40,31 @@ export class BulkSender {
   private cancels: (() => void)[] = [];
   active = true;
   /** Multiplier for the pause between packets. */
-  patience = 1;
+  pauseFactor = 1;
 
   constructor(
-    private readonly around: Surroundings,
+    private readonly context: WorkloadContext,
     number: number,
   ) {
-    this.random = around.world.random(`bulk sender ${number}`);
+    this.random = context.world.random(`bulk sender ${number}`);
     this.stream = `s${number}`;
     this.later();
   }
 
   /** Whether all packets have been acknowledged. */
   get isDone(): boolean {
-    return this.unheard.length === 0;
+    return this.unacknowledged.length === 0;
   }
 
   private later(): void {
-    const { world, swarm } = this.around;
-    const pause = -Math.log(1 - this.random()) * swarm.thinkMs * this.patience;
+    const { world, swarm } = this.context;
+    const pause = -Math.log(1 - this.random()) * swarm.thinkMs * this.pauseFactor;
     world.after(pause, world.always, () => this.act());
   }
 
   private act(): void {
     this.later();
-    if (this.active && this.unheard.length < mostUnheard) this.unheard.push(this.packet());
+    if (this.active && this.unacknowledged.length < maxUnacknowledged) this.unacknowledged.push(this.packet());
     if (this.member?.replica === undefined || this.member.replica !== this.run || this.random() < 0.05)
       this.reconnect();
     this.send();
@@ -77,8 +77,8 @@ export class BulkSender {
     const document = this.random() < 0.3;
     const count = 1 + Math.floor(this.random() * 4);
     for (let i = 0; i < count; i++) {
-      const tag = this.around.nextTag();
-      this.around.exactlyOnce.onCalled(tag);
+      const tag = this.context.nextTag();
+      this.context.exactlyOnce.onCalled(tag);
       tags.push(tag);
       operations.push(document && i === 0 ? this.publication(tag) : this.raw(tag));
     }
@@ -87,9 +87,9 @@ export class BulkSender {
   }
 
   private raw(tag: string): BulkOperation {
-    const dice = this.random();
-    const key = `${dice < 0.1 ? '/quorate/' : ''}k${Math.floor(this.random() * this.around.swarm.keys)}` as Key;
-    if (dice > 0.9) return { kind: 'deleteRange', key, end: undefined, prevKv: false };
+    const roll = this.random();
+    const key = `${roll < 0.1 ? '/quorate/' : ''}k${Math.floor(this.random() * this.context.swarm.keys)}` as Key;
+    if (roll > 0.9) return { kind: 'deleteRange', key, end: undefined, prevKv: false };
     const how = { prevKv: false, ignoreValue: false, ignoreLease: false };
     return { kind: 'put', key, value: Buffer.from(`${tag} bulk`), lease: NO_LEASE, ...how };
   }
@@ -97,7 +97,7 @@ export class BulkSender {
   private publication(tag: string): BulkOperation {
     const value = Buffer.from(`${tag} bulk`);
     const content = { value, contentType: '', sha256: createHash('sha256').update(value).digest('hex') };
-    const key = `d${Math.floor(this.random() * this.around.swarm.keys)}`;
+    const key = `d${Math.floor(this.random() * this.context.swarm.keys)}`;
     const ifVersion = this.random() < 0.3 ? 1 : undefined;
     return {
       kind: 'configPublish',
@@ -111,7 +111,7 @@ export class BulkSender {
 
   /** Starts a new call on a random member. The previous member may or may not see the cancellation. */
   private reconnect(): void {
-    const { members } = this.around;
+    const { members } = this.context;
     const cancels = this.cancels;
     this.cancels = [];
     this.call++;
@@ -123,7 +123,7 @@ export class BulkSender {
 
   /** Resends unacknowledged packets soon, regardless of the pause between new packets. */
   private retry(): void {
-    const { world } = this.around;
+    const { world } = this.context;
     this.reconnect();
     world.after(50 + this.random() * 450, world.always, () => this.send());
   }
@@ -131,45 +131,51 @@ export class BulkSender {
   private send(): void {
     const { member, call } = this;
     if (member === undefined) return;
-    const { world, calls } = this.around;
-    while (this.sent < this.unheard.length && this.call === call) {
-      const packet = this.unheard[this.sent++] as Packet;
+    const { world, calls } = this.context;
+    while (this.sent < this.unacknowledged.length && this.call === call) {
+      const packet = this.unacknowledged[this.sent++] as Packet;
       const { first, operations } = packet;
-      const command: BulkCommand = { kind: 'bulk', stream: this.stream, first, acknowledged: this.heard, operations };
+      const command: BulkCommand = {
+        kind: 'bulk',
+        stream: this.stream,
+        first,
+        acknowledged: this.lastAcknowledged,
+        operations,
+      };
       const deadlineMs = 200 + this.random() * 3_000;
-      const onAnswer = (answer: Answer): void => {
+      const onAnswer = (answer: WriteResult): void => {
         if (this.call === call) this.onAnswer(packet, answer);
       };
       this.cancels.push(calls.packet(member, command, deadlineMs, onAnswer, this));
       // A member that dies sends no response, so time out on the client side.
       world.after(deadlineMs + 500, world.always, () => {
-        if (this.call === call && this.unheard.includes(packet)) this.retry();
+        if (this.call === call && this.unacknowledged.includes(packet)) this.retry();
       });
     }
   }
 
-  private onAnswer(packet: Packet, answer: Answer): void {
-    const { world } = this.around;
+  private onAnswer(packet: Packet, answer: WriteResult): void {
+    const { world } = this.context;
     if (answer.kind === 'refused' && answer.reason !== 'STREAM_GAP')
       world.violated('exactly once', `the stream ${this.stream} failed with ${answer.reason} at ${packet.first}`);
     if (answer.kind !== 'done' || answer.outcome.result.kind !== 'bulk') {
       this.retry();
       return;
     }
-    if (packet !== this.unheard[0])
+    if (packet !== this.unacknowledged[0])
       world.violated(
         'exactly once',
-        `the response to packet ${packet.first} arrived before the response to packet ${this.unheard[0]?.first}`,
+        `the response to packet ${packet.first} arrived before the response to packet ${this.unacknowledged[0]?.first}`,
       );
-    this.unheard.shift();
+    this.unacknowledged.shift();
     this.sent--;
-    this.heard = packet.first + packet.tags.length - 1;
+    this.lastAcknowledged = packet.first + packet.tags.length - 1;
     this.check(packet, answer.outcome.result);
   }
 
   /** Checks that each operation was either applied in packet order, or rejected and not applied. */
   private check({ tags, operations }: Packet, { refusals, revision }: BulkResult): void {
-    const { exactlyOnce, world, calls } = this.around;
+    const { exactlyOnce, world, calls } = this.context;
     const refused = new Set(refusals.map(({ position }) => position));
     let before = 0;
     for (const [i, tag] of tags.entries()) {

@@ -14,7 +14,7 @@ import type { SimMember } from './members.js';
 import type { World } from './world.js';
 
 /** The result of a write. `unknown` means that it may or may not have been applied. */
-export type Answer =
+export type WriteResult =
   | { readonly kind: 'done'; readonly outcome: Outcome }
   | { readonly kind: 'refused'; readonly reason: string }
   | { readonly kind: 'unknown'; readonly reason: string };
@@ -56,7 +56,7 @@ export class Calls {
     member: SimMember,
     operation: Operation,
     deadlineMs: number,
-    done: (answer: Answer) => void,
+    done: (answer: WriteResult) => void,
     caller: object = this,
   ): () => void {
     const { replica } = member;
@@ -67,13 +67,13 @@ export class Calls {
     const { world } = this;
     const { tag, command, requestId } = operation;
     const floor = this.linearizable.floor;
-    const answered = this.expectAnswer(member, deadlineMs, `${command.kind} ${tag}`);
+    const answered = this.expectResponse(member, deadlineMs, `${command.kind} ${tag}`);
     this.exactlyOnce.onCalled(tag);
     world.trace.note('receives', member.id, `${command.kind} ${tag}`);
     const queue = this.queues.of(replica, command.kind === 'leaseKeepAlive' ? 'urgent' : caller);
     const onOutcome: OutcomeCallback = (error, outcome) => {
       if (!answered.once()) return;
-      const answer = answerOf(error, outcome);
+      const answer = resultOf(error, outcome);
       world.trace.note(
         'answers',
         member.id,
@@ -116,7 +116,7 @@ export class Calls {
     member: SimMember,
     command: BulkCommand,
     deadlineMs: number,
-    done: (answer: Answer) => void,
+    done: (answer: WriteResult) => void,
     caller: object = this,
   ): () => void {
     const { replica } = member;
@@ -127,11 +127,11 @@ export class Calls {
     const { world } = this;
     const what = `${command.stream} ${command.first}`;
     const floor = this.linearizable.floor;
-    const answered = this.expectAnswer(member, deadlineMs, what);
+    const answered = this.expectResponse(member, deadlineMs, what);
     world.trace.note('receives', member.id, `bulk ${what}`);
     const onOutcome: OutcomeCallback = (error, outcome) => {
       if (!answered.once()) return;
-      const answer = answerOf(error, outcome);
+      const answer = resultOf(error, outcome);
       world.trace.note(
         'answers',
         member.id,
@@ -158,7 +158,7 @@ export class Calls {
       return;
     }
     const floor = this.linearizable.floor;
-    const answered = this.expectAnswer(member, deadlineMs, 'read');
+    const answered = this.expectResponse(member, deadlineMs, 'read');
     replica.readBarrier(member.clock.now() + deadlineMs, (error) => {
       if (!answered.once()) return;
       this.world.trace.note('completes a read', member.id, error ? error.reason : replica.machine.revision);
@@ -175,7 +175,7 @@ export class Calls {
   readAt(member: SimMember, revision: Revision, deadlineMs: number, look: (machine: StateMachine) => void): void {
     const { replica } = member;
     if (!replica) return;
-    const answered = this.expectAnswer(member, deadlineMs, 'read at a revision');
+    const answered = this.expectResponse(member, deadlineMs, 'read at a revision');
     replica.waitForRevision(revision, member.clock.now() + deadlineMs, (error) => {
       if (!answered.once() || error) return;
       if (replica.machine.revision < revision)
@@ -198,10 +198,10 @@ export class Calls {
   }
 
   /** Expects a response by the deadline, unless the member dies. */
-  expectAnswer(member: SimMember, deadlineMs: number, what: string): Expected {
+  expectResponse(member: SimMember, deadlineMs: number, what: string): PendingRequest {
     this.made++;
     const { world } = this;
-    const expected = new Expected(world, member, what);
+    const expected = new PendingRequest(world, member, what);
     world.after(member.clock.worldTime(deadlineMs) + lateMs, member.scope, () => expected.due());
     return expected;
   }
@@ -221,9 +221,9 @@ class CommandQueues {
 }
 
 /** A pending request. It must get exactly one timely response unless it is canceled. */
-export class Expected {
+export class PendingRequest {
   private answers = 0;
-  private forgotten = false;
+  private canceled = false;
 
   constructor(
     private readonly world: World,
@@ -234,27 +234,27 @@ export class Expected {
   /** Records a response. Returns true if it is the first one and the request was not canceled. */
   once(): boolean {
     this.answers++;
-    if (this.forgotten) this.wrong('responded to a canceled request');
+    if (this.canceled) this.wrong('responded to a canceled request');
     if (this.answers > 1) this.wrong(`responded ${this.answers} times to one request`);
-    return this.answers === 1 && !this.forgotten;
+    return this.answers === 1 && !this.canceled;
   }
 
   cancel(): boolean {
-    const waits = this.answers === 0 && !this.forgotten;
-    this.forgotten = true;
+    const waits = this.answers === 0 && !this.canceled;
+    this.canceled = true;
     return waits;
   }
 
   due(): void {
-    if (this.answers === 0 && !this.forgotten) this.wrong('did not respond by the deadline');
+    if (this.answers === 0 && !this.canceled) this.wrong('did not respond by the deadline');
   }
 
-  private wrong(sentence: string): void {
-    this.world.violated('callers', `member ${this.member.id} ${sentence}: ${this.what}`);
+  private wrong(message: string): void {
+    this.world.violated('callers', `member ${this.member.id} ${message}: ${this.what}`);
   }
 }
 
-function answerOf(error: QuorateError | undefined, outcome: Outcome | undefined): Answer {
+function resultOf(error: QuorateError | undefined, outcome: Outcome | undefined): WriteResult {
   if (error) return { kind: 'unknown', reason: error.reason };
   if (!outcome) return { kind: 'unknown', reason: 'no outcome' };
   if (outcome.result.kind === 'error') {

@@ -5,7 +5,7 @@
 import type { World } from './world.js';
 
 /** Only this many clock reads per event advance the clock. */
-const mostReads = 25;
+const maxReads = 25;
 
 export class Clock {
   private base: number;
@@ -32,7 +32,7 @@ export class Clock {
     const { now } = this.world;
     this.reads = this.readAt === now ? this.reads + 1 : 0;
     this.readAt = now;
-    const reading = this.base + (now - this.since) * this.rate + Math.min(this.reads, mostReads) * this.cost;
+    const reading = this.base + (now - this.since) * this.rate + Math.min(this.reads, maxReads) * this.cost;
     if (reading > this.last) this.last = reading;
     return this.last;
   }

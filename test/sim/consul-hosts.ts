@@ -13,7 +13,7 @@ import { createSession } from '../../src/protocols/consul/sessions.js';
 import type { RecordTxn } from '../../src/server/call/record-txn.js';
 import type { SimMember } from './members.js';
 import { RecordTxns } from './record-txns.js';
-import type { Surroundings } from './traffic.js';
+import type { WorkloadContext } from './traffic.js';
 
 /** Picks the number of Consul hosts. Most seeds get none. */
 export function drawConsulHosts(random: Random): number {
@@ -37,7 +37,7 @@ export class ConsulHost {
   private sessions = 0;
 
   constructor(
-    private readonly around: Surroundings,
+    private readonly around: WorkloadContext,
     private readonly number: number,
   ) {
     this.random = around.world.random(`consul host ${number}`);

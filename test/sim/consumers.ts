@@ -11,11 +11,11 @@ import type { MessageStream, Running } from '../../src/server/call/message-strea
 import { Health } from '../../src/wire/proto/gen/quorate/v1/Health.js';
 import { InstanceStatus } from '../../src/wire/proto/gen/quorate/v1/InstanceStatus.js';
 import { WatchRegistryResponse } from '../../src/wire/proto/gen/quorate.js';
-import { type Holding, type Selected, SelectionChecker } from './checkers/selections.js';
-import { openWatch } from './door.js';
+import { type InstanceRevisions, type Selected, SelectionChecker } from './checkers/selections.js';
 import type { History } from './history.js';
 import type { SimMember } from './members.js';
-import type { Surroundings } from './traffic.js';
+import { openWatch } from './production-watches.js';
+import type { WorkloadContext } from './traffic.js';
 
 const selections: readonly Selected[] = [
   { statuses: [], healths: [] },
@@ -36,7 +36,7 @@ export interface Absence {
 export class Consumer {
   calm = false;
   /** The instances that the consumer has applied and would send requests to. */
-  acts: Holding = new Map();
+  acts: InstanceRevisions = new Map();
   /** In chronological order. */
   readonly absences: Absence[] = [];
   member: SimMember | undefined;
@@ -49,20 +49,20 @@ export class Consumer {
   private stream: ConsumerStream | undefined;
   private running: Running | undefined;
   private actedUpTo: Revision | undefined;
-  private takingIn = false;
+  private applying = false;
   private sleepsUntil = 0;
   private lastServed = 0;
   private looksAgainAt = 0;
 
   constructor(
-    private readonly around: Surroundings,
+    private readonly around: WorkloadContext,
     private readonly history: History,
     private readonly number: number,
   ) {
     this.random = around.world.random(`consumer ${number}`);
     this.selected = selections[Math.floor(this.random() * selections.length)] as Selected;
     this.checker = new SelectionChecker(around.world, history, this.selected, `consumer ${number}`);
-    this.beginAnew();
+    this.restart();
     this.later();
   }
 
@@ -107,7 +107,7 @@ export class Consumer {
       const { name } = this;
       member.replica?.subscribers.leave(name);
       this.hangUp(member);
-      this.beginAnew();
+      this.restart();
     }
   }
 
@@ -115,7 +115,7 @@ export class Consumer {
     return member.up && member.runs === this.run && this.around.members.includes(member);
   }
 
-  private beginAnew(): void {
+  private restart(): void {
     this.name = `c${this.number}.${++this.lives}`;
     this.checker.forget();
     this.acts = new Map();
@@ -184,17 +184,17 @@ export class Consumer {
 
   private onMessage(member: SimMember, message: Buffer): void {
     this.checker.onMessage(member.id, WatchRegistryResponse.decode(message));
-    this.takeIn();
+    this.applyUpdates();
   }
 
   /** Applies all received updates after a delay, then acknowledges them. */
-  private takeIn(): void {
-    if (this.takingIn) return;
-    this.takingIn = true;
+  private applyUpdates(): void {
+    if (this.applying) return;
+    this.applying = true;
     const { world } = this.around;
     const rest = this.calm ? 0 : Math.max(0, this.sleepsUntil - world.now);
     world.after(rest + this.random() * 40, world.always, () => {
-      this.takingIn = false;
+      this.applying = false;
       const { revision } = this.checker;
       if (revision === undefined) return;
       this.acts = new Map(this.checker.held);

@@ -16,7 +16,7 @@ import type { World } from './world.js';
 /** The fraction of seeds without another focus that get contests. */
 const share = 0.45;
 /** How long a round waits for the next leader. */
-const patienceMs = 3_000;
+const leaderTimeoutMs = 3_000;
 
 /** Adjusts some seeds' parameters for contests: short elections, small appends, and fewer other faults. */
 export function contested(swarm: Swarm, random: Random): Swarm {
@@ -73,20 +73,20 @@ export class Contest {
     if (!isStruck) {
       await this.sleep(random() < 0.5 ? this.moment(3) : random() * 600);
       if (this.faults.over) return undefined;
-      this.strike(leader);
+      this.partition(leader);
     }
     const next = await this.leaderAfter(term, leader);
     // By then the new leader may have reached no peers, some peers, or have committed entries.
     await this.sleep(random() < 0.5 ? this.moment(4) : random() * 500);
     if (this.faults.over) return undefined;
     const rotates = next?.up === true && random() < 0.6;
-    if (rotates) this.strike(next);
-    this.bringBack(leader, next);
+    if (rotates) this.partition(next);
+    this.rejoin(leader, next);
     return rotates ? next : undefined;
   }
 
   /** Partitions a leader, in one or both directions, while its clients keep writing. */
-  private strike(leader: SimMember): void {
+  private partition(leader: SimMember): void {
     const { random, world } = this;
     const dice = random();
     world.trace.note('is partitioned as leader', leader.id);
@@ -106,7 +106,7 @@ export class Contest {
       );
   }
 
-  private bringBack(leader: SimMember, next: SimMember | undefined): void {
+  private rejoin(leader: SimMember, next: SimMember | undefined): void {
     const { random, world, network } = this;
     world.trace.note('rejoins', leader.id);
     for (const other of this.members) {
@@ -170,7 +170,7 @@ export class Contest {
 
   /** Waits for a leader of a later term. Returns undefined on timeout. */
   private async leaderAfter(term: number, not?: SimMember): Promise<SimMember | undefined> {
-    const until = this.world.now + patienceMs;
+    const until = this.world.now + leaderTimeoutMs;
     while (!this.faults.over && this.world.now < until) {
       const leader = this.members.find((member) => member !== not && termLed(member.replica) > term);
       if (leader) return leader;

@@ -6,7 +6,7 @@ import type { Random } from '../../src/base/random.js';
 import type { Drains } from './checkers/drains.js';
 import type { SimMember } from './members.js';
 import type { Session } from './sessions.js';
-import type { Surroundings } from './traffic.js';
+import type { WorkloadContext } from './traffic.js';
 
 /** The parameters of a service discovery seed. */
 export interface Discovery {
@@ -32,11 +32,11 @@ export function drawDiscovery(random: Random): Discovery | undefined {
 const service = { namespace: 'app', service: 's' };
 
 /** Periodically stops the heartbeats of many instances at once. */
-export class Cuts {
+export class MassFailures {
   private readonly random: Random;
 
   constructor(
-    private readonly around: Surroundings,
+    private readonly around: WorkloadContext,
     private readonly everyMs: number,
     private readonly sessions: readonly Session[],
   ) {
@@ -60,7 +60,7 @@ export class Maintenance {
   private readonly random: Random;
 
   constructor(
-    private readonly around: Surroundings,
+    private readonly around: WorkloadContext,
     private readonly instances: number,
   ) {
     this.random = around.world.random('maintenance');
@@ -87,7 +87,7 @@ export class Deployments {
   private readonly random: Random;
 
   constructor(
-    private readonly around: Surroundings,
+    private readonly around: WorkloadContext,
     private readonly everyMs: number,
     /** The number of instances, which are named i0, i1 and so on. */
     private readonly instances: number,
@@ -118,7 +118,7 @@ export class Deployments {
       const { revision } = answer.outcome;
       const askedAt = world.now;
       const deadline = member.clock.now() + waitMs;
-      const answered = calls.expectAnswer(member, waitMs, `drain of ${instance}`);
+      const answered = calls.expectResponse(member, waitMs, `drain of ${instance}`);
       replica?.awaitSubscribers({ ...service, revision }, deadline, (error, known) => {
         if (!answered.once()) return;
         world.trace.note('has drained', member.id, `${instance} ${JSON.stringify(error?.reason ?? known)}`);

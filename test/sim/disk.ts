@@ -6,7 +6,7 @@ import type { Swarm } from './swarm.js';
 import type { Scope, World } from './world.js';
 
 /** The storage medium, which survives restarts. Each process opens it through a SimDisk. */
-export class Platter {
+export class StorageMedium {
   inner: MemoryDisk;
   scope: Scope;
   /** Disables the occasional very slow sync. */
@@ -115,7 +115,7 @@ export class SimDisk implements Disk {
   readonly directory: string;
   private readonly inner: MemoryDisk;
 
-  constructor(private readonly platter: Platter) {
+  constructor(private readonly platter: StorageMedium) {
     this.directory = platter.name;
     this.inner = platter.inner;
   }
@@ -166,7 +166,7 @@ export class SimDisk implements Disk {
 class SlowScan implements Scan {
   constructor(
     private readonly inner: Scan,
-    private readonly platter: Platter,
+    private readonly platter: StorageMedium,
   ) {}
   async next(): Promise<readonly DiskRecord[]> {
     await this.platter.pageRead();

@@ -22,43 +22,43 @@ export class Faults {
     private readonly fleet: Fleet,
     private readonly calls: Calls,
     /** Whether this seed has membership changes. */
-    private readonly reshaping: boolean,
+    private readonly changesMembership: boolean,
   ) {
     this.random = world.random('faults');
     this.wall = world.random('wall clocks');
     const { members } = fleet;
     this.members = members;
     const { every } = swarm;
-    this.often(every.crash, () => this.victim().crash(this.random() < swarm.powerLoss));
-    this.often(every.fell, () => this.fellNextLeader());
-    this.often(every.crashAll, () => {
+    this.every(every.crash, () => this.victim().crash(this.random() < swarm.powerLoss));
+    this.every(every.fell, () => this.crashNextLeader());
+    this.every(every.crashAll, () => {
       const power = this.random() < swarm.powerLoss;
       for (const member of members) if (this.random() < 0.8) member.crash(power);
     });
-    this.often(every.stop, () => void this.pick().stop());
-    this.often(every.wipe, () => this.wipe());
-    this.often(every.pause, () => this.pause(this.victim()));
-    this.often(every.partition, () => this.partition());
-    this.often(every.oneWay, () => this.cutFor([[this.pick(), this.pick()]]));
-    this.often(every.reset, () => this.pair((a, b) => network.reset(a.id, b.id)));
-    this.often(every.slowLink, () => this.slow());
-    this.often(every.jump, () => {
+    this.every(every.stop, () => void this.pick().stop());
+    this.every(every.wipe, () => this.wipe());
+    this.every(every.pause, () => this.pause(this.victim()));
+    this.every(every.partition, () => this.partition());
+    this.every(every.oneWay, () => this.cutFor([[this.pick(), this.pick()]]));
+    this.every(every.reset, () => this.pair((a, b) => network.reset(a.id, b.id)));
+    this.every(every.slowLink, () => this.slow());
+    this.every(every.jump, () => {
       const member = this.pick();
       world.trace.note('clock jumps', member.id);
       member.clock.jump(this.random() * 5_000);
       this.pick(this.wall).setWallClock((this.wall() - 0.5) * 20_000);
     });
-    this.often(every.stuckDisk, () => this.stick(this.victim()));
-    this.often(every.failedWrite, () =>
+    this.every(every.stuckDisk, () => this.hangDisk(this.victim()));
+    this.every(every.failedWrite, () =>
       this.running((member) => member.platter.failNextWrite(this.random() < 0.5 ? 'ENOSPC' : 'EIO')),
     );
-    this.often(every.bitFlip, () =>
+    this.every(every.bitFlip, () =>
       this.running((member) => {
         member.platter.flips = 1 + Math.floor(this.random() * 3);
       }),
     );
-    this.often(every.transfer, () => this.transfer());
-    this.often(every.compact, () => this.compact());
+    this.every(every.transfer, () => this.transfer());
+    this.every(every.compact, () => this.compact());
     this.restarts();
   }
 
@@ -85,7 +85,7 @@ export class Faults {
       if (member.isDown && !leftOut.has(member) && this.random() < 0.5) member.start();
   }
 
-  private often(mean: number, what: () => void): void {
+  private every(mean: number, what: () => void): void {
     if (mean === Number.POSITIVE_INFINITY) return;
     const next = (): void => {
       this.world.after(-Math.log(1 - this.random()) * mean, this.world.always, () => {
@@ -131,20 +131,20 @@ export class Faults {
   /** Only one member may lose its data at a time, and only while all others are running, initialized and recovered. */
   private wipe(): void {
     const member = this.pick();
-    if (this.reshaping) {
+    if (this.changesMembership) {
       if (!mayLoseData(member, this.fleet)) return;
       if (member.isKnownTo(this.members)) member.wipe();
       else member.destroy();
       return;
     }
-    if (this.members.length < 3 || !this.members.every((other) => other.isWhole)) return;
+    if (this.members.length < 3 || !this.members.every((other) => other.isIntact)) return;
     member.wipe();
   }
 
   /**
    * Crashes or partitions the next leader just after its election, while its entries are on few disks (Raft figure 8).
    */
-  private fellNextLeader(): void {
+  private crashNextLeader(): void {
     const newest = (): number => Math.max(0, ...this.members.map(({ replica }) => termLed(replica)));
     const before = newest();
     let looks = 0;
@@ -205,7 +205,7 @@ export class Faults {
     });
   }
 
-  private stick(member: SimMember): void {
+  private hangDisk(member: SimMember): void {
     this.world.trace.note('disk hangs', member.id);
     member.platter.stuck = true;
     this.world.after(this.duration(), this.world.always, () => member.platter.unstick());

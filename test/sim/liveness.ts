@@ -49,7 +49,7 @@ export class Liveness {
     for (const client of greedy) client.active = false;
     const { consumers, readers, deployments, population } = this.simulation;
     // Keep all members if one has lost its data: it cannot be elected, and its recovery needs the others.
-    const missed = members.some(({ isWhole }) => !isWhole) ? members.length : 0;
+    const missed = members.some(({ isIntact }) => !isIntact) ? members.length : 0;
     versions?.finish();
     // The feature level can be raised only when all members are running.
     if (!operators && !versions) this.leaveOut(members, missed);
@@ -59,7 +59,7 @@ export class Liveness {
     // With few small appends per round trip, clients could exceed the throughput and every request would time out.
     const { bounds, latencyMs, syncMs } = swarm;
     if ((bounds.inflightAppends < 3 || bounds.inflightBytes < 5_000) && 2 * latencyMs + syncMs > 10)
-      for (const client of [...clients, ...senders]) client.patience = bounds.appendBytes < 1_000 ? 100 : 10;
+      for (const client of [...clients, ...senders]) client.pauseFactor = bounds.appendBytes < 1_000 ? 100 : 10;
     if (operators) await this.settle(operators);
     if (world.violation) return;
     this.alive = members.filter((member) => !this.leftOut.has(member));
@@ -107,7 +107,7 @@ export class Liveness {
       () => `${proposals.pending.join(', ')} are pending`,
       clockReadingMs,
     );
-    await this.within('all members have caught up', () => this.areEven());
+    await this.within('all members have caught up', () => this.areCaughtUp());
     // Leases keep generating entries, so fix the target index now.
     const { lastIndex } = this.simulation.history;
     await this.within('the consistency check has verified all members', () =>
@@ -129,7 +129,7 @@ export class Liveness {
       for (const { replica } of this.alive) replica?.tick();
       return (
         this.alive.every(({ replica, store }) => replica && store?.chainIndex === replica.machine.appliedIndex) &&
-        this.areEven()
+        this.areCaughtUp()
       );
     });
   }
@@ -228,7 +228,7 @@ export class Liveness {
     const { voters } = settled;
     const lost = voters.filter((id) => fleet.get(id)?.lost).length;
     const present = members.filter(({ id }) => voters.includes(id));
-    if (present.every(({ isWhole }) => isWhole) && !this.simulation.versions) this.leaveOut(present, lost);
+    if (present.every(({ isIntact }) => isIntact) && !this.simulation.versions) this.leaveOut(present, lost);
     for (const member of this.leftOut) member.crash(true);
   }
 
@@ -263,7 +263,7 @@ export class Liveness {
     return this.simulation.members.map(state).join('; ');
   }
 
-  private areEven(): boolean {
+  private areCaughtUp(): boolean {
     const { history } = this.simulation;
     return this.alive.every(({ replica }) => {
       const machine = replica?.machine;

@@ -10,7 +10,7 @@ import { createSession, endSession, type SessionRecord, sessionIn } from '../../
 import type { Leases } from './checkers/leases.js';
 import type { SimMember } from './members.js';
 import { RecordTxns } from './record-txns.js';
-import type { Surroundings } from './traffic.js';
+import type { WorkloadContext } from './traffic.js';
 
 /** Picks the number of lock clients. Most seeds get none. */
 export function drawLockers(random: Random): number {
@@ -28,7 +28,7 @@ export class Locker {
   private made = 0;
 
   constructor(
-    private readonly around: Surroundings,
+    private readonly around: WorkloadContext,
     private readonly leases: Leases,
     private readonly number: number,
   ) {

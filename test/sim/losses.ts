@@ -39,7 +39,7 @@ export class Losses {
     readonly losing: Losing,
     private readonly fleet: Fleet,
     private readonly faults: Faults,
-    private readonly reshaping: boolean,
+    private readonly changesMembership: boolean,
   ) {
     this.random = world.random('losses');
     const next = (): void => {
@@ -60,7 +60,7 @@ export class Losses {
   }
 
   /** Makes a majority lose data at once. Every affected member must stop instead of serving. */
-  async ofMost(): Promise<void> {
+  async loseMajority(): Promise<void> {
     const { world, fleet, faults } = this;
     const { members } = fleet;
     this.most = true;
@@ -68,7 +68,7 @@ export class Losses {
       majority(members.length) + Math.floor(this.random() * (members.length - majority(members.length) + 1));
     const first = Math.floor(this.random() * members.length);
     const struck = members.filter((_, i) => (i + members.length - first) % members.length < count);
-    for (const member of struck) member.loseEnd(this.writes());
+    for (const member of struck) member.loseNewestWrites(this.writes());
     faults.heal(new Set());
     await world.advance(world.now + refusalMs, () => struck.every((member) => this.refused.has(member)));
     const missing = struck.filter((member) => !this.refused.has(member)).map(({ id }) => id);
@@ -81,11 +81,11 @@ export class Losses {
     const member = members[Math.floor(this.random() * members.length)];
     if (!member || member.lost) return;
     // A member that has never participated cannot tell that from data loss, so it cannot help others recover.
-    const lacking = members.filter((other) => other === member || !other.isWhole || other.lacksData).length;
-    const allowed = this.reshaping
+    const lacking = members.filter((other) => other === member || !other.isIntact || other.lacksData).length;
+    const allowed = this.changesMembership
       ? mayLoseData(member, this.fleet)
       : members.length - lacking >= majority(members.length);
-    if (allowed) member.loseEnd(this.writes());
+    if (allowed) member.loseNewestWrites(this.writes());
   }
 
   private writes(): number {

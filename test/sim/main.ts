@@ -43,7 +43,7 @@ let drains = 0;
 let completeDrains = 0;
 let told = 0;
 let withUsers = 0;
-const judged = { allowed: 0, refused: 0, repeats: 0, shown: 0, turnedAway: 0, endedStreams: 0 };
+const judged = { allowed: 0, refused: 0, repeats: 0, shown: 0, denied: 0, endedStreams: 0 };
 
 /** Yields, for each run, whether it uses authentication. By default every fourth seed runs a second time with it. */
 function* worlds(): Generator<boolean> {
@@ -89,7 +89,7 @@ process.stdout.write(
 if (withUsers > 0)
   process.stdout.write(
     `${withUsers} runs with authentication: ${judged.allowed} writes allowed and ${judged.refused} denied when applied, ${judged.repeats} deduplicated, ` +
-      `${judged.shown} responses and events checked, ${judged.turnedAway} requests denied, ${judged.endedStreams} streams ended by lost permissions\n`,
+      `${judged.shown} responses and events checked, ${judged.denied} requests denied, ${judged.endedStreams} streams ended by lost permissions\n`,
   );
 if (violations > 0) {
   process.stdout.write(`${violations} seeds with a violation\n`);

@@ -11,7 +11,7 @@ import type { MemberInfo } from '../../src/replica/types.js';
 import { RecordStore } from '../../src/storage/record-store.js';
 import type { MemoryTransport } from '../support/memory-transport.js';
 import { Clock } from './clocks.js';
-import { Platter, SimDisk } from './disk.js';
+import { SimDisk, StorageMedium } from './disk.js';
 import type { SimNetwork } from './network.js';
 import type { Swarm } from './swarm.js';
 import type { Build } from './versions.js';
@@ -50,7 +50,7 @@ export class SimMember {
   store: RecordStore | undefined;
   clock: Clock;
   scope: Scope;
-  readonly platter: Platter;
+  readonly platter: StorageMedium;
   runs = 0;
   /** Whether the member has learned of its removal. */
   removed = false;
@@ -82,7 +82,7 @@ export class SimMember {
     private readonly events: MemberEvents,
   ) {
     this.random = world.random(`member ${id}`);
-    this.platter = new Platter(world, this.name, swarm, world.random(`disk ${id}`));
+    this.platter = new StorageMedium(world, this.name, swarm, world.random(`disk ${id}`));
     this.platter.onWritten = () => events.onWritten(this);
     this.scope = new Scope(this.name);
     this.scope.alive = false;
@@ -116,7 +116,7 @@ export class SimMember {
     return !this.scope.alive && !this.lost;
   }
   /** Whether the member is running, has participated in the cluster, and is not recovering from data loss. */
-  get isWhole(): boolean {
+  get isIntact(): boolean {
     if (!this.replica?.bootstrapped) return false;
     // Use the persisted state, because a crash would undo anything newer.
     const { term, recovering } = this.replica['raft'].state.persistence;
@@ -124,7 +124,7 @@ export class SimMember {
   }
   /** Whether the member has lost data and has not finished recovering. */
   get lacksData(): boolean {
-    if (this.isWhole) this.wiped = false;
+    if (this.isIntact) this.wiped = false;
     return this.wiped;
   }
 
@@ -144,7 +144,7 @@ export class SimMember {
   }
 
   /** The highest feature level that a peer has reported supporting, or 0 if the peer is not connected. */
-  toldLevel(by: MemberId): number {
+  reportedLevel(by: MemberId): number {
     return this.transport?.statusOf(by)?.knows ?? 0;
   }
 
@@ -179,17 +179,17 @@ export class SimMember {
     const stored = await store.open(async (found) => {
       known = found?.memberId;
       if (!found) told = origin.members(undefined);
-      if (told !== undefined && typeof told === 'string') throw new NoPlace(told);
+      if (told !== undefined && typeof told === 'string') throw new JoinError(told);
       return identity;
     });
     const knowsMembers = stored.machine?.membership.records !== undefined || stored.laterMemberships.length > 0;
     if (told === undefined) told = origin.bootstraps || !knowsMembers ? origin.members(known) : [];
-    if (typeof told === 'string') throw new NoPlace(told);
+    if (typeof told === 'string') throw new JoinError(told);
     const members = told;
     const transport = network.memory.create({
       self: id,
       peers: members.map((member) => member.id).filter((other) => other !== id),
-      standing: () => replica.peerStatus,
+      peerStatus: () => replica.peerStatus,
     });
     this.newestWallTime = Math.max(this.newestWallTime, stored.incarnation);
     const replica = await MemberReplica.open({
@@ -282,7 +282,7 @@ export class SimMember {
   }
 
   /** Simulates lost data files by discarding the newest writes. */
-  loseEnd(writes: number): void {
+  loseNewestWrites(writes: number): void {
     this.world.trace.note('loses its newest writes', this.id, writes);
     this.events.onLoss(this, true);
     this.crash(true);
@@ -311,7 +311,7 @@ export class SimMember {
   private onFatal(error: unknown, scope: Scope): void {
     if (!scope.alive) return;
     this.world.trace.note('has a fatal error', this.id, String(error));
-    if (error instanceof NoPlace) {
+    if (error instanceof JoinError) {
       // A "removed" response is not final, because the responding peer may be out of date.
       this.lost ||= error.answer === 'votes';
       this.end(false);
@@ -375,7 +375,7 @@ export class SimMember {
 }
 
 /** The member cannot join the cluster right now. */
-class NoPlace extends Error {
+class JoinError extends Error {
   override readonly name = 'NoPlace';
 
   constructor(readonly answer: 'nobody answers' | 'removed' | 'votes') {

@@ -12,7 +12,7 @@ import type { Scope, World } from './world.js';
 /** A connection that is silent for this long is reset, as by a keep-alive timeout. */
 const breaksAfterMs = 3_000;
 /** The probability, per chunk, that a snapshot stream breaks while faults are active. */
-const imageBreaks = 0.1;
+const snapshotBreakProbability = 0.1;
 
 /** One direction between two members. */
 class Link {
@@ -52,7 +52,7 @@ export class SimNetwork {
   /** Called for every message just before it is delivered. */
   onArrives: (message: PeerMessage) => void = () => {};
   /** Returns the delay in milliseconds before a message is replayed, or undefined for no replay. */
-  comesAgain: (delivery: Delivery) => number | undefined = () => undefined;
+  replayDelay: (delivery: Delivery) => number | undefined = () => undefined;
   private readonly links = new Map<number, Link>();
   private readonly numbers = new Map<MemberId, number>();
   private readonly random: Random;
@@ -149,7 +149,7 @@ export class SimNetwork {
       );
       do {
         await this.world.sleep(this.latency(link), receiver);
-        const broken = link.cut || !sender.alive || (chunk && this.faulty && this.random() < imageBreaks);
+        const broken = link.cut || !sender.alive || (chunk && this.faulty && this.random() < snapshotBreakProbability);
         if (failed || broken) throw new Error('the stream broke');
       } while (!chunk);
       if (chunk.done) return;
@@ -175,7 +175,7 @@ export class SimNetwork {
       link.lastArrival = 0;
     }
     if (delivery.message && link.lost.includes(delivery.message.kind)) return;
-    const again = this.comesAgain(delivery);
+    const again = this.replayDelay(delivery);
     if (again !== undefined) world.after(again, this.scopeOf(to), arrive);
     // A disconnect event is local, so it is delivered despite a partition.
     if (link.cut && what !== 'disconnected') {

@@ -9,7 +9,7 @@ import type { SimMember } from './members.js';
 import type { World } from './world.js';
 
 /** The parameters of a seed with membership changes. */
-export interface Reshaping {
+export interface MembershipPlan {
   /** The number of initial members, 1 to 5. */
   readonly founders: number;
   readonly operators: number;
@@ -22,7 +22,7 @@ export interface Reshaping {
 }
 
 /** Returns undefined for most seeds, which keep their initial members. */
-export function drawReshaping(random: Random): Reshaping | undefined {
+export function drawMembershipPlan(random: Random): MembershipPlan | undefined {
   if (random() >= 0.3) return undefined;
   return {
     founders: 1 + Math.floor(random() * 5),
@@ -40,8 +40,8 @@ const lookMs = 5;
 const earlyAsks = 8;
 const earlyMs = 100;
 /** The errors that an operator may get: transient ones are retried, and final ones depend on the membership. */
-const mayPass = new Set(['NO_QUORUM', 'CHANGE_IN_PROGRESS', 'MEMBER_STOPPING', 'MEMBER_NOT_READY']);
-const final = new Set(['MEMBER_NOT_FOUND', 'MEMBER_EXISTS', 'QUORUM_AT_RISK', 'TOO_MANY_MEMBERS']);
+const transientReasons = new Set(['NO_QUORUM', 'CHANGE_IN_PROGRESS', 'MEMBER_STOPPING', 'MEMBER_NOT_READY']);
+const finalReasons = new Set(['MEMBER_NOT_FOUND', 'MEMBER_EXISTS', 'QUORUM_AT_RISK', 'TOO_MANY_MEMBERS']);
 
 export class Operators {
   /** The number of successful changes. */
@@ -59,7 +59,7 @@ export class Operators {
 
   constructor(
     private readonly world: World,
-    reshaping: Reshaping,
+    reshaping: MembershipPlan,
     private readonly fleet: Fleet,
     private readonly calls: Calls,
     /** Creates the simulated member for an ID. */
@@ -86,7 +86,7 @@ export class Operators {
   }
 
   /** Returns the cluster's response to a join. `known` is the ID in the joining member's data directory. */
-  tell(id: MemberId, name: string, known: MemberId | undefined): readonly MemberInfo[] | NotLetIn {
+  joinResponse(id: MemberId, name: string, known: MemberId | undefined): readonly MemberInfo[] | JoinRejection {
     const members = this.look();
     if (!members) return 'nobody answers';
     const self = members.find((member) => member.id === id);
@@ -197,7 +197,7 @@ export class Operators {
     const deadlineMs = 500 + random() * 4_000;
     const words = `${change.kind} ${change.kind === 'add' ? `${change.name || change.peerAddress} for ${change.replaces}` : change.id}`;
     world.trace.note('receives', member.id, words);
-    const answered = this.calls.expectAnswer(member, deadlineMs, words);
+    const answered = this.calls.expectResponse(member, deadlineMs, words);
     this.fleet.changes++;
     let settled = false;
     const settle = (reason: string): void => {
@@ -206,9 +206,9 @@ export class Operators {
       this.fleet.changes--;
       world.trace.note('answers', member.id, `${words}: ${reason}`);
       if (reason === 'done') return;
-      if (!mayPass.has(reason) && !final.has(reason) && reason !== 'down')
+      if (!transientReasons.has(reason) && !finalReasons.has(reason) && reason !== 'down')
         world.violated('operators', `${words} failed with ${reason}`);
-      if (!final.has(reason) && tries < maxTries && !this.over) this.change(change, tries + 1);
+      if (!finalReasons.has(reason) && tries < maxTries && !this.over) this.change(change, tries + 1);
     };
     const watch = (): void => {
       if (member.replica !== replica) settle('down');
@@ -295,7 +295,7 @@ export class Operators {
   }
 }
 
-export type NotLetIn = 'nobody answers' | 'removed' | 'votes';
+export type JoinRejection = 'nobody answers' | 'removed' | 'votes';
 
 /**
  * Whether a member may lose its data. All members must be running and intact and agree on the voters, with no change in
@@ -307,9 +307,9 @@ export function mayLoseData(member: SimMember, { members, changes }: Fleet): boo
   if (changes > 0) return false;
   const states = members.map(({ replica }) => replica?.['raft'].state);
   const voters = states[0]?.membership.voters ?? [];
-  const agree = members.every(({ isWhole, lacksData }, i) => {
+  const agree = members.every(({ isIntact, lacksData }, i) => {
     const { memberships, commit, membership } = states[i] ?? {};
-    if (!isWhole || lacksData || !memberships || !membership || memberships.index > (commit ?? 0)) return false;
+    if (!isIntact || lacksData || !memberships || !membership || memberships.index > (commit ?? 0)) return false;
     return membership.outgoing.length === 0 && membership.voters.join() === voters.join();
   });
   return agree && voters.length >= (voters.includes(member.id) ? 3 : 2);

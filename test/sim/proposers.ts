@@ -14,10 +14,10 @@ import type { mergeAndCheck } from '../../src/server/config/merge-and-check.js';
 import { ProposalSchedule } from '../../src/server/config/proposal-schedule.js';
 import type { RequestedChange } from '../../src/server/config/publish-request.js';
 import { remerge } from '../../src/server/config/remerge.js';
-import { begin, move } from '../core/machine/release-words.js';
+import { begin, move } from '../core/machine/release-builders.js';
 import { layerKey, proposedNamespace as namespace, type Proposals, separator } from './checkers/proposals.js';
 import type { SimMember } from './members.js';
-import type { Surroundings } from './traffic.js';
+import type { WorkloadContext } from './traffic.js';
 
 export function drawProposers(random: Random): boolean {
   return random() < 0.25;
@@ -33,7 +33,7 @@ export class Proposers {
   private texts = 0;
 
   constructor(
-    private readonly around: Surroundings,
+    private readonly around: WorkloadContext,
     private readonly checker: Proposals,
   ) {
     this.random = around.world.random('proposals');

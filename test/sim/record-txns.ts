@@ -4,13 +4,13 @@ import type { Random } from '../../src/base/random.js';
 import { type RecordTxn, type Send, transactBy } from '../../src/server/call/record-txn.js';
 import { type LeaseCommands, sendWithLeases } from '../../src/server/registry/txn-fallback.js';
 import type { SimMember } from './members.js';
-import type { Surroundings } from './traffic.js';
+import type { WorkloadContext } from './traffic.js';
 
 const deadlineMs = 2_000;
 
 export class RecordTxns {
   constructor(
-    private readonly around: Surroundings,
+    private readonly around: WorkloadContext,
     private readonly random: Random,
   ) {}
 

@@ -2,12 +2,12 @@
 import { type Key, type LeaseId, NO_LEASE, type Revision } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
 import { instanceKey } from '../../src/core/model/registry-keys.js';
-import type { Guards } from './checkers/guards.js';
-import { checkedReason } from './checkers/healths.js';
+import { checkedReason } from './checkers/health.js';
 import type { Leases } from './checkers/leases.js';
 import { everything } from './checkers/linearizable.js';
+import type { SelfPreservationChecker } from './checkers/self-preservation.js';
 import type { SimMember } from './members.js';
-import type { Surroundings } from './traffic.js';
+import type { WorkloadContext } from './traffic.js';
 
 export class Session {
   active = true;
@@ -21,9 +21,9 @@ export class Session {
   private readonly looks: Random;
 
   constructor(
-    private readonly around: Surroundings,
+    private readonly around: WorkloadContext,
     private readonly leases: Leases,
-    private readonly guards: Guards,
+    private readonly guards: SelfPreservationChecker,
     private readonly number: number,
   ) {
     this.random = around.world.random(`session ${number}`);
@@ -49,7 +49,7 @@ export class Session {
         this.deregister(this.formerLease);
         return;
       }
-      if (this.looks() < 0.6 && this.tellListedHealth()) return;
+      if (this.looks() < 0.6 && this.reportListedHealth()) return;
     }
     const dice = this.random();
     if (this.lease === NO_LEASE) this.register();
@@ -58,7 +58,7 @@ export class Session {
     else if (dice < 0.15) this.setStatus();
     else if (dice < 0.19) this.setHealth();
     else if (dice < 0.22) this.putService();
-    else if (dice < 0.4) this.hang();
+    else if (dice < 0.4) this.attachKey();
     else this.keepAlive();
   }
 
@@ -119,18 +119,18 @@ export class Session {
     const { lease, formerLease } = this;
     const health = this.random() < 0.5 ? ('PASSING' as const) : ('FAILING' as const);
     const checked = this.random() < 0.8 ? lease : formerLease;
-    this.tellHealth(health, checked);
-    if (this.looks() < 0.5) this.tellListedHealth();
+    this.reportHealth(health, checked);
+    if (this.looks() < 0.5) this.reportListedHealth();
   }
 
   /** Reports a check result for the lease that a member lists, which may be a self-preservation lease. */
-  private tellListedHealth(): boolean {
+  private reportListedHealth(): boolean {
     const lease = this.listedLease();
-    if (lease !== undefined) this.tellHealth(this.looks() < 0.5 ? 'PASSING' : 'FAILING', lease);
+    if (lease !== undefined) this.reportHealth(this.looks() < 0.5 ? 'PASSING' : 'FAILING', lease);
     return lease !== undefined;
   }
 
-  private tellHealth(health: 'PASSING' | 'FAILING', lease: LeaseId): void {
+  private reportHealth(health: 'PASSING' | 'FAILING', lease: LeaseId): void {
     const reason = checkedReason(lease);
     const command = { kind: 'setHealth' as const, ...this.name(), health, reason, atMs: 1, lease };
     this.call({ tag: this.around.nextTag(), command, requestId: '' }, () => {});
@@ -166,7 +166,7 @@ export class Session {
   }
 
   /** Attaches a key to the lease, or detaches it. */
-  private hang(): void {
+  private attachKey(): void {
     const tag = this.around.nextTag();
     const key = `l${this.number}-${Math.floor(this.random() * 4)}` as Key;
     const lease = this.random() < 0.8 ? this.lease : NO_LEASE;
@@ -183,10 +183,10 @@ export class Session {
   }
 
   private call(
-    operation: Parameters<Surroundings['calls']['write']>[1],
+    operation: Parameters<WorkloadContext['calls']['write']>[1],
     done: (
       result: Extract<
-        Parameters<Parameters<Surroundings['calls']['write']>[3]>[0],
+        Parameters<Parameters<WorkloadContext['calls']['write']>[3]>[0],
         { kind: 'done' }
       >['outcome']['result'],
       revision: Revision,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { drawCanaryReleases } from './canary-releases.js';
 import { drawConsulHosts } from './consul-hosts.js';
-import { drawGuardedReleases } from './guarded-releases.js';
 import { drawProposers } from './proposers.js';
 import { Simulation } from './simulation.js';
 import { World } from './world.js';
@@ -15,7 +15,7 @@ test('a release is rolled back once when the leader dies between its two bad ana
   let acrossElections = 0;
   // Search for a seed, because any product change may alter which one produces this scenario.
   for (let seed = 25; seed < 500 && acrossElections === 0; seed++) {
-    if (!drawGuardedReleases(new World(seed).random('guarded'))) continue;
+    if (!drawCanaryReleases(new World(seed).random('guarded'))) continue;
     const simulation = new Simulation(seed);
     expect((await simulation.run()).violation, `seed ${seed}`).toBeUndefined();
     acrossElections = simulation.judgements.acrossElections;
@@ -59,7 +59,7 @@ test('the same seed gives the same run', async () => {
 test('a run with authentication denies writes and ends streams, deterministically', async () => {
   const report = await new Simulation(9, { users: true }).run();
   expect(report.violation).toBeUndefined();
-  for (const what of ['allowed', 'refused', 'repeats', 'shown', 'turnedAway', 'endedStreams'] as const)
+  for (const what of ['allowed', 'refused', 'repeats', 'shown', 'denied', 'endedStreams'] as const)
     expect(report.judged?.[what], what).toBeGreaterThan(0);
   expect(await new Simulation(9, { users: true }).run()).toEqual(report);
 });

@@ -4,22 +4,21 @@ import { present } from '../../src/base/assert.js';
 import { ANONYMOUS, MEMBER, type MemberId } from '../../src/base/ids.js';
 import type { StateMachine } from '../../src/core/machine/state-machine.js';
 import type { Raft } from '../../src/core/raft/raft.js';
-import { Aimed } from './aimed.js';
 import { BulkSender, drawSenders } from './bulk-sender.js';
 import { Calls } from './calls.js';
+import { CanaryReleases, drawCanaryReleases } from './canary-releases.js';
 import { Alarms } from './checkers/alarms.js';
 import { Authority } from './checkers/authority.js';
+import { CanaryAnalysisChecker } from './checkers/canary-analysis.js';
 import { Committed } from './checkers/committed.js';
 import { ConsulRegistry } from './checkers/consul-registry.js';
 import { Disks } from './checkers/disks.js';
 import { Drains } from './checkers/drains.js';
+import { Durability } from './checkers/durability.js';
 import { Elections } from './checkers/elections.js';
 import { ExactlyOnce } from './checkers/exactly-once.js';
-import { Guards } from './checkers/guards.js';
-import { Healths } from './checkers/healths.js';
-import { Images } from './checkers/images.js';
+import { HealthChecker } from './checkers/health.js';
 import { Invariants } from './checkers/invariants.js';
-import { Judgements } from './checkers/judgements.js';
 import { Leaders } from './checkers/leaders.js';
 import { Leases } from './checkers/leases.js';
 import { Levels } from './checkers/levels.js';
@@ -27,41 +26,42 @@ import { Linearizable } from './checkers/linearizable.js';
 import { Locks } from './checkers/locks.js';
 import { Logs } from './checkers/logs.js';
 import { LostData } from './checkers/losses.js';
-import { Marks } from './checkers/marks.js';
 import { Memberships } from './checkers/memberships.js';
-import { Permanence } from './checkers/permanence.js';
 import { Promises } from './checkers/promises.js';
 import { Proposals } from './checkers/proposals.js';
 import { Quorums } from './checkers/quorums.js';
+import { SelfPreservationChecker } from './checkers/self-preservation.js';
+import { SnapshotChecker } from './checkers/snapshots.js';
 import { States } from './checkers/states.js';
+import { StatusOverrideChecker } from './checkers/status-overrides.js';
 import { Stickiness } from './checkers/stickiness.js';
 import { ConsulHost, drawConsulHosts } from './consul-hosts.js';
 import { Consumer } from './consumers.js';
 import { Contest, contested } from './contest.js';
-import { crowded, Greedy } from './crowd.js';
-import { Cuts, Deployments, drawDiscovery, Maintenance } from './discovery.js';
+import { Deployments, drawDiscovery, Maintenance, MassFailures } from './discovery.js';
 import { Faults } from './faults.js';
 import { Fleet } from './fleet.js';
-import { Ghosts } from './ghosts.js';
-import { drawGuardedReleases, GuardedReleases } from './guarded-releases.js';
 import { History } from './history.js';
 import { LossyLinks } from './links.js';
 import { Liveness } from './liveness.js';
 import { drawLockers, Locker } from './lockers.js';
 import { drawLosing, Losses } from './losses.js';
 import { type Origin, SimMember, tickMs } from './members.js';
+import { MessageReplays } from './message-replays.js';
 import { SimNetwork } from './network.js';
-import { drawReshaping, Operators } from './operators.js';
+import { drawMembershipPlan, Operators } from './operators.js';
+import { GreedyClient, withOverload } from './overload.js';
 import { drawProposers, Proposers } from './proposers.js';
 import { drawReaders, type Reader } from './readers/reader.js';
 import { Session } from './sessions.js';
 import { SlowDisks } from './slow-disks.js';
 import { drawSwarm, type Swarm } from './swarm.js';
+import { TargetedFaults } from './targeted-faults.js';
 import { Client } from './traffic.js';
 import { type Judged, Population } from './users/population.js';
 import { inSimulatedProcess } from './users/process.js';
-import { drawMixture, Versions } from './versions.js';
-import { Follower } from './watches.js';
+import { drawVersionMix, Versions } from './versions.js';
+import { WatchClient } from './watches.js';
 import { type Scope, type Violation, World } from './world.js';
 
 export interface Report {
@@ -105,19 +105,19 @@ export class Simulation {
   readonly members: readonly SimMember[] = this.fleet.members;
   readonly calls: Calls;
   readonly leases: Leases;
-  readonly guards: Guards;
-  readonly marks: Marks;
+  readonly guards: SelfPreservationChecker;
+  readonly marks: StatusOverrideChecker;
   readonly locks: Locks;
-  readonly judgements: Judgements;
+  readonly judgements: CanaryAnalysisChecker;
   readonly proposals: Proposals;
   readonly consulRegistry: ConsulRegistry;
   readonly consulHosts: readonly ConsulHost[];
   readonly lockers: readonly Locker[];
   readonly clients: readonly Client[];
   readonly senders: readonly BulkSender[];
-  readonly greedy: readonly Greedy[];
+  readonly greedy: readonly GreedyClient[];
   readonly sessions: readonly Session[];
-  readonly followers: readonly Follower[];
+  readonly followers: readonly WatchClient[];
   readonly consumers: readonly Consumer[];
   readonly readers: readonly Reader[];
   readonly drains: Drains;
@@ -133,13 +133,13 @@ export class Simulation {
   private readonly lostData: LostData;
   /** Undefined if all members run the current version. */
   readonly versions: Versions | undefined;
-  private readonly aimed: Aimed;
+  private readonly aimed: TargetedFaults;
   private readonly leaders: Leaders;
   private readonly authority: Authority;
   private readonly quorums: Quorums;
   private readonly stickiness: Stickiness;
   private readonly memberships: Memberships;
-  private readonly permanence: Permanence;
+  private readonly permanence: Durability;
   private readonly promises: Promises;
   private readonly disks: Disks;
   private readonly elections: Elections;
@@ -150,7 +150,7 @@ export class Simulation {
   private readonly levels: Levels;
   private readonly invariants: Invariants;
   private readonly exactlyOnce: ExactlyOnce;
-  private readonly healths: Healths;
+  private readonly healths: HealthChecker;
   private readonly machines = new WeakSet<StateMachine>();
   private tags = 0;
 
@@ -159,7 +159,9 @@ export class Simulation {
     this.world = world;
     world.trace.verbose = verbose;
     const drawn = contested(drawSwarm(world.random('swarm')), world.random('contest'));
-    const swarm = users ? { ...drawn, clients: 1, sessions: 0, watches: 1 } : crowded(drawn, world.random('crowd'));
+    const swarm = users
+      ? { ...drawn, clients: 1, sessions: 0, watches: 1 }
+      : withOverload(drawn, world.random('crowd'));
     this.swarm = swarm;
     world.trace.note('has parameters', 'seed', JSON.stringify(swarm));
     this.leaders = new Leaders(world, this.history);
@@ -178,7 +180,7 @@ export class Simulation {
     this.quorums = new Quorums(world);
     this.stickiness = new Stickiness(world);
     this.memberships = new Memberships(world, raftOf);
-    this.permanence = new Permanence(world, (id) => {
+    this.permanence = new Durability(world, (id) => {
       const member = fleet.get(id);
       return member === undefined || member.lost || member.lacksData;
     });
@@ -194,15 +196,15 @@ export class Simulation {
     const linearizable = new Linearizable(world, this.history);
     const exact = swarm.every.jump === Number.POSITIVE_INFINITY && swarm.cpuCostMs === 0;
     this.leases = new Leases(world, exact ? 1 + swarm.clockSpread : undefined, swarm.electionTicks * tickMs);
-    this.guards = new Guards(world, this.history);
-    this.healths = new Healths(world);
-    this.marks = new Marks(world);
+    this.guards = new SelfPreservationChecker(world, this.history);
+    this.healths = new HealthChecker(world);
+    this.marks = new StatusOverrideChecker(world);
     this.locks = new Locks(world);
     this.consulRegistry = new ConsulRegistry(world);
-    this.judgements = new Judgements(world);
+    this.judgements = new CanaryAnalysisChecker(world);
     this.proposals = new Proposals(world);
     this.calls = new Calls(world, linearizable, this.exactlyOnce, users ? MEMBER : ANONYMOUS);
-    const reshaping = drawReshaping(world.random('reshaping'));
+    const reshaping = drawMembershipPlan(world.random('reshaping'));
     const ids = Array.from({ length: reshaping?.founders ?? swarm.members }, (_, i) => (i + 1) as MemberId);
     const network = new SimNetwork(world, swarm, (id) => present(fleet.get(id), 'a member that runs').scope);
     network.onSent = (message) => {
@@ -236,7 +238,7 @@ export class Simulation {
     const around = { world, swarm, members, calls, linearizable, exactlyOnce, nextTag: () => this.nextTag() };
     this.clients = times(swarm.clients, (i) => new Client(around, i));
     this.senders = times(users ? 0 : drawSenders(world.random('bulk senders')), (i) => new BulkSender(around, i));
-    this.greedy = times(swarm.greedy, (i) => new Greedy(around, i));
+    this.greedy = times(swarm.greedy, (i) => new GreedyClient(around, i));
     const discovery = users ? undefined : drawDiscovery(world.random('discovery'));
     const sessions = Math.max(swarm.sessions, discovery?.sessions ?? 0);
     this.sessions = times(sessions, (i) => new Session(around, this.leases, this.guards, i));
@@ -245,26 +247,26 @@ export class Simulation {
       users ? 0 : drawConsulHosts(world.random('consul hosts')),
       (i) => new ConsulHost(around, i),
     );
-    this.followers = times(swarm.watches, (i) => new Follower(around, this.history, i));
+    this.followers = times(swarm.watches, (i) => new WatchClient(around, this.history, i));
     this.consumers = times(discovery?.consumers ?? 0, (i) => new Consumer(around, this.history, i));
     this.readers = users ? [] : drawReaders(around, this.history);
     this.drains = new Drains(world, this.consumers, exact ? 1 + swarm.clockSpread : undefined);
     this.deployments = discovery && new Deployments(around, discovery.drainMs, sessions, this.drains);
-    if (discovery) new Cuts(around, discovery.cutMs, this.sessions);
+    if (discovery) new MassFailures(around, discovery.cutMs, this.sessions);
     if (discovery) new Maintenance(around, sessions);
-    if (!users && drawGuardedReleases(world.random('guarded'))) new GuardedReleases(around);
+    if (!users && drawCanaryReleases(world.random('guarded'))) new CanaryReleases(around);
     if (!users && drawProposers(world.random('proposers'))) new Proposers(around, this.proposals);
     this.population = users ? new Population(world, members, swarm.electionTicks * tickMs) : undefined;
     this.faults = new Faults(world, swarm, network, fleet, calls, reshaping !== undefined);
     this.slowDisks = new SlowDisks(world, swarm, fleet, this.faults);
-    this.aimed = new Aimed(world, swarm, members, calls, this.history, this.faults);
+    this.aimed = new TargetedFaults(world, swarm, members, calls, this.history, this.faults);
     new Contest(world, swarm, network, members, calls, this.faults, around.nextTag);
     new LossyLinks(world, network, members, calls, this.faults);
     const losing = drawLosing(world.random('losing'));
     this.losses = losing && new Losses(world, losing, fleet, this.faults, reshaping !== undefined);
-    const ghosts = new Ghosts(world, swarm, fleet, this.faults, losing !== undefined);
-    network.comesAgain = (delivery) => ghosts.onCarried(delivery);
-    const mixture = drawMixture(world.random('mixture'));
+    const ghosts = new MessageReplays(world, swarm, fleet, this.faults, losing !== undefined);
+    network.replayDelay = (delivery) => ghosts.onCarried(delivery);
+    const mixture = drawVersionMix(world.random('mixture'));
     this.versions = mixture && new Versions(world, mixture, fleet);
     if (mixture) world.trace.note('has mixed versions', 'seed', JSON.stringify(mixture));
     for (const member of members) {
@@ -274,7 +276,7 @@ export class Simulation {
     if (!reshaping) return;
     world.trace.note('has membership changes', 'seed', JSON.stringify(reshaping));
     const operators = new Operators(world, reshaping, fleet, calls, (id, name) => {
-      const newcomer: Origin = { bootstraps: false, members: (known) => operators.tell(id, name, known) };
+      const newcomer: Origin = { bootstraps: false, members: (known) => operators.joinResponse(id, name, known) };
       const member = new SimMember(world, swarm, network, newcomer, id, name, events);
       this.versions?.install(member);
       fleet.add(member);
@@ -300,9 +302,10 @@ export class Simulation {
     if (most && !world.violation) {
       // Stop the upgrades, because a member that restarts every second never concludes that it is unrecoverable.
       this.versions?.finish();
-      await this.losses?.ofMost();
+      await this.losses?.loseMajority();
     } else if (!world.violation) await new Liveness(this).run();
-    if (!most && !world.violation) await world.during(new Images(world).check(this.members.filter(({ up }) => up)));
+    if (!most && !world.violation)
+      await world.during(new SnapshotChecker(world).check(this.members.filter(({ up }) => up)));
     for (const consumer of [...this.consumers, ...this.readers]) consumer.close();
     return {
       violation: world.violation,

@@ -8,14 +8,14 @@ import type { Random } from '../../src/base/random.js';
 import type { Command } from '../../src/core/machine/commands/all.js';
 import type { PutCommand, Operation as TxnOperation } from '../../src/core/machine/types.js';
 import type { ConfigChange } from '../../src/core/model/publication.js';
-import type { Answer, Calls, Operation } from './calls.js';
+import type { Calls, Operation, WriteResult } from './calls.js';
 import type { ExactlyOnce } from './checkers/exactly-once.js';
 import { everything, type Linearizable } from './checkers/linearizable.js';
 import type { SimMember } from './members.js';
 import type { Swarm } from './swarm.js';
 import type { World } from './world.js';
 
-export interface Surroundings {
+export interface WorkloadContext {
   readonly world: World;
   readonly swarm: Swarm;
   readonly members: readonly SimMember[];
@@ -34,19 +34,19 @@ export class Client {
   private readonly seen = new Map<Key, Revision>();
   active = true;
   /** Multiplier for the pause between requests. */
-  patience = 1;
+  pauseFactor = 1;
 
   constructor(
-    private readonly around: Surroundings,
+    private readonly context: WorkloadContext,
     number: number,
   ) {
-    this.random = around.world.random(`client ${number}`);
+    this.random = context.world.random(`client ${number}`);
     this.later();
   }
 
   private later(): void {
-    const { world, swarm } = this.around;
-    const pause = -Math.log(1 - this.random()) * swarm.thinkMs * this.patience;
+    const { world, swarm } = this.context;
+    const pause = -Math.log(1 - this.random()) * swarm.thinkMs * this.pauseFactor;
     world.after(pause, world.always, () => this.act());
   }
 
@@ -59,7 +59,7 @@ export class Client {
     else if (dice < 0.3) this.rollBack(member);
     else if (dice < 0.45) this.write(member, this.put());
     else if (dice < 0.58) this.transact(member);
-    else if (dice < (this.around.swarm.focus.on === 'compactions' ? 0.7 : 0.61))
+    else if (dice < (this.context.swarm.focus.on === 'compactions' ? 0.7 : 0.61))
       this.write(member, {
         kind: 'deleteRange',
         key: this.key(),
@@ -71,11 +71,11 @@ export class Client {
   }
 
   private publish(member: SimMember): void {
-    const tag = this.around.nextTag();
+    const tag = this.context.nextTag();
     const changes: ConfigChange[] = [];
-    const first = Math.floor(this.random() * this.around.swarm.keys);
+    const first = Math.floor(this.random() * this.context.swarm.keys);
     for (let i = 0; i < (this.random() < 0.2 ? 2 : 1); i++) {
-      const key = `d${(first + i) % this.around.swarm.keys}`;
+      const key = `d${(first + i) % this.context.swarm.keys}`;
       if (changes.some((change) => change.key === key)) continue;
       const value = Buffer.from(`${tag} ${'x'.repeat(Math.floor(this.random() * 60))}`);
       const sha256 = createHash('sha256').update(value).digest('hex');
@@ -93,7 +93,7 @@ export class Client {
       preconditions: [],
       author: tag,
       comment: '',
-      publishedAtMs: Math.floor(this.around.world.now),
+      publishedAtMs: Math.floor(this.context.world.now),
     };
     this.attempt(member, { tag, command, requestId: this.random() < 0.6 ? tag : '' }, (answer) => {
       if (answer.kind !== 'done' || answer.outcome.result.kind !== 'configPublish') return;
@@ -103,8 +103,8 @@ export class Client {
   }
 
   private rollBack(member: SimMember): void {
-    const tag = this.around.nextTag();
-    const key = `d${Math.floor(this.random() * this.around.swarm.keys)}`;
+    const tag = this.context.nextTag();
+    const key = `d${Math.floor(this.random() * this.context.swarm.keys)}`;
     const newest = this.versions.get(key) ?? 1;
     const command: Command = {
       kind: 'configRollback',
@@ -114,12 +114,12 @@ export class Client {
       ifVersion: this.random() < 0.3 ? newest : undefined,
       author: tag,
       comment: '',
-      publishedAtMs: Math.floor(this.around.world.now),
+      publishedAtMs: Math.floor(this.context.world.now),
     };
     this.attempt(member, { tag, command, requestId: this.random() < 0.6 ? tag : '' });
   }
 
-  private put(tag = this.around.nextTag(), key = this.key()): PutCommand & { tag: string } {
+  private put(tag = this.context.nextTag(), key = this.key()): PutCommand & { tag: string } {
     const value = Buffer.from(`${tag} ${'y'.repeat(Math.floor(this.random() * 60))}`);
     return {
       kind: 'put',
@@ -134,7 +134,7 @@ export class Client {
   }
 
   private transact(member: SimMember): void {
-    const tag = this.around.nextTag();
+    const tag = this.context.nextTag();
     const [key, other] = [this.key(), this.key()];
     const compares = [
       {
@@ -146,7 +146,7 @@ export class Client {
     ];
     const success: TxnOperation[] = key === other ? [this.put(tag, key)] : [this.put(tag, key), this.put(tag, other)];
     // This revision may be compacted, in which case every member must reject the whole txn.
-    const past = Math.max(1, this.around.linearizable.floor - Math.floor(this.random() * 60)) as Revision;
+    const past = Math.max(1, this.context.linearizable.floor - Math.floor(this.random() * 60)) as Revision;
     if (this.random() < 0.2) success.push({ ...everything, key, revision: past });
     const command: Command = { kind: 'txn', compares, success, failure: [{ ...everything, key }] };
     this.attempt(member, { tag, command, requestId: this.random() < 0.4 ? tag : '' }, (answer) => {
@@ -159,13 +159,18 @@ export class Client {
   }
 
   private write(member: SimMember, command: Command & { tag?: string }): void {
-    const tag = command.tag ?? this.around.nextTag();
+    const tag = command.tag ?? this.context.nextTag();
     this.attempt(member, { tag, command, requestId: this.random() < 0.5 ? tag : '' });
   }
 
   /** While the outcome is unknown, retries on another member with the same request ID. */
-  private attempt(member: SimMember, operation: Operation, done: (answer: Answer) => void = () => {}, tries = 1): void {
-    const { calls, world } = this.around;
+  private attempt(
+    member: SimMember,
+    operation: Operation,
+    done: (answer: WriteResult) => void = () => {},
+    tries = 1,
+  ): void {
+    const { calls, world } = this.context;
     let settled = false;
     const again = (): void => {
       if (settled) return;
@@ -176,7 +181,7 @@ export class Client {
     const deadlineMs = 100 + this.random() * 3_000;
     // Sometimes retry before the deadline, so that two attempts are in flight.
     world.after(this.random() < 0.2 ? deadlineMs * this.random() : deadlineMs + 500, world.always, again);
-    const onAnswer = (answer: Answer): void => {
+    const onAnswer = (answer: WriteResult): void => {
       if (answer.kind === 'unknown') again();
       else if (!settled) {
         settled = true;
@@ -192,8 +197,8 @@ export class Client {
   }
 
   private readLinearizable(member: SimMember): void {
-    const { calls, linearizable } = this.around;
-    const document = `d${Math.floor(this.random() * this.around.swarm.keys)}`;
+    const { calls, linearizable } = this.context;
+    const document = `d${Math.floor(this.random() * this.context.swarm.keys)}`;
     const wide = this.random() < 0.15;
     const key = this.key();
     const look = (machine: Parameters<Linearizable['checkDocument']>[1]): void => {
@@ -205,7 +210,7 @@ export class Client {
   }
 
   private readOwn(member: SimMember): void {
-    const { calls, linearizable } = this.around;
+    const { calls, linearizable } = this.context;
     const { replica } = member;
     if (!replica) return;
     const range = this.random() < 0.3 ? { key: '' as Key, end: '\0' as Key } : { key: this.key(), end: undefined };
@@ -222,11 +227,11 @@ export class Client {
   }
 
   private key(): Key {
-    return `k${Math.floor(this.random() * this.around.swarm.keys)}` as Key;
+    return `k${Math.floor(this.random() * this.context.swarm.keys)}` as Key;
   }
 
   private pick(): SimMember {
-    const { members } = this.around;
+    const { members } = this.context;
     return members[Math.floor(this.random() * members.length)] as SimMember;
   }
 }

@@ -9,7 +9,7 @@ import type { Fleet } from './fleet.js';
 import type { SimMember } from './members.js';
 import type { World } from './world.js';
 
-export interface Mixture {
+export interface VersionMix {
   /** The highest feature levels that the oldest and the newest version support. */
   readonly oldest: number;
   readonly newest: number;
@@ -30,7 +30,7 @@ export interface Build {
 }
 
 /** Returns undefined for most seeds, in which all members run the current version. */
-export function drawMixture(random: Random): Mixture | undefined {
+export function drawVersionMix(random: Random): VersionMix | undefined {
   if (random() >= 0.3) return undefined;
   const oldest = random() < 0.7 ? 1 : 2;
   return {
@@ -55,7 +55,7 @@ export class Versions {
 
   constructor(
     private readonly world: World,
-    private readonly mixture: Mixture,
+    private readonly mixture: VersionMix,
     private readonly fleet: Fleet,
   ) {
     this.random = world.random('versions');

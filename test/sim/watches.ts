@@ -8,7 +8,7 @@ import type { KeyRange, Watcher } from '../../src/replica/watch/types.js';
 import { WatchChecker } from './checkers/watches.js';
 import type { History } from './history.js';
 import type { SimMember } from './members.js';
-import type { Surroundings } from './traffic.js';
+import type { WorkloadContext } from './traffic.js';
 
 const ranges: readonly (readonly KeyRange[])[] = [
   [{ key: '' as Key, end: '\0' as Key }],
@@ -21,7 +21,7 @@ const ranges: readonly (readonly KeyRange[])[] = [
   ],
 ];
 
-export class Follower {
+export class WatchClient {
   calm = false;
   private readonly random: Random;
   private readonly leaps: Random;
@@ -31,7 +31,7 @@ export class Follower {
   private run = 0;
 
   constructor(
-    private readonly around: Surroundings,
+    private readonly around: WorkloadContext,
     private readonly history: History,
     number: number,
   ) {

@@ -59,10 +59,10 @@ export class World {
   }
 
   /** Records a violation. Only the first is kept, because later ones may be its consequences. */
-  violated(checker: string, sentence: string): void {
+  violated(checker: string, message: string): void {
     if (this.first) return;
-    this.first = { checker, sentence };
-    this.trace.note('VIOLATION', '', `${checker}: ${sentence}`);
+    this.first = { checker, sentence: message };
+    this.trace.note('VIOLATION', '', `${checker}: ${message}`);
   }
 
   /** Returns an independent random stream for each name, so that one component's draws do not affect another's. */

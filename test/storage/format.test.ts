@@ -16,14 +16,14 @@ async function open(disk: MemoryDisk, knownLevel?: number): Promise<MemoryStore>
   return store;
 }
 
-async function imageOf(level: number): Promise<{ bytes: Buffer; sha256: string }> {
+async function snapshotAtLevel(level: number): Promise<{ bytes: Buffer; sha256: string }> {
   const store = await open(new MemoryDisk(), level);
   await write(store, { entries: [entry(1)], applied: [applied(1, [put(2)], { level })] });
-  const image = await store.openSnapshot();
+  const snapshot = await store.openSnapshot();
   const chunks: Uint8Array[] = [];
-  for await (const chunk of image.chunks()) chunks.push(chunk);
-  const sha256 = await image.hash();
-  await image.close();
+  for await (const chunk of snapshot.chunks()) chunks.push(chunk);
+  const sha256 = await snapshot.hash();
+  await snapshot.close();
   return { bytes: Buffer.concat(chunks), sha256 };
 }
 
@@ -67,7 +67,7 @@ test('the feature level is stored with the state and included in the chain hash'
 });
 
 test('a Raft snapshot raises the format, and a version that does not support its feature level rejects it', async () => {
-  const { bytes, sha256 } = await imageOf(3);
+  const { bytes, sha256 } = await snapshotAtLevel(3);
   const disk = new MemoryDisk();
   await (await open(disk, 1)).close();
   const store = await open(disk, 3);

@@ -32,10 +32,10 @@ it('leaks no LevelDB batch for a snapshot chunk that completes no record', async
   for (const store of [sender, receiver]) await store.open(identity);
   const large = [0, 1, 2].map((sub) => put(2, sub, { value: Buffer.alloc(1024 * 1024) }));
   await write(sender, { applied: [applied(1, large)] });
-  const [image, staged] = [await sender.openSnapshot(), await receiver.stageSnapshot()];
+  const [snapshot, staged] = [await sender.openSnapshot(), await receiver.stageSnapshot()];
   const made = vi.spyOn(Level.prototype, 'batch');
-  for await (const chunk of image.chunks()) await staged.write(chunk);
-  await image.close();
+  for await (const chunk of snapshot.chunks()) await staged.write(chunk);
+  await snapshot.close();
   expect(made).toHaveBeenCalled();
   for (const { value: batch } of made.mock.results) expect(() => batch.put('a', 'b')).toThrow('not open');
 });

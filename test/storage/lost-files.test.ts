@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { CorruptDirectory } from '../../src/storage/corruption.js';
 import { readManifest } from '../../src/storage/leveldb-files/manifest.js';
 import type { StoredState } from '../../src/storage/store.js';
-import { noted } from '../support/noted.js';
+import { waitForSyncMarker } from '../support/sync-marker.js';
 import { Directories, fill, largestFile, levelStore } from './directories.js';
 import { entry, identity, onePut, write } from './samples.js';
 
@@ -23,7 +23,7 @@ async function start(directory: string): Promise<StoredState> {
   return state;
 }
 
-async function refusal(directory: string): Promise<CorruptDirectory> {
+async function openError(directory: string): Promise<CorruptDirectory> {
   const before = await listing(directory);
   const error: unknown = await start(directory).catch((reason: unknown) => reason);
   expect(error).toBeInstanceOf(CorruptDirectory);
@@ -41,7 +41,7 @@ async function listing(directory: string): Promise<Map<string, string>> {
   return found;
 }
 
-async function deleteSecondNames(directory: string): Promise<void> {
+async function deleteHardLinks(directory: string): Promise<void> {
   await rm(path.join(directory, 'links'), { recursive: true });
 }
 
@@ -62,7 +62,7 @@ describe('the latest write-ahead log', () => {
 
   test('is reported as lost if its hard link is gone too', async () => {
     const { file, size } = await log();
-    await deleteSecondNames(filled);
+    await deleteHardLinks(filled);
     await rm(file);
     const { loss, lastIndex, hardState } = await start(filled);
     expect(loss?.what).toBe(`database file ${path.basename(file)} is missing; ${size} bytes of it were synced`);
@@ -98,7 +98,7 @@ describe('the latest write-ahead log', () => {
       await write(store, { entries: [entry(at)], applied: [onePut(at)] });
       sizes.push((await largestFile(other, '.log')).size);
     }
-    await noted(other);
+    await waitForSyncMarker(other);
     const killed = await directories.copy(other);
     await store.close();
     await truncate((await largestFile(killed, '.log')).file, sizes[2]);
@@ -125,9 +125,9 @@ describe('the latest write-ahead log', () => {
 describe('CURRENT and the manifest', () => {
   const manifest = async () => path.join(filled, (await readFile(path.join(filled, 'CURRENT'), 'utf8')).trim());
 
-  test.each([true, false])('recreates a missing CURRENT (hard links: %s)', async (hasSecondNames) => {
+  test.each([true, false])('recreates a missing CURRENT (hard links: %s)', async (hasHardLinks) => {
     await start(filled);
-    if (!hasSecondNames) await deleteSecondNames(filled);
+    if (!hasHardLinks) await deleteHardLinks(filled);
     await rm(path.join(filled, 'CURRENT'));
     expect(await start(filled)).toMatchObject({ lastIndex: 12, loss: undefined });
   });
@@ -155,10 +155,10 @@ describe('CURRENT and the manifest', () => {
 
   test('fails on a truncated manifest without a copy, and deletes nothing', async () => {
     await start(filled);
-    await deleteSecondNames(filled);
+    await deleteHardLinks(filled);
     const file = await manifest();
     await truncate(file, (await stat(file)).size >> 1);
-    expect((await refusal(filled)).what).toContain(path.basename(file));
+    expect((await openError(filled)).what).toContain(path.basename(file));
   });
 
   test('restores a manifest truncated just before the edit that records a log flush', async () => {
@@ -172,16 +172,16 @@ describe('CURRENT and the manifest', () => {
     await truncate(await manifest(), size);
     const killed = await directories.copy(filled);
     expect(await start(filled)).toMatchObject({ lastIndex: 13, loss: undefined });
-    await deleteSecondNames(killed);
-    await refusal(killed);
+    await deleteHardLinks(killed);
+    await openError(killed);
   });
 
   test('does not create a new database if both are missing', async () => {
     await start(filled);
     await rm(await manifest());
     await rm(path.join(filled, 'CURRENT'));
-    await deleteSecondNames(filled);
-    expect((await refusal(filled)).what).toMatch(/CURRENT and MANIFEST are missing/);
+    await deleteHardLinks(filled);
+    expect((await openError(filled)).what).toMatch(/CURRENT and MANIFEST are missing/);
   });
 
   test('makes a new directory accessible only to its owner', async () => {
@@ -208,7 +208,7 @@ describe('tables', () => {
 
   test('fails to open if a table is missing', async () => {
     await rm(table);
-    expect((await refusal(filled)).what).toBe(`database file ${path.basename(table)} is missing`);
+    expect((await openError(filled)).what).toBe(`database file ${path.basename(table)} is missing`);
   });
 
   test('fails to open if a table was replaced by another file', async () => {
@@ -219,7 +219,7 @@ describe('tables', () => {
     const handle = await open(table, 'r+');
     await handle.truncate((await handle.stat()).size - 1);
     await handle.close();
-    expect((await refusal(filled)).what).toContain(path.basename(table));
+    expect((await openError(filled)).what).toContain(path.basename(table));
   });
 });
 
@@ -246,14 +246,14 @@ describe('after a crash', () => {
     const ends: number[] = [];
     let mark: Buffer | undefined;
     for (const at of [13, 14, 15]) {
-      await noted(filled);
+      await waitForSyncMarker(filled);
       if (at === options.syncedBefore) mark = await readFile(path.join(filled, 'synced'));
       ends[at] = (await stat(log)).size;
       if (at < 15) await write(store, { entries: [entry(at)], applied: [onePut(at)] });
     }
     await store.close();
     await cp(filled, directory, { recursive: true });
-    await deleteSecondNames(directory);
+    await deleteHardLinks(directory);
     if (mark) await writeFile(path.join(directory, 'synced'), mark);
     const [older, whole] = [path.join(directory, path.basename(log)), await readFile(log)];
     await writeFile(older, whole.subarray(0, (ends[14] ?? 0) - options.cut));

@@ -5,23 +5,23 @@ import { limits } from '../../src/base/limits.js';
 import { entryKinds } from '../../src/core/raft/types.js';
 import type { SnapshotRecord, Store, StoredState } from '../../src/storage/store.js';
 import { Level } from '../../src/wire/proto/gen/internal.js';
-import { imageCases } from './image-cases.js';
 import { applied, drop, entries, entry, hardState, identity, onePut, put, start, version, write } from './samples.js';
+import { snapshotCases } from './snapshot-cases.js';
 
 /** A storage location on which stores can be opened in succession. */
-export interface Bench {
+export interface StoreFixture {
   store(now?: () => number): Store;
   dispose(): Promise<void>;
 }
 
-export function storeSuite(name: string, makeBench: () => Promise<Bench>): void {
+export function storeSuite(name: string, makeBench: () => Promise<StoreFixture>): void {
   describe(name, () => {
-    let bench: Bench;
+    let bench: StoreFixture;
     let store: Store;
     let state: StoredState;
-    const opened: { store: Store; bench: Bench }[] = [];
+    const opened: { store: Store; bench: StoreFixture }[] = [];
 
-    async function open(on: Bench, now?: () => number): Promise<StoredState> {
+    async function open(on: StoreFixture, now?: () => number): Promise<StoredState> {
       store = on.store(now);
       state = await store.open(identity);
       opened.push({ store, bench: on });
@@ -203,10 +203,10 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
           await write(store, { entries: [entry(at, 1, value)], applied: [applied(at, versions)] });
         }
         const failed: unknown[] = [];
-        const image = await store.openSnapshot();
+        const snapshot = await store.openSnapshot();
         const readers = [
-          image.hash(),
-          image.hash().finally(() => image.close()),
+          snapshot.hash(),
+          snapshot.hash().finally(() => snapshot.close()),
           store.readEntries(index(1), index(20), 1e9),
           store.scanVersions(revision(0), revision(100), 1e9),
           store.loadMachine(() => {}),
@@ -282,7 +282,7 @@ export function storeSuite(name: string, makeBench: () => Promise<Bench>): void 
       });
     });
 
-    imageCases({
+    snapshotCases({
       store: () => store,
       another,
       load,

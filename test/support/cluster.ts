@@ -15,9 +15,9 @@ import { until } from './until.js';
 
 const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
 /** The unbundled entry point, which lets a preload script patch a module before the member starts. */
-const inParts = fileURLToPath(new URL('../../dist/cli/start.js', import.meta.url));
+const unbundledMain = fileURLToPath(new URL('../../dist/cli/start.js', import.meta.url));
 const detours = new URL('detours.mjs', import.meta.url).href;
-const otherLimits = new URL('limits.mjs', import.meta.url).href;
+const limitOverrides = new URL('limits.mjs', import.meta.url).href;
 const wallClock = new URL('wall-clock.mjs', import.meta.url).href;
 const injectedFaults = new URL('injected-faults.mjs', import.meta.url).href;
 const slowSyncs = new URL('slow-syncs.mjs', import.meta.url).href;
@@ -63,7 +63,7 @@ export interface TestClusterOptions {
    * connect directly.
    */
   readonly detours?: (directory: string, name: string) => string;
-  /** Enables `syncsTake()`, which slows down disk syncs. */
+  /** Enables `setSyncDelay()`, which slows down disk syncs. */
   readonly slowSyncs?: boolean;
   /** Methods, written as `module#Class.method`, that `injectFaults()` can make throw. */
   readonly faults?: readonly string[];
@@ -135,7 +135,7 @@ export class TestCluster {
     );
     await certificates?.createAuthority(clusterName);
     for (const { name } of members) await certificates?.addMember(name);
-    await cluster.syncsTake(0);
+    await cluster.setSyncDelay(0);
     if (faults) await cluster.injectFaults([]);
     // JSON is valid YAML.
     const list = members.map((member) => `  - ${JSON.stringify(member)}\n`);
@@ -168,7 +168,7 @@ export class TestCluster {
   }
 
   /** Adds this delay to every subsequent disk sync of every member. */
-  async syncsTake(milliseconds: number): Promise<void> {
+  async setSyncDelay(milliseconds: number): Promise<void> {
     if (!this.slowSyncs) return;
     await replaceFile(this.syncMsPath, String(milliseconds));
   }
@@ -184,12 +184,12 @@ export class TestCluster {
 
   /** Starts a member that is not in the settings file and joins it to the cluster. */
   async join(name: string): Promise<void> {
-    await this.newcomer(name);
+    await this.prepareJoiner(name);
     this.boot(name);
   }
 
   /** Allocates addresses for a member that will join. */
-  async newcomer(name: string): Promise<TestMember> {
+  async prepareJoiner(name: string): Promise<TestMember> {
     const [client, peer] = await freePorts(2);
     this.rejoin(name, { clientAddress: `127.0.0.1:${client}`, peerAddress: `127.0.0.1:${peer}` });
     await this.certificates?.addMember(name);
@@ -202,8 +202,9 @@ export class TestCluster {
   }
 
   /** Makes `boot()` start this member in join mode. */
-  rejoin(name: string, newcomer?: { readonly clientAddress: string; readonly peerAddress: string }): void {
-    if (newcomer) this.members.push({ name, client: newcomer.clientAddress, peer: newcomer.peerAddress });
+  rejoin(name: string, prepareJoiner?: { readonly clientAddress: string; readonly peerAddress: string }): void {
+    if (prepareJoiner)
+      this.members.push({ name, client: prepareJoiner.clientAddress, peer: prepareJoiner.peerAddress });
     this.joining.add(name);
   }
 
@@ -231,7 +232,7 @@ export class TestCluster {
     const { client, peer } = this.member(name);
     const joining = this.joins(name) ? ['--join', this.endpoints.join(','), '--client', client, '--peer', peer] : [];
     const args = [
-      this.limits || this.faults ? inParts : main,
+      this.limits || this.faults ? unbundledMain : main,
       'member',
       '--name',
       name,
@@ -244,7 +245,7 @@ export class TestCluster {
     const imports = file === undefined ? [] : ['--import', detours];
     if (clockAheadMs !== 0) imports.push('--import', `${wallClock}?${clockAheadMs}`);
     if (preload) imports.push('--import', preload.href);
-    if (this.limits) imports.push('--import', otherLimits);
+    if (this.limits) imports.push('--import', limitOverrides);
     if (this.slowSyncs) imports.push('--import', slowSyncs);
     if (this.faults) imports.push('--import', injectedFaults);
     const faults = this.faults
@@ -267,7 +268,7 @@ export class TestCluster {
   }
 
   /** Whether the member's process is running. */
-  runs(name: string): boolean {
+  isRunning(name: string): boolean {
     const child = this.processes.get(name);
     return child !== undefined && child.exitCode === null && child.signalCode === null;
   }
@@ -333,7 +334,7 @@ export class TestCluster {
 
   /** Waits until all running members agree on a leader, and returns its name. */
   async leader(): Promise<string> {
-    const running = this.members.filter(({ name }) => this.runs(name));
+    const running = this.members.filter(({ name }) => this.isRunning(name));
     const clients = running.map(({ client }) => connect({ endpoints: [client], tls: this.tls, timeoutMs: 1_000 }));
     try {
       return await until(

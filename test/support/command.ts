@@ -6,7 +6,7 @@ import type { TestCluster } from './cluster.js';
 
 const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
 
-export interface Ran {
+export interface CommandResult {
   /** Null if the process was terminated by a signal. */
   readonly code: number | null;
   readonly output: string;
@@ -14,7 +14,7 @@ export interface Ran {
 }
 
 /** A CLI process that is still running. */
-export class Running {
+export class RunningCommand {
   output = '';
   errors = '';
   private readonly closed: Promise<unknown>;
@@ -33,23 +33,23 @@ export class Running {
     this.child.kill(signal);
   }
 
-  async ended(): Promise<Ran> {
+  async ended(): Promise<CommandResult> {
     await this.closed;
     return { code: this.child.exitCode, output: this.output, errors: this.errors };
   }
 }
 
 /** Starts the CLI in the cluster's directory, with the cluster's members as endpoints. */
-export function start({ directory, endpoints }: TestCluster, ...line: string[]): Running {
+export function start({ directory, endpoints }: TestCluster, ...line: string[]): RunningCommand {
   const child = spawn(process.execPath, [main, ...line], {
     cwd: directory,
     env: { ...process.env, QUORATE_ENDPOINTS: endpoints.join(',') },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
-  return new Running(child);
+  return new RunningCommand(child);
 }
 
 /** Runs the CLI against the cluster and waits for it to exit. */
-export function quorate(cluster: TestCluster, ...line: string[]): Promise<Ran> {
+export function quorate(cluster: TestCluster, ...line: string[]): Promise<CommandResult> {
   return start(cluster, ...line).ended();
 }

@@ -52,12 +52,12 @@ import type { Snapshot } from '../../src/storage/store.js';
 const incarnation = 1;
 
 /** A pending request. `act` produces its response. */
-class Caller implements Waiting {
+class PendingRequest implements Waiting {
   private timer: NodeJS.Timeout | undefined;
   private over = false;
 
   constructor(
-    private readonly callers: Set<Caller>,
+    private readonly callers: Set<PendingRequest>,
     deadlineMs: number,
     private readonly refuse: (error: QuorateError) => void,
     private readonly act: () => void,
@@ -68,7 +68,7 @@ class Caller implements Waiting {
     this.timer = setTimeout(expire, Math.max(0, deadlineMs - performance.now()));
   }
 
-  answer(): void {
+  respond(): void {
     if (this.leave()) this.act();
   }
 
@@ -130,12 +130,12 @@ export class FakeReplica implements Replica {
   differsFromMajority = false;
   leaderContactAgeMs = 0;
   /** The chunks of this member's Raft snapshot. */
-  imageChunks: readonly Uint8Array[] = [Buffer.from('first '), Buffer.from('second')];
-  openImages = 0;
+  snapshotChunks: readonly Uint8Array[] = [Buffer.from('first '), Buffer.from('second')];
+  openSnapshots = 0;
   /** The cluster's feature level, effective from the next log entry. */
   level: number | undefined;
   /** The error with which an attempt to raise the feature level fails. */
-  refusedLevel: QuorateError | undefined;
+  levelError: QuorateError | undefined;
   /** Handles `transferLeadership`. */
   onTransfer: (to: MemberId | undefined) => Promise<MemberId> = (to) => Promise.resolve(to ?? (2 as MemberId));
   /** The number of key versions that the state machine has read from storage. */
@@ -164,8 +164,8 @@ export class FakeReplica implements Replica {
   private scheduled = false;
   private sequence = 0;
   private clock = clusterTime(1_000);
-  private readonly callers = new Set<Caller>();
-  private readonly forRevision = new Map<Caller, Revision>();
+  private readonly callers = new Set<PendingRequest>();
+  private readonly forRevision = new Map<PendingRequest, Revision>();
   private readonly versions = new Map<string, KeyVersion>();
 
   /**
@@ -244,7 +244,7 @@ export class FakeReplica implements Replica {
 
   private take(request: Request, deadlineMs: number, done: OutcomeCallback): Waiting {
     this.submitted.push(request.command);
-    const caller = new Caller(
+    const caller = new PendingRequest(
       this.callers,
       deadlineMs,
       (error) => done(error, undefined),
@@ -260,13 +260,13 @@ export class FakeReplica implements Replica {
   }
 
   readBarrier(deadlineMs: number, done: (error: QuorateError | undefined) => void): Waiting {
-    const caller = new Caller(this.callers, deadlineMs, done, () => done(undefined));
+    const caller = new PendingRequest(this.callers, deadlineMs, done, () => done(undefined));
     this.schedule();
     return caller;
   }
 
   waitForRevision(wanted: Revision, deadlineMs: number, done: (error: QuorateError | undefined) => void): Waiting {
-    const caller = new Caller(this.callers, deadlineMs, done, () => done(undefined));
+    const caller = new PendingRequest(this.callers, deadlineMs, done, () => done(undefined));
     this.forRevision.set(caller, wanted);
     this.schedule();
     return caller;
@@ -339,13 +339,13 @@ export class FakeReplica implements Replica {
   }
 
   raiseLevel(): Promise<number> {
-    const { refusedLevel, machine } = this;
-    return refusedLevel ? Promise.reject(refusedLevel) : Promise.resolve(machine.level);
+    const { levelError, machine } = this;
+    return levelError ? Promise.reject(levelError) : Promise.resolve(machine.level);
   }
 
   openSnapshot(): Promise<Snapshot> {
-    this.openImages++;
-    const chunks = this.imageChunks;
+    this.openSnapshots++;
+    const chunks = this.snapshotChunks;
     const appliedIndex: Index = this.machine.appliedIndex;
     const hash = createHash('sha256');
     for (const chunk of chunks) hash.update(chunk);
@@ -357,7 +357,7 @@ export class FakeReplica implements Replica {
       hashSlice: () => Promise.resolve({ hash: '', to: undefined }),
       hash: (following = new Uint8Array(0)) => Promise.resolve(hash.copy().update(following).digest('hex')),
       close: () => {
-        this.openImages--;
+        this.openSnapshots--;
         return Promise.resolve();
       },
     });
@@ -381,7 +381,7 @@ export class FakeReplica implements Replica {
       const wanted = this.forRevision.get(caller);
       if (wanted === undefined ? !this.hasQuorum : wanted > this.machine.revision) continue;
       this.forRevision.delete(caller);
-      caller.answer();
+      caller.respond();
     }
   }
 

@@ -33,12 +33,12 @@ export class HttpApi {
   /** Rejects with the HTTP status and the `Failure` body if the request fails. */
   async call<Name extends RouteName>(name: Name, input: Input<Name>): Promise<Output<Name>> {
     const response = await this.send(name, input);
-    const answer = await response.json();
-    if (!response.ok) throw Object.assign(new Error(), { status: response.status }, Failure.parse(answer));
+    const responseBody = await response.json();
+    if (!response.ok) throw Object.assign(new Error(), { status: response.status }, Failure.parse(responseBody));
     const { output }: Route = routes[name];
     // Parsing strips unknown fields, so this comparison detects fields that the schema lacks.
-    if (typeof output !== 'string') expect(answer).toEqual(output.parse(answer));
-    return answer as Output<Name>;
+    if (typeof output !== 'string') expect(responseBody).toEqual(output.parse(responseBody));
+    return responseBody as Output<Name>;
   }
 
   /** Opens an event stream that stays open until the test ends. */
@@ -75,12 +75,12 @@ export class EventLog {
   }
 
   /** Returns the oldest matching event with this name, and discards earlier events with that name. */
-  async next<Name extends keyof Events>(name: Name, fits = (_event: Events[Name]) => true): Promise<Events[Name]> {
+  async next<Name extends keyof Events>(name: Name, matches = (_event: Events[Name]) => true): Promise<Events[Name]> {
     for (;;) {
       const found = await until(`a ${name} event arrives`, () => this.unread.find((event) => event.name === name));
       this.unread.splice(this.unread.indexOf(found), 1);
       const event = events[name].parse(JSON.parse(found.data)) as Events[Name];
-      if (fits(event)) return event;
+      if (matches(event)) return event;
     }
   }
 }

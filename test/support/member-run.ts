@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
 import type { ExitCode } from '../../src/base/errors.js';
 import type { TestCluster } from './cluster.js';
-import { complaints } from './undisturbed.js';
+import { errorLines } from './undisturbed.js';
 
 const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
 const deadlineMs = 30_000;
@@ -35,9 +35,9 @@ export function runToEnd(settings: string, name: string): Promise<EndedRun> {
 }
 
 /** Returns the member's fatal error message. Fails on multiple errors, a stack trace or an unexpected exit code. */
-export function lastWords({ exitCode, output }: EndedRun, expected: ExitCode): string {
+export function fatalMessage({ exitCode, output }: EndedRun, expected: ExitCode): string {
   expect({ exitCode, output }).toEqual({ exitCode: expected, output });
-  const found = complaints(output);
+  const found = errorLines(output);
   expect(found).toHaveLength(1);
   const [line = ''] = found;
   const sentence = line.startsWith('{') ? String(JSON.parse(line).msg) : line.replace(/^error: /, '');
@@ -46,12 +46,12 @@ export function lastWords({ exitCode, output }: EndedRun, expected: ExitCode): s
 }
 
 /** Returns the fatal error message of a cluster member, looking at its output from offset `from`. */
-export async function lastWordsOf(
+export async function fatalMessageOf(
   cluster: TestCluster,
   name: string,
   expected: ExitCode,
   from: number,
 ): Promise<string> {
   const exitCode = await cluster.exitCode(name);
-  return lastWords({ exitCode, output: cluster.output(name).slice(from) }, expected);
+  return fatalMessage({ exitCode, output: cluster.output(name).slice(from) }, expected);
 }

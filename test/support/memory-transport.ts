@@ -31,7 +31,7 @@ export type Scheduler = (delivery: Delivery) => void;
 export interface MemoryTransportOptions {
   readonly self: MemberId;
   readonly peers: readonly MemberId[];
-  readonly standing: () => PeerStatus;
+  readonly peerStatus: () => PeerStatus;
 }
 
 /** Connects the in-memory transports of one cluster. */
@@ -59,7 +59,7 @@ export class MemoryNetwork {
       [other, one],
     ] as const) {
       from.lose(to, false);
-      if (!from.tells(to) && (from.calls(to) || to.calls(from))) this.connect(from, to);
+      if (!from.notifyIfRemoved(to) && (from.dials(to) || to.dials(from))) this.connect(from, to);
     }
   }
 
@@ -73,13 +73,13 @@ export class MemoryNetwork {
   }
 
   /** @internal Transport `a` has learned of member `id` and tries to connect to it. */
-  acquaint(a: MemoryTransport, id: MemberId): void {
+  dial(a: MemoryTransport, id: MemberId): void {
     const b = this.running.get(id);
     if (b && this.running.get(a.self) === a) this.introduce(a, b);
   }
 
   private introduce(a: MemoryTransport, b: MemoryTransport): void {
-    if (b.tells(a) || !(a.calls(b) || b.calls(a))) return;
+    if (b.notifyIfRemoved(a) || !(a.dials(b) || b.dials(a))) return;
     a.meet(b.self);
     b.meet(a.self);
     this.connect(a, b);
@@ -114,7 +114,7 @@ export class MemoryNetwork {
         [transport, other],
         [other, transport],
       ] as const) {
-        if (!from.understands(to)) from.leave(to);
+        if (!from.isCompatibleWith(to)) from.leave(to);
         else if (from.left.delete(to)) this.connect(from, to);
       }
     }
@@ -123,7 +123,7 @@ export class MemoryNetwork {
   private connect(from: MemoryTransport, to: MemoryTransport): void {
     this.deliver(to.self, from, 'connected', () => {
       if (this.running.get(to.self) !== to) return;
-      if (from.understands(to)) from.open(to);
+      if (from.isCompatibleWith(to)) from.open(to);
       else from.left.add(to);
     });
   }
@@ -240,7 +240,7 @@ export class MemoryTransport implements Transport {
       this.removed.add(id);
       const other = this.network.at(id);
       // A removed peer would otherwise keep reconnecting.
-      if (other?.knows(this.self) && !before.includes(id)) this.tells(other);
+      if (other?.knows(this.self) && !before.includes(id)) this.notifyIfRemoved(other);
     }
     this.peers.clear();
     for (const { id } of peers) {
@@ -256,11 +256,11 @@ export class MemoryTransport implements Transport {
       this.lose(other, false);
       other.lose(this, false);
       // The peer reconnects.
-      if (!this.tells(other)) this.network.acquaint(other, this.self);
+      if (!this.notifyIfRemoved(other)) this.network.dial(other, this.self);
     }
     for (const id of this.peers) {
       const called = before.includes(id) && (this.streams.has(id) || this.network.at(id)?.knows(this.self));
-      if (!called) this.network.acquaint(this, id);
+      if (!called) this.network.dial(this, id);
     }
   }
 
@@ -291,9 +291,9 @@ export class MemoryTransport implements Transport {
   }
 
   /** @internal Whether this transport dials the other one and is accepted. */
-  calls(other: MemoryTransport): boolean {
+  dials(other: MemoryTransport): boolean {
     if (!this.peers.has(other.self)) return false;
-    return other.peers.has(this.self) || (this.options.standing().bootstrapped && !other.removed.has(this.self));
+    return other.peers.has(this.self) || (this.options.peerStatus().bootstrapped && !other.removed.has(this.self));
   }
 
   /** @internal */
@@ -304,7 +304,7 @@ export class MemoryTransport implements Transport {
   }
 
   /** @internal Notifies the other member if it has been removed from the cluster, and returns whether it has. */
-  tells(other: MemoryTransport): boolean {
+  notifyIfRemoved(other: MemoryTransport): boolean {
     if (!this.removed.has(other.self)) return false;
     this.network.deliver(this.self, other, 'removed', () => {
       other.handlers?.onRemoved?.();
@@ -314,11 +314,11 @@ export class MemoryTransport implements Transport {
   }
 
   private get knownLevel(): number {
-    return this.options.standing().knows;
+    return this.options.peerStatus().knows;
   }
 
   /** @internal Whether each side supports the other's feature level. */
-  understands(other: MemoryTransport): boolean {
+  isCompatibleWith(other: MemoryTransport): boolean {
     return this.knownLevel >= other.level && other.knownLevel >= this.level;
   }
 
@@ -338,9 +338,9 @@ export class MemoryTransport implements Transport {
   open(to: MemoryTransport): void {
     // A real link has one stream at a time, and reports the old stream's end before the new one opens.
     if (this.streams.delete(to.self)) this.handlers?.onDisconnected(to.self, false);
-    const standing = to.options.standing();
-    this.streams.set(to.self, { to, standing });
-    this.handlers?.onConnected(to.self, standing);
+    const peerStatus = to.options.peerStatus();
+    this.streams.set(to.self, { to, standing: peerStatus });
+    this.handlers?.onConnected(to.self, peerStatus);
   }
 
   /** @internal Called when this member's stream to a peer breaks. */

@@ -14,7 +14,7 @@ const recordedPorts = { from: 23_000, below: 24_000 };
  * Offset from a port to the UDP port that locks it. The port itself cannot be the lock, because DNS servers bind it for
  * UDP.
  */
-const toClaim = 32_000;
+const lockPortOffset = 32_000;
 
 /** Returns unused ports. While this process lives, no other call in any process on this host returns the same ports. */
 export async function freePorts(count: number): Promise<number[]> {
@@ -44,7 +44,7 @@ function claim(port: number): Promise<boolean> {
       socket.close();
       resolve(false);
     });
-    socket.bind({ port: port + toClaim, address: '127.0.0.1', exclusive: true }, () => resolve(true));
+    socket.bind({ port: port + lockPortOffset, address: '127.0.0.1', exclusive: true }, () => resolve(true));
   });
 }
 

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import type { TestContext } from 'vitest';
 
 /** How long a program may take to exit after SIGTERM. */
-const patienceMs = 30_000;
+const killTimeoutMs = 30_000;
 
 export class Programs {
   private readonly started: ChildProcess[] = [];
@@ -32,7 +32,7 @@ export class Programs {
     if (program.exitCode !== null || program.signalCode !== null || program.pid === undefined) return;
     const ended = once(program, 'exit');
     program.kill('SIGTERM');
-    const force = setTimeout(() => program.kill('SIGKILL'), patienceMs);
+    const force = setTimeout(() => program.kill('SIGKILL'), killTimeoutMs);
     await ended;
     clearTimeout(force);
   }

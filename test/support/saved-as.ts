@@ -16,4 +16,9 @@ export function savedAs(encoding: Encoding, text: string): Buffer {
 }
 
 /** Encodings that can be detected unambiguously. */
-export const certain = ['UTF-8', 'UTF-8 with a mark', 'UTF-16LE with a mark', 'UTF-16BE with a mark'] as const;
+export const unambiguousEncodings = [
+  'UTF-8',
+  'UTF-8 with a mark',
+  'UTF-16LE with a mark',
+  'UTF-16BE with a mark',
+] as const;

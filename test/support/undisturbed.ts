@@ -5,7 +5,7 @@ import type { TestCluster } from './cluster.js';
 import { until } from './until.js';
 
 /** Returns the error lines and stack traces in a member's output. */
-export function complaints(output: string): string[] {
+export function errorLines(output: string): string[] {
   return output.split('\n').filter((line) => /"level":"error"|"stack"|^error:|^\s+at /.test(line));
 }
 
@@ -34,11 +34,11 @@ export async function expectUndisturbed(cluster: TestCluster, callers: Callers, 
     expect(await client.config.get(`undisturbed/${name}`)).toMatchObject({ version });
   }
   expect(await termOf(callers)).toBe(term);
-  for (const { name } of cluster.members) expect(complaints(cluster.output(name))).toEqual([]);
+  for (const { name } of cluster.members) expect(errorLines(cluster.output(name))).toEqual([]);
 }
 
 /** Background load: one client per member that continuously writes and reads, and a watch on those writes. */
-export class Bystanders {
+export class BackgroundLoad {
   readonly failures: string[] = [];
   private running = true;
   private readonly written = new Map<string, number>();

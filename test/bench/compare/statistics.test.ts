@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { estimate, fewestSamples } from '../../../bench/compare/statistics.js';
+import { estimate, minSamples } from '../../../bench/compare/statistics.js';
 import { Dice } from '../../../bench/loads/dice.js';
 
 /** Returns normally distributed noise (Box-Muller) with occasional fivefold outliers, as on a busy host. */
@@ -26,7 +26,7 @@ describe('the estimate', () => {
   });
 
   it('has an unbounded interval with too few samples', () => {
-    const few = estimate(Array.from({ length: fewestSamples - 1 }, (_, n) => n));
+    const few = estimate(Array.from({ length: minSamples - 1 }, (_, n) => n));
     expect(few).toEqual({ middle: 2, low: Number.NEGATIVE_INFINITY, high: Number.POSITIVE_INFINITY });
   });
 

@@ -7,7 +7,7 @@ import { Connection } from '../../../bench/driver/connection.js';
 import { prefixed } from '../../../bench/driver/frames.js';
 import { until } from '../../support/until.js';
 
-type Answer = (stream: ServerHttp2Stream, request: Buffer, path: string) => void;
+type Handler = (stream: ServerHttp2Stream, request: Buffer, path: string) => void;
 
 interface Seen {
   readonly messages: string[];
@@ -17,7 +17,7 @@ interface Seen {
 let server: Http2Server;
 let sessions: Set<Http2Session>;
 let connection: Connection;
-let answer: Answer;
+let handler: Handler;
 
 const headers = { ':status': 200, 'content-type': 'application/grpc' };
 
@@ -47,7 +47,7 @@ async function call(path: string, message: string): Promise<Seen> {
 
 beforeEach(async () => {
   sessions = new Set();
-  answer = (stream, request) => respond(stream, [request], { 'grpc-status': '0' });
+  handler = (stream, request) => respond(stream, [request], { 'grpc-status': '0' });
   server = createServer({ settings: { initialWindowSize: 65_535 } });
   server.on('session', (session) => void sessions.add(session));
   server.on('stream', (stream, requestHeaders) => {
@@ -55,7 +55,7 @@ beforeEach(async () => {
     stream.on('error', () => {});
     stream.on('data', (part: Buffer) => void parts.push(part));
     stream.on('end', () => {
-      if (!stream.destroyed) answer(stream, Buffer.concat(parts), String(requestHeaders[':path']));
+      if (!stream.destroyed) handler(stream, Buffer.concat(parts), String(requestHeaders[':path']));
     });
   });
   server.listen(0, '127.0.0.1');
@@ -71,7 +71,8 @@ afterEach(() => {
 
 describe('Connection', () => {
   it('makes calls and delivers their responses', async () => {
-    answer = (stream, request, path) => respond(stream, [request, prefixed(Buffer.from(path))], { 'grpc-status': '0' });
+    handler = (stream, request, path) =>
+      respond(stream, [request, prefixed(Buffer.from(path))], { 'grpc-status': '0' });
     for (const n of [1, 2, 3]) {
       const { messages, ended } = await call(`/service/${n % 2}`, `hello ${n}`);
       expect(messages).toEqual([`hello ${n}`, `/service/${n % 2}`]);
@@ -81,7 +82,7 @@ describe('Connection', () => {
 
   it('reassembles fragmented messages', async () => {
     const large = 'x'.repeat(100_000);
-    answer = (stream) => {
+    handler = (stream) => {
       const bytes = Buffer.concat([prefixed(Buffer.from(large)), prefixed(Buffer.from('end'))]);
       respond(stream, [bytes.subarray(0, 3), bytes.subarray(3, 50_000), bytes.subarray(50_000)], {
         'grpc-status': '0',
@@ -92,17 +93,17 @@ describe('Connection', () => {
   });
 
   it('reports the status and message of a failed call', async () => {
-    answer = (stream) =>
+    handler = (stream) =>
       stream.respond({ ...headers, 'grpc-status': '8', 'grpc-message': 'too%20much' }, { endStream: true });
     expect((await call('/service/refuses', '')).ended).toEqual({ status: 8, text: 'too much' });
-    answer = (stream) => respond(stream, [], { 'grpc-status': '3', 'grpc-message': 'bad {thing}' });
+    handler = (stream) => respond(stream, [], { 'grpc-status': '3', 'grpc-message': 'bad {thing}' });
     expect((await call('/service/refuses', '')).ended).toEqual({ status: 3, text: 'bad {thing}' });
   });
 
   it('fails a stream that is reset or has no status', async () => {
-    answer = (stream) => stream.close(7);
+    handler = (stream) => stream.close(7);
     expect((await call('/service/resets', '')).ended?.status).toBe(14);
-    answer = (stream) => {
+    handler = (stream) => {
       stream.respond(headers);
       stream.end();
     };
@@ -113,7 +114,7 @@ describe('Connection', () => {
     const total = 200;
     const message = prefixed(Buffer.alloc(30_000, 'm'));
     let received = 0;
-    answer = (stream, request) => {
+    handler = (stream, request) => {
       received += request.length;
       respond(stream, [prefixed(Buffer.from('ok'))], { 'grpc-status': '0' });
     };
@@ -144,7 +145,7 @@ describe('Connection', () => {
   });
 
   it('fails current and later calls when the connection breaks', async () => {
-    answer = () => {
+    handler = () => {
       for (const session of sessions) session.destroy();
     };
     expect((await call('/service/dies', '')).ended?.status).toBe(14);

@@ -1,6 +1,6 @@
 import type { Acknowledged, Contents } from './writes.js';
 
-const mostTold = 3;
+const maxListed = 3;
 
 /**
  * Describes the acknowledged writes that a member is missing. Returns undefined if each is present at its acknowledged
@@ -9,11 +9,11 @@ const mostTold = 3;
 export function lossIn(acknowledged: readonly Acknowledged[], contents: Contents): string | undefined {
   const lost = acknowledged.filter(({ key, revision }) => contents.get(key) !== revision);
   if (lost.length === 0) return undefined;
-  const told = lost.slice(0, mostTold).map(({ key, revision }) => {
+  const listed = lost.slice(0, maxListed).map(({ key, revision }) => {
     const found = contents.get(key);
     return `${key} of revision ${revision} ${found === undefined ? 'is gone' : `is at revision ${found}`}`;
   });
-  return `${lost.length} of ${acknowledged.length} acknowledged writes are lost: ${told.join(', ')}${lost.length > mostTold ? ', …' : ''}`;
+  return `${lost.length} of ${acknowledged.length} acknowledged writes are lost: ${listed.join(', ')}${lost.length > maxListed ? ', …' : ''}`;
 }
 
 /**

@@ -2,12 +2,12 @@
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Random, seededRandom } from '../../../src/base/random.js';
-import { noted } from '../../support/noted.js';
+import { waitForSyncMarker } from '../../support/sync-marker.js';
 import { until } from '../../support/until.js';
 import { lastLine, World } from '../world.js';
 import { gapIn, lossIn } from './judge.js';
+import { followInstructions, type Loss } from './recovery.js';
 import { keepCopy, strike } from './strike.js';
-import { followWayOut, type Loss } from './way-out.js';
 import { contentsOf, NumberedWrites } from './writes.js';
 
 /** Enough for several logs and tables. */
@@ -15,9 +15,9 @@ const writesBefore = 400;
 const writesBetween = 100;
 /** Enough time for members that have unknowingly lost data to elect a leader. */
 const aloneMs = 3_000;
-const wholeWithinMs = 120_000;
+const recoveryTimeoutMs = 120_000;
 /** Following one startup error's instructions may lead to another error. */
-const mostRefusals = 4;
+const maxRefusals = 4;
 
 /** The choices that the seed determines. Their timing relative to the processes is not deterministic. */
 interface Plan {
@@ -76,7 +76,7 @@ export class Round {
   private async play(): Promise<void> {
     const { world, plan, writes } = this;
     for (const name of world.names) await world.boot(name);
-    await this.whole();
+    await this.awaitRecovery();
     await writes.more(writesBefore);
     const earlier = path.join(world.cluster.directory, 'earlier');
     await keepCopy(world.cluster.dataDirectory(plan.victim), earlier);
@@ -88,13 +88,13 @@ export class Round {
     await this.strike(earlier);
     if (plan.laggard === undefined) await world.bootToEnd(plan.victim);
     else await this.leaveAlone(plan.laggard);
-    await this.whole();
+    await this.awaitRecovery();
     await writes.more(1);
     await writes.stop();
     // Restart all members, so that only data on disk counts.
     for (const name of world.names) await world.kill(name);
     for (const name of world.names) await (name === plan.victim ? world.bootToEnd(name) : world.boot(name));
-    await this.whole();
+    await this.awaitRecovery();
     await this.judge();
   }
 
@@ -105,7 +105,7 @@ export class Round {
     const directory = world.cluster.dataDirectory(victim);
     if (!isRunning) {
       await writes.without(async () => {
-        await noted(directory);
+        await waitForSyncMarker(directory);
         await world.kill(victim);
       });
     }
@@ -115,7 +115,7 @@ export class Round {
     );
     if (!isRunning) return;
     world.expectEnd(victim);
-    await writes.more(writesBetween, () => !world.cluster.runs(victim));
+    await writes.more(writesBetween, () => !world.cluster.isRunning(victim));
     await world.kill(victim);
   }
 
@@ -132,31 +132,31 @@ export class Round {
   }
 
   /** Waits until the cluster has recovered, following the victim's instructions whenever it refuses to start. */
-  private async whole(): Promise<void> {
+  private async awaitRecovery(): Promise<void> {
     const { world, plan } = this;
-    let isWhole = world.wholeness();
+    let isRecovered = world.recoveryCheck();
     await until(
       'the cluster has recovered',
       async () => {
         if (world.problems.length > 0) throw new Error('another member failed');
-        if (!world.cluster.runs(plan.victim)) {
+        if (!world.cluster.isRunning(plan.victim)) {
           await this.help();
           // Reset the target index, because an accepted loss may have lowered it.
-          isWhole = world.wholeness();
+          isRecovered = world.recoveryCheck();
         }
-        return isWhole();
+        return isRecovered();
       },
-      wholeWithinMs,
+      recoveryTimeoutMs,
       100,
     );
   }
 
   private async help(): Promise<void> {
     const { world, plan } = this;
-    const { msg: sentence }: { readonly msg: string } = JSON.parse(lastLine(world.cluster.output(plan.victim)));
-    this.story.push(`refused to start: ${sentence}`);
-    if (++this.refusals > mostRefusals) throw new Error('the member keeps refusing to start');
-    const kind = await followWayOut(world.cluster, plan.victim, sentence);
+    const { msg: message }: { readonly msg: string } = JSON.parse(lastLine(world.cluster.output(plan.victim)));
+    this.story.push(`refused to start: ${message}`);
+    if (++this.refusals > maxRefusals) throw new Error('the member keeps refusing to start');
+    const kind = await followInstructions(world.cluster, plan.victim, message);
     if (kind !== 'none') {
       if (plan.members > 1) throw new Error('the suggested recovery discards data that a majority still has');
       this.loss = { kind, acknowledged: this.writes.acknowledged.length };
@@ -172,7 +172,7 @@ export class Round {
       const givenUp = lossIn(before, contents);
       if (givenUp !== undefined) this.story.push(`accepted loss: ${givenUp}`);
       const wrong = [lossIn(after, contents), this.loss.kind === 'accepted' ? gapIn(before, contents) : undefined];
-      for (const sentence of wrong) if (sentence !== undefined) this.violations.push(`${name}: ${sentence}`);
+      for (const message of wrong) if (message !== undefined) this.violations.push(`${name}: ${message}`);
     }
     this.story.push(`${acknowledged.length} writes acknowledged`);
   }

@@ -13,21 +13,21 @@ interface Target {
 }
 
 /** The kinds of damage. Each returns undefined if it does not apply to the file. */
-const damages: Readonly<Record<string, (target: Target, chance: Random) => Promise<string | undefined> | undefined>> = {
+const damages: Readonly<Record<string, (target: Target, random: Random) => Promise<string | undefined> | undefined>> = {
   deleted: ({ file }) => rm(file).then(() => 'deleted'),
   emptied: ({ file, bytes }) => (bytes > 0 ? truncate(file).then(() => 'emptied') : undefined),
-  cut({ file, bytes }, chance) {
-    const left = Math.floor(chance() * bytes);
+  cut({ file, bytes }, random) {
+    const left = Math.floor(random() * bytes);
     return bytes > 1 ? truncate(file, left).then(() => `truncated to ${left} of ${bytes} bytes`) : undefined;
   },
-  'cut between two records': async ({ file }, chance) => {
+  'cut between two records': async ({ file }, random) => {
     const ends = recordEnds(await readFile(file));
     if (ends.length < 2) return undefined;
-    const left = pick(ends.slice(0, -1), chance);
+    const left = pick(ends.slice(0, -1), random);
     await truncate(file, left);
     return `truncated between two records, at byte ${left} of ${ends.at(-1)}`;
   },
-  flipped: ({ file, bytes }, chance) => (bytes > 0 ? flip(file, Math.floor(chance() * bytes), chance) : undefined),
+  flipped: ({ file, bytes }, random) => (bytes > 0 ? flip(file, Math.floor(random() * bytes), random) : undefined),
   swapped: ({ file, other }) =>
     other === undefined ? undefined : swap(file, other).then(() => `swapped with ${path.basename(other)}`),
   'put back': ({ file, earlier }) =>
@@ -49,22 +49,22 @@ export async function keepCopy(directory: string, copy: string): Promise<void> {
  * @param earlier an earlier copy of the directory
  * @returns a description of the damage
  */
-export async function strike(directory: string, earlier: string, chance: Random): Promise<string> {
+export async function strike(directory: string, earlier: string, random: Random): Promise<string> {
   for (;;) {
     const kinds = kindsOf(await filesIn(directory));
     const logs = kinds.get('.log') ?? [];
-    const files = logs.length > 0 && chance() < 0.5 ? logs : pick([...kinds.values()], chance);
-    const file = pick(files, chance);
+    const files = logs.length > 0 && random() < 0.5 ? logs : pick([...kinds.values()], random);
+    const file = pick(files, random);
     const others = files.filter((other) => other !== file);
     const target = {
       file: path.join(directory, file),
       bytes: (await sizeOf(path.join(directory, file))) ?? 0,
       earlier: (await sizeOf(path.join(earlier, file))) === undefined ? undefined : path.join(earlier, file),
-      other: others.length > 0 ? path.join(directory, pick(others, chance)) : undefined,
+      other: others.length > 0 ? path.join(directory, pick(others, random)) : undefined,
     };
-    const damage = pick(Object.values(damages), chance);
+    const damage = pick(Object.values(damages), random);
     try {
-      const done = await damage(target, chance);
+      const done = await damage(target, random);
       if (done !== undefined) return `${file} ${done}`;
     } catch (error) {
       // A running member may have deleted the file. Pick another.
@@ -116,8 +116,8 @@ function recordEnds(log: Buffer): number[] {
   return ends;
 }
 
-async function flip(file: string, at: number, chance: Random): Promise<string> {
-  const bit = 1 << Math.floor(chance() * 8);
+async function flip(file: string, at: number, random: Random): Promise<string> {
+  const bit = 1 << Math.floor(random() * 8);
   const handle = await open(file, 'r+');
   try {
     const { buffer } = await handle.read(Buffer.alloc(1), 0, 1, at);
@@ -135,8 +135,8 @@ async function swap(file: string, other: string): Promise<void> {
   await rename(spare, other);
 }
 
-function pick<Item>(items: readonly Item[], chance: Random): Item {
-  const item = items[Math.floor(chance() * items.length)];
+function pick<Item>(items: readonly Item[], random: Random): Item {
+  const item = items[Math.floor(random() * items.length)];
   if (item === undefined) throw new Error('cannot pick from an empty list');
   return item;
 }

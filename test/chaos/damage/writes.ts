@@ -30,8 +30,8 @@ export type Contents = ReadonlyMap<string, number>;
 export class NumberedWrites {
   readonly acknowledged: Acknowledged[] = [];
   private count = 0;
-  private underWay = 0;
-  private isHeld = false;
+  private inFlight = 0;
+  private isPaused = false;
   private readonly ending = new AbortController();
   private readonly callers: Promise<void>[];
   private readonly wires: Wire[];
@@ -44,17 +44,17 @@ export class NumberedWrites {
 
   private async write(wire: Wire): Promise<void> {
     while (!this.ending.signal.aborted) {
-      if (this.isHeld) {
+      if (this.isPaused) {
         await delay(heldPollMs);
         continue;
       }
       const number = ++this.count;
       const key = `${prefix}${number}`;
-      this.underWay++;
-      const answer = await wire.unary(kvService.put, { key: Buffer.from(key), value: valueAt(key) });
-      this.underWay--;
+      this.inFlight++;
+      const result = await wire.unary(kvService.put, { key: Buffer.from(key), value: valueAt(key) });
+      this.inFlight--;
       // After an error the write may or may not have been applied, so it is not checked.
-      if ('response' in answer) this.acknowledged.push({ key, revision: Number(answer.response.header?.revision) });
+      if ('response' in result) this.acknowledged.push({ key, revision: Number(result.response.header?.revision) });
       else await delay(pauseMs);
     }
   }
@@ -68,12 +68,12 @@ export class NumberedWrites {
 
   /** Runs `work` with writes paused. */
   async without(work: () => Promise<void>): Promise<void> {
-    this.isHeld = true;
+    this.isPaused = true;
     try {
-      await until('no write is in flight', () => this.underWay === 0, writtenWithinMs);
+      await until('no write is in flight', () => this.inFlight === 0, writtenWithinMs);
       await work();
     } finally {
-      this.isHeld = false;
+      this.isPaused = false;
     }
   }
 
@@ -94,10 +94,10 @@ function valueAt(key: string): Buffer {
 export async function contentsOf(address: string): Promise<Contents> {
   const wire = new Wire(address);
   try {
-    const answer = await wire.unary(kvService.range, { ...range, serializable: true });
-    if (!('response' in answer)) throw new Error(`${address} cannot be read: ${answer.text}`);
+    const result = await wire.unary(kvService.range, { ...range, serializable: true });
+    if (!('response' in result)) throw new Error(`${address} cannot be read: ${result.text}`);
     const contents = new Map<string, number>();
-    for (const { key, value, mod_revision: revision } of answer.response.kvs) {
+    for (const { key, value, mod_revision: revision } of result.response.kvs) {
       if (!value.equals(valueAt(key.toString()))) throw new Error(`${address} has the wrong value at ${key}`);
       contents.set(key.toString(), Number(revision));
     }

@@ -15,12 +15,12 @@ import { empty } from './directory.js';
 import type { Fault } from './fault.js';
 import { expectRefusal, replaceWiped } from './membership.js';
 
-const sentence = /corrupt.*move its data directory aside and restart it/;
+const expectedError = /corrupt.*move its data directory aside and restart it/;
 
 export const damage: Fault = {
   kind: 'damage',
   weight: 1,
-  async strike(world, victim, chance) {
+  async inject(world, victim, chance) {
     await world.stop(victim);
     const directory = world.cluster.dataDirectory(victim);
     const place = await flipBit(directory, chance);
@@ -42,7 +42,7 @@ export const damage: Fault = {
     world.cluster.boot(victim);
     const code = await Promise.race([world.cluster.exitCode(victim), delay(endWithinMs, 'none' as const)]);
     const output = world.cluster.output(victim).slice(printed);
-    if (code !== ExitCode.DATA || !sentence.test(lastLine(output)))
+    if (code !== ExitCode.DATA || !expectedError.test(lastLine(output)))
       world.problem(
         `${victim} with ${place} flipped ${code === 'none' ? 'kept running' : `exited with code ${code}`}: ${lastLine(output)}`,
       );

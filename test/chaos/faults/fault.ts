@@ -10,7 +10,7 @@ export interface Fault {
   /** If set, the fault always hits this member. */
   readonly only?: string;
   /** @param chance seeded randomness, which must be drawn in a fixed order */
-  strike(world: World, victim: string, chance: Random): Promise<void>;
+  inject(world: World, victim: string, random: Random): Promise<void>;
 }
 
 /** A fault that lasts for a while. */
@@ -25,16 +25,16 @@ export function lasting({ kind, weight, leastMs, mostMs, begin, end }: Lasting):
   return {
     kind,
     weight,
-    async strike(world, victim, chance) {
-      const away = between(chance, leastMs, mostMs);
-      await begin(world, victim, chance);
+    async inject(world, victim, random) {
+      const away = between(random, leastMs, mostMs);
+      await begin(world, victim, random);
       await delay(away);
-      await end(world, victim, chance);
+      await end(world, victim, random);
     },
   };
 }
 
 /** Returns a random duration between the bounds. */
-export function between(chance: Random, leastMs: number, mostMs: number): number {
-  return leastMs + chance() * (mostMs - leastMs);
+export function between(random: Random, minMs: number, maxMs: number): number {
+  return minMs + random() * (maxMs - minMs);
 }

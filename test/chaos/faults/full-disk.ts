@@ -32,7 +32,7 @@ export function fullDisk(member: string): Fault {
     kind: 'full-disk',
     weight: 1,
     only: member,
-    async strike(world) {
+    async inject(world) {
       const filler = path.join(world.cluster.dataDirectory(member), 'filler');
       const printed = world.cluster.output(member).length;
       world.expectEnd(member);

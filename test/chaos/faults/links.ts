@@ -30,7 +30,7 @@ export const partition = ofLinks({ kind: 'partition', weight: 4 }, cutOff);
 const wakesAlone: Fault = {
   kind: 'wakes-alone',
   weight: 2,
-  async strike(world, victim, chance) {
+  async inject(world, victim, chance) {
     const [paused, alone] = [between(chance, 2_500, 5_000), between(chance, 200, 2_000)];
     cutOff(world, victim);
     await world.cluster.signal(victim, 'SIGSTOP');
@@ -63,7 +63,7 @@ export const slow = ofLinks({ kind: 'slow', weight: 2 }, (world, victim, chance)
 export const cuts: Fault = {
   kind: 'cut',
   weight: 2,
-  async strike(world, victim, chance) {
+  async inject(world, victim, chance) {
     const times = 1 + Math.floor(chance() * 8);
     for (let n = 0; n < times; n++) {
       world.network.cut(victim);

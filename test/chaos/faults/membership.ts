@@ -16,8 +16,8 @@ import { cuts, partition, slow } from './links.js';
 import { kill, pause } from './processes.js';
 
 /** The minimum and maximum cluster size. */
-const fewest = 3;
-const most = 5;
+const minMembers = 3;
+const maxMembers = 5;
 /**
  * The time limit for a change to take effect despite faults. A new member needs a full snapshot, which is slow on a
  * busy host.
@@ -32,8 +32,8 @@ export function adding(record: (change: MemberChange) => void): Fault {
   return {
     kind: 'add',
     weight: 4,
-    strike: (world, victim, chance) =>
-      world.names.length < most ? add(world, chance, record) : remove(world, victim, chance, record),
+    inject: (world, victim, chance) =>
+      world.names.length < maxMembers ? add(world, chance, record) : remove(world, victim, chance, record),
   };
 }
 
@@ -42,8 +42,8 @@ export function removing(record: (change: MemberChange) => void): Fault {
   return {
     kind: 'remove',
     weight: 4,
-    strike: (world, victim, chance) =>
-      world.names.length > fewest ? remove(world, victim, chance, record) : add(world, chance, record),
+    inject: (world, victim, chance) =>
+      world.names.length > minMembers ? remove(world, victim, chance, record) : add(world, chance, record),
   };
 }
 
@@ -52,16 +52,16 @@ export function replacing(record: (change: MemberChange) => void): Fault {
   return {
     kind: 'replace',
     weight: 3,
-    async strike(world, victim, chance) {
+    async inject(world, victim, chance) {
       const isWiped = chance() < 0.5 || world.stays.has(victim);
       const begin = performance.now();
       let how: string;
       if (isWiped) {
         await world.kill(victim);
         await empty(world.cluster.dataDirectory(victim));
-        how = await under(world, chance, victim, () => replaceWiped(world, victim));
+        how = await withConcurrentFault(world, chance, victim, () => replaceWiped(world, victim));
         how = `its data was deleted, ${how}`;
-      } else how = await under(world, chance, victim, () => replaceHealthy(world, victim));
+      } else how = await withConcurrentFault(world, chance, victim, () => replaceHealthy(world, victim));
       record({ kind: 'replaced', member: victim, how, begin, end: performance.now() });
     },
   };
@@ -71,7 +71,7 @@ async function add(world: World, chance: Random, record: (change: MemberChange) 
   const begin = performance.now();
   const voters = world.names;
   const { name } = await world.newcomer();
-  const how = await under(world, chance, name, async () => {
+  const how = await withConcurrentFault(world, chance, name, async () => {
     await world.boot(name);
     await untilVoters(world, [...voters, name]);
   });
@@ -90,7 +90,7 @@ async function remove(
   const victim = world.stays.has(drawn) ? (world.names.find((name) => !world.stays.has(name)) ?? drawn) : drawn;
   const isDead = chance() < 0.4;
   if (isDead) await world.kill(victim);
-  const how = await under(world, chance, victim, async () => {
+  const how = await withConcurrentFault(world, chance, victim, async () => {
     world.expectEnd(victim);
     await operate(world, `remove ${victim}`, async ({ removeMember }) => {
       await removeMember(victim).catch((error: unknown) => {
@@ -194,7 +194,12 @@ function sameNames(members: readonly ClusterMember[], names: readonly string[]):
 }
 
 /** Runs `act`, usually while a fault hits another member or its links. Returns a description of that fault. */
-async function under(world: World, chance: Random, member: string, act: () => Promise<void>): Promise<string> {
+async function withConcurrentFault(
+  world: World,
+  chance: Random,
+  member: string,
+  act: () => Promise<void>,
+): Promise<string> {
   const companion = chance() < 0.7 ? companions[Math.floor(chance() * companions.length)] : undefined;
   const others = world.names.filter((name) => name !== member);
   const victim = others[Math.floor(chance() * others.length)];
@@ -205,7 +210,7 @@ async function under(world: World, chance: Random, member: string, act: () => Pr
   }
   const strike = async () => {
     await delay(waitMs);
-    if (world.problems.length === 0) await companion.strike(world, victim, chance);
+    if (world.problems.length === 0) await companion.inject(world, victim, chance);
   };
   await Promise.all([act(), strike()]);
   return `${companion.kind} of ${victim}`;

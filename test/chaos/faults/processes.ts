@@ -34,7 +34,7 @@ const stop = lasting({
 const restart: Fault = {
   kind: 'restart',
   weight: 2,
-  async strike(world, victim) {
+  async inject(world, victim) {
     await world.stop(victim);
     await world.boot(victim);
   },

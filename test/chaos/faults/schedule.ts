@@ -46,12 +46,12 @@ function draw(chance: Random, faults: readonly Fault[]): Fault {
  * Injects faults one at a time until the deadline. Each starts on a recovered cluster, so at most one member is down,
  * except with all-killed.
  */
-export async function strikeUntil(
+export async function injectUntil(
   over: number,
   world: World,
   faults: Iterator<Planned>,
   recorder: Recorder,
-  tell: (sentence: string) => void,
+  report: (message: string) => void,
 ): Promise<void> {
   while (performance.now() < over && world.problems.length === 0) {
     const next = faults.next();
@@ -62,13 +62,13 @@ export async function strikeUntil(
     const drawn = role === 'leader' ? leader : followers[role % followers.length];
     const victim = fault.only ?? drawn ?? world.names[0] ?? '';
     const begin = performance.now();
-    await fault.strike(world, victim, seededRandom(seed));
+    await fault.inject(world, victim, seededRandom(seed));
     const healed = performance.now();
-    if (world.problems.length === 0) await world.whole();
+    if (world.problems.length === 0) await world.awaitRecovery();
     const end = performance.now();
     recorder.add('faults', { kind: fault.kind, victim, begin, healed, end });
     const lasted = `${Math.round(healed - begin)} ms, recovered ${Math.round(end - healed)} ms later`;
-    tell(`${fault.kind} of ${victim}${victim === leader ? ' (leader)' : ''} for ${lasted}`);
+    report(`${fault.kind} of ${victim}${victim === leader ? ' (leader)' : ''} for ${lasted}`);
     if (world.problems.length === 0) await delay(pauseMs, undefined, { signal: world.signal }).catch(() => undefined);
   }
 }

@@ -14,24 +14,24 @@ export type Verdict =
   | { readonly kind: 'undecided'; readonly problem: string };
 
 /** A node in the time-ordered list of the calls and returns of completed operations. */
-interface Place<Input, Output> {
+interface ListNode<Input, Output> {
   readonly operation: Operation<Input, Output>;
   /** The operation's index in the set of linearized operations. */
   readonly id: number;
   /** Undefined if this node is itself a return. */
-  readonly itsReturn: Place<Input, Output> | undefined;
-  before: Place<Input, Output> | Head<Input, Output>;
-  after: Place<Input, Output> | undefined;
+  readonly itsReturn: ListNode<Input, Output> | undefined;
+  before: ListNode<Input, Output> | Head<Input, Output>;
+  after: ListNode<Input, Output> | undefined;
 }
 
 /** The list's sentinel node. */
 interface Head<Input, Output> {
-  after: Place<Input, Output> | undefined;
+  after: ListNode<Input, Output> | undefined;
 }
 
 /** A linearized operation, with the previous state for backtracking. */
 type Taken<State, Input, Output> =
-  | { readonly place: Place<Input, Output>; readonly state: State }
+  | { readonly place: ListNode<Input, Output>; readonly state: State }
   | { readonly open: number; readonly state: State };
 
 /** The maximum number of search steps. */
@@ -92,18 +92,18 @@ class Search<State, Input, Output> {
     }
   }
 
-  private start(): Place<Input, Output> | undefined {
+  private start(): ListNode<Input, Output> | undefined {
     return this.head.after;
   }
 
   /** Returns false if the next operation to return needs a state that is no longer reachable. */
-  private isHopeful({ operation }: Place<Input, Output>): boolean {
+  private isHopeful({ operation }: ListNode<Input, Output>): boolean {
     this.remember(operation);
     const { input, output } = operation;
     return output === undefined || this.model.isPast?.(this.state, input, output) !== true;
   }
 
-  private take(place: Place<Input, Output>): boolean {
+  private take(place: ListNode<Input, Output>): boolean {
     const { operation, id } = place;
     const next = this.model.step(this.state, operation.input, operation.output);
     if (next === undefined) return false;
@@ -133,7 +133,7 @@ class Search<State, Input, Output> {
   }
 
   /** Backtracks one step and returns where to continue, or undefined if the search is exhausted. */
-  private back(): Place<Input, Output> | undefined {
+  private back(): ListNode<Input, Output> | undefined {
     for (;;) {
       const last = this.taken.pop();
       if (last === undefined) return undefined;
@@ -151,7 +151,7 @@ class Search<State, Input, Output> {
     }
   }
 
-  private firstReturn(): Place<Input, Output> | undefined {
+  private firstReturn(): ListNode<Input, Output> | undefined {
     let place = this.head.after;
     while (place?.itsReturn !== undefined) place = place.after;
     return place;
@@ -190,14 +190,14 @@ class Search<State, Input, Output> {
 /** Builds the time-ordered list of calls and returns. On a tie, calls come first. */
 function listOf<Input, Output>(operations: readonly Operation<Input, Output>[]): Head<Input, Output> {
   const head: Head<Input, Output> = { after: undefined };
-  const places: Place<Input, Output>[] = [];
+  const places: ListNode<Input, Output>[] = [];
   operations.forEach((operation, id) => {
     const itsReturn = { operation, id, itsReturn: undefined, before: head, after: undefined };
     places.push({ operation, id, itsReturn, before: head, after: undefined }, itsReturn);
   });
-  const timeOf = ({ operation, itsReturn }: Place<Input, Output>) => (itsReturn ? operation.call : operation.return);
+  const timeOf = ({ operation, itsReturn }: ListNode<Input, Output>) => (itsReturn ? operation.call : operation.return);
   places.sort((a, b) => timeOf(a) - timeOf(b) || Number(!a.itsReturn) - Number(!b.itsReturn));
-  let last: Place<Input, Output> | Head<Input, Output> = head;
+  let last: ListNode<Input, Output> | Head<Input, Output> = head;
   for (const place of places) {
     place.before = last;
     last.after = place;
@@ -206,13 +206,13 @@ function listOf<Input, Output>(operations: readonly Operation<Input, Output>[]):
   return head;
 }
 
-function unlink<Input, Output>({ before, after }: Place<Input, Output>): void {
+function unlink<Input, Output>({ before, after }: ListNode<Input, Output>): void {
   before.after = after;
   if (after) after.before = before;
 }
 
 /** Undoes unlink(). Several unlinks must be undone in reverse order. */
-function relink<Input, Output>(place: Place<Input, Output>): void {
+function relink<Input, Output>(place: ListNode<Input, Output>): void {
   place.before.after = place;
   if (place.after) place.after.before = place;
 }

@@ -1,7 +1,7 @@
 /** Puts, deletions and txns of raw keys through etcd's API on any member, without retries. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { type DeleteRangeRequestIn, kvService, type RequestOpIn } from '../../../src/wire/proto/gen/etcd.js';
-import type { Answer, Wire } from '../../protocols/etcd/wire.js';
+import type { CallResult, Wire } from '../../protocols/etcd/wire.js';
 import type { RawCall, RawChange } from '../etcd-history.js';
 import type { TrafficOptions } from './caller.js';
 
@@ -116,7 +116,7 @@ export class RawCaller {
 }
 
 function resultOf<Res>(
-  answer: Answer<Res>,
+  answer: CallResult<Res>,
   asked: readonly RawChange[],
   done: (response: Res) => Pick<RawCall, 'revision' | 'changes'>,
 ): Result {

@@ -47,8 +47,8 @@ export class Traffic {
     const ofAll = () => world.cluster.client();
     this.keeper = ofAll();
     await keepRegistrations(this.keeper, options);
-    world.guests = this;
-    for (const name of world.names) this.come(name);
+    world.listener = this;
+    for (const name of world.names) this.onJoined(name);
     for (let n = 0; n < callersOfAll; n++) this.running.push(this.documents(`all.${n}`, ofAll(), options).run());
     this.running.push(this.documents('bulk', ofAll(), options).runInBursts());
     this.watch('all', [ofAll()]);
@@ -85,7 +85,7 @@ export class Traffic {
    * Starts the traffic for one member. Pinned callers never fail over, so they keep sending to a partitioned or lagging
    * member. Another caller starts there and fails over when needed.
    */
-  come(name: string): void {
+  onJoined(name: string): void {
     const { cluster } = this.world;
     const stay = new AbortController();
     this.stays.set(name, stay);
@@ -102,7 +102,7 @@ export class Traffic {
     for (const service of [fleet, flock]) this.watching.push(consume(name, moving, service, options));
   }
 
-  go(name: string): void {
+  onRemoved(name: string): void {
     this.stays.get(name)?.abort();
     this.watchers.delete(name);
   }

@@ -83,7 +83,7 @@ function seenLater(
   input: DocumentOperation['input'],
   timeline: Timeline,
 ): DocumentOperation | undefined {
-  const made = timeline.ofSign.get(sign)?.find((version) => version.key === key);
+  const made = timeline.byMarker.get(sign)?.find((version) => version.key === key);
   if (!made) return undefined;
   return {
     input,

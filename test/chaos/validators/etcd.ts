@@ -36,7 +36,7 @@ export function validateEtcd({ etcdCalls, etcdWatched, etcdFinals }: History): F
     watch.mustHaveAll(timeline);
     watch.mustEndAs(etcdFinals);
   }
-  checkMakers(etcdCalls, timeline, violations);
+  checkOrigins(etcdCalls, timeline, violations);
   return { violations, checked };
 }
 
@@ -71,7 +71,7 @@ class RawWatch {
 
   private onBegin(revision: number, prefix: string): void {
     if (this.began && revision !== this.upTo + 1)
-      this.complain(`resumed at revision ${revision}, though it had everything up to ${this.upTo}`);
+      this.report(`resumed at revision ${revision}, though it had everything up to ${this.upTo}`);
     if (!this.began) {
       this.first = revision;
       this.upTo = revision - 1;
@@ -86,47 +86,47 @@ class RawWatch {
     let before = 0;
     for (const event of events) {
       const { key, revision } = event;
-      if (revision <= this.upTo) this.complain(`${nameOf(event)} was delivered after ${this.claim}`);
-      if (revision < before) this.complain(`${nameOf(event)} came after revision ${before} in one message`);
+      if (revision <= this.upTo) this.report(`${nameOf(event)} was delivered after ${this.claim}`);
+      if (revision < before) this.report(`${nameOf(event)} came after revision ${before} in one message`);
       before = Math.max(before, revision);
       const keys = this.seen.get(revision) ?? new Set<string>();
       this.seen.set(revision, keys);
-      if (keys.has(key)) this.complain(`${nameOf(event)} was delivered twice`);
+      if (keys.has(key)) this.report(`${nameOf(event)} was delivered twice`);
       keys.add(key);
-      if (!key.startsWith(this.prefix)) this.complain(`${nameOf(event)} is not in its range`);
-      this.checkLife(event);
+      if (!key.startsWith(this.prefix)) this.report(`${nameOf(event)} is not in its range`);
+      this.checkVersion(event);
       this.last.set(key, event);
     }
     if (header < before)
-      this.complain(`a message with events of revision ${before} has revision ${header} in its header`);
+      this.report(`a message with events of revision ${before} has revision ${header} in its header`);
     // The npm etcd3 client resumes after the header's revision, so the header must not be ahead of the events either.
     this.advance(Math.max(header, before), `a message of revision ${header}`);
   }
 
   /** Checks that a key's version counts up from 1, and restarts after a deletion. */
-  private checkLife(event: RawEvent): void {
+  private checkVersion(event: RawEvent): void {
     const last = this.last.get(event.key);
     if (!last && !this.knowsAll) return;
     const alive = last?.value !== undefined ? last : undefined;
     if (event.previous !== undefined && event.previous !== alive?.revision)
-      this.complain(
+      this.report(
         `${nameOf(event)} came after revision ${event.previous}, but ${alive?.revision} was delivered before`,
       );
     if (event.value === undefined) {
-      if (!alive) this.complain(`${nameOf(event)} deletes a key that did not exist`);
+      if (!alive) this.report(`${nameOf(event)} deletes a key that did not exist`);
       return;
     }
     const version = (alive?.version ?? 0) + 1;
     const created = alive?.created ?? event.revision;
     if (event.version !== version || event.created !== created)
-      this.complain(
+      this.report(
         `${nameOf(event)} is version ${event.version} created at ${event.created}, expected version ${version} created at ${created}`,
       );
   }
 
   private onCompacted(revision: number): void {
     if (revision <= this.asked)
-      this.complain(`was ended by a compaction at ${revision}, though it began at ${this.asked}`);
+      this.report(`was ended by a compaction at ${revision}, though it began at ${this.asked}`);
     if (revision - 1 > this.upTo) this.gaps.push([this.upTo + 1, revision - 1]);
     this.knowsAll = false;
     this.last.clear();
@@ -148,8 +148,8 @@ class RawWatch {
       for (const change of timeline.of(revision, this.prefix)) {
         if (this.seen.get(revision)?.has(change.key)) continue;
         const missed = `${change.key} (${told(change)}, revision ${revision})`;
-        if (revision <= this.upTo) this.complain(`missed ${missed}`);
-        else this.complain(`ended at revision ${this.upTo}, before ${missed}`);
+        if (revision <= this.upTo) this.report(`missed ${missed}`);
+        else this.report(`ended at revision ${this.upTo}, before ${missed}`);
       }
     }
   }
@@ -160,19 +160,19 @@ class RawWatch {
     for (const [key, event] of this.last) {
       const final = there.get(key);
       if (event.value !== final?.value || (final && event.version !== final.version))
-        this.complain(`leaves ${nameOf(event)} but the final read returned ${final ? told(final) : 'nothing'}`);
+        this.report(`leaves ${nameOf(event)} but the final read returned ${final ? told(final) : 'nothing'}`);
     }
     for (const { key, value } of there.values())
-      if (this.knowsAll && !this.last.has(key)) this.complain(`never delivered ${key}, whose final value is ${value}`);
+      if (this.knowsAll && !this.last.has(key)) this.report(`never delivered ${key}, whose final value is ${value}`);
   }
 
-  private complain(sentence: string): void {
-    this.violations.push(`watch ${this.name}: ${sentence}`);
+  private report(message: string): void {
+    this.violations.push(`watch ${this.name}: ${message}`);
   }
 }
 
 /** Checks that every change comes from a call that could have made it, and that a call's changes share one revision. */
-function checkMakers(calls: readonly RawCall[], timeline: RawTimeline, violations: string[]): void {
+function checkOrigins(calls: readonly RawCall[], timeline: RawTimeline, violations: string[]): void {
   const makers = new Map<string, RawCall>();
   const deletes = { keys: new Set<string>(), prefixes: new Set<string>() };
   for (const call of calls) {

@@ -8,7 +8,7 @@ import type { Finding } from './finding.js';
 /** An unrenewed instance must be removed within this time after its TTL. */
 const promisedLateMs = 3_000;
 /** The allowance for delivery to a watcher, on a host that also runs the load. */
-const tellingMs = 1_000;
+const deliveryMs = 1_000;
 /** The cluster clock has millisecond resolution. */
 const roundingMs = 5;
 
@@ -46,7 +46,7 @@ export function validateLeases(history: History, keptTtlMs: number): Finding {
           `${id} was gone ${ms(at - begin)} after it was registered for ${ms(ttlMs)}, says watch ${watcher}`,
         );
     }
-    const latest = end + ttlMs + promisedLateMs + tellingMs;
+    const latest = end + ttlMs + promisedLateMs + deliveryMs;
     if (removed !== Number.POSITIVE_INFINITY || !isHealthy(begin, latest)) continue;
     const came = new Set(seen.filter(({ kind }) => kind === 'there').map(({ watcher }) => watcher));
     for (const watcher of came) {
@@ -61,7 +61,7 @@ export function validateLeases(history: History, keptTtlMs: number): Finding {
   checked.lists = checkLists(history.calls, granted, violations);
   for (const { id, at, state } of history.kept) {
     checked.kept++;
-    if (state === 'lost' && isHealthy(at - keptTtlMs - tellingMs, at))
+    if (state === 'lost' && isHealthy(at - keptTtlMs - deliveryMs, at))
       violations.push(`the registration ${id} was kept alive and lost its lease on a healthy cluster`);
   }
   return { violations, checked };

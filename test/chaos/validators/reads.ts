@@ -5,7 +5,7 @@
 import type { Call, History, Version } from '../history.js';
 import { checkDocuments } from './document-histories.js';
 import type { Finding } from './finding.js';
-import { nameOf, signOf, Timeline } from './timeline.js';
+import { markerOf, nameOf, Timeline } from './timeline.js';
 
 export function validateReads(history: History): Finding {
   const timeline = new Timeline(history.versions);
@@ -84,7 +84,7 @@ function problemsOfGet(
       : [`${caller} asked for revision ${minRevision} and did not find ${nameOf(least)}`];
   }
   if (!isThere(read, timeline)) return [`${caller} read ${nameOf(read)}, which never existed`];
-  const begin = begins.get(signOf(read));
+  const begin = begins.get(markerOf(read));
   if (begin === undefined || begin > end) return [`${caller} read ${nameOf(read)} before it was written`];
   const least = minRevision === undefined ? undefined : timeline.at(key, minRevision);
   return least && least.version > read.version

@@ -17,25 +17,25 @@ type State = Map<string, InstanceState>;
 export function validateRegistry(history: History): Finding {
   const violations: string[] = [];
   const events = history.watchedRegistry;
-  const story = new Story(events, violations);
-  const checked = { events: events.length, watchers: 0, revisions: story.facts.length, resyncs: 0, acknowledged: 0 };
+  const merged = new MergedHistory(events, violations);
+  const checked = { events: events.length, watchers: 0, revisions: merged.facts.length, resyncs: 0, acknowledged: 0 };
   const watchers = new Map<string, Watcher>();
   for (const event of events) {
     let watcher = watchers.get(event.watcher);
     if (!watcher) {
-      watcher = new Watcher(event.watcher, story, violations);
+      watcher = new Watcher(event.watcher, merged, violations);
       watchers.set(event.watcher, watcher);
     }
     if (event.resync) checked.resyncs++;
     watcher.onEvent(event);
   }
   checked.watchers = watchers.size;
-  checked.acknowledged = checkAcknowledged(history.calls, story, violations);
+  checked.acknowledged = checkAcknowledged(history.calls, merged, violations);
   return { violations, checked };
 }
 
 /** The union of what all watches saw. */
-class Story {
+class MergedHistory {
   /** In the order of revisions. */
   readonly facts: readonly Fact[];
   /** The earliest snapshot that any watch started with. */
@@ -89,7 +89,7 @@ class Watcher {
 
   constructor(
     private readonly name: string,
-    private readonly story: Story,
+    private readonly merged: MergedHistory,
     private readonly violations: string[],
   ) {}
 
@@ -98,23 +98,23 @@ class Watcher {
     const before = this.revision;
     this.revision = Math.max(revision, before ?? 0);
     if (before === undefined && kind !== 'snapshot')
-      this.complain(`${kind} at revision ${revision} came before any state`);
+      this.report(`${kind} at revision ${revision} came before any state`);
     if (before !== undefined && (kind === 'changes' ? revision <= before : revision < before))
-      this.complain(`${kind} at revision ${revision} came after revision ${before}`);
+      this.report(`${kind} at revision ${revision} came after revision ${before}`);
     if (kind === 'snapshot') {
-      if (before !== undefined && !resync) this.complain(`a second snapshot, at revision ${revision}, is not a resync`);
+      if (before !== undefined && !resync) this.report(`a second snapshot, at revision ${revision}, is not a resync`);
       this.view.clear();
     } else if (kind === 'changes' && !conflated && updated.length + removed.length === 0)
-      this.complain(`the changes of revision ${revision} are empty`);
+      this.report(`the changes of revision ${revision} are empty`);
     for (const id of removed) this.view.delete(id);
     for (const state of updated) this.view.set(state.id, state);
-    if (revision > this.story.knownTo) return;
+    if (revision > this.merged.knownTo) return;
     this.advance(revision);
     this.compare(`${kind} at revision ${revision}`);
   }
 
   private advance(revision: number): void {
-    const { base, facts } = this.story;
+    const { base, facts } = this.merged;
     if (this.truthAt < 0 && base) {
       for (const state of base.updated) this.truth.set(state.id, state);
       this.truthAt = base.revision;
@@ -130,31 +130,31 @@ class Watcher {
   private compare(after: string): void {
     for (const [id, state] of this.view) {
       const there = this.truth.get(id);
-      if (!there) this.complain(`after ${after} it shows ${nameOf(state)}, which does not exist`);
+      if (!there) this.report(`after ${after} it shows ${nameOf(state)}, which does not exist`);
       else if (nameOf(there) !== nameOf(state))
-        this.complain(`after ${after} it shows ${nameOf(state)} instead of ${nameOf(there)}`);
+        this.report(`after ${after} it shows ${nameOf(state)} instead of ${nameOf(there)}`);
     }
     for (const [id, state] of this.truth)
-      if (!this.view.has(id)) this.complain(`after ${after} it lacks ${nameOf(state)}`);
+      if (!this.view.has(id)) this.report(`after ${after} it lacks ${nameOf(state)}`);
     // Resynchronize, so that each difference is reported only once.
     this.view.clear();
     for (const [id, state] of this.truth) this.view.set(id, state);
   }
 
-  private complain(sentence: string): void {
-    this.violations.push(`registry watch ${this.name}: ${sentence}`);
+  private report(message: string): void {
+    this.violations.push(`registry watch ${this.name}: ${message}`);
   }
 }
 
 /** Checks that the watches saw each acknowledged change at its revision. */
-function checkAcknowledged(calls: readonly Call[], story: Story, violations: string[]): number {
+function checkAcknowledged(calls: readonly Call[], merged: MergedHistory, violations: string[]): number {
   let checked = 0;
   for (const { request, outcome, answer, caller } of calls) {
     const revision = answer?.revision ?? 0;
-    if (outcome !== 'ok' || revision <= (story.base?.revision ?? 0) || revision > story.knownTo) continue;
+    if (outcome !== 'ok' || revision <= (merged.base?.revision ?? 0) || revision > merged.knownTo) continue;
     if (request.kind !== 'register' && request.kind !== 'deregister' && request.kind !== 'status') continue;
     checked++;
-    const fact = story.at(revision);
+    const fact = merged.at(revision);
     const state = fact?.updated.get(request.id);
     const isTold =
       request.kind === 'register'

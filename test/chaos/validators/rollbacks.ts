@@ -13,7 +13,7 @@ export function checkRollbacks(calls: readonly Call[], timeline: Timeline, viola
     checked++;
     const { key, toVersion, mark } = request;
     const target = timeline.version(key, toVersion);
-    for (const made of timeline.ofSign.get(mark) ?? [])
+    for (const made of timeline.byMarker.get(mark) ?? [])
       if (!target || target.deleted || target.value !== made.value || target.version >= made.version)
         violations.push(
           `${caller} rolled ${key} back to version ${toVersion} and made ${nameOf(made)} of ${target ? nameOf(target) : 'nothing'}`,

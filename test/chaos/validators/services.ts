@@ -7,7 +7,7 @@ import { fleet, fleetTtlMs, flock, flockSize } from '../traffic/services.js';
 import type { Finding } from './finding.js';
 
 /** The allowance for delivery to a consumer, on a host that also runs the load. */
-const tellingMs = 1_000;
+const deliveryMs = 1_000;
 
 export function validateServices(history: History): Finding {
   const violations: string[] = [];
@@ -19,7 +19,7 @@ export function validateServices(history: History): Finding {
   }
   const checked = { consumers: looks.size, looks: history.looks.length, drains: 0, suspects: 0, cuts: 0 };
   for (const call of history.calls) if (isComplete(call)) checked.drains += checkDrain(call, looks, violations);
-  for (const list of looks.values()) checked.suspects += checkGuard(list, history, violations);
+  for (const list of looks.values()) checked.suspects += checkSelfPreservation(list, history, violations);
   checked.cuts = history.cuts.filter(({ held }) => held).length;
   return { violations, checked };
 }
@@ -54,7 +54,7 @@ function checkDrain(
  * Checks that `flock` never loses most of its instances, and that no `fleet` instance is suspect while the cluster is
  * healthy. Returns the number of suspects seen.
  */
-function checkGuard(list: readonly Look[], { faults }: History, violations: string[]): number {
+function checkSelfPreservation(list: readonly Look[], { faults }: History, violations: string[]): number {
   let suspects = 0;
   let complete = false;
   for (const { consumer, service, at, instances } of list) {
@@ -63,7 +63,7 @@ function checkGuard(list: readonly Look[], { faults }: History, violations: stri
     complete ||= instances.length >= flockSize;
     if (service === flock && complete && instances.length * 2 < flockSize)
       violations.push(`${consumer} saw ${instances.length} of ${flockSize} left`);
-    const since = at - fleetTtlMs - tellingMs;
+    const since = at - fleetTtlMs - deliveryMs;
     const healthy = faults.every(({ begin, end }) => end < since || begin > at);
     if (service === fleet && held.length > 0 && healthy)
       violations.push(`${consumer} saw ${held.map(({ id }) => id).join()} suspect on a healthy cluster`);

@@ -8,12 +8,12 @@ export class Timeline {
   readonly revisions: { readonly revision: number; readonly versions: Version[] }[] = [];
   readonly ofRevision = new Map<number, readonly Version[]>();
   /** By the marker of the write that created them. */
-  readonly ofSign = new Map<string, Version[]>();
+  readonly byMarker = new Map<string, Version[]>();
 
   constructor(versions: readonly Version[]) {
     for (const version of [...versions].sort((a, b) => a.revision - b.revision || a.version - b.version)) {
       push(this.ofKey, version.key, version);
-      if (!version.deleted) push(this.ofSign, signOf(version), version);
+      if (!version.deleted) push(this.byMarker, markerOf(version), version);
       let last = this.revisions[this.revisions.length - 1];
       if (last?.revision !== version.revision) {
         last = { revision: version.revision, versions: [] };
@@ -62,7 +62,7 @@ export class Timeline {
 }
 
 /** Returns the marker that identifies the write behind a version. Not valid for deletions. */
-export function signOf({ value, rollback }: Version): string {
+export function markerOf({ value, rollback }: Version): string {
   return rollback ?? value;
 }
 

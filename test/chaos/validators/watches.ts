@@ -43,12 +43,12 @@ class Watcher {
       return;
     }
     if (resumedAfter !== undefined && resumedAfter !== this.revision)
-      this.complain(`resumed after revision ${resumedAfter}, which was not where it ended (${this.revision})`);
+      this.report(`resumed after revision ${resumedAfter}, which was not where it ended (${this.revision})`);
     const goesBack =
       this.revision !== undefined && (kind === 'changes' ? revision <= this.revision : revision < this.revision);
-    if (goesBack) this.complain(`${kind} at revision ${revision} came after revision ${this.revision}`);
+    if (goesBack) this.report(`${kind} at revision ${revision} came after revision ${this.revision}`);
     else if (kind === 'snapshot') this.onSnapshot(event);
-    else if (this.revision === undefined) this.complain(`${kind} at revision ${revision} came before any state`);
+    else if (this.revision === undefined) this.report(`${kind} at revision ${revision} came before any state`);
     else if (kind === 'changes') this.onChanges(event, this.revision);
     else this.mustBeNothing(this.revision, revision, `progress at revision ${revision}`);
     this.revision = Math.max(revision, this.revision ?? 0);
@@ -57,12 +57,12 @@ class Watcher {
   onEnd(): void {
     const last = this.timeline.lastRevision;
     if (!this.givenUp && (this.revision ?? 0) < last)
-      this.complain(`ended at revision ${this.revision}, before the last one, ${last}`);
+      this.report(`ended at revision ${this.revision}, before the last one, ${last}`);
   }
 
   private onSnapshot({ revision, resync, items }: Watched): void {
     if (this.revision !== undefined && !resync)
-      this.complain(`a second snapshot, at revision ${revision}, is not marked as resync`);
+      this.report(`a second snapshot, at revision ${revision}, is not marked as resync`);
     const expected = new Map<string, Version>();
     for (const key of this.timeline.ofKey.keys()) {
       const version = this.timeline.at(key, revision);
@@ -81,7 +81,7 @@ class Watcher {
 
   private mustBeNothing(after: number, upTo: number, before: string): void {
     for (const { versions } of this.timeline.between(after, upTo))
-      this.complain(`missed ${versions.map(nameOf).join(', ')} before ${before}`);
+      this.report(`missed ${versions.map(nameOf).join(', ')} before ${before}`);
   }
 
   private compare(what: string, items: readonly Version[], expected: ReadonlyMap<string, Version>): void {
@@ -95,15 +95,14 @@ class Watcher {
         version.value === item.value &&
         version.rollback === item.rollback;
       if (!isRight)
-        this.complain(`${what} have ${nameOf(item)} where ${version ? nameOf(version) : 'nothing'} was expected`);
-      if (seen.has(item.key)) this.complain(`${what} have ${item.key} twice`);
+        this.report(`${what} have ${nameOf(item)} where ${version ? nameOf(version) : 'nothing'} was expected`);
+      if (seen.has(item.key)) this.report(`${what} have ${item.key} twice`);
       seen.add(item.key);
     }
-    for (const version of expected.values())
-      if (!seen.has(version.key)) this.complain(`${what} lack ${nameOf(version)}`);
+    for (const version of expected.values()) if (!seen.has(version.key)) this.report(`${what} lack ${nameOf(version)}`);
   }
 
-  private complain(sentence: string): void {
-    this.violations.push(`watch ${this.name}: ${sentence}`);
+  private report(message: string): void {
+    this.violations.push(`watch ${this.name}: ${message}`);
   }
 }

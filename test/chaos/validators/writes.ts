@@ -7,7 +7,7 @@ import { checkConditions } from './conditions.js';
 import { checkDocuments } from './document-histories.js';
 import type { Finding } from './finding.js';
 import { checkRollbacks } from './rollbacks.js';
-import { nameOf, signOf, Timeline } from './timeline.js';
+import { markerOf, nameOf, Timeline } from './timeline.js';
 
 export function validateWrites(history: History): Finding {
   const timeline = new Timeline(history.versions);
@@ -60,7 +60,7 @@ function checkAcknowledged(writes: readonly Write[], timeline: Timeline, violati
       else if (
         found.revision !== call.answer?.revision ||
         found.deleted !== (value === undefined) ||
-        (value !== undefined && value !== signOf(found))
+        (value !== undefined && value !== markerOf(found))
       )
         violations.push(`${told} was acknowledged to ${call.caller}, but there is ${nameOf(found)}`);
     });
@@ -79,7 +79,7 @@ function checkOrigins(writes: readonly Write[], timeline: Timeline, violations: 
       } else (call.outcome === 'refused' ? refused : called).add(`${key} ${value}`);
     }
   }
-  for (const [value, versions] of timeline.ofSign) {
+  for (const [value, versions] of timeline.byMarker) {
     if (versions.length > 1) violations.push(`applied more than once: ${versions.map(nameOf).join(', ')}`);
     for (const version of versions) {
       const origin = `${version.key} ${value}`;
@@ -105,7 +105,7 @@ function checkAtomic(writes: readonly Write[], timeline: Timeline, violations: s
     for (const { value } of changes) if (value !== undefined) makers.set(value, write);
     if (call.request.kind !== 'publish') continue;
     const signed = changes.map(({ key, value }) =>
-      value === undefined ? undefined : timeline.ofSign.get(value)?.find((version) => version.key === key),
+      value === undefined ? undefined : timeline.byMarker.get(value)?.find((version) => version.key === key),
     );
     const revision = signed.find((version) => version !== undefined)?.revision;
     const made = changes.map(({ key, value }, i) =>
@@ -121,11 +121,11 @@ function checkAtomic(writes: readonly Write[], timeline: Timeline, violations: s
   for (const { revision, versions } of timeline.revisions) {
     if (versions.length === 1) continue;
     const signed = versions.find(({ deleted }) => !deleted);
-    const maker = signed && makers.get(signOf(signed));
+    const maker = signed && makers.get(markerOf(signed));
     const isOfMaker = (version: Version) =>
       version.deleted
         ? maker?.changes.some(({ key, value }) => key === version.key && value === undefined)
-        : makers.get(signOf(version)) === maker;
+        : makers.get(markerOf(version)) === maker;
     if (!versions.every(isOfMaker))
       violations.push(`revision ${revision} has changes of several calls: ${versions.map(nameOf).join(', ')}`);
   }

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { matches } from '../../../src/cli/import/archive/names.js';
 import { unescapeNacosName } from '../../../src/core/model/nacos-names.js';
-import { ruledMember } from '../../server/config/ruled-member.js';
+import { configMember } from '../../server/config/config-member.js';
 import { save } from '../workplace.js';
 import { zipOf } from './zip-of.js';
 
-const { quorate, api } = ruledMember();
+const { quorate, api } = configMember();
 const nacos = 'import --from-nacos export.zip --namespace prod';
 const failure = (code: number, text: string) => ({ code, errors: expect.stringContaining(text) });
 const exported = (files: Record<string, string | Buffer>) => save('export.zip', zipOf(files));

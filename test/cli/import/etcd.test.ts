@@ -53,8 +53,8 @@ class Side {
 
 let directory: string;
 let target: Api;
-let here: Side;
-let there: Side;
+let targetClient: Side;
+let sourceClient: Side;
 let terminal: FakeTerminal;
 
 const addressOf = ({ server }: Api) => `127.0.0.1:${server.port}`;
@@ -63,11 +63,11 @@ const stateFile = () => path.join(directory, 'state.json');
 beforeEach(async () => {
   directory = await mkdtemp(path.join(tmpdir(), 'import-'));
   target = await startApi();
-  here = new Side(addressOf(target));
+  targetClient = new Side(addressOf(target));
 });
 afterEach(async () => {
   vi.restoreAllMocks();
-  here.server.close();
+  targetClient.server.close();
   await Promise.all([target.stop(), rm(directory, { recursive: true })]);
 });
 
@@ -79,7 +79,7 @@ async function startStandIn(): Promise<Api> {
 
 function start(...options: string[]): Promise<number> {
   terminal = new FakeTerminal();
-  const sides = ['--from-etcd', there.address, '--endpoints', here.address];
+  const sides = ['--from-etcd', sourceClient.address, '--endpoints', targetClient.address];
   return run(['import', ...sides, '--state', stateFile(), ...options], terminal);
 }
 
@@ -124,70 +124,70 @@ describe.each(sources)('from $name', { timeout: 60_000 }, ({ startSource }) => {
   let source: Awaited<ReturnType<typeof startSource>>;
   beforeAll(async () => {
     source = await startSource();
-    there = new Side(source.endpoints[0] ?? '');
+    sourceClient = new Side(source.endpoints[0] ?? '');
   }, 60_000);
   afterAll(async () => {
-    there.server.close();
+    sourceClient.server.close();
     await source.stop();
   });
   beforeEach(async () => {
-    await there.server.call(kvService.deleteRange, rangeOf(''));
-    for (const key of ['a', 'b']) await there.put(key);
+    await sourceClient.server.call(kvService.deleteRange, rangeOf(''));
+    for (const key of ['a', 'b']) await sourceClient.put(key);
   });
 
   const compact = async () => {
-    const { header } = await there.put('a', 'compacted');
-    await there.server.call(kvService.compact, { revision: header?.revision ?? '0' });
+    const { header } = await sourceClient.put('a', 'compacted');
+    await sourceClient.server.call(kvService.compact, { revision: header?.revision ?? '0' });
   };
 
   test('a live lease that reports TTL 0 keeps its keys', async () => {
-    await there.grant('10', 600);
-    await there.put('leased', '1', '10');
+    await sourceClient.grant('10', 600);
+    await sourceClient.put('leased', '1', '10');
     reportTtl({ TTL: '0' });
     expect(await importing()).toMatchObject({ code: 0, etcd: { keys: 3 } });
-    expect(await here.contents()).toHaveProperty('leased');
+    expect(await targetClient.contents()).toHaveProperty('leased');
   });
 
   test('--follow copies and renews a lease that reports TTL 0', async () => {
     reportTtl({ TTL: '0', grantedTTL: '2' });
     const streams = vi.spyOn(EtcdServer.prototype, 'stream');
     const stop = await following();
-    await there.grant('11', 600);
-    await there.put('leased', '1', '11');
-    await until('the key is imported', async () => 'leased' in (await here.contents()));
+    await sourceClient.grant('11', 600);
+    await sourceClient.put('leased', '1', '11');
+    await until('the key is imported', async () => 'leased' in (await targetClient.contents()));
     await until('it is renewed', () => streams.mock.calls.some(([method]) => method === leaseService.leaseKeepAlive));
     expect(await stop()).toBe(0);
   });
 
   test('a key whose lease the source does not know is reported as missing', async () => {
-    await there.grant('12', 600);
-    await there.put('leased', '1', '12');
+    await sourceClient.grant('12', 600);
+    await sourceClient.put('leased', '1', '12');
     reportTtl({ TTL: '-1', grantedTTL: '0' });
     expect(await importing()).toMatchObject({ code: 1, names: { missing: ['"leased"'] } });
   });
 
   test('keys whose lease has expired in the cluster are copied again', async () => {
-    await there.grant('13', 600);
-    await there.put('leased', '1', '13');
+    await sourceClient.grant('13', 600);
+    await sourceClient.put('leased', '1', '13');
     await importing();
-    await here.server.call(leaseService.leaseRevoke, { ID: '13' });
+    await targetClient.server.call(leaseService.leaseRevoke, { ID: '13' });
     expect(await importing()).toMatchObject({ code: 0, puts: 1, leases: 1, leasesRenamed: 0 });
   });
 
   test('a lease keeps its id across prefixes and after the state file is lost', async () => {
-    await there.grant('14', 600);
-    for (const key of ['x/1', 'y/1']) await there.put(key, '1', '14');
+    await sourceClient.grant('14', 600);
+    for (const key of ['x/1', 'y/1']) await sourceClient.put(key, '1', '14');
     for (const prefix of ['x/', 'y/', '']) {
       expect(await importing('--prefix', prefix)).toMatchObject({ code: 0, leasesRenamed: 0 });
       await rm(stateFile());
     }
-    const { keys } = await here.server.call(leaseService.leaseTimeToLive, { ID: '14', keys: true });
+    const { keys } = await targetClient.server.call(leaseService.leaseTimeToLive, { ID: '14', keys: true });
     expect(keys.map(String).sort()).toEqual(['x/1', 'y/1']);
   });
 
   test('a lease keeps its id if the grant is retried', async () => {
-    await there.grant('15', 600);
-    await there.put('leased', '1', '15');
+    await sourceClient.grant('15', 600);
+    await sourceClient.put('leased', '1', '15');
     vi.spyOn(EtcdServer.prototype, 'call').mockImplementation(async function (this: EtcdServer, method, request) {
       if (method.path === leaseService.leaseGrant.path) await call.call(this, method, request);
       return call.call(this, method, request);
@@ -196,14 +196,14 @@ describe.each(sources)('from $name', { timeout: 60_000 }, ({ startSource }) => {
   });
 
   test('an unrelated lease with the same id is not reused', async () => {
-    for (const side of [here, there]) await side.grant('16', 600);
-    await here.put('own', '1', '16');
-    await there.put('leased', '1', '16');
+    for (const side of [targetClient, sourceClient]) await side.grant('16', 600);
+    await targetClient.put('own', '1', '16');
+    await sourceClient.put('leased', '1', '16');
     expect(await importing()).toMatchObject({ code: 0, leasesRenamed: 1 });
   });
 
   test('leases without keys are listed', async () => {
-    await there.grant('255', 600);
+    await sourceClient.grant('255', 600);
     expect((await importing()).names.skippedLeases).toContain('ff');
   });
 
@@ -215,10 +215,10 @@ describe.each(sources)('from $name', { timeout: 60_000 }, ({ startSource }) => {
       return opened;
     });
     const stop = await following();
-    await there.put('late');
-    await there.delete('b');
+    await sourceClient.put('late');
+    await sourceClient.delete('b');
     expect(await stop()).toBe(0);
-    expect(await here.contents()).toEqual({ a: '1', late: '1' });
+    expect(await targetClient.contents()).toEqual({ a: '1', late: '1' });
   });
 
   test.each([
@@ -226,45 +226,45 @@ describe.each(sources)('from $name', { timeout: 60_000 }, ({ startSource }) => {
     ['outside', 0],
   ])('with %j written continuously, exits with %i', async (key, code) => {
     let value = 0;
-    intercept(() => there.put(key, String(value++)));
+    intercept(() => sourceClient.put(key, String(value++)));
     expect(await importing('--prefix', 'a')).toMatchObject({ code, same: code === 0, changing: code === 1 });
   });
 
   test('deletes its own copies after a compaction, and lists the keys of other clients', async () => {
-    await here.put('own');
+    await targetClient.put('own');
     await importing();
-    await there.delete('b');
+    await sourceClient.delete('b');
     await compact();
     expect(await importing()).toMatchObject({ code: 0, puts: 1, deletes: 1, names: { others: ['"own"'] } });
-    expect(await here.contents()).toEqual({ a: 'compacted', own: '1' });
+    expect(await targetClient.contents()).toEqual({ a: 'compacted', own: '1' });
   });
 
   test.each(['theirs', '1'])('keeps a deleted key that another client has since set to %j', async (value) => {
     await importing();
-    await here.put('b', value);
-    await there.delete('b');
+    await targetClient.put('b', value);
+    await sourceClient.delete('b');
     expect(await importing()).toMatchObject({ code: 1, deletes: 0, names: { stale: ['"b"'] } });
     expect(await start()).toBe(1);
     expect(terminal.errors).toContain('  "b"');
     expect(terminal.output).not.toContain('equal');
     expect(await importing('--keep-extra')).toMatchObject({ code: 0, others: 1 });
-    expect(await here.contents()).toEqual({ a: '1', b: value });
+    expect(await targetClient.contents()).toEqual({ a: '1', b: value });
   });
 
   test('--follow deletes only its own copies', async () => {
     const stop = await following();
-    await here.put('b', 'theirs');
-    await there.delete('b');
-    await there.delete('a');
-    await until('its copy is deleted', async () => !('a' in (await here.contents())));
+    await targetClient.put('b', 'theirs');
+    await sourceClient.delete('b');
+    await sourceClient.delete('a');
+    await until('its copy is deleted', async () => !('a' in (await targetClient.contents())));
     expect(await stop()).toBe(1);
-    expect(await here.contents()).toEqual({ b: 'theirs' });
+    expect(await targetClient.contents()).toEqual({ b: 'theirs' });
   });
 
   test('lists the keys that it overwrites, and undoes a later write only once the state file is removed', async () => {
-    await here.put('a', 'theirs');
+    await targetClient.put('a', 'theirs');
     expect(await importing()).toMatchObject({ code: 0, names: { overwritten: ['"a"'] } });
-    await here.put('a', 'again');
+    await targetClient.put('a', 'again');
     expect(await importing()).toMatchObject({ code: 1, puts: 0, changing: false, names: { different: ['"a"'] } });
     await rm(stateFile());
     expect(await importing()).toMatchObject({ code: 0, puts: 1 });
@@ -272,18 +272,18 @@ describe.each(sources)('from $name', { timeout: 60_000 }, ({ startSource }) => {
 
   test('without its state files, cannot rule out that an extra key is its own copy', async () => {
     await importing();
-    await there.delete('b');
+    await sourceClient.delete('b');
     await Promise.all([rm(stateFile()), rm(`${stateFile()}.keys`)]);
     const unknown = { code: 1, deletes: 0, deletionsUnknown: true, names: { unknown: ['"b"'] } };
     expect([await importing(), await importing()]).toMatchObject([unknown, unknown]);
-    await here.delete('b');
+    await targetClient.delete('b');
     expect(await importing()).toMatchObject({ code: 0 });
   });
 
   test('a full import takes over from the import of a prefix', async () => {
-    await here.put('own');
+    await targetClient.put('own');
     await importing('--prefix', 'b', '--state', path.join(directory, 'b.json'));
-    await there.delete('b');
+    await sourceClient.delete('b');
     expect(await importing()).toMatchObject({ code: 0, deletes: 1, others: 1 });
   });
 
@@ -293,13 +293,13 @@ describe.each(sources)('from $name', { timeout: 60_000 }, ({ startSource }) => {
   ])('continues from a state file of 0.2.0 (compacted: %s)', async (isCompacted, expected) => {
     await importing();
     await rm(`${stateFile()}.keys`);
-    await there.delete('b');
+    await sourceClient.delete('b');
     if (isCompacted) await compact();
     expect(await importing()).toMatchObject(expected);
   });
 
   test('continues after an interruption and a torn write, and rejects a damaged state file', async () => {
-    await there.putAll(Array.from({ length: 2_500 }, (_, i) => Buffer.from(`many/${i}`)));
+    await sourceClient.putAll(Array.from({ length: 2_500 }, (_, i) => Buffer.from(`many/${i}`)));
     intercept(() => target.replica.machine.status().keys > 0 && terminal.press());
     expect(await start()).toBe(1);
     vi.restoreAllMocks();
@@ -311,7 +311,7 @@ describe.each(sources)('from $name', { timeout: 60_000 }, ({ startSource }) => {
 
   test('a second run sends no option that makes etcd ignore the limit', async () => {
     await importing();
-    await there.put('a', '2');
+    await sourceClient.put('a', '2');
     const fields = new Set<string>();
     intercept((path, request) => path === kvService.range.path && Object.keys(request).map((name) => fields.add(name)));
     expect(await importing()).toMatchObject({ code: 0, puts: 1 });
@@ -319,11 +319,11 @@ describe.each(sources)('from $name', { timeout: 60_000 }, ({ startSource }) => {
   });
 
   test('a scan returns every key, and the keys that the server counts grow linearly', async () => {
-    const server = new EtcdServer('etcd', { endpoints: [there.address], tls: undefined }, 15_000);
+    const server = new EtcdServer('etcd', { endpoints: [sourceClient.address], tls: undefined }, 15_000);
     const keys = Array.from({ length: 20_000 }, (_, i) =>
       i % 10 === 0 ? Buffer.of(0xff, 0xff, i >> 8, i & 0xff) : Buffer.from(`/p/${i}`),
     );
-    await there.putAll(keys);
+    await sourceClient.putAll(keys);
     let counted = 0;
     intercept((_path, _request, response) => {
       if ('count' in response) counted += Number(response.count);
@@ -341,9 +341,9 @@ describe('from a source that changes its identity or hides keys', () => {
   const started: { api: Api; side: Side }[] = [];
   async function replaceSource(contents: Record<string, string>): Promise<Api> {
     const api = await startStandIn();
-    there = new Side(addressOf(api));
-    started.push({ api, side: there });
-    for (const [key, value] of Object.entries(contents)) await there.put(key, value);
+    sourceClient = new Side(addressOf(api));
+    started.push({ api, side: sourceClient });
+    for (const [key, value] of Object.entries(contents)) await sourceClient.put(key, value);
     return api;
   }
   afterEach(async () => {
@@ -362,14 +362,14 @@ describe('from a source that changes its identity or hides keys', () => {
     await importing();
     await replaceSource(restored);
     expect(await importing()).toMatchObject({ code: 0, deletes: 1 });
-    expect(await here.contents()).toEqual(restored);
+    expect(await targetClient.contents()).toEqual(restored);
   });
 
   test('a user who may read only part of the range is denied', async () => {
     const { replica } = await replaceSource({ a: '1', b: '1' });
     const users = new Users(replica).enable();
     const token = users.with('key read a*').secret;
-    const limited = new EtcdServer('the test', { endpoints: [there.address], tls: undefined, token }, 15_000);
+    const limited = new EtcdServer('the test', { endpoints: [sourceClient.address], tls: undefined, token }, 15_000);
     vi.spyOn(EtcdServer.prototype, 'call').mockImplementation(function (this: EtcdServer, ...request) {
       return call.apply(this.role === 'etcd' ? limited : this, request);
     });

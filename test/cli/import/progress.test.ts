@@ -2,13 +2,13 @@ import { describe, expect, it } from 'vitest';
 import { ProgressBar } from '../../../src/cli/import/progress.js';
 import { FakeTerminal } from '../fake-terminal.js';
 
-class PersonsTerminal extends FakeTerminal {
+class InteractiveTerminal extends FakeTerminal {
   override readonly interactive = true;
 }
 
 describe('import progress', () => {
   it('is a bar on a terminal, and is cleared before a message is printed', () => {
-    const terminal = new PersonsTerminal();
+    const terminal = new InteractiveTerminal();
     const bar = new ProgressBar(terminal, false);
     bar.show(50, 200);
     bar.line('done');

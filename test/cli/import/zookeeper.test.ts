@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { CommandExit } from '../../../src/cli/exit-codes.js';
 import { ZooKeeperServer } from '../../../src/cli/import/zookeeper/zookeeper-server.js';
 import { run } from '../../../src/cli/program.js';
-import { put } from '../../core/machine/words.js';
+import { put } from '../../core/machine/builders.js';
 import { Mode } from '../../protocols/zookeeper/calls.js';
 import type { Client } from '../../protocols/zookeeper/client.js';
 import { startMember } from '../../protocols/zookeeper/fixture.js';

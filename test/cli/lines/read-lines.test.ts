@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { readLines } from '../../../src/cli/lines/read-lines.js';
-import { certain, savedAs } from '../../support/saved-as.js';
+import { savedAs, unambiguousEncodings } from '../../support/saved-as.js';
 import { FakeTerminal } from '../fake-terminal.js';
 
 class SlowTerminal extends FakeTerminal {
@@ -18,7 +18,7 @@ async function linesOf(input: Uint8Array, terminal: FakeTerminal = new FakeTermi
 
 const lines = ['{"key":"größe","value":"10 €"}', '', '{"key":"b","value":"two\u2028lines"}'];
 
-describe.each(certain)('lines in %s', (encoding) => {
+describe.each(unambiguousEncodings)('lines in %s', (encoding) => {
   test.each(['\n', '\r\n'])('are read with the line ending %j, with or without a final one', async (end) => {
     expect(await linesOf(savedAs(encoding, lines.join(end)))).toEqual(lines);
     expect(await linesOf(savedAs(encoding, lines.join(end) + end))).toEqual(lines);

@@ -44,12 +44,12 @@ it('a registration in flight at shutdown is deregistered', async () => {
   let answer: (() => void) | undefined;
   const [member] = cluster.members;
   member?.onUnary(registryService.register, (_request, call) => {
-    answer = () => call.answer({ lease: 'aa', ttlMs: 10_000 });
+    answer = () => call.respond({ lease: 'aa', ttlMs: 10_000 });
   });
-  member?.onUnary(registryService.drain, (_request, call) => call.answer({}));
+  member?.onUnary(registryService.drain, (_request, call) => call.respond({}));
   member?.onUnary(registryService.deregister, (request, call) => {
     deregistered.push(request);
-    call.answer({});
+    call.respond({});
   });
   const { done, said, end } = begin();
   await until('it registers', () => answer);

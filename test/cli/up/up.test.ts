@@ -62,9 +62,9 @@ describe('quorate up', () => {
     await until('the member has stopped too', () => !ids.some(alive));
   });
 
-  it.each(['client', 'peer'] as const)('reports which %s port is in use and exits with 69', async (door) => {
+  it.each(['client', 'peer'] as const)('reports which %s port is in use and exits with 69', async (portKind) => {
     const cluster = await prepare(3);
-    const address = cluster.members[1]?.[door] ?? '';
+    const address = cluster.members[1]?.[portKind] ?? '';
     const blocker = createServer().listen(Number(address.split(':')[1]), '127.0.0.1');
     cleanUps.push(async () => blocker.close());
     await once(blocker, 'listening');

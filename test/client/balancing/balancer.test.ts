@@ -192,13 +192,13 @@ describe('consistent_hash', () => {
     const after = place(balancer({ policy }, five.slice(1)));
     expect(moved(before, after)).toBe(before.filter((name) => name === 'a').length / picks);
     expect(moved(before, after)).toBeLessThan(0.2 * 1.02);
-    const heirs = new Map<string, number>();
+    const successors = new Map<string, number>();
     before.forEach((name, i) => {
       const heir = after[i];
-      if (name === 'a' && heir) heirs.set(heir, (heirs.get(heir) ?? 0) + 1);
+      if (name === 'a' && heir) successors.set(heir, (successors.get(heir) ?? 0) + 1);
     });
-    expect(heirs.size).toBe(4);
-    for (const count of heirs.values()) expect(Math.abs(count / (picks / 20) - 1)).toBeLessThan(0.05);
+    expect(successors.size).toBe(4);
+    for (const count of successors.values()) expect(Math.abs(count / (picks / 20) - 1)).toBeLessThan(0.05);
   });
 
   test('moves keys only to the instance whose weight increased', () => {

@@ -172,7 +172,7 @@ describe('a picker', () => {
 
   test('rejects an invalid service name', async () => {
     cluster.member(0).onStream(registryService.watch, (_request, stream: FakeStream<WatchRegistryResponseIn>) => {
-      stream.refuse('INVALID_NAME');
+      stream.reject('INVALID_NAME');
     });
     await expect(picker().pick('no/name')).rejects.toMatchObject({ reason: 'INVALID_NAME' });
   });

@@ -70,7 +70,7 @@ function publish(revision: number, ...documents: Documents): void {
 }
 
 /** Records a binding's changes and problems, and provides helpers that wait for them. */
-function hearing<Value>(binding: {
+function observe<Value>(binding: {
   onChange(listener: (change: BindingChange<Value>) => void): unknown;
   onProblem(listener: (problem: BindingProblem | undefined) => void): unknown;
 }) {
@@ -92,7 +92,7 @@ const url1 = document('db/url', 3, { text: 'postgres://db-1' });
 describe('a bound prefix', () => {
   test("has the schema's output type and follows published changes", async () => {
     const binding = client.config.bind('prod', 'app', limits);
-    const { changes, change } = hearing(binding);
+    const { changes, change } = observe(binding);
     expect(() => binding.current).toThrow('await ready() first');
     await snapshot(4, url1, document('db/pool', 4, { text: '5' }), document('ignored', 4, { text: 'x' }));
     const first = await binding.ready();
@@ -118,7 +118,7 @@ describe('a bound prefix', () => {
 
   test('emits no change if the validated value is unchanged', async () => {
     const binding = client.config.bind('prod', 'app', limits);
-    const { changes, change } = hearing(binding);
+    const { changes, change } = observe(binding);
     await snapshot(3, url1);
     const first = await binding.ready();
     publish(4, document('db/pool', 4, { text: '10' }));
@@ -140,7 +140,7 @@ describe('a bound prefix', () => {
 
   test('replaces its entire state on a resync', async () => {
     const binding = client.config.bind('prod', 'app', limits);
-    const { change } = hearing(binding);
+    const { change } = observe(binding);
     await snapshot(4, url1, document('feature', 4, { json: { dark: true } }));
     await binding.ready();
     await snapshot(90, document('db/url', 80, { text: 'postgres://db-2' }));
@@ -162,7 +162,7 @@ describe('a bound prefix', () => {
     const binding = client.config.bind('prod', 'app/', schema, { parse: (each) => Number(each.text()) });
     await snapshot(3, document('a', 1, { text: '1' }), document('b', 2, { text: '2' }));
     expect(await binding.ready()).toEqual({ sum: 3 });
-    const { changes } = hearing(binding);
+    const { changes } = observe(binding);
     for (let revision = 10; revision < 20; revision++)
       publish(revision, document('a', revision, { text: String(revision) }));
     await until('the last one is in force', () => binding.current.sum === 21);
@@ -175,7 +175,7 @@ describe('a bound prefix', () => {
 describe('a bound document', () => {
   test("has the document's value, or the schema's default if the document is missing", async () => {
     const binding = client.config.bind('prod', { key: 'app/one' }, z.object({ n: z.number() }).default({ n: 0 }));
-    const { change } = hearing(binding);
+    const { change } = observe(binding);
     await snapshot(3);
     expect(await binding.ready()).toEqual({ n: 0 });
     publish(4, document('one', 4, { json: { n: 1 } }));
@@ -189,7 +189,7 @@ describe('a bound document', () => {
 describe('an invalid configuration', () => {
   test('is rejected with the document and path in the error, and the last valid value stays', async () => {
     const binding = client.config.bind('prod', 'app', limits);
-    const { problem, change } = hearing(binding);
+    const { problem, change } = observe(binding);
     await snapshot(4, url1, document('feature', 4, { json: { dark: true } }));
     const good = await binding.ready();
     publish(5, document('feature', 5, { json: { dark: 'secret' } }));
@@ -211,7 +211,7 @@ describe('an invalid configuration', () => {
 
   test('blocks the documents published with it, but not other changes', async () => {
     const binding = client.config.bind('prod', 'app', limits);
-    const { problem, change, problems } = hearing(binding);
+    const { problem, change, problems } = observe(binding);
     await snapshot(3, url1);
     await binding.ready();
     // These are published together, so the new database's pool size must not be used with the old database.
@@ -274,7 +274,7 @@ describe('ready', () => {
   test('rejects with the error that ended the binding', async () => {
     const binding = client.config.bind('.bad', '', limits);
     const begun = binding.ready();
-    (await until('it watches', () => streams[0])).refuse('INVALID_NAME');
+    (await until('it watches', () => streams[0])).reject('INVALID_NAME');
     await expect(begun).rejects.toMatchObject({ reason: 'INVALID_NAME' });
     expect(binding.error?.reason).toBe('INVALID_NAME');
   });
@@ -296,7 +296,7 @@ describe('the local cache file', () => {
   const file = () => path.join(directory, 'deep', 'app.json');
 
   /** Runs a binding until it has written its cache file, and returns the file's contents. */
-  async function remembered(...documents: Documents): Promise<string> {
+  async function writeCacheFile(...documents: Documents): Promise<string> {
     const binding = client.config.bind('prod', 'app', limits, { file: file() });
     await snapshot(5, ...documents);
     await binding.ready();
@@ -306,7 +306,7 @@ describe('the local cache file', () => {
   }
 
   test('stores the last valid documents, readable only by the owner', async () => {
-    const text = await remembered(url1);
+    const text = await writeCacheFile(url1);
     expect(JSON.parse(text)).toMatchObject({
       of: 'prod/app/',
       documents: [{ key: 'app/db/url', value: 'postgres://db-1', revision: 3 }],
@@ -315,10 +315,10 @@ describe('the local cache file', () => {
   });
 
   test('lets a process start while no member is reachable, until the store responds', async () => {
-    await remembered(url1);
+    await writeCacheFile(url1);
     cluster.member(0).kill();
     const binding = client.config.bind('prod', 'app', limits, { file: file(), fileAfterMs: 30 });
-    const { change } = hearing(binding);
+    const { change } = observe(binding);
     expect(await binding.ready()).toEqual({ db: { url: 'postgres://db-1', pool: 10 } });
     expect(binding.origin).toBe('file');
     const seen = streams.length;
@@ -333,9 +333,9 @@ describe('the local cache file', () => {
   });
 
   test('stays in effect if the first state from the store is invalid', async () => {
-    const before = await remembered(url1);
+    const before = await writeCacheFile(url1);
     const binding = client.config.bind('prod', 'app', limits, { file: file(), fileAfterMs: 60_000 });
-    const { problem } = hearing(binding);
+    const { problem } = observe(binding);
     await until('the second binding watches', () => streams.length === 2);
     await snapshot(9, document('db/url', 9, { text: 'no url' }));
     expect((await binding.ready()).db.url).toBe('postgres://db-1');
@@ -381,7 +381,7 @@ describe('the local cache file', () => {
       '{"format":"quorate-binding-1","of":"prod/app/","documents":[]}',
       /ignoring the local cache file: .*prod\/app\/ at db/,
     ],
-  ])('with the content %s is ignored with a warning', async (text, complaint) => {
+  ])('with the content %s is ignored with a warning', async (text, warning) => {
     const name = path.join(directory, 'bad.json');
     await writeFile(name, text);
     const warnings: string[] = [];
@@ -393,7 +393,7 @@ describe('the local cache file', () => {
     };
     const binding = cluster.client({ log }).config.bind('prod', 'app', limits, { file: name, fileAfterMs: 1 });
     await until('a warning is logged', () => warnings.length > 0);
-    expect(warnings[0]).toMatch(complaint);
+    expect(warnings[0]).toMatch(warning);
     await snapshot(5, url1);
     expect((await binding.ready()).db.url).toBe('postgres://db-1');
     expect(binding.origin).toBe('store');

@@ -3,7 +3,7 @@ import { homedir, tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { LocalFile } from '../../../src/client/binding/local-file.js';
-import { certain, type Encoding, savedAs } from '../../support/saved-as.js';
+import { type Encoding, savedAs, unambiguousEncodings } from '../../support/saved-as.js';
 
 const content = `{
   "format": "quorate-binding-1",
@@ -26,7 +26,7 @@ async function load(encoding: Encoding, text: string) {
   return { text: (await local.load())?.documents.get('app/name')?.text(), failures };
 }
 
-test.each(certain)('reads a cache file saved as %s', async (encoding) => {
+test.each(unambiguousEncodings)('reads a cache file saved as %s', async (encoding) => {
   expect(await load(encoding, content)).toEqual({ text: 'größe', failures: [] });
   expect(await load(encoding, content.replaceAll('\n', '\r\n'))).toEqual({ text: 'größe', failures: [] });
 });

@@ -3,10 +3,10 @@ import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { exactNumber } from '../../../src/client/exact-json.js';
 import { parseByFormat, parseProperties, parseToml, parseYaml } from '../../../src/client/parsers.js';
-import { ruledMember, said } from '../../server/config/ruled-member.js';
+import { configMember, outcomeText } from '../../server/config/config-member.js';
 
 const root = process.cwd();
-const { client, quorate } = ruledMember();
+const { client, quorate } = configMember();
 const id = 1805193908859179009n;
 const json = { contentType: 'application/json' };
 
@@ -56,8 +56,8 @@ describe('numbers', () => {
     const bound = (schema: z.ZodType) => client().config.bind('prod', { key }, schema, { parse }).ready();
     expect(await bound(z.unknown())).toEqual({ id, rate: '0.1234567890123456789', n: 1 });
     expect(await bound(z.object({ n: z.number() }))).toEqual({ n: 1 });
-    expect(await said(bound(z.object({ id: z.number() })))).toContain('was read as a bigint');
-    expect(await said(bound(z.object({ rate: z.number() })))).toContain('too precise');
+    expect(await outcomeText(bound(z.object({ id: z.number() })))).toContain('was read as a bigint');
+    expect(await outcomeText(bound(z.object({ rate: z.number() })))).toContain('too precise');
   });
 });
 
@@ -68,7 +68,7 @@ it.each([
 ])('a binding explains why %s with %j is a string', async (key, text, options, cause) => {
   await published(key, text, options);
   const binding = client().config.bind('prod', '', z.object({ [key]: z.object({ a: z.number() }) }));
-  expect(await said(binding.ready())).toContain(cause);
+  expect(await outcomeText(binding.ready())).toContain(cause);
 });
 
 it('parses YAML, TOML and properties', async () => {

@@ -165,7 +165,7 @@ describe('a channel', () => {
     const refused: unknown[] = [];
     service.cluster.member(0).onStream(registryService.watch, (_request, stream) => {
       refused.push(stream);
-      stream.refuse('INVALID_NAME');
+      stream.reject('INVALID_NAME');
     });
     await service.provide(['a']);
     const client = service.channel();

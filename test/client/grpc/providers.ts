@@ -105,8 +105,8 @@ export class FakeService {
       stream.send({ header: { revision: this.revision }, snapshot: { instances: [...this.instances.values()] } });
     });
     this.cluster.member(0).onUnary<GetServiceRequest, GetServiceResponseIn>(registryService.getService, (_, call) => {
-      if (this.policy === undefined) call.refuse('NO_QUORUM');
-      else call.answer({ settings: { policy: this.policy } });
+      if (this.policy === undefined) call.reject('NO_QUORUM');
+      else call.respond({ settings: { policy: this.policy } });
     });
   }
 
@@ -181,9 +181,9 @@ export function call(
   for (const [key, value] of Object.entries(headers)) metadata.set(key, value);
   return new Promise((resolve, reject) => {
     const options = { deadline: Date.now() + timeoutMs };
-    const done = (error: ServiceError | null, answer?: Buffer) => {
+    const done = (error: ServiceError | null, response?: Buffer) => {
       if (error) reject(error);
-      else resolve(answer?.toString() ?? '');
+      else resolve(response?.toString() ?? '');
     };
     client.makeUnaryRequest(path, asIs, asIs, Buffer.from('x'), metadata, options, done);
   });
@@ -191,10 +191,10 @@ export function call(
 
 /** Makes sequential calls and returns the number handled by each provider. */
 export async function callMany(client: Client, count: number): Promise<Record<string, number>> {
-  const answers: Record<string, number> = {};
+  const responses: Record<string, number> = {};
   for (let i = 0; i < count; i++) {
     const name = await call(client);
-    answers[name] = (answers[name] ?? 0) + 1;
+    responses[name] = (responses[name] ?? 0) + 1;
   }
-  return answers;
+  return responses;
 }

@@ -13,7 +13,7 @@ import { promisedOutput } from './output.js';
 const unavailable = 5;
 const attempts = 4;
 /** A port on which nothing listens. */
-const nobody = '23999';
+const unusedPort = '23999';
 
 /** A program for `quorate run` that prints its environment and exits with the given code. */
 const serverProgram = `import { createServer } from 'node:net';
@@ -78,11 +78,11 @@ export class Lane {
   private async step(given: string | CommandLine): Promise<void> {
     const command = typeof given === 'string' ? { line: given } : given;
     const { line } = command;
-    const once = () => (command.stopAfter === undefined ? this.toItsEnd(command) : this.follow(command));
+    const once = () => (command.stopAfter === undefined ? this.runToCompletion(command) : this.follow(command));
     let ran = await once();
-    const canWait = !line.includes(nobody) && !command.meanwhile;
+    const canWait = !line.includes(unusedPort) && !command.meanwhile;
     for (let i = 1; i < attempts && canWait && isUnavailable(ran); i++) {
-      await this.clusterAnswers();
+      await this.waitForLeader();
       ran = await once();
     }
     const output = promisedOutput(ran.output, command, this.directory);
@@ -90,7 +90,7 @@ export class Lane {
     this.played.push({ line, code: ran.code, output, said });
   }
 
-  private async clusterAnswers(): Promise<void> {
+  private async waitForLeader(): Promise<void> {
     const status = [...this.command, 'status', '--json', '--endpoints', this.addresses.E ?? ''];
     await eventually('the cluster has a leader', async () => (await run(status)).code === 0);
   }
@@ -104,7 +104,7 @@ export class Lane {
     };
   }
 
-  private toItsEnd(line: CommandLine): Promise<Ran> {
+  private runToCompletion(line: CommandLine): Promise<Ran> {
     const { command, env } = this.commandOf(line);
     return run(command, { cwd: this.cwd, env, input: line.input ?? '' });
   }

@@ -12,7 +12,7 @@ export function promisedOutput(output: string, command: CommandLine, directory: 
     case 'completions':
       return completions(output);
     case 'words':
-      return linesOf(text).map((each) => each.split(/ +/).slice(0, words).map(withoutChance));
+      return linesOf(text).map((each) => each.split(/ +/).slice(0, words).map(maskVariable));
   }
   if (!/(^| )--json( |$)/.test(line) || output === '') return { printed: output !== '' };
   try {
@@ -27,7 +27,7 @@ function linesOf(text: string): string[] {
 }
 
 /** Replaces numbers, dates, times and versions, which differ between runs. */
-function withoutChance(word: string): string | 0 {
+function maskVariable(word: string): string | 0 {
   return /^\d+$|^\d{4}-\d\d-\d\d$|^\d\d:\d\d:\d\d$|^\d+\.\d+\.\d+$/.test(word) ? 0 : word;
 }
 

@@ -7,7 +7,7 @@ import type { Raw } from '../raw.js';
 import type { Version, Versions } from '../versions.js';
 
 /** With fewer writes than this, the load is too small to prove anything. */
-const leastPuts = 20;
+const minPuts = 20;
 
 /** The result that programs/load.mjs prints when it ends. */
 interface Result {
@@ -56,7 +56,7 @@ export async function expectUnharmed(checks: Checks, who: string, result: Result
   checks.note(`${who}: ${result.puts} writes, the slowest took ${result.slowestMs} ms`);
   await checks.check(`${who}: requests kept succeeding`, () => {
     expectEqual(result.errors, [], 'the list of errors');
-    expectEqual(result.puts > leastPuts, true, `whether it wrote more than ${leastPuts} times`);
+    expectEqual(result.puts > minPuts, true, `whether it wrote more than ${minPuts} times`);
   });
   await checks.check(`${who}: its watch got every version, once and in order`, () =>
     expectEqual([result.gaps, result.resyncs], [[], 0], 'gaps and resyncs'),
@@ -68,7 +68,7 @@ export async function expectUnharmed(checks: Checks, who: string, result: Result
   });
   await checks.check(`${who}: no acknowledged write is lost`, async () => {
     for (const [key, value] of Object.entries(result.acknowledged)) {
-      const { document } = await raw.insist<{ document: { value: Buffer; version: string } }>(
+      const { document } = await raw.callWithRetry<{ document: { value: Buffer; version: string } }>(
         'quorate.v1.ConfigService/Get',
         { namespace: 'roll', key },
       );
@@ -81,6 +81,6 @@ export async function expectUnharmed(checks: Checks, who: string, result: Result
 /** Returns the value of a raw key. */
 export async function valueAt(raw: Raw, key: string): Promise<string | undefined> {
   const range = { key: Buffer.from(key) };
-  const { kvs } = await raw.insist<{ kvs: { value: Buffer }[] }>('etcdserverpb.KV/Range', range);
+  const { kvs } = await raw.callWithRetry<{ kvs: { value: Buffer }[] }>('etcdserverpb.KV/Range', range);
   return kvs[0]?.value.toString();
 }

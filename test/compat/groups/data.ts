@@ -70,7 +70,7 @@ async function wholeDirectories(play: Play, expected: Whole): Promise<void> {
   if (opened) {
     for (const { name } of cluster.members)
       await expectDump(checks, `data directory of ${name}`, expected.dump, cluster.raw(name));
-    await goesOn(checks, expected, cluster.raw('n1'));
+    await expectResumable(checks, expected, cluster.raw('n1'));
     await checks.check('a removed member cannot rejoin', async () => {
       const removed = cluster.start('n2', 'new');
       await eventually('n2 exits', () => hasEnded(removed));
@@ -80,7 +80,7 @@ async function wholeDirectories(play: Play, expected: Whole): Promise<void> {
 }
 
 /** Checks that work in progress at the time of the recording can continue. */
-async function goesOn(checks: Checks, expected: Whole, raw: Raw): Promise<void> {
+async function expectResumable(checks: Checks, expected: Whole, raw: Raw): Promise<void> {
   const bytes = (text: string) => Buffer.from(text);
   const range = (key: string) =>
     raw.call<{ header: { revision: string }; kvs: { mod_revision: string }[] }>('etcdserverpb.KV/Range', {

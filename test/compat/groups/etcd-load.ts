@@ -7,11 +7,11 @@ import { valueAt } from './client-load.js';
 const keys = 20;
 const pauseMs = 60;
 const callMs = 5_000;
-const mostAttempts = 300;
+const maxAttempts = 300;
 /** How long the watch may take to see the last write. */
 const lateMs = 60_000;
 
-interface WatchAnswer {
+interface WatchResponse {
   readonly events: readonly { readonly kv: { key: Buffer; value: Buffer; mod_revision: string } }[];
 }
 
@@ -47,7 +47,7 @@ export class EtcdLoad {
 
   private async put(key: string, value: string, at: number): Promise<void> {
     const request = { key: Buffer.from(key), value: Buffer.from(value) };
-    for (let attempt = 0; attempt < mostAttempts; attempt++) {
+    for (let attempt = 0; attempt < maxAttempts; attempt++) {
       try {
         const put = this.member(at + attempt).call<{ header: { revision: string } }>('etcdserverpb.KV/Put', request, {
           timeoutMs: callMs,
@@ -57,7 +57,7 @@ export class EtcdLoad {
         this.written.set(Number(header.revision), `${key}=${value}`);
         return;
       } catch (error) {
-        if (attempt === mostAttempts - 1) this.failures.push(`${key}: ${messageOf(error)}`);
+        if (attempt === maxAttempts - 1) this.failures.push(`${key}: ${messageOf(error)}`);
         await delay(100);
       }
     }
@@ -73,7 +73,7 @@ export class EtcdLoad {
     const done = () => this.writes.signal.aborted && next > this.lastWritten;
     for (let at = 0; !done() && !this.watches.signal.aborted; at++) {
       const range = { key: Buffer.from('etcd/'), range_end: Buffer.from('etcd0'), start_revision: next };
-      const take = (answers: readonly WatchAnswer[]) => {
+      const take = (answers: readonly WatchResponse[]) => {
         for (const { kv } of answers.at(-1)?.events ?? []) {
           this.seen.set(Number(kv.mod_revision), `${kv.key}=${kv.value}`);
           next = Number(kv.mod_revision) + 1;

@@ -17,13 +17,13 @@ export async function masterKey({ versions, checks }: Play): Promise<void> {
   const keys = withNewKey('', 'k1');
   const untilAlarms = (expected: string) =>
     eventually(`n1 reports "${expected}"`, async () => {
-      const { alarms } = await cluster.raw('n1').insist<Status>('quorate.v1.ClusterService/Status');
+      const { alarms } = await cluster.raw('n1').callWithRetry<Status>('quorate.v1.ClusterService/Status');
       return alarms.map(({ kind, member }) => `${kind} ${member}`).join() === expected;
     });
 
   writeFileSync(file('secrets.keys'), keys, { mode: 0o600 });
   await cluster.up('old');
-  await cluster.raw('n1').insist('quorate.v1.SecretService/UseMasterKey', { name: 'k1' });
+  await cluster.raw('n1').callWithRetry('quorate.v1.SecretService/UseMasterKey', { name: 'k1' });
   const settings = JSON.parse(readFileSync(file('cluster.yml'), 'utf8'));
   writeFileSync(file('other.yml'), JSON.stringify({ ...settings, secrets: { keys: 'other.keys' } }));
   await cluster.stop('n1');

@@ -9,7 +9,7 @@ import { Client, credentials } from '@grpc/grpc-js';
 import { loadSync } from '@grpc/proto-loader';
 import { expectEqual } from '../checks.js';
 import type { Play } from '../group.js';
-import { type Answers, playProtocol } from '../protocol/play.js';
+import { playProtocol, type Responses } from '../protocol/play.js';
 import { breaksIn, shapesOf } from '../protocol/proto-files.js';
 import { protoFiles } from '../raw.js';
 import { expectRecorded, recorded } from '../recorded.js';
@@ -19,7 +19,7 @@ const callMs = 30_000;
 
 export async function protocol(play: Play): Promise<void> {
   const { checks, versions } = play;
-  const expected: Record<string, Answers> = JSON.parse(readFileSync(recorded('protocol.json'), 'utf8'));
+  const expected: Record<string, Responses> = JSON.parse(readFileSync(recorded('protocol.json'), 'utf8'));
   const actual = await playProtocol(versions, 'new', async (address) => {
     await reflection(play, address);
     await checks.check(`${health}/Check returns SERVING`, () => healthCheck(address));

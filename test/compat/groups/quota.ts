@@ -24,11 +24,11 @@ async function upgrade({ versions, checks }: Play, size: 'ordinary' | 'large', e
   const metadata = Object.fromEntries(Array.from({ length: entries }, (_, i) => [`key${i}`, 'x'.repeat(240)]));
   let count = 0;
   const register = (raw: Raw) =>
-    raw.insist('quorate.v1.RegistryService/Register', {
+    raw.callWithRetry('quorate.v1.RegistryService/Register', {
       instance: { namespace: 'prod', service: 'web', id: `i${count++}`, address: '127.0.0.1', port: 9, metadata },
       ttl_ms: 3_600_000,
     });
-  const statusOf = (raw: Raw) => raw.insist<Status>('quorate.v1.ClusterService/Status');
+  const statusOf = (raw: Raw) => raw.callWithRetry<Status>('quorate.v1.ClusterService/Status');
 
   await cluster.up('old');
   const first = cluster.raw('n1');
@@ -42,7 +42,7 @@ async function upgrade({ versions, checks }: Play, size: 'ordinary' | 'large', e
     await checks.check(`${size} instances: after the upgrade of ${name} every member accepts writes`, async () => {
       for (const raw of cluster.everyRaw) {
         await register(raw);
-        await raw.insist('etcdserverpb.KV/Put', { key: Buffer.from(`key${count}`) });
+        await raw.callWithRetry('etcdserverpb.KV/Put', { key: Buffer.from(`key${count}`) });
         expectEqual((await statusOf(raw)).alarms, [], 'alarms');
       }
     });

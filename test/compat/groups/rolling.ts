@@ -29,17 +29,17 @@ export async function rolling({ versions, checks }: Play): Promise<void> {
 
   const upgrade = new Upgrade(cluster, checks);
   await upgrade.replace('n1', 'new');
-  await upgrade.across('one new, two old');
+  await upgrade.expectInterop('one new, two old');
   if (session) await checks.check('a new member writes every kind of record for old ones', () => writeRecords(session));
   await upgrade.lead('n3', 'an old member leads a new one');
   // n2 misses more than the log retains, so an old leader sends it a Raft snapshot. Later, a new leader sends one to an
   // old member.
   await upgrade.replace('n2', 'new', 'n3');
   await upgrade.lead('n1', 'a new member leads an old one');
-  await upgrade.across('two new, one old, a new one leads');
+  await upgrade.expectInterop('two new, one old, a new one leads');
   await upgrade.replace('n3', 'old', 'n1');
   await upgrade.replace('n3', 'new');
-  await upgrade.across('all new');
+  await upgrade.expectInterop('all new');
 
   await expectUnharmed(checks, 'the old client', await old.end(), cluster.raw('n1'));
   await expectUnharmed(checks, 'the new client', await fresh.end(), cluster.raw('n1'));
@@ -70,8 +70,9 @@ class Upgrade {
     const begun = await checks.check(`${name} restarts with the ${version} version on the same data`, async () => {
       const code = await cluster.stop(name);
       // Not a failure: 0.1.0 exits with 74 if it is stopped while reading its entire state.
-      if (code !== 0) checks.note(`${name} exited with code ${code} when it was stopped: ${cluster.lastWords(name)}`);
-      if (leader !== undefined) await this.pour(leader);
+      if (code !== 0)
+        checks.note(`${name} exited with code ${code} when it was stopped: ${cluster.lastLogLines(name)}`);
+      if (leader !== undefined) await this.overflowLog(leader);
       cluster.start(name, version);
       await cluster.ready(name);
       return true;
@@ -83,13 +84,13 @@ class Upgrade {
         return true;
       }));
     // Abort, because every further step would only time out.
-    if (!caughtUp) throw new Error(`${name} did not recover: ${cluster.lastWords(name)}`);
+    if (!caughtUp) throw new Error(`${name} did not recover: ${cluster.lastLogLines(name)}`);
   }
 
-  private async pour(leader: string): Promise<void> {
+  private async overflowLog(leader: string): Promise<void> {
     for (let i = 0; i < 6; i++) {
       const put = { key: Buffer.from(`big/${i}`), value: Buffer.alloc(700_000, 65 + i) };
-      await this.cluster.raw(leader).insist('etcdserverpb.KV/Put', put);
+      await this.cluster.raw(leader).callWithRetry('etcdserverpb.KV/Put', put);
     }
   }
 
@@ -104,15 +105,15 @@ class Upgrade {
   }
 
   /** Checks the features that need members to interoperate: forwarded writes, follower reads, leases and drains. */
-  async across(what: string): Promise<void> {
+  async expectInterop(what: string): Promise<void> {
     const raws = this.cluster.everyRaw;
     const id = what.replaceAll(/\W+/g, '-');
     await this.checks.check(`${what}: a write by any member is read by every other`, async () => {
       for (const [i, writer] of raws.entries()) {
         const name = { namespace: 'across', key: `${id}/${i}` };
-        await writer.insist('quorate.v1.ConfigService/Put', { ...name, value: Buffer.from(`${id}${i}`) });
+        await writer.callWithRetry('quorate.v1.ConfigService/Put', { ...name, value: Buffer.from(`${id}${i}`) });
         for (const reader of raws) {
-          const { document } = await reader.insist<{ document: { value: Buffer } }>(
+          const { document } = await reader.callWithRetry<{ document: { value: Buffer } }>(
             'quorate.v1.ConfigService/Get',
             name,
           );
@@ -124,7 +125,7 @@ class Upgrade {
       for (const [i, raw] of raws.entries()) {
         const other = raws[(i + 1) % raws.length] ?? raw;
         const instance = { namespace: 'across', service: id, id: `i${i}` };
-        const { lease } = await raw.insist<{ lease: string }>('quorate.v1.RegistryService/Register', {
+        const { lease } = await raw.callWithRetry<{ lease: string }>('quorate.v1.RegistryService/Register', {
           instance: { ...instance, address: '127.0.0.1', port: 9 },
           ttl_ms: 60_000,
         });
@@ -133,7 +134,7 @@ class Upgrade {
         expectEqual(kept?.ttl_ms, '60000', 'ttl');
         // A follower may not have reconnected yet to a member that was just restarted.
         await eventually('a drain reaches every member', async () => {
-          const drained = await other.insist<{ silent_members: string[] }>('quorate.v1.RegistryService/Drain', {
+          const drained = await other.callWithRetry<{ silent_members: string[] }>('quorate.v1.RegistryService/Drain', {
             ...instance,
             wait_ms: 20_000,
           });

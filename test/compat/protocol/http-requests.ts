@@ -86,7 +86,7 @@ export const httpRequests: readonly RecordedRequest[] = [
 ];
 
 /** 0.1.0 had no authentication and rejected all requests to these routes, so they only have to exist. */
-export const refusingPaths = [
+export const rejectingPaths = [
   'maintenance/downgrade',
   'auth/enable',
   'auth/disable',

@@ -1,4 +1,4 @@
-import type { HttpAnswer } from './request.js';
+import type { HttpResponse } from './request.js';
 
 interface Metric {
   readonly type: string;
@@ -9,7 +9,7 @@ interface Metric {
 const namedValues = new Set(['stage', 'cause']);
 
 /** Returns the types and labels of all metrics, in the recorded format. */
-export function metricsOf({ status, type, text }: HttpAnswer): Record<string, unknown> {
+export function metricsOf({ status, type, text }: HttpResponse): Record<string, unknown> {
   const metrics = new Map<string, Metric>();
   for (const [, name = '', kind = ''] of text.matchAll(/^# TYPE (\S+) (\S+)/gm))
     metrics.set(name, { type: kind, labels: {} });

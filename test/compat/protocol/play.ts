@@ -8,19 +8,19 @@ import type { Raw } from '../raw.js';
 import type { Version, Versions } from '../versions.js';
 import { dnsAnswers } from './dns.js';
 import { etcdCalls } from './etcd-calls.js';
-import { httpRequests, refusingPaths } from './http-requests.js';
+import { httpRequests, rejectingPaths } from './http-requests.js';
 import { metricsOf } from './metrics.js';
 import { quorateCalls } from './quorate-calls.js';
 import type { RecordedCall } from './recorded-call.js';
 import { request } from './request.js';
 
-export type Answers = Readonly<Record<string, unknown>>;
+export type Responses = Readonly<Record<string, unknown>>;
 
 /** Fixed ports, because they appear in the recorded responses. */
 const clientPort = 23_400;
 const dnsPort = 23_480;
 /** The lengths at which non-JSON text and byte fields are truncated. */
-const mostText = 300;
+const maxText = 300;
 const maxBytes = 100;
 
 /** Starts a member of the given version and collects all its responses. `more` runs before the member stops. */
@@ -28,17 +28,17 @@ export async function playProtocol(
   versions: Versions,
   version: Version,
   more: (address: string) => Promise<void> = async () => {},
-): Promise<Readonly<Record<string, Answers>>> {
+): Promise<Readonly<Record<string, Responses>>> {
   const member = { ...memberAt('n1', clientPort), dns: `127.0.0.1:${dnsPort}` };
   const settings = { dns: { namespace: 'proto', ttl: '2s' } };
   const cluster = new MixedCluster(versions, path.join(versions.work, 'protocol'), [member], settings);
   await cluster.up(version);
   const raw = cluster.raw('n1');
-  const grpc = await grpcAnswers(raw);
+  const grpc = await grpcResponses(raw);
   await registerForDns(raw);
   const played = {
     grpc,
-    http: await httpAnswers(member.client),
+    http: await httpResponses(member.client),
     metrics: metricsOf(await request(member.client, { method: 'GET', path: '/metrics' })),
     dns: await dnsAnswers(dnsPort),
   };
@@ -47,24 +47,24 @@ export async function playProtocol(
   return played;
 }
 
-async function grpcAnswers(raw: Raw): Promise<Answers> {
+async function grpcResponses(raw: Raw): Promise<Responses> {
   const known = new Map<string, unknown>();
   const found: Record<string, unknown> = {};
   const nameOf = counted();
   for (const call of [...quorateCalls, ...etcdCalls]) {
     const name = nameOf(call.method);
     try {
-      const answer = await answerTo(raw, call, known);
+      const answer = await responseTo(raw, call, known);
       for (const [key, at] of Object.entries(call.keep ?? {})) known.set(key, valueAt(answer, at));
       found[name] = readable(answer);
     } catch (error) {
-      found[name] = refusalOf(error);
+      found[name] = errorOf(error);
     }
   }
   return found;
 }
 
-async function answerTo(raw: Raw, call: RecordedCall, known: ReadonlyMap<string, unknown>): Promise<object> {
+async function responseTo(raw: Raw, call: RecordedCall, known: ReadonlyMap<string, unknown>): Promise<object> {
   const { method, answers } = call;
   const request = filled(call.request, known);
   if (!isRecord(request)) throw new Error(`the request for ${method} is not an object`);
@@ -85,7 +85,7 @@ function valueAt(answer: unknown, at: string): unknown {
 }
 
 /** Reduces an error to its guaranteed parts: the code and reason, or the code and message if there is no reason. */
-function refusalOf(error: unknown): unknown {
+function errorOf(error: unknown): unknown {
   const { code, details, metadata, message }: Partial<ServiceError> = error instanceof Error ? error : {};
   const bytes = metadata?.get('grpc-status-details-bin')[0];
   const rich = Buffer.isBuffer(bytes) ? Status.decode(bytes).details : [];
@@ -110,14 +110,14 @@ async function registerForDns(raw: Raw): Promise<void> {
   await raw.call('quorate.v1.RegistryService/Register', { instance, ttl_ms: 3_600_000 });
 }
 
-async function httpAnswers(address: string): Promise<Answers> {
+async function httpResponses(address: string): Promise<Responses> {
   const found: Record<string, unknown> = {};
   const nameOf = counted();
   for (const each of httpRequests) {
     const { status, type, text } = await request(address, each);
     found[nameOf(`${each.method} ${each.path}`)] = { status, type, body: bodyOf(text, status) };
   }
-  for (const at of refusingPaths) {
+  for (const at of rejectingPaths) {
     const { status } = await request(address, { method: 'POST', path: at, body: {} });
     found[`POST ${at}`] = { there: status !== 404 };
   }
@@ -128,7 +128,7 @@ function bodyOf(text: string, status: number | undefined): unknown {
   try {
     return JSON.parse(text.split('\n')[0] ?? '');
   } catch {
-    return status === 200 ? text.slice(0, mostText) : undefined;
+    return status === 200 ? text.slice(0, maxText) : undefined;
   }
 }
 

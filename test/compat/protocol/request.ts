@@ -1,6 +1,6 @@
 import http from 'node:http';
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number | undefined;
   readonly type: string | undefined;
   readonly text: string;
@@ -21,7 +21,7 @@ const callMs = 60_000;
 export function request(
   address: string,
   { method, path, body, lines, headers: given }: HttpRequest,
-): Promise<HttpAnswer> {
+): Promise<HttpResponse> {
   const text = typeof body === 'object' ? JSON.stringify(body) : body;
   const [host, port] = address.split(':');
   const content =

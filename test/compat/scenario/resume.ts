@@ -1,6 +1,6 @@
 /** Continues to work with the records of write.ts. Each step throws if a record no longer has its effect. */
 import * as z from 'zod';
-import { leaseId } from '../../core/machine/words.js';
+import { leaseId } from '../../core/machine/builders.js';
 import { instance } from '../../protocols/eureka/rest.js';
 import { Mode } from '../../protocols/zookeeper/calls.js';
 import { Client } from '../../protocols/zookeeper/client.js';

@@ -7,8 +7,8 @@ import type { Shop } from '../../../demo/shop/shop.js';
 import { connect } from '../../../src/client/index.js';
 import type { TestCluster } from '../../support/cluster.js';
 import { giveMasterKey } from '../master-key.js';
-import { confirm, follow, logIn, press, review, sees } from '../person.js';
 import { putKey } from '../put-key.js';
+import { confirm, follow, logIn, press, review, sees } from '../user-actions.js';
 import type { Camera } from './camera.js';
 
 const database = 'prod/checkout/database.json';

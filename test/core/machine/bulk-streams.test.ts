@@ -2,12 +2,17 @@ import { expect, test } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
 import type { BulkOperation } from '../../../src/core/machine/commands/bulk.js';
 import type { ErrorResult } from '../../../src/core/machine/types.js';
+import { bulk, compact, del, document, grant, key, publish, put, range, revoke, shown } from './builders.js';
 import { batchFor, Driver } from './driver.js';
-import { bulk, compact, del, document, grant, key, publish, put, range, revoke, shown } from './words.js';
 
 const puts = (first: number, last: number): BulkOperation[] =>
   Array.from({ length: last - first + 1 }, (_, i) => put(`k${first + i}`, `v${first + i}`));
-const refused: ErrorResult = { kind: 'error', reason: 'INVALID_KEY', message: 'why', metadata: { field: 'key' } };
+const invalidKeyError: ErrorResult = {
+  kind: 'error',
+  reason: 'INVALID_KEY',
+  message: 'why',
+  metadata: { field: 'key' },
+};
 
 test('gives each operation its own revision, in order, like separate etcd puts', () => {
   const driver = new Driver();
@@ -37,7 +42,7 @@ test('reports each failed operation with its position and applies the others', (
   const operations = [
     put('a', '1'),
     put('/quorate/config/x/y', 'no'),
-    refused,
+    invalidKeyError,
     put('b', '2', { lease: '77' as never }),
     publish([document('app/x', 'one', 3)]),
     publish([document('app/x', 'one')]),
@@ -58,7 +63,7 @@ test('reports each failed operation with its position and applies the others', (
 
 test('deduplicates a retransmitted packet and returns its original result', () => {
   const driver = new Driver();
-  const packet = bulk('s', 1, [put('a', '1'), refused]);
+  const packet = bulk('s', 1, [put('a', '1'), invalidKeyError]);
   const first = driver.run(packet);
   driver.run(put('a', 'other'));
   expect(driver.run(packet)).toEqual(first);
@@ -81,7 +86,7 @@ test('deduplicates packets within one entry and after a restart', () => {
 test('rejects an out-of-order packet', () => {
   const driver = new Driver();
   driver.run(bulk('s', 1, puts(1, 2)));
-  const result = driver.refused(bulk('s', 4, puts(4, 5)));
+  const result = driver.rejected(bulk('s', 4, puts(4, 5)));
   expect(result).toMatchObject({ reason: 'STREAM_GAP', metadata: { stream: 's', last: '2' } });
   expect(driver.machine.revision).toBe(3);
   driver.ok(bulk('s', 3, puts(3, 3)), 'bulk');
@@ -90,7 +95,7 @@ test('rejects an out-of-order packet', () => {
 
 test('requires a new stream to start at operation 1', () => {
   const driver = new Driver();
-  expect(driver.refused(bulk('s', 2, puts(2, 2))).reason).toBe('STREAM_EXPIRED');
+  expect(driver.rejected(bulk('s', 2, puts(2, 2))).reason).toBe('STREAM_EXPIRED');
   driver.ok(bulk('s', 1, puts(1, 1)), 'bulk');
 });
 
@@ -98,13 +103,13 @@ test('keeps results until the client acknowledges them, for at most 20 packets',
   const driver = new Driver();
   for (let at = 1; at <= 4; at++) driver.run(bulk('s', at, puts(at, at)));
   driver.run(bulk('s', 5, puts(5, 5), 3));
-  expect(driver.image.streams.get('s')?.packets.map(({ first }) => first)).toEqual([4, 5]);
-  expect(driver.refused(bulk('s', 3, puts(3, 3))).reason).toBe('STREAM_EXPIRED');
+  expect(driver.storage.streams.get('s')?.packets.map(({ first }) => first)).toEqual([4, 5]);
+  expect(driver.rejected(bulk('s', 3, puts(3, 3))).reason).toBe('STREAM_EXPIRED');
   driver.ok(bulk('s', 4, puts(4, 4)), 'bulk');
   // The packet differs from the one originally sent with this sequence number.
-  expect(driver.refused(bulk('s', 4, puts(4, 5))).reason).toBe('STREAM_EXPIRED');
+  expect(driver.rejected(bulk('s', 4, puts(4, 5))).reason).toBe('STREAM_EXPIRED');
   for (let at = 6; at <= 50; at++) driver.run(bulk('s', at, puts(at, at), 3));
-  expect(driver.image.streams.get('s')?.packets).toHaveLength(limits.bulkPackets);
+  expect(driver.storage.streams.get('s')?.packets).toHaveLength(limits.bulkPackets);
   expect(driver.machine.revision).toBe(51);
 });
 
@@ -123,8 +128,8 @@ test('evicts a stream whose last packet is older than the retention period on th
   driver.clock = 600;
   driver.run(bulk('kept', 2, puts(2, 2)));
   driver.advance(1000);
-  expect([...driver.image.streams.keys()]).toEqual(['kept']);
-  expect(driver.refused(bulk('old', 2, puts(2, 2))).reason).toBe('STREAM_EXPIRED');
+  expect([...driver.storage.streams.keys()]).toEqual(['kept']);
+  expect(driver.rejected(bulk('old', 2, puts(2, 2))).reason).toBe('STREAM_EXPIRED');
 });
 
 test('limits the number of streams and evicts the longest idle first', () => {
@@ -132,17 +137,17 @@ test('limits the number of streams and evicts the longest idle first', () => {
   for (const stream of ['z', 'b', 'y']) driver.run(bulk(stream, 1, puts(1, 1)));
   driver.run(bulk('z', 2, puts(2, 2)));
   driver.run(bulk('a', 1, puts(1, 1)));
-  expect([...driver.image.streams.keys()].sort()).toEqual(['a', 'y', 'z']);
+  expect([...driver.storage.streams.keys()].sort()).toEqual(['a', 'y', 'z']);
 });
 
 test('limits the total size of unacknowledged results', () => {
   const driver = new Driver(0, { ...limits, bulkResultBytes: 5_100 });
-  const long = { ...refused, message: 'x'.repeat(2_000) };
+  const long = { ...invalidKeyError, message: 'x'.repeat(2_000) };
   for (const stream of ['1', '2', '3']) driver.run(bulk(stream, 1, [long]));
-  expect([...driver.image.streams.keys()]).toEqual(['2', '3']);
+  expect([...driver.storage.streams.keys()]).toEqual(['2', '3']);
   // A single stream may exceed the limit.
   driver.run(bulk('4', 1, [long, long, long]));
-  expect([...driver.image.streams.keys()]).toEqual(['4']);
+  expect([...driver.storage.streams.keys()]).toEqual(['4']);
 });
 
 test('evicts streams in the same order after a restart', () => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
+import { at, compact, document, key, publish, range, rollback, shown, text } from './builders.js';
 import { Driver } from './driver.js';
-import { at, compact, document, key, publish, range, rollback, shown, text } from './words.js';
 
 const bounds = { ...limits, keptVersions: 3 };
 
@@ -61,19 +61,19 @@ test('a deletion creates a version, and numbering continues after it', () => {
 test('if_version must be the current version, or 0 if the document does not exist', () => {
   const driver = new Driver();
   expect(put(driver, 'prod/url', 'one', 0)).toEqual([1]);
-  expect(driver.refused(publish([document('prod/url', 'x', 0)]))).toEqual({
+  expect(driver.rejected(publish([document('prod/url', 'x', 0)]))).toEqual({
     kind: 'error',
     reason: 'VERSION_MISMATCH',
     message: 'prod/url has version 1 and must not exist',
     metadata: { namespace: 'prod', key: 'url', expected: '0', actual: '1' },
   });
-  expect(driver.refused(publish([document('prod/new', 'x', 1)])).metadata).toMatchObject({
+  expect(driver.rejected(publish([document('prod/new', 'x', 1)])).metadata).toMatchObject({
     expected: '1',
     actual: '0',
   });
   expect(put(driver, 'prod/url', 'two', 1)).toEqual([2]);
   put(driver, 'prod/url', 'delete', 2);
-  expect(driver.refused(publish([document('prod/url', 'x', 3)])).metadata).toMatchObject({ actual: '0' });
+  expect(driver.rejected(publish([document('prod/url', 'x', 3)])).metadata).toMatchObject({ actual: '0' });
   expect(put(driver, 'prod/url', 'back', 0)).toEqual([4]);
 });
 
@@ -81,9 +81,9 @@ test('a publish is atomic', () => {
   const driver = new Driver();
   put(driver, 'prod/a', '1');
   const changes = [document('prod/b', 'new'), document('prod/a', 'x', 9)];
-  expect(driver.refused(publish(changes)).reason).toBe('VERSION_MISMATCH');
+  expect(driver.rejected(publish(changes)).reason).toBe('VERSION_MISMATCH');
   const precondition = { namespace: 'prod', key: 'a', version: 7 };
-  expect(driver.refused(publish([document('prod/b', 'new')], [precondition])).metadata).toMatchObject({
+  expect(driver.rejected(publish([document('prod/b', 'new')], [precondition])).metadata).toMatchObject({
     key: 'a',
     actual: '1',
   });
@@ -97,20 +97,20 @@ test('a publish is atomic', () => {
 
 test('rejects deleting a missing document', () => {
   const driver = new Driver();
-  expect(driver.refused(publish([document('prod/url', 'delete')]))).toMatchObject({
+  expect(driver.rejected(publish([document('prod/url', 'delete')]))).toMatchObject({
     reason: 'CONFIG_NOT_FOUND',
     metadata: { namespace: 'prod', key: 'url' },
   });
   put(driver, 'prod/url', '1');
   put(driver, 'prod/url', 'delete');
-  expect(driver.refused(publish([document('prod/url', 'delete')])).reason).toBe('CONFIG_NOT_FOUND');
+  expect(driver.rejected(publish([document('prod/url', 'delete')])).reason).toBe('CONFIG_NOT_FOUND');
 });
 
 test('a publish allows one change per document and 128 changes in total', () => {
   const driver = new Driver();
-  expect(driver.refused(publish([document('prod/a', '1'), document('prod/a', '2')])).reason).toBe('DUPLICATE_KEY');
+  expect(driver.rejected(publish([document('prod/a', '1'), document('prod/a', '2')])).reason).toBe('DUPLICATE_KEY');
   const many = Array.from({ length: 129 }, (_, i) => document(`prod/k${i}`, '1'));
-  expect(driver.refused(publish(many)).reason).toBe('TOO_MANY_CHANGES');
+  expect(driver.rejected(publish(many)).reason).toBe('TOO_MANY_CHANGES');
   expect(driver.ok(publish(many.slice(1)), 'configPublish').versions).toHaveLength(128);
 });
 
@@ -216,13 +216,13 @@ test('rejects a rollback to an unknown, pruned or deleted version', () => {
   const driver = new Driver(0, bounds);
   for (const value of ['1', 'delete', '3', '4']) put(driver, 'prod/url', value);
   for (const version of [0, 1, 2, 5]) {
-    expect(driver.refused(rollback('prod/url', version)), `version ${version}`).toMatchObject({
+    expect(driver.rejected(rollback('prod/url', version)), `version ${version}`).toMatchObject({
       reason: 'VERSION_NOT_FOUND',
       metadata: { version: String(version) },
     });
   }
-  expect(driver.refused(rollback('prod/other', 1)).reason).toBe('VERSION_NOT_FOUND');
-  expect(driver.refused(rollback('prod/url', 3, 2))).toMatchObject({
+  expect(driver.rejected(rollback('prod/other', 1)).reason).toBe('VERSION_NOT_FOUND');
+  expect(driver.rejected(rollback('prod/url', 3, 2))).toMatchObject({
     reason: 'VERSION_MISMATCH',
     metadata: { actual: '4' },
   });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
+import { document, grant, keepAlive, leaseId, publish, put, range, register, txn } from './builders.js';
 import { batchFor, Driver } from './driver.js';
-import { document, grant, keepAlive, leaseId, publish, put, range, register, txn } from './words.js';
 
 test('a retry is not applied again and returns the same result and revision', () => {
   const driver = new Driver();
@@ -43,7 +43,7 @@ test('does not deduplicate keep-alives', () => {
   const driver = new Driver();
   driver.run(grant('1', 5000));
   driver.run(keepAlive('1'), 'id-1');
-  expect(driver.image.requests.size).toBe(0);
+  expect(driver.storage.requests.size).toBe(0);
   expect(driver.run(put('a', '1'), 'id-1').kind).toBe('put');
 });
 
@@ -73,30 +73,30 @@ test('evicts request IDs after the retention period on the cluster clock', () =>
   driver.clock = 600;
   driver.run(put('a', '2'), 'id-2');
   driver.advance(999);
-  expect([...driver.image.requests.keys()]).toEqual(['id-1', 'id-2']);
+  expect([...driver.storage.requests.keys()]).toEqual(['id-1', 'id-2']);
   driver.advance(1000);
-  expect([...driver.image.requests.keys()]).toEqual(['id-2']);
+  expect([...driver.storage.requests.keys()]).toEqual(['id-2']);
   expect(driver.outcome(put('a', '3'), 'id-1').revision).toBe(4);
 });
 
 test('limits the number of request IDs and evicts the oldest first', () => {
   const driver = new Driver(0, { ...limits, requestsKept: 3 });
   for (const id of ['z', 'b', 'y', 'a']) driver.run(put('a', id), id);
-  expect([...driver.image.requests.keys()]).toEqual(['b', 'y', 'a']);
+  expect([...driver.storage.requests.keys()]).toEqual(['b', 'y', 'a']);
 });
 
 test('limits the total size of stored results', () => {
   const driver = new Driver(0, { ...limits, requestResultBytes: 5_000 });
   driver.run(put('a', 'x'.repeat(2_000)));
   for (const id of ['1', '2', '3']) driver.run(put('a', 'x'.repeat(2_000), { prevKv: true }), id);
-  expect([...driver.image.requests.keys()]).toEqual(['2', '3']);
+  expect([...driver.storage.requests.keys()]).toEqual(['2', '3']);
 });
 
 test('limits the evictions per entry', () => {
   const driver = new Driver(0, { ...limits, requestRetentionMs: 10, requestsEvictedPerEntry: 2 });
   for (const id of ['1', '2', '3']) driver.run(put('a', '1'), id);
   driver.advance(100);
-  expect([...driver.image.requests.keys()]).toEqual(['3']);
+  expect([...driver.storage.requests.keys()]).toEqual(['3']);
 });
 
 test('evicts the requests of one entry in arrival order after a restart', () => {

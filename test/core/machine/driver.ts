@@ -21,7 +21,7 @@ export function batchFor(machine: StateMachine, requests: readonly Request[], me
 }
 
 export class Driver {
-  readonly image: MemoryReader;
+  readonly storage: MemoryReader;
   readonly machine: StateMachine;
   clock = 0;
   /** The cluster's feature level, effective from the next batch. */
@@ -35,15 +35,15 @@ export class Driver {
     cacheBytes = 1_000_000,
     private readonly bounds: Bounds = limits,
   ) {
-    this.image = new MemoryReader();
-    this.machine = new StateMachine({ reader: this.image, cacheBytes, boundsAt: () => bounds });
+    this.storage = new MemoryReader();
+    this.machine = new StateMachine({ reader: this.storage, cacheBytes, boundsAt: () => bounds });
     this.machine.finishLoad(undefined);
   }
 
   /** Applies the batch and makes its writes readable. */
   apply(batch: Batch): Applied {
     const applied = this.machine.apply(batch, (member) => member === SELF);
-    this.image.feed(applied.writes);
+    this.storage.feed(applied.writes);
     this.machine.persisted(batch.index);
     this.last = applied;
     return applied;
@@ -81,7 +81,7 @@ export class Driver {
     return result;
   }
 
-  refused(command: Command): ErrorResult {
+  rejected(command: Command): ErrorResult {
     return this.ok(command, 'error');
   }
 
@@ -94,8 +94,8 @@ export class Driver {
 
   /** Simulates a restart by loading a new state machine from the current storage. */
   rebuilt(cacheBytes = 1_000_000): StateMachine {
-    const machine = new StateMachine({ reader: this.image, cacheBytes, boundsAt: () => this.bounds });
-    for (const record of this.image.records()) machine.load(record);
+    const machine = new StateMachine({ reader: this.storage, cacheBytes, boundsAt: () => this.bounds });
+    for (const record of this.storage.records()) machine.load(record);
     machine.finishLoad(this.last?.meta);
     return machine;
   }

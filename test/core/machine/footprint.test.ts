@@ -9,8 +9,8 @@ import type { Command } from '../../../src/core/machine/commands/all.js';
 import { StateMachine } from '../../../src/core/machine/state-machine.js';
 import { type Acl, OPEN_ACL } from '../../../src/core/model/znode-acl.js';
 import { decodeCommand, encodeCommand } from '../../../src/replica/codec/command-codec.js';
+import { compact, del, document, grant, key, leaseId, publish, put, revoke } from './builders.js';
 import { Driver, WALL } from './driver.js';
-import { compact, del, document, grant, key, leaseId, publish, put, revoke } from './words.js';
 
 setFlagsFromString('--expose-gc');
 // V8 flushes bytecode that has not run for a few GC cycles, which would be subtracted from the state being measured.

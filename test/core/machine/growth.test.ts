@@ -9,8 +9,8 @@ import type { ZnodeOperation } from '../../../src/core/model/znode.js';
 import { type Acl, OPEN_ACL } from '../../../src/core/model/znode-acl.js';
 import { encodeCommand } from '../../../src/replica/codec/command-codec.js';
 import { maxGrowthOf } from '../../../src/replica/writes/quota-gate.js';
+import { del, deregister, document, key, leaseId, publish, put, putService, register, txn } from './builders.js';
 import { Driver } from './driver.js';
-import { del, deregister, document, key, leaseId, publish, put, putService, register, txn } from './words.js';
 
 const times = <T>(length: number, make: (i: number) => T): T[] => Array.from({ length }, (_, i) => make(i));
 const session = { kind: 'znodeSession', id: leaseId('1'), epoch: 0, ttlMs: 60_000, passwordHash: '' } as const;
@@ -132,8 +132,8 @@ describe('surcharges', () => {
       records(node({ checks: checks(100) })),
       auth({ action: 'addRole', role: 'r', grants: grants(0) }),
     ]);
-    const restarted = new StateMachine({ reader: driver.image, cacheBytes: 0 });
-    for (const record of driver.image.records()) restarted.load(record);
+    const restarted = new StateMachine({ reader: driver.storage, cacheBytes: 0 });
+    for (const record of driver.storage.records()) restarted.load(record);
     expect(restarted.surchargeBytes).toBe(driver.machine.surchargeBytes);
     driver.run(deregister('a'));
     driver.run(records(del('/quorate/consul/node/a')));

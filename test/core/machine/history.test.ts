@@ -4,8 +4,8 @@ import { limits } from '../../../src/base/limits.js';
 import { seededRandom } from '../../../src/base/random.js';
 import type { ConfigPurgeCommand } from '../../../src/core/machine/commands/config-purge.js';
 import type { StateMachine } from '../../../src/core/machine/state-machine.js';
-import { begin, changes, move, ReleaseDriver } from './release-words.js';
-import { at, compact, publish, rollback, text } from './words.js';
+import { at, compact, publish, rollback, text } from './builders.js';
+import { begin, changes, move, ReleaseDriver } from './release-builders.js';
 
 const { keptVersions } = limits;
 
@@ -69,8 +69,8 @@ describe('aborted versions', () => {
     driver.put({ a: 'good' });
     driver.abort(keptVersions);
     driver.put({ a: 'newer' });
-    expect(driver.refused(rollback('prod/a', 1)).reason).toBe('VERSION_NOT_FOUND');
-    expect(driver.refused(driver.purgeCommand('a')).reason).toBe('LEVEL_NOT_KNOWN');
+    expect(driver.rejected(rollback('prod/a', 1)).reason).toBe('VERSION_NOT_FOUND');
+    expect(driver.rejected(driver.purgeCommand('a')).reason).toBe('LEVEL_NOT_KNOWN');
   });
 });
 

@@ -16,7 +16,7 @@ import type {
 import type { KeyVersion } from '../../../src/core/model/key-version.js';
 import type { ZnodeRecord } from '../../../src/core/model/znode.js';
 
-export type ImageRecord = Exclude<Write, { kind: 'dropVersion' }>;
+export type StoredRecord = Exclude<Write, { kind: 'dropVersion' }>;
 
 export class MemoryReader implements VersionReader {
   readonly versions = new Map<string, KeyVersion>();
@@ -74,8 +74,8 @@ export class MemoryReader implements VersionReader {
   }
 
   /** Lists records as a sorted store would: all other kinds by ID, followed by key versions in revision order. */
-  records(): ImageRecord[] {
-    const others: ImageRecord[] = [
+  records(): StoredRecord[] {
+    const others: StoredRecord[] = [
       ...sorted(this.streams).map(([stream, state]) => ({ kind: 'bulk', stream, state }) as const),
       ...sorted(this.leases).map(([id, lease]) => ({ kind: 'lease', id, lease }) as const),
       ...sorted(this.znodes).map(([path, record]) => ({ kind: 'znode', path, record }) as const),

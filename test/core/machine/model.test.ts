@@ -5,10 +5,10 @@ import { seededRandom } from '../../../src/base/random.js';
 import { validateTxn } from '../../../src/core/machine/commands/txn-validation.js';
 import type { RangeQuery, Result } from '../../../src/core/machine/types.js';
 import type { KeyVersion } from '../../../src/core/model/key-version.js';
+import { text } from './builders.js';
 import { Driver } from './driver.js';
-import { type Answer, type Cell, Model } from './model.js';
+import { type Cell, Model, type ModelResult } from './model.js';
 import { RandomCommands } from './random-commands.js';
-import { text } from './words.js';
 
 function cell(version: KeyVersion): Cell {
   return {
@@ -22,7 +22,7 @@ function cell(version: KeyVersion): Cell {
 }
 
 /** Converts a state machine result to the model's format. */
-function plain(result: Result): Answer {
+function plain(result: Result): ModelResult {
   switch (result.kind) {
     case 'error':
       return result.reason;
@@ -41,7 +41,7 @@ function plain(result: Result): Answer {
   }
 }
 
-function ranged(driver: Driver, query: RangeQuery): Answer {
+function ranged(driver: Driver, query: RangeQuery): ModelResult {
   try {
     return plain(driver.machine.range(query));
   } catch (error) {

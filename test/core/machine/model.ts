@@ -23,7 +23,7 @@ export interface Cell {
   readonly lease: LeaseId;
 }
 type State = readonly Cell[];
-export type Answer = unknown;
+export type ModelResult = unknown;
 
 export class Model {
   /** Indexed by revision. Revision 0 is unused, and revision 1 is the empty store. */
@@ -37,19 +37,19 @@ export class Model {
   }
 
   /** Applies a command and returns the error reason or the result as plain data. */
-  apply(command: Command): Answer {
-    const answer = this.run(command);
-    if (typeof answer === 'string') this.now = this.states[this.revision] ?? [];
+  apply(command: Command): ModelResult {
+    const result = this.run(command);
+    if (typeof result === 'string') this.now = this.states[this.revision] ?? [];
     else if (
       this.now.some((cell) => cell.mod > this.revision) ||
       this.now.length !== this.states[this.revision]?.length
     ) {
       this.states.push(this.now);
     }
-    return answer;
+    return result;
   }
 
-  private run(command: Command): Answer {
+  private run(command: Command): ModelResult {
     switch (command.kind) {
       case 'put':
         return this.checkLease(command) ?? this.checkKeeps(command) ?? this.put(command);
@@ -90,7 +90,7 @@ export class Model {
     return command.lease && !command.ignoreLease && !this.leases.has(command.lease) ? 'LEASE_NOT_FOUND' : undefined;
   }
 
-  private put(command: PutCommand): Answer {
+  private put(command: PutCommand): ModelResult {
     const before = this.find(command.key);
     const mod = this.revision + 1;
     const cell: Cell = {
@@ -106,7 +106,7 @@ export class Model {
     return { previous: command.prevKv ? before : undefined };
   }
 
-  private deleteRange(command: DeleteRangeCommand): Answer {
+  private deleteRange(command: DeleteRangeCommand): ModelResult {
     const gone = this.now.filter(({ key }) => inRange(key, command.key, command.end));
     this.now = this.now.filter((cell) => !gone.includes(cell));
     return { deleted: gone.length, previous: command.prevKv ? gone : [] };
@@ -145,7 +145,7 @@ export class Model {
     return revision > 0 && revision < this.compacted ? 'REVISION_COMPACTED' : undefined;
   }
 
-  private txn(txn: TxnCommand, start: State): Answer {
+  private txn(txn: TxnCommand, start: State): ModelResult {
     const succeeded = this.takes(txn, start);
     const operations: readonly Operation[] = succeeded ? txn.success : txn.failure;
     const responses = operations.map((operation) => {
@@ -156,11 +156,11 @@ export class Model {
     return { succeeded, responses };
   }
 
-  range(query: RangeQuery): Answer {
+  range(query: RangeQuery): ModelResult {
     return this.checkRevision(query.revision) ?? this.select(query);
   }
 
-  private select(query: RangeQuery): Answer {
+  private select(query: RangeQuery): ModelResult {
     const state = query.revision === 0 ? this.now : (this.states[query.revision] ?? []);
     const all = state.filter(({ key }) => inRange(key, query.key, query.end));
     if (query.countOnly) return { count: all.length, more: false, items: [] };

@@ -3,8 +3,8 @@
  */
 import { expect, test } from 'vitest';
 import { clusterTime, index, type MemberId, term } from '../../../src/base/ids.js';
+import { put } from './builders.js';
 import { Driver } from './driver.js';
-import { put } from './words.js';
 
 const ORIGIN = 5 as MemberId;
 

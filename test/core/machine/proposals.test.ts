@@ -3,8 +3,8 @@ import { since } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import type { ProposalMoveCommand } from '../../../src/core/machine/commands/proposal-move.js';
 import type { ProposeCommand } from '../../../src/core/machine/commands/propose.js';
-import { changes, ReleaseDriver } from './release-words.js';
-import { publish } from './words.js';
+import { publish } from './builders.js';
+import { changes, ReleaseDriver } from './release-builders.js';
 
 const propose: ProposeCommand = {
   ...publish(changes({ a: 'x' })),
@@ -19,8 +19,8 @@ function withdraw(id: number): ProposalMoveCommand {
 
 it('rejects proposals below the required feature level', () => {
   const driver = Object.assign(new ReleaseDriver(), { level: since.proposals - 1 });
-  expect(driver.refused(propose).reason).toBe('LEVEL_NOT_KNOWN');
-  expect(driver.refused({ kind: 'putNamespace', namespace: 'prod', change: { approvals: 1 } }).reason).toBe(
+  expect(driver.rejected(propose).reason).toBe('LEVEL_NOT_KNOWN');
+  expect(driver.rejected({ kind: 'putNamespace', namespace: 'prod', change: { approvals: 1 } }).reason).toBe(
     'LEVEL_NOT_KNOWN',
   );
 });
@@ -28,7 +28,7 @@ it('rejects proposals below the required feature level', () => {
 it('limits open and closed proposals, and restores them after a restart', () => {
   const driver = new ReleaseDriver();
   const ids = Array.from({ length: limits.openProposals }, () => driver.outcome(propose).revision);
-  expect(driver.refused(propose).reason).toBe('TOO_MANY_PROPOSALS');
+  expect(driver.rejected(propose).reason).toBe('TOO_MANY_PROPOSALS');
   for (const id of ids) driver.run(withdraw(id));
   const { revision } = driver.outcome({ ...propose, replaces: driver.outcome(propose).revision });
   const { proposals } = driver.rebuilt();

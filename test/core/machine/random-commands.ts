@@ -32,7 +32,7 @@ import {
   setHealth,
   setStatus,
   txn,
-} from './words.js';
+} from './builders.js';
 
 const NAMES = ['a', 'aa', 'ab', 'b', 'b/1', 'b/2', 'c', 'c\xff', 'd', 'e'];
 const ENDS = [...NAMES, 'a', 'b0', '\0', '\0', '\0'];
@@ -108,7 +108,7 @@ export class RandomCommands {
   }
 
   txn(revision: number, depth = 0): TxnCommand {
-    const some = <T>(most: number, make: () => T) => Array.from({ length: this.below(most + 1) }, make);
+    const some = <T>(max: number, make: () => T) => Array.from({ length: this.below(max + 1) }, make);
     const operation = (): Operation => {
       if (depth < 2 && this.chance(0.15)) return this.txn(revision, depth + 1);
       const roll = this.random();

@@ -12,9 +12,9 @@ import type { Command } from '../../../src/core/machine/commands/all.js';
 import { StateMachine } from '../../../src/core/machine/state-machine.js';
 import type { Applied, Write } from '../../../src/core/machine/types.js';
 import type { KeyVersion } from '../../../src/core/model/key-version.js';
+import { keepAlive, key, range, revoke, text } from './builders.js';
 import { MemoryReader } from './memory-reader.js';
 import { RandomCommands } from './random-commands.js';
-import { keepAlive, key, range, revoke, text } from './words.js';
 
 const bounds = {
   ...limits,
@@ -75,13 +75,13 @@ class Traffic {
   }
 }
 
-const whole = range('\0', '\0');
+const allKeys = range('\0', '\0');
 
 /** Collects all state that is visible through queries. */
 function visible(machine: StateMachine): unknown {
   return {
-    items: machine.range(whole),
-    old: machine.range({ ...whole, revision: machine.compactedRevision }),
+    items: machine.range(allKeys),
+    old: machine.range({ ...allKeys, revision: machine.compactedRevision }),
     leases: machine.leaseIds().map((id) => machine.lease(id)),
     status: machine.status(),
     memory: [machine.memoryBytes, machine.historyBytes, machine.surchargeBytes],
@@ -100,41 +100,41 @@ function play(seed: number, batches: number): Set<string> {
   const random = seededRandom(seed);
   const commands = new RandomCommands(random);
   const traffic = new Traffic(commands);
-  const image = new MemoryReader();
-  const lived = new StateMachine({ reader: image, cacheBytes: 2_000, boundsAt: () => bounds });
-  lived.finishLoad(undefined);
+  const storage = new MemoryReader();
+  const original = new StateMachine({ reader: storage, cacheBytes: 2_000, boundsAt: () => bounds });
+  original.finishLoad(undefined);
   let rebuilt: StateMachine | undefined;
   let unwritten: { writes: readonly Write[]; upTo: Batch['index'] }[] = [];
   const happened = new Set<string>();
   for (let i = 0; i < batches; i++) {
-    const batch = traffic.batch(lived);
+    const batch = traffic.batch(original);
     const own = (member: MemberId) => member !== 3;
-    const applied = lived.apply(batch, own);
+    const applied = original.apply(batch, own);
     note(happened, applied);
     if (rebuilt !== undefined) {
       expect(rebuilt.apply(batch, own), `seed ${seed} batch ${batch.index}`).toEqual(applied);
-      if (i % 10 === 0) expect(visible(rebuilt), `seed ${seed} after ${batch.index}`).toEqual(visible(lived));
+      if (i % 10 === 0) expect(visible(rebuilt), `seed ${seed} after ${batch.index}`).toEqual(visible(original));
     }
     unwritten.push({ writes: applied.writes, upTo: batch.index });
     const wanted = commands.chance(0.05);
     if (wanted || commands.chance(0.4)) {
       for (const { writes, upTo } of unwritten) {
-        image.feed(writes);
-        lived.persisted(upTo);
+        storage.feed(writes);
+        original.persisted(upTo);
         rebuilt?.persisted(upTo);
       }
       unwritten = [];
     }
     if (wanted) {
       rebuilt = new StateMachine({
-        reader: image,
+        reader: storage,
         cacheBytes: commands.chance(0.5) ? 0 : 100_000,
         boundsAt: () => bounds,
       });
-      for (const record of image.records()) rebuilt.load(record);
+      for (const record of storage.records()) rebuilt.load(record);
       rebuilt.finishLoad(applied.meta);
       happened.add(applied.meta.compactionCursor === undefined ? 'rebuilt' : 'rebuilt while compacting');
-      if (lived.status().backlog) happened.add('rebuilt with a backlog');
+      if (original.status().backlog) happened.add('rebuilt with a backlog');
     }
   }
   return happened;
@@ -190,14 +190,14 @@ test('members reach the same state whether or not they compute responses', () =>
   const machines = [true, false].map((serves) => {
     const commands = new RandomCommands(seededRandom(99));
     const traffic = new Traffic(commands);
-    const image = new MemoryReader();
-    const machine = new StateMachine({ reader: image, cacheBytes: 100_000, boundsAt: () => bounds });
+    const storage = new MemoryReader();
+    const machine = new StateMachine({ reader: storage, cacheBytes: 100_000, boundsAt: () => bounds });
     const all: unknown[] = [];
     for (let i = 0; i < 300; i++) {
       const batch = traffic.batch(machine);
       const { writes, changes, meta, outcomes } = machine.apply(batch, () => serves);
       expect(serves || outcomes.length === 0).toBe(true);
-      image.feed(writes);
+      storage.feed(writes);
       machine.persisted(batch.index);
       all.push({ writes, changes, meta });
     }

@@ -4,12 +4,12 @@ import { limits } from '../../../src/base/limits.js';
 import { seededRandom } from '../../../src/base/random.js';
 import type { StateMachine } from '../../../src/core/machine/state-machine.js';
 import { repairChange } from '../../../src/member/repair/documents.js';
-import { begin, changes, evidence, move, ReleaseDriver } from './release-words.js';
-import { publish, rollback } from './words.js';
+import { publish, rollback } from './builders.js';
+import { begin, changes, evidence, move, ReleaseDriver } from './release-builders.js';
 
 let driver: ReleaseDriver;
 const put = (texts: Parameters<typeof changes>[0]) => publish(changes(texts));
-const forAll = (key: string, at = 0, machine: StateMachine = driver.machine) => {
+const stable = (key: string, at = 0, machine: StateMachine = driver.machine) => {
   const found = machine.config('prod', key, revision(at));
   return found && `${found.version}: ${Buffer.from(found.value)}`;
 };
@@ -24,42 +24,42 @@ it('updates, creates and deletes documents only on promotion, in one revision', 
   driver.run(move(id, 'NEXT'));
   expect(driver.release(id).admissions.at(-1)).toEqual({ step: 1, limit: 200, revision: id + 1 });
   expect(driver.outcome(move(id, 'NEXT')).revision).toBe(id + 2);
-  const all = (at: number) => ['a', 'born', 'gone'].map((key) => forAll(key, at));
+  const all = (at: number) => ['a', 'born', 'gone'].map((key) => stable(key, at));
   expect(all(id + 1)).toEqual(['1: old', undefined, '1: old']);
   expect(all(0)).toEqual(['2: new', '1: new', undefined]);
   expect(driver.machine.releases.openAt('prod', revision(id))).toMatchObject([{ id, state: 'RUNNING' }]);
-  expect(driver.refused(move(id, 'BACK')).message).toBe(`release ${id} is for all already: a rollback undoes it`);
+  expect(driver.rejected(move(id, 'BACK')).message).toBe(`release ${id} is for all already: a rollback undoes it`);
 });
 
 it('publishes nothing when aborted and does not reuse the version number', () => {
   const id = driver.begin({ a: 'new' });
-  expect(driver.refused(move(id, 'BACK', 2)).reason).toBe('RELEASE_MOVED');
+  expect(driver.rejected(move(id, 'BACK', 2)).reason).toBe('RELEASE_MOVED');
   driver.run(move(id, 'BACK', 1));
   expect(driver.last?.changes.flatMap((each) => each.changes)).toHaveLength(1);
   expect(repairChange(driver.machine, { namespace: 'prod', key: 'a' })).toBeUndefined();
   driver.run(publish(changes({ a: 'new' }).map((change) => ({ ...change, ifVersion: 1 }))));
-  expect([forAll('a', id + 1), forAll('a')]).toEqual(['1: old', '3: new']);
+  expect([stable('a', id + 1), stable('a')]).toEqual(['1: old', '3: new']);
 });
 
 it.each([put({ a: 'x' }), put({ a: null }), rollback('prod/a', 1), begin({ a: 'x' })])(
   'rejects $kind on a document in a release unless replace is set',
   (command) => {
     const id = driver.begin({ a: 'new', born: 'new' });
-    expect(driver.refused(command).message).toBe(
+    expect(driver.rejected(command).message).toBe(
       `release ${id} has prod/a: finish it, take it back, or publish with --replace`,
     );
     const replacing = { ...command, replace: true };
     expect(driver.outcome(replacing)).toMatchObject({ revision: id + 1, result: { versions: [3] } });
     expect(driver.release(id)).toMatchObject({ state: 'TAKEN_BACK', why: 'replaced', movedAt: id + 1 });
-    expect(forAll('born')).toBeUndefined();
+    expect(stable('born')).toBeUndefined();
   },
 );
 
 it('rejects automatically rolled-back content under any version unless again is set', () => {
-  driver.judge(driver.begin({ a: 'bad', gone: 'old' }), evidence({ refused: 1 }));
+  driver.analyze(driver.begin({ a: 'bad', gone: 'old' }), evidence({ refused: 1 }));
   driver.ok(put({ a: 'other', gone: 'old' }), 'configPublish');
   for (const command of [put({ a: 'bad' }), begin({ a: 'bad' }), rollback('prod/a', 2)])
-    expect(driver.refused(command).message).toBe(
+    expect(driver.rejected(command).message).toBe(
       'prod/a: these bytes were taken back as version 2 (1 of 1 that had it refused it): change them, or say --again',
     );
   for (const command of [{ ...put({ a: 'bad' }), again: true }, put({ a: 'other' }), put({ a: 'bad' })])
@@ -69,9 +69,9 @@ it('rejects automatically rolled-back content under any version unless again is 
 it('keeps the stable version after many rollbacks, and drops a release with its last version', () => {
   const ids = Array.from(
     { length: 6 },
-    (_, i) => driver.judge(driver.begin({ a: `${i}` }), evidence({ refused: 1 })).id,
+    (_, i) => driver.analyze(driver.begin({ a: `${i}` }), evidence({ refused: 1 })).id,
   );
-  expect(forAll('a')).toBe('1: old');
+  expect(stable('a')).toBe('1: old');
   expect(driver.machine.releases.idsBefore('prod', 1e9, 10)).toEqual(ids.slice(2).reverse());
   for (let i = 0; i < 4; i++) driver.run(put({ a: 'plain' }));
   // Two documents remain, with four versions and one version.
@@ -80,11 +80,11 @@ it('keeps the stable version after many rollbacks, and drops a release with its 
 
 it('confines a release to one namespace and limits open releases per namespace', () => {
   const elsewhere = changes({ b: 'x' }).map((change) => ({ ...change, namespace: 'test' }));
-  expect(driver.refused({ ...begin({}), changes: [...changes({ a: 'x' }), ...elsewhere] }).reason).toBe(
+  expect(driver.rejected({ ...begin({}), changes: [...changes({ a: 'x' }), ...elsewhere] }).reason).toBe(
     'INVALID_FIELD',
   );
   for (let i = 0; i < limits.openReleasesPerNamespace; i++) driver.begin({ [`k${i}`]: 'x' });
-  expect(driver.refused(begin({ a: 'x' })).reason).toBe('TOO_MANY_RELEASES');
+  expect(driver.rejected(begin({ a: 'x' })).reason).toBe('TOO_MANY_RELEASES');
   driver.ok({ ...begin({ k0: 'y' }), replace: true }, 'configPublish');
 });
 
@@ -94,7 +94,7 @@ it('returns consistent results for every retained revision, including after a re
   const view = (machine: StateMachine, at: number) => ({
     open: machine.releases.openAt('prod', revision(at)),
     documents: ['a', 'b'].map((key) => [
-      forAll(key, at, machine),
+      stable(key, at, machine),
       machine.releases.canaryState('prod', key, revision(at)),
     ]),
   });
@@ -109,7 +109,7 @@ it('returns consistent results for every retained revision, including after a re
         replace: one(true, false),
         again: one(true, false),
       });
-    else if (random() < 0.4) driver.judge(id, evidence({ refused: 1 }));
+    else if (random() < 0.4) driver.analyze(id, evidence({ refused: 1 }));
     else driver.run(move(id, one('NEXT', 'FINISH', 'BACK', 'HOLD')));
     seen.set(machine.revision, JSON.stringify(view(machine, 0)));
     if (turn % 15 !== 0) continue;

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { AssertionFailure } from '../../../src/base/assert.js';
 import { clusterTime, index, type MemberId, term } from '../../../src/base/ids.js';
 import { StateMachine } from '../../../src/core/machine/state-machine.js';
+import { compact, del, grant, key, put } from './builders.js';
 import { batchFor, Driver, SELF } from './driver.js';
 import { MemoryReader } from './memory-reader.js';
-import { compact, del, grant, key, put } from './words.js';
 
 test('starts empty', () => {
   const { machine } = new Driver();

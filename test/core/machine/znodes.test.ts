@@ -15,8 +15,8 @@ import { writesOf } from '../../../src/replica/codec/bulk-codec.js';
 import { decodeCommand, encodeCommand } from '../../../src/replica/codec/command-codec.js';
 import { decodeZnode, encodeZnode } from '../../../src/storage/znode-record.js';
 import { RandomCalls } from '../../protocols/zookeeper/random-calls.js';
+import { compact, del, key, leaseId, put, revoke } from './builders.js';
 import { batchFor, Driver, WALL } from './driver.js';
-import { compact, del, key, leaseId, put, revoke } from './words.js';
 
 const session = leaseId('5e');
 const open: Command = { kind: 'znodeSession', id: session, epoch: 0, ttlMs: 900_000, passwordHash: 'hash' };
@@ -93,7 +93,7 @@ test.each(Array.from({ length: Number(process.env.ZNODE_SEEDS ?? 3) }, (_, at) =
         else byEvents.add(path);
       }
       expect([...byEvents].sort()).toEqual(pathsOf(machine));
-      for (const record of driver.image.znodes.values()) expect(decodeZnode(encodeZnode(record))).toEqual(record);
+      for (const record of driver.storage.znodes.values()) expect(decodeZnode(encodeZnode(record))).toEqual(record);
     }
   },
 );
@@ -101,7 +101,7 @@ test.each(Array.from({ length: Number(process.env.ZNODE_SEEDS ?? 3) }, (_, at) =
 test('rejects sessions below the required feature level, and builds no tree without a session', () => {
   const driver = new Driver();
   driver.level = since.znodes - 1;
-  expect(driver.refused(open).reason).toBe('LEVEL_NOT_KNOWN');
+  expect(driver.rejected(open).reason).toBe('LEVEL_NOT_KNOWN');
   driver.run(put('/a/b', 'v'));
   expect(driver.machine.znodes.memoryBytes).toBe(0);
 });

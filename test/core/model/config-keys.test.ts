@@ -10,7 +10,7 @@ import {
   parseHistoryKey,
   parseHistoryRecord,
 } from '../../../src/core/model/config-keys.js';
-import { at, bytes, key, text } from '../machine/words.js';
+import { at, bytes, key, text } from '../machine/builders.js';
 
 test('builds and parses document keys', () => {
   expect(configKey('prod', 'db/url')).toBe('/quorate/config/prod/db/url');

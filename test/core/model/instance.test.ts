@@ -3,7 +3,7 @@ import { type Key, type LeaseId, NO_LEASE, revision } from '../../../src/base/id
 import { checkInstance, instanceFromVersion, instanceJson, isUsable } from '../../../src/core/model/instance.js';
 import type { KeyVersion } from '../../../src/core/model/key-version.js';
 import { Instance, type InstanceIn } from '../../../src/wire/proto/gen/quorate.js';
-import { refusal } from '../../support/refusal.js';
+import { thrownError } from '../../support/thrown-error.js';
 
 const minimal = { namespace: 'prod', service: 'compute', id: 'c-1', address: '10.0.0.1' };
 
@@ -167,7 +167,7 @@ test.each<[Partial<InstanceIn>, string, string]>([
   [{ checks: [{ tcp: {}, rise: 101 }] }, 'INVALID_FIELD', 'instance.checks[0].rise'],
   [{ checks: [{ tcp: {}, fall: 101 }] }, 'INVALID_FIELD', 'instance.checks[0].fall'],
 ])('rejects %j', (change, reason, field) => {
-  const error = refusal(() => checkInstance(received({ ...minimal, ...change })));
+  const error = thrownError(() => checkInstance(received({ ...minimal, ...change })));
   expect(error.reason).toBe(reason);
   expect(error.metadata).toEqual({ field });
 });
@@ -177,5 +177,5 @@ test('rejects an unknown status number but accepts an unset status', () => {
   expect(() => checkInstance(known)).not.toThrow();
   // Field 10, varint 9: what a newer client might send.
   const unknown = Instance.decode(Buffer.concat([Instance.encode(minimal), Buffer.from([0x50, 9])]));
-  expect(refusal(() => checkInstance(unknown)).message).toContain('instance.status 9');
+  expect(thrownError(() => checkInstance(unknown)).message).toContain('instance.status 9');
 });

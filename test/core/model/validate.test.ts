@@ -20,7 +20,7 @@ import {
   checkWeight,
   shown,
 } from '../../../src/core/model/validate.js';
-import { refusal } from '../../support/refusal.js';
+import { thrownError } from '../../support/thrown-error.js';
 
 const { nameLength, configKeyLength } = limits;
 
@@ -35,7 +35,7 @@ describe('names (proto: [A-Za-z0-9][A-Za-z0-9._-]{0,127})', () => {
     'rejects %j',
     (name) => {
       for (const check of [checkNamespace, checkServiceName, checkInstanceId])
-        expect(refusal(() => check(name)).reason).toBe('INVALID_NAME');
+        expect(thrownError(() => check(name)).reason).toBe('INVALID_NAME');
     },
   );
 });
@@ -47,24 +47,24 @@ describe('config keys', () => {
   });
 
   test.each(['/a', '.a', 'a b', 'a\n', 'é', 'a'.repeat(configKeyLength + 1)])('rejects %j', (key) => {
-    expect(refusal(() => checkConfigKey(key)).reason).toBe('INVALID_KEY');
-    expect(refusal(() => checkConfigPrefix(key)).reason).toBe('INVALID_KEY');
+    expect(thrownError(() => checkConfigKey(key)).reason).toBe('INVALID_KEY');
+    expect(thrownError(() => checkConfigPrefix(key)).reason).toBe('INVALID_KEY');
   });
 
   test('rejects an empty key but accepts an empty prefix', () => {
-    expect(refusal(() => checkConfigKey('')).reason).toBe('INVALID_KEY');
+    expect(thrownError(() => checkConfigKey('')).reason).toBe('INVALID_KEY');
     expect(() => checkConfigPrefix('')).not.toThrow();
   });
 });
 
 test('the error for a non-ASCII key lists the allowed characters and where Unicode is allowed', () => {
-  expect(refusal(() => checkConfigKey('größe')).message).toBe(
+  expect(thrownError(() => checkConfigKey('größe')).message).toBe(
     'key "größe" must be 1 to 512 characters long, start with an ASCII letter or digit, and contain only ASCII letters, digits and . _ - /; Unicode is allowed in the value, the comment and raw keys',
   );
 });
 
 test('an error states the field, value and rule, and has the field in its metadata', () => {
-  const error = refusal(() => checkNamespace('no spaces', 'instance.namespace'));
+  const error = thrownError(() => checkNamespace('no spaces', 'instance.namespace'));
   expect(error.message).toMatch(
     /^instance\.namespace "no spaces" must be 1 to \d+ characters long, start with an ASCII letter or digit/,
   );
@@ -105,7 +105,7 @@ test.each([
   ['metadata bytes', () => checkMetadata({ a: 'x'.repeat(limits.metadataBytes) }), 'INVALID_FIELD'],
   ['empty metadata key', () => checkMetadata({ '': 'x' }), 'INVALID_FIELD'],
 ] as const)('rejects invalid input: %s', (_what, check, reason) => {
-  expect(refusal(check).reason).toBe(reason);
+  expect(thrownError(check).reason).toBe(reason);
 });
 
 test('accepts values exactly at the limits', () => {

@@ -31,28 +31,28 @@ export function runSeed(seed: number): void {
   const chaos = new Chaos(network, choose() < 0.15, choose() < 0.4 ? choose() * 0.15 : 0);
   network.after(0, () => chaos.step());
   network.run(300);
-  chaos.over = true;
+  chaos.stopped = true;
   settle(network);
 }
 
 class Chaos {
-  over = false;
+  stopped = false;
   private proposed = 0;
-  private readonly wild: number;
+  private readonly faultIntensity: number;
   /**
    * The probability per step of disrupting the leader. Frequent leader changes reproduce figure 8 of the Raft paper.
    */
-  private readonly restless: number;
+  private readonly leaderFaultRate: number;
 
   constructor(
     private readonly network: Network,
     private readonly losesData: boolean,
     /** The probability per step of requesting a membership change. */
-    private readonly reshapes: number,
+    private readonly membershipChangeRate: number,
   ) {
     const { faults, members } = network;
-    this.wild = network.random();
-    this.restless = network.chance(0.4) ? network.random() * 0.1 : 0;
+    this.faultIntensity = network.random();
+    this.leaderFaultRate = network.chance(0.4) ? network.random() * 0.1 : 0;
     faults.loss = network.chance(0.5) ? 0 : network.random() * 0.15;
     faults.repeat = network.chance(0.5) ? 0 : network.random() * 0.3;
     faults.delay = network.chance(0.5) ? 0 : network.random() * 0.3;
@@ -65,7 +65,7 @@ class Chaos {
 
   /** Performs a random action and schedules the next step. */
   step(): void {
-    if (this.over) return;
+    if (this.stopped) return;
     const { network } = this;
     const dice = network.random();
     const members = [...network.members.values()];
@@ -75,16 +75,16 @@ class Chaos {
       if (member.raft) member.read();
     } else if (dice < 0.86) member.trim(network.below(6));
     else if (dice < 0.87) member.input((raft) => raft.transferLeadership(this.target(members)));
-    else if (dice < 0.89) this.tell(member, network.pick(members), dice < 0.88);
-    else if (dice < 0.9 + this.wild * 0.1) this.fault(member, members);
-    if (network.chance(this.reshapes)) this.reshape();
-    if (network.chance(this.restless)) this.fell(network.leader, members);
+    else if (dice < 0.89) this.notifyConnection(member, network.pick(members), dice < 0.88);
+    else if (dice < 0.9 + this.faultIntensity * 0.1) this.fault(member, members);
+    if (network.chance(this.membershipChangeRate)) this.changeMembership();
+    if (network.chance(this.leaderFaultRate)) this.disruptLeader(network.leader, members);
     if (this.losesData && network.chance(0.05)) this.loseData(member, members);
     network.after(1 + network.below(12), () => this.step());
   }
 
   /** Delivers a possibly false connect or disconnect notification about another member. */
-  private tell(member: SimMember, { id }: SimMember, gone: boolean): void {
+  private notifyConnection(member: SimMember, { id }: SimMember, gone: boolean): void {
     if (id !== member.id) member.input((raft) => (gone ? raft.peerGone(id) : raft.peerConnected(id)));
   }
 
@@ -121,7 +121,7 @@ class Chaos {
   /**
    * Requests a membership change, usually from the current leader. A removed member keeps running and is not notified.
    */
-  private reshape(): void {
+  private changeMembership(): void {
     const { network } = this;
     const leader = network.chance(0.9) ? network.leader : network.running[0];
     if (!leader?.raft) return;
@@ -156,7 +156,7 @@ class Chaos {
   }
 
   /** Crashes, pauses or partitions the leader. Half of the time, the other members notice immediately. */
-  private fell(leader: SimMember | undefined, members: readonly SimMember[]): void {
+  private disruptLeader(leader: SimMember | undefined, members: readonly SimMember[]): void {
     const { network } = this;
     if (!leader) return;
     const dice = network.random();
@@ -167,7 +167,7 @@ class Chaos {
       network.after(network.below(400), () => {
         for (const each of members) this.join(leader, each);
       });
-    if (network.chance(0.5)) for (const each of members) this.tell(each, leader, true);
+    if (network.chance(0.5)) for (const each of members) this.notifyConnection(each, leader, true);
     for (const each of members) if (each.isWriting && network.chance(0.2)) this.restart(each);
     if (network.chance(0.5)) network.after(network.below(100), () => leader.raft && leader.read());
   }

@@ -66,7 +66,7 @@ export type Kind = RaftMessage['kind'];
 export type Of<K extends Kind> = Extract<RaftMessage, { kind: K }>;
 
 /** A Raft node that the test drives step by step. */
-export class Lone {
+export class TestNode {
   readonly raft: Raft;
   readonly log: readonly Entry[];
 

@@ -1,22 +1,22 @@
 /** Pre-vote (dissertation §9.6), and fast failover when the leader's process is gone. */
 import { describe, expect, it } from 'vitest';
 import type { MemberId } from '../../../src/base/ids.js';
-import { at, id, inTerm, Lone, logOf, one, only, voters } from './harness.js';
+import { at, id, inTerm, logOf, one, only, TestNode, voters } from './harness.js';
 import { Network } from './network.js';
 import { ticksPerElection } from './sim-member.js';
 
-const ask = (lone: Lone, from: number, term: number, lastIndex = 0, lastTerm = 0) =>
-  lone.from('preVoteRequest', from, { term: inTerm(term), lastIndex: at(lastIndex), lastTerm: inTerm(lastTerm) });
+const ask = (node: TestNode, from: number, term: number, lastIndex = 0, lastTerm = 0) =>
+  node.from('preVoteRequest', from, { term: inTerm(term), lastIndex: at(lastIndex), lastTerm: inTerm(lastTerm) });
 
-const heartbeat = (lone: Lone, from: number) =>
-  lone.from('heartbeat', from, { commit: at(0), readRound: 0, replicated: at(0) });
+const heartbeat = (node: TestNode, from: number) =>
+  node.from('heartbeat', from, { commit: at(0), readRound: 0, replicated: at(0) });
 
 describe('pre-candidate', () => {
   it('keeps its term and its vote, and asks for the next term (§9.6)', () => {
-    const lone = new Lone({ log: logOf(1, 3), term: 3, votedFor: 2 });
-    while (lone.status.role === 'follower') lone.tick();
-    const readies = lone.take();
-    expect(lone.status).toMatchObject({ role: 'preCandidate', term: 3, leader: undefined });
+    const node = new TestNode({ log: logOf(1, 3), term: 3, votedFor: 2 });
+    while (node.status.role === 'follower') node.tick();
+    const readies = node.take();
+    expect(node.status).toMatchObject({ role: 'preCandidate', term: 3, leader: undefined });
     expect(readies.map((each) => each.persistToken)).toEqual([undefined]);
     expect(only(readies[0]?.messages ?? [], 'preVoteRequest')).toMatchObject([
       { to: 2, term: 4, lastIndex: 2, lastTerm: 3 },
@@ -25,154 +25,154 @@ describe('pre-candidate', () => {
   });
 
   it('campaigns when a majority would vote for it', () => {
-    const lone = new Lone({ membership: voters(1, 2, 3, 4, 5) });
-    lone.timeOut();
-    lone.step(lone.from('preVoteReply', 2, { granted: true, requestTerm: inTerm(1) }));
-    expect(lone.status.role).toBe('preCandidate');
-    lone.step(lone.from('preVoteReply', 3, { granted: true, requestTerm: inTerm(1) }));
-    expect(lone.status).toMatchObject({ role: 'candidate', term: 1 });
+    const node = new TestNode({ membership: voters(1, 2, 3, 4, 5) });
+    node.timeOut();
+    node.step(node.from('preVoteReply', 2, { granted: true, requestTerm: inTerm(1) }));
+    expect(node.status.role).toBe('preCandidate');
+    node.step(node.from('preVoteReply', 3, { granted: true, requestTerm: inTerm(1) }));
+    expect(node.status).toMatchObject({ role: 'candidate', term: 1 });
   });
 
   it('reverts to follower when a majority rejects it', () => {
-    const lone = new Lone();
-    lone.timeOut();
-    for (const from of [2, 3]) lone.step(lone.from('preVoteReply', from, { granted: false, requestTerm: inTerm(1) }));
-    expect(lone.status).toMatchObject({ role: 'follower', term: 0 });
+    const node = new TestNode();
+    node.timeOut();
+    for (const from of [2, 3]) node.step(node.from('preVoteReply', from, { granted: false, requestTerm: inTerm(1) }));
+    expect(node.status).toMatchObject({ role: 'follower', term: 0 });
   });
 
   it('retries members that have not agreed, because their leader stickiness may have expired', () => {
-    const lone = new Lone({ membership: voters(1, 2, 3, 4, 5) });
-    lone.timeOut();
-    lone.step(lone.from('preVoteReply', 2, { granted: true, requestTerm: inTerm(1) }));
-    lone.step(lone.from('preVoteReply', 3, { granted: false, requestTerm: inTerm(1) }));
-    lone.tick(2);
-    expect(only(lone.flush(), 'preVoteRequest').map((each) => each.to)).toEqual([3, 4, 5]);
-    lone.step(lone.from('preVoteReply', 3, { granted: true, requestTerm: inTerm(1) }));
-    expect(lone.status.role).toBe('candidate');
+    const node = new TestNode({ membership: voters(1, 2, 3, 4, 5) });
+    node.timeOut();
+    node.step(node.from('preVoteReply', 2, { granted: true, requestTerm: inTerm(1) }));
+    node.step(node.from('preVoteReply', 3, { granted: false, requestTerm: inTerm(1) }));
+    node.tick(2);
+    expect(only(node.flush(), 'preVoteRequest').map((each) => each.to)).toEqual([3, 4, 5]);
+    node.step(node.from('preVoteReply', 3, { granted: true, requestTerm: inTerm(1) }));
+    expect(node.status.role).toBe('candidate');
   });
 
   it('ignores replies from an earlier round', () => {
-    const lone = new Lone({ term: 4 });
-    lone.timeOut();
-    lone.step(lone.from('preVoteReply', 2, { granted: true, requestTerm: inTerm(4) }));
-    expect(lone.status.role).toBe('preCandidate');
+    const node = new TestNode({ term: 4 });
+    node.timeOut();
+    node.step(node.from('preVoteReply', 2, { granted: true, requestTerm: inTerm(4) }));
+    expect(node.status.role).toBe('preCandidate');
   });
 
   it('follows the leader again after a heartbeat', () => {
-    const lone = new Lone({ term: 1 });
-    lone.step(heartbeat(lone, 2));
-    lone.timeOut();
-    lone.step(heartbeat(lone, 2));
-    expect(lone.status).toMatchObject({ role: 'follower', leader: 2, term: 1 });
+    const node = new TestNode({ term: 1 });
+    node.step(heartbeat(node, 2));
+    node.timeOut();
+    node.step(heartbeat(node, 2));
+    expect(node.status).toMatchObject({ role: 'follower', leader: 2, term: 1 });
   });
 
   it('adopts a later term from a rejection, and counts a pre-vote from a member already in the requested term', () => {
-    const lone = new Lone({ term: 1 });
-    lone.timeOut();
-    lone.step(lone.from('preVoteReply', 2, { granted: true, requestTerm: inTerm(2), term: inTerm(2) }));
-    expect(lone.status).toMatchObject({ role: 'candidate', term: 2 });
-    lone.timeOut();
-    lone.step(lone.from('preVoteReply', 2, { granted: false, requestTerm: inTerm(3), term: inTerm(8) }));
-    expect(lone.status).toMatchObject({ role: 'follower', term: 8 });
+    const node = new TestNode({ term: 1 });
+    node.timeOut();
+    node.step(node.from('preVoteReply', 2, { granted: true, requestTerm: inTerm(2), term: inTerm(2) }));
+    expect(node.status).toMatchObject({ role: 'candidate', term: 2 });
+    node.timeOut();
+    node.step(node.from('preVoteReply', 2, { granted: false, requestTerm: inTerm(3), term: inTerm(8) }));
+    expect(node.status).toMatchObject({ role: 'follower', term: 8 });
   });
 });
 
 describe('a member that receives a pre-vote request', () => {
   it('does not change its own state (§9.6)', () => {
-    const lone = new Lone({ log: logOf(1, 1), term: 1 });
-    lone.take();
-    expect(one(lone.step(ask(lone, 2, 9, 2, 1)), 'preVoteReply')).toMatchObject({
+    const node = new TestNode({ log: logOf(1, 1), term: 1 });
+    node.take();
+    expect(one(node.step(ask(node, 2, 9, 2, 1)), 'preVoteReply')).toMatchObject({
       granted: true,
       term: 1,
       requestTerm: 9,
     });
-    expect(one(lone.step(ask(lone, 3, 9, 2, 1)), 'preVoteReply').granted).toBe(true);
-    expect(lone.status.term).toBe(1);
-    expect(lone.take()).toEqual([]);
+    expect(one(node.step(ask(node, 3, 9, 2, 1)), 'preVoteReply').granted).toBe(true);
+    expect(node.status.term).toBe(1);
+    expect(node.take()).toEqual([]);
   });
 
   it.each([
     ['its log is longer', 1, 1],
     ['its log has the later term', 9, 0],
   ])('rejects it when %s (§9.6, §5.4.1)', (_, lastIndex, lastTerm) => {
-    const lone = new Lone({ log: logOf(1, 1), term: 1 });
-    expect(one(lone.step(ask(lone, 2, 2, lastIndex, lastTerm)), 'preVoteReply').granted).toBe(false);
+    const node = new TestNode({ log: logOf(1, 1), term: 1 });
+    expect(one(node.step(ask(node, 2, 2, lastIndex, lastTerm)), 'preVoteReply').granted).toBe(false);
   });
 
   it('rejects it only while the leader is active (§4.2.3, §9.6)', () => {
-    const lone = new Lone({ me: 3, term: 1 });
-    lone.step(heartbeat(lone, 2));
-    lone.tick(9);
-    expect(one(lone.step(ask(lone, 1, 2)), 'preVoteReply').granted).toBe(false);
-    lone.tick();
-    expect(one(lone.step(ask(lone, 1, 2)), 'preVoteReply').granted).toBe(true);
+    const node = new TestNode({ me: 3, term: 1 });
+    node.step(heartbeat(node, 2));
+    node.tick(9);
+    expect(one(node.step(ask(node, 1, 2)), 'preVoteReply').granted).toBe(false);
+    node.tick();
+    expect(one(node.step(ask(node, 1, 2)), 'preVoteReply').granted).toBe(true);
   });
 
   it('rejects it as the leader', () => {
-    const lone = new Lone();
-    lone.lead(2);
-    expect(one(lone.step(ask(lone, 3, 2, 9, 9)), 'preVoteReply').granted).toBe(false);
-    expect(lone.status.role).toBe('leader');
+    const node = new TestNode();
+    node.lead(2);
+    expect(one(node.step(ask(node, 3, 2, 9, 9)), 'preVoteReply').granted).toBe(false);
+    expect(node.status.role).toBe('leader');
   });
 
   it('rejects an earlier term, and accepts its current term only if it has not voted for another member', () => {
-    const lone = new Lone({ term: 5, votedFor: 2 });
-    expect(one(lone.step(ask(lone, 3, 5, 9, 5)), 'preVoteReply')).toMatchObject({ granted: false, term: 5 });
-    expect(one(lone.step(ask(lone, 2, 5, 9, 5)), 'preVoteReply').granted).toBe(true);
-    expect(one(lone.step(ask(lone, 2, 4, 9, 5)), 'preVoteReply')).toMatchObject({ granted: false, term: 5 });
+    const node = new TestNode({ term: 5, votedFor: 2 });
+    expect(one(node.step(ask(node, 3, 5, 9, 5)), 'preVoteReply')).toMatchObject({ granted: false, term: 5 });
+    expect(one(node.step(ask(node, 2, 5, 9, 5)), 'preVoteReply').granted).toBe(true);
+    expect(one(node.step(ask(node, 2, 4, 9, 5)), 'preVoteReply')).toMatchObject({ granted: false, term: 5 });
   });
 });
 
 describe('when the leader is gone', () => {
   it('a follower starts a pre-vote without waiting for its election timer', () => {
-    const lone = new Lone({ term: 1 });
-    lone.step(heartbeat(lone, 2));
-    lone.raft.peerGone(id(3));
-    expect(lone.flush()).toEqual([]);
-    lone.raft.peerGone(id(2));
-    expect(only(lone.flush(), 'preVoteRequest')).toHaveLength(2);
-    expect(lone.status).toMatchObject({ role: 'preCandidate', term: 1, leader: undefined });
+    const node = new TestNode({ term: 1 });
+    node.step(heartbeat(node, 2));
+    node.raft.peerGone(id(3));
+    expect(node.flush()).toEqual([]);
+    node.raft.peerGone(id(2));
+    expect(only(node.flush(), 'preVoteRequest')).toHaveLength(2);
+    expect(node.status).toMatchObject({ role: 'preCandidate', term: 1, leader: undefined });
   });
 
   it('a follower ignores delayed heartbeats but follows the leader again if it is still alive', () => {
-    const lone = new Lone({ term: 1 });
-    lone.step(heartbeat(lone, 2));
-    lone.raft.peerGone(id(2));
-    lone.flush();
-    expect(lone.step(heartbeat(lone, 2))).toEqual([]);
-    expect(lone.status.role).toBe('preCandidate');
-    lone.tick(3);
-    lone.step(heartbeat(lone, 2));
-    expect(lone.status).toMatchObject({ role: 'follower', leader: 2 });
-    lone.raft.peerGone(id(2));
-    lone.raft.peerConnected(id(2));
-    lone.step(heartbeat(lone, 2));
-    expect(lone.status).toMatchObject({ role: 'follower', leader: 2 });
+    const node = new TestNode({ term: 1 });
+    node.step(heartbeat(node, 2));
+    node.raft.peerGone(id(2));
+    node.flush();
+    expect(node.step(heartbeat(node, 2))).toEqual([]);
+    expect(node.status.role).toBe('preCandidate');
+    node.tick(3);
+    node.step(heartbeat(node, 2));
+    expect(node.status).toMatchObject({ role: 'follower', leader: 2 });
+    node.raft.peerGone(id(2));
+    node.raft.peerConnected(id(2));
+    node.step(heartbeat(node, 2));
+    expect(node.status).toMatchObject({ role: 'follower', leader: 2 });
   });
 
   it('the lower ID wins if two followers notice at the same time', () => {
-    const low = new Lone({ me: 1, term: 1 });
-    const high = new Lone({ me: 3, term: 1 });
-    for (const lone of [low, high]) {
-      lone.step(heartbeat(lone, 2));
-      lone.raft.peerGone(id(2));
-      lone.flush();
+    const low = new TestNode({ me: 1, term: 1 });
+    const high = new TestNode({ me: 3, term: 1 });
+    for (const node of [low, high]) {
+      node.step(heartbeat(node, 2));
+      node.raft.peerGone(id(2));
+      node.flush();
     }
     expect(one(low.step(ask(low, 3, 2)), 'preVoteReply').granted).toBe(false);
     expect(one(high.step(ask(high, 1, 2)), 'preVoteReply').granted).toBe(true);
   });
 
   it('the lower ID yields if it was rejected, has the older log, or is in a later round', () => {
-    const refused = new Lone({ term: 1 });
+    const refused = new TestNode({ term: 1 });
     refused.timeOut();
     refused.step(refused.from('preVoteReply', 3, { granted: false, requestTerm: inTerm(2) }));
     expect(one(refused.step(ask(refused, 3, 2)), 'preVoteReply').granted).toBe(true);
 
-    const shorter = new Lone({ term: 1 });
+    const shorter = new TestNode({ term: 1 });
     shorter.timeOut();
     expect(one(shorter.step(ask(shorter, 3, 2, 1, 1)), 'preVoteReply').granted).toBe(true);
 
-    const later = new Lone({ term: 1 });
+    const later = new TestNode({ term: 1 });
     later.timeOut();
     later.timeOut();
     expect(one(later.step(ask(later, 3, 2)), 'preVoteReply').granted).toBe(true);

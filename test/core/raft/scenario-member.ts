@@ -8,10 +8,10 @@ import { checkState, checkStep, type Observation, observe } from '../../support/
 import { type DiskWrite, emptyMachine, type MachineState, SimDisk } from './disk.js';
 import { jsonCodec } from './harness.js';
 import { applyTo, type Oracle } from './oracle.js';
-import { entriesInWords, stateInWords, writeInWords } from './scenario-words.js';
+import { formatEntries, formatState, formatWrite } from './scenario-format.js';
 
 /** A Raft snapshot in flight to a follower. */
-export interface SentImage {
+export interface SentSnapshot {
   readonly from: MemberId;
   readonly to: MemberId;
   readonly term: Term;
@@ -20,20 +20,20 @@ export interface SentImage {
 }
 
 /** The scenario services that a member uses. */
-export interface Surroundings {
+export interface ScenarioContext {
   readonly oracle: Oracle;
-  say(line: string): void;
+  log(line: string): void;
   send(message: RaftMessage): void;
-  sendImage(image: SentImage): void;
+  sendSnapshot(snapshot: SentSnapshot): void;
   /** Reports to the sender whether the snapshot was installed. */
-  report(image: SentImage, ok: boolean): void;
+  report(image: SentSnapshot, ok: boolean): void;
 }
 
 interface QueuedWrite {
   readonly write: DiskWrite;
   readonly token: number | undefined;
   readonly messages: readonly RaftMessage[];
-  readonly image: SentImage | undefined;
+  readonly image: SentSnapshot | undefined;
 }
 
 export class ScenarioMember {
@@ -43,12 +43,12 @@ export class ScenarioMember {
   slowDisk = false;
   private machine: MachineState = emptyMachine;
   private writes: QueuedWrite[] = [];
-  private staged: SentImage | undefined;
+  private staged: SentSnapshot | undefined;
   private before: Observation | undefined;
   private words = '';
 
   constructor(
-    private readonly around: Surroundings,
+    private readonly context: ScenarioContext,
     private readonly options: RaftOptions,
     membership: SnapshotMeta['membership'],
   ) {
@@ -72,7 +72,7 @@ export class ScenarioMember {
     this.raft = new Raft(this.options, this.disk.restored(0));
     this.machine = this.disk.machine;
     this.before = undefined;
-    this.words = stateInWords(this.core);
+    this.words = formatState(this.core);
   }
 
   /** Crashes and loses pending writes. With `torn`, the oldest write reaches the disk but is never acknowledged. */
@@ -83,8 +83,8 @@ export class ScenarioMember {
     this.raft = undefined;
     this.writes = [];
     for (const { write, image } of lost) {
-      this.around.say(`${this.id} loses ${writeInWords(write)}`);
-      if (image) this.around.report(image, false);
+      this.context.log(`${this.id} loses ${formatWrite(write)}`);
+      if (image) this.context.report(image, false);
     }
     this.staged = undefined;
   }
@@ -106,25 +106,25 @@ export class ScenarioMember {
     const after = observe(raft);
     if (this.before) checkStep(this.before, after);
     this.before = after;
-    if (after.role === 'leader') this.around.oracle.onLeader(raft);
-    this.around.oracle.checkLog(raft);
-    const words = stateInWords(raft);
-    if (words !== this.words) this.around.say(words);
+    if (after.role === 'leader') this.context.oracle.onLeader(raft);
+    this.context.oracle.checkLog(raft);
+    const words = formatState(raft);
+    if (words !== this.words) this.context.log(words);
     this.words = words;
   }
 
   private handle(raft: Raft, ready: Ready): void {
-    const { around, id } = this;
-    for (const message of ready.messages) around.send(message);
+    const { context, id } = this;
+    for (const message of ready.messages) context.send(message);
     for (const { token, index, failed } of ready.readStates)
-      around.say(`${id} ${failed ? `fails read ${token}` : `answers read ${token} at ${index}`}`);
+      context.log(`${id} ${failed ? `fails read ${token}` : `answers read ${token} at ${index}`}`);
     assert(
       ready.messagesAfterPersist.length === 0 || ready.persistToken !== undefined,
       'messagesAfterPersist without a write',
     );
     if (ready.persistToken !== undefined || ready.hardState) this.queue(ready);
     this.apply(raft, ready.committed);
-    for (const to of ready.snapshotsWanted) this.sendImage(raft, to);
+    for (const to of ready.snapshotsWanted) this.sendSnapshot(raft, to);
     for (const wanted of ready.entriesWanted)
       raft.entriesLoaded(wanted, this.disk.read(wanted.first, wanted.last, wanted.maxBytes));
   }
@@ -132,28 +132,28 @@ export class ScenarioMember {
   private apply(raft: Raft, entries: readonly Entry[]): void {
     if (entries.length === 0) return;
     for (const entry of entries) {
-      this.around.oracle.onDelivered(entry, raft.status().term);
+      this.context.oracle.onDelivered(entry, raft.status().term);
       assert(entry.index === this.machine.applied + 1, 'entries are applied out of order');
       const membership = entry.kind === 'membership' ? jsonCodec.decode(entry.data) : this.machine.membership;
       this.machine = { applied: entry.index, membership, hash: applyTo(this.machine.hash, entry) };
     }
-    assert(this.machine.hash === this.around.oracle.hashAt(this.machine.applied), 'state machines diverged');
-    this.around.say(`${this.id} applies ${entriesInWords(entries)}`);
+    assert(this.machine.hash === this.context.oracle.hashAt(this.machine.applied), 'state machines diverged');
+    this.context.log(`${this.id} applies ${formatEntries(entries)}`);
     raft.applied(this.machine.applied);
   }
 
   private queue(ready: Ready): void {
     const { hardState, entries, install: meta, persistToken: token, messagesAfterPersist: messages } = ready;
-    const image = meta && present(this.staged, 'installing a snapshot that was not staged');
-    if (image) {
+    const snapshot = meta && present(this.staged, 'installing a snapshot that was not staged');
+    if (snapshot) {
       this.staged = undefined;
-      this.machine = image.machine;
+      this.machine = snapshot.machine;
     }
-    const install = image && { meta: image.meta, machine: image.machine };
+    const install = snapshot && { meta: snapshot.meta, machine: snapshot.machine };
     const machine = install ? undefined : this.machine;
-    this.writes.push({ write: { hardState, entries, install, machine }, token, messages, image });
+    this.writes.push({ write: { hardState, entries, install, machine }, token, messages, image: snapshot });
     if (!this.slowDisk) this.finish(this.writes.length);
-    else this.around.say(`${this.id} writes ${writeInWords(this.writes[this.writes.length - 1]?.write)}`);
+    else this.context.log(`${this.id} writes ${formatWrite(this.writes[this.writes.length - 1]?.write)}`);
   }
 
   /** Completes the next `count` writes. */
@@ -166,8 +166,8 @@ export class ScenarioMember {
     for (const { write, token, messages, image } of this.writes.splice(0, count)) {
       this.disk.write(write);
       if (token !== undefined) this.core.persisted(token);
-      for (const message of messages) this.around.send(message);
-      if (image) this.around.report(image, true);
+      for (const message of messages) this.context.send(message);
+      if (image) this.context.report(image, true);
     }
   }
 
@@ -178,22 +178,22 @@ export class ScenarioMember {
     this.input((raft) => raft.trimmed(start));
   }
 
-  private sendImage(raft: Raft, to: MemberId): void {
+  private sendSnapshot(raft: Raft, to: MemberId): void {
     const { machine, applied: membership } = this.disk;
     const term = present(this.disk.termAt(machine.applied), 'the snapshot has no term');
     const meta: SnapshotMeta = { index: machine.applied, term, membership };
-    this.around.sendImage({ from: this.id, to, term: raft.status().term, meta, machine });
+    this.context.sendSnapshot({ from: this.id, to, term: raft.status().term, meta, machine });
   }
 
-  receiveSnapshot(image: SentImage): void {
-    this.staged = image;
+  receiveSnapshot(snapshot: SentSnapshot): void {
+    this.staged = snapshot;
     let wanted = false;
     this.input((raft) => {
-      wanted = raft.snapshotReceived(image.from, image.term, image.meta);
-      if (wanted) this.around.say(`${this.id} installs the snapshot`);
+      wanted = raft.snapshotReceived(snapshot.from, snapshot.term, snapshot.meta);
+      if (wanted) this.context.log(`${this.id} installs the snapshot`);
     });
     if (wanted) return;
-    this.around.say(`${this.id} does not want the snapshot`);
-    this.around.report(image, false);
+    this.context.log(`${this.id} does not want the snapshot`);
+    this.context.report(snapshot, false);
   }
 }

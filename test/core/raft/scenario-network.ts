@@ -2,8 +2,8 @@
 import { assert, present } from '../../../src/base/assert.js';
 import type { MemberId } from '../../../src/base/ids.js';
 import type { RaftMessage } from '../../../src/core/raft/types.js';
-import type { SentImage } from './scenario-member.js';
-import { ends, idOf } from './scenario-words.js';
+import { ends, idOf } from './scenario-format.js';
+import type { SentSnapshot } from './scenario-member.js';
 
 interface Addresses {
   readonly from: MemberId;
@@ -13,7 +13,7 @@ interface Addresses {
 export class ScenarioNetwork {
   /** Oldest first. */
   messages: RaftMessage[] = [];
-  readonly images: SentImage[] = [];
+  readonly snapshots: SentSnapshot[] = [];
   private readonly held = new Set<string>();
   private groups: readonly (readonly MemberId[])[] | undefined;
 
@@ -39,9 +39,9 @@ export class ScenarioNetwork {
     this.messages.push(...this.select(link, which).map((message) => ({ ...message })));
   }
 
-  takeImage(link: string | undefined): SentImage {
-    const at = this.images.findIndex((image) => isOn(present(link, 'missing link argument'), image));
-    return present(at < 0 ? undefined : this.images.splice(at, 1)[0], 'no such snapshot is in flight');
+  takeSnapshot(link: string | undefined): SentSnapshot {
+    const at = this.snapshots.findIndex((image) => isOn(present(link, 'missing link argument'), image));
+    return present(at < 0 ? undefined : this.snapshots.splice(at, 1)[0], 'no such snapshot is in flight');
   }
 
   hold(link: string | undefined): void {

@@ -27,9 +27,9 @@ import type { Index, MemberId, Term } from '../../../src/base/ids.js';
 import type { Membership, RaftMessage, RaftOptions } from '../../../src/core/raft/types.js';
 import { entry, jsonCodec } from './harness.js';
 import { Oracle } from './oracle.js';
-import { ScenarioMember, type SentImage } from './scenario-member.js';
+import { asId, ends, type Fields, fields, formatEntries, formatMessage, idOf, number } from './scenario-format.js';
+import { ScenarioMember, type SentSnapshot } from './scenario-member.js';
 import { ScenarioNetwork } from './scenario-network.js';
-import { asId, ends, entriesInWords, type Fields, fields, idOf, messageInWords, number } from './scenario-words.js';
 
 const electionTicks = 10;
 const usualTimeout = 15;
@@ -43,7 +43,7 @@ export function runScenario(script: string): string {
     lines.push(line);
     if (line === '' || line.startsWith('#')) continue;
     try {
-      for (const said of scenario.run(line)) lines.push(`  ${said}`);
+      for (const output of scenario.run(line)) lines.push(`  ${output}`);
     } catch (error) {
       throw new Error(`${line}: ${error instanceof Error ? error.message : String(error)}\n${lines.join('\n')}`);
     }
@@ -58,9 +58,9 @@ class Scenario {
   private readonly timeouts = new Map<MemberId, number>();
   private oracle: Oracle | undefined;
   private network = new ScenarioNetwork();
-  private readonly untold = new Set<SentImage>();
+  private readonly unreported = new Set<SentSnapshot>();
   private reads = 0;
-  private said: string[] = [];
+  private output: string[] = [];
 
   private readonly commands: Record<string, Command> = {
     members: (words) => this.create(words),
@@ -86,7 +86,7 @@ class Scenario {
       link === undefined ? this.deliverAll(true) : this.deliver(this.network.take(link, which)),
     settle: () => this.deliverAll(false),
     drop: ([link, which]) => {
-      for (const message of this.network.take(link, which)) this.say(`lost: ${messageInWords(message)}`);
+      for (const message of this.network.take(link, which)) this.say(`lost: ${formatMessage(message)}`);
     },
     repeat: ([link, which]) => this.network.repeat(link, which),
     hold: ([link]) => this.network.hold(link),
@@ -109,7 +109,7 @@ class Scenario {
       this.network.forget(member.id);
     },
     trim: ([who, index]) => this.member(who).trim(number(index) as Index),
-    snapshot: ([link, how]) => this.arriveImage(this.network.takeImage(link), how),
+    snapshot: ([link, how]) => this.deliverSnapshot(this.network.takeSnapshot(link), how),
     status: ([who]) => {
       for (const member of who === undefined ? this.members.values() : [this.member(who)]) this.showStatus(member);
     },
@@ -118,11 +118,11 @@ class Scenario {
       const { startIndex, startTerm, firstInMemory } = core.state.log;
       const older = disk.read((startIndex + 1) as Index, (firstInMemory - 1) as Index, Number.POSITIVE_INFINITY);
       const entries = [...older, ...core.tailAfter((firstInMemory - 1) as Index)];
-      this.say(`${startIndex > 0 ? `snapshot ${startIndex}/${startTerm}, ` : ''}${entriesInWords(entries)}`);
+      this.say(`${startIndex > 0 ? `snapshot ${startIndex}/${startTerm}, ` : ''}${formatEntries(entries)}`);
     },
     pending: () => {
-      for (const message of this.network.messages) this.say(messageInWords(message));
-      for (const { from, to, meta } of this.network.images)
+      for (const message of this.network.messages) this.say(formatMessage(message));
+      for (const { from, to, meta } of this.network.snapshots)
         this.say(`${from}->${to} snapshot ${meta.index}/${meta.term}`);
     },
   };
@@ -130,13 +130,13 @@ class Scenario {
   run(line: string): readonly string[] {
     const [name = '', ...words] = line.split(/ +/);
     present(this.commands[name], 'unknown command')(words);
-    const said = this.said;
-    this.said = [];
-    return said;
+    const output = this.output;
+    this.output = [];
+    return output;
   }
 
   private say(line: string): void {
-    this.said.push(line);
+    this.output.push(line);
   }
 
   private get known(): Oracle {
@@ -162,13 +162,13 @@ class Scenario {
     this.reads = 0;
     const around = {
       oracle,
-      say: (line: string) => this.say(line),
+      log: (line: string) => this.say(line),
       send: (message: RaftMessage) => this.network.send(message),
-      sendImage: (image: SentImage) => {
-        this.network.images.push(image);
-        this.say(`${image.from} sends snapshot ${image.meta.index}/${image.meta.term} to ${image.to}`);
+      sendSnapshot: (snapshot: SentSnapshot) => {
+        this.network.snapshots.push(snapshot);
+        this.say(`${snapshot.from} sends snapshot ${snapshot.meta.index}/${snapshot.meta.term} to ${snapshot.to}`);
       },
-      report: (image: SentImage, ok: boolean) => this.report(image, ok),
+      report: (snapshot: SentSnapshot, ok: boolean) => this.report(snapshot, ok),
     };
     for (const id of [...membership.voters, ...membership.learners]) {
       const options: RaftOptions = {
@@ -232,20 +232,21 @@ class Scenario {
   }
 
   private arrive(message: RaftMessage, shown: boolean): void {
-    if (shown) this.say(messageInWords(message));
+    if (shown) this.say(formatMessage(message));
     const member = this.members.get(message.to);
     if (member?.raft) member.input((raft) => raft.step(message));
   }
 
-  private arriveImage(image: SentImage, how: string | undefined): void {
-    if (how === 'untold') this.untold.add(image);
-    if (how === 'lost') this.report(image, false);
-    else this.member(String(image.to)).receiveSnapshot(image);
+  private deliverSnapshot(snapshot: SentSnapshot, how: string | undefined): void {
+    if (how === 'untold') this.unreported.add(snapshot);
+    if (how === 'lost') this.report(snapshot, false);
+    else this.member(String(snapshot.to)).receiveSnapshot(snapshot);
   }
 
-  private report(image: SentImage, ok: boolean): void {
-    const sender = this.members.get(image.from);
-    if (sender?.raft && !this.untold.has(image)) sender.input((raft) => raft.snapshotSent(image.to, ok, image.meta));
+  private report(snapshot: SentSnapshot, ok: boolean): void {
+    const sender = this.members.get(snapshot.from);
+    if (sender?.raft && !this.unreported.has(snapshot))
+      sender.input((raft) => raft.snapshotSent(snapshot.to, ok, snapshot.meta));
   }
 
   private connect(one: ScenarioMember, other: ScenarioMember): void {

@@ -92,8 +92,8 @@ export class SimMember {
   crash(): void {
     if (!this.raft) return;
     const { network } = this;
-    const underWay = this.writes[0];
-    if (underWay && network.chance(0.5)) this.disk.write(underWay.write);
+    const inFlight = this.writes[0];
+    if (inFlight && network.chance(0.5)) this.disk.write(inFlight.write);
     this.raft = undefined;
     this.incarnation++;
     for (const write of this.writes) write.installed?.(false);

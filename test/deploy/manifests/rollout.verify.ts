@@ -1,13 +1,13 @@
 /** Installs the Helm chart on a real API server, controller manager and scheduler, and checks placement and rollouts. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Machines } from '../../support/machines.js';
+import { Hosts } from '../../support/hosts.js';
 import { until } from '../../support/until.js';
 import { api, ControlPlane } from '../control-plane.js';
 import { Desk } from '../desk.js';
 import { page, programs } from '../site.js';
 import { conditionOf, listPods, SimulatedNodes } from './simulated-nodes.js';
 
-const machines = Machines.make([]);
+const machines = Hosts.make([]);
 const desk = new Desk();
 const controlPlane = new ControlPlane();
 let nodes: SimulatedNodes;

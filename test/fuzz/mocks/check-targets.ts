@@ -64,22 +64,22 @@ export async function startCheckTargets(options: CheckTargetOptions): Promise<Ch
   );
   const [anyReply, anyNoise] = [cycle(replies), cycle(fc.sample(noise, sampling))];
   const anyGrpcReply = cycle(fc.sample(grpcReply, sampling));
-  const unasked = new Set(replies.keys());
+  const unrequested = new Set(replies.keys());
 
-  const answer = (socket: Socket, request: string): void => {
+  const respond = (socket: Socket, request: string): void => {
     // TLS and gRPC checks come here too.
     if (!/ HTTP\/1\.1\r\n/.test(request)) {
       finish(socket, ...anyNoise.next().value);
       return;
     }
     const number = Number(/^GET \/reply\/(\d+) /.exec(request)?.[1]);
-    unasked.delete(number);
+    unrequested.delete(number);
     const { bytes, ending } = replies[number] ?? anyReply.next().value;
     onReply(`check target: ${abridged(JSON.stringify(bytes.toString('latin1')), 300)}, then ${ending}`);
     finish(socket, bytes, ending);
   };
-  const server = createServer((socket) => socket.once('data', (chunk) => answer(socket, chunk.toString('latin1'))));
-  const grpcServer = createHttp2Server().on('stream', (stream) => answerGrpc(stream, anyGrpcReply.next().value));
+  const server = createServer((socket) => socket.once('data', (chunk) => respond(socket, chunk.toString('latin1'))));
+  const grpcServer = createHttp2Server().on('stream', (stream) => respondGrpc(stream, anyGrpcReply.next().value));
   const closers = [await listen(server, port), await listen(grpcServer, grpcPort)];
   // Bind the same ports for UDP, so that UDP checks reach only the fuzzer.
   for (const udpPort of [port, grpcPort]) {
@@ -88,14 +88,14 @@ export async function startCheckTargets(options: CheckTargetOptions): Promise<Ch
     closers.push(() => sink.close());
   }
   return {
-    unasked,
+    unasked: unrequested,
     close() {
       for (const close of closers) close();
     },
   };
 }
 
-function answerGrpc(stream: ServerHttp2Stream, reply: GrpcReply): void {
+function respondGrpc(stream: ServerHttp2Stream, reply: GrpcReply): void {
   const { status, contentType, serving, messages, code, details, ending } = reply;
   stream.on('error', () => {}).resume();
   if (stream.destroyed || stream.closed) return;

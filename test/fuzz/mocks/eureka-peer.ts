@@ -15,7 +15,7 @@ export function peerUrls(port: number): string[] {
   return [1, 2, 3].map((peer) => `http://127.0.0.1:${port}/peer${peer}/eureka/`);
 }
 
-const mutated = (sample: Value, most: number) => mutationsOf(sample, most).map((each) => mutate(sample, each));
+const mutated = (sample: Value, max: number) => mutationsOf(sample, max).map((each) => mutate(sample, each));
 const list = { applications: { versions__delta: '1', application: [{ name: 'APP', instance: '$instances' }] } };
 const batch = { responseList: '$responses' };
 const conflict = { statusCode: 409, responseEntity: eurekaInstance };
@@ -46,7 +46,7 @@ export function startEurekaPeers({ seed, port, guard, onReply }: EurekaPeerOptio
   const take = (source: Iterator<Value, never>, length: number) =>
     Array.from({ length }, () => fill(source.next().value, { n: `peer-${filled++ % 100}`, mock: `127.0.0.1:${port}` }));
 
-  const answer = async (request: IncomingMessage): Promise<void> => {
+  const respond = async (request: IncomingMessage): Promise<void> => {
     const sent = await text(request).catch(() => '');
     const reply = replies.next().value;
     const tree =
@@ -59,7 +59,7 @@ export function startEurekaPeers({ seed, port, guard, onReply }: EurekaPeerOptio
     finish(request.socket, guard.allowsReply(bytes) ? bytes : Buffer.alloc(0), reply.http.ending);
   };
   return listen(
-    createServer((request) => void answer(request)),
+    createServer((request) => void respond(request)),
     port,
   );
 }

@@ -54,7 +54,7 @@ function viewsOf(reader: Reader, name: string): Record<string, () => Promise<boo
     "Eureka's XML": page('/eureka/apps', 'application/xml'),
     'Prometheus discovery': page('/sd/prometheus'),
     ZooKeeper: holds(() =>
-      withSession(reader, async (session) => (await session.ask('getData', `/${name}`)).data ?? ''),
+      withSession(reader, async (session) => (await session.request('getData', `/${name}`)).data ?? ''),
     ),
     DNS: resolves('quorate'),
     "Consul's DNS": resolves('consul'),

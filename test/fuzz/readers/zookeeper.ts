@@ -19,7 +19,7 @@ export function readZooKeeper(reader: Reader): Promise<void> {
   return withSession(reader, async (session) => {
     const read = async (op: 'getChildren2' | 'getData' | 'getAcl', path: string) => {
       reader.reads++;
-      const answer = await session.ask(op, path);
+      const answer = await session.request(op, path);
       // A node may expire, or have an ACL. Names that are not UTF-8 do not survive this client.
       if (['ok', 'noNode', 'noAuth'].includes(answer.code) || path.includes('\ufffd')) return answer;
       throw new Failure(`ZooKeeper's ${op} of ${abridged(JSON.stringify(path))}: ${answer.code}`);

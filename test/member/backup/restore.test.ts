@@ -18,13 +18,13 @@ async function save(file: string): Promise<void> {
   const store = new MemoryStore(new MemoryDisk(), { onFatal: (error) => expect.fail(String(error)) });
   await store.open(identity);
   await write(store, { applied: [onePut(1), onePut(2)] });
-  const image = await store.openSnapshot();
+  const snapshot = await store.openSnapshot();
   async function* chunks(): AsyncGenerator<Uint8Array, string> {
-    yield* image.chunks();
-    return image.hash();
+    yield* snapshot.chunks();
+    return snapshot.hash();
   }
   await writeSnapshot(file, chunks(), { clusterId: 1, savedAt: '2020-01-01T00:00:00Z', version: '0.0.0' });
-  await image.close();
+  await snapshot.close();
   await store.close();
 }
 

@@ -10,17 +10,17 @@ import { BackupDirectory } from '../../../src/member/backup/backup-directory.js'
 import { inspectSnapshot } from '../../../src/member/backup/inspect.js';
 import { SnapshotSchedule } from '../../../src/member/backup/schedule.js';
 import { Alarms } from '../../../src/replica/monitor/alarms.js';
-import { put } from '../../core/machine/words.js';
+import { put } from '../../core/machine/builders.js';
 import { levelStore } from '../../storage/directories.js';
 import { until } from '../../support/until.js';
-import { identity, Solo } from '../repair/solo.js';
+import { identity, SingleMember } from '../repair/single-member.js';
 
 const hour = 3_600_000;
 
 /** Sets up a member that retains two backups and has backups from two and three hours ago. */
 async function member() {
   const directory = await mkdtemp(path.join(tmpdir(), 'quorate-'));
-  const solo = await Solo.open(path.join(directory, 'data'));
+  const solo = await SingleMember.open(path.join(directory, 'data'));
   await solo.apply(put('a', 'b'));
   await solo.close();
   const store = levelStore(solo.directory);

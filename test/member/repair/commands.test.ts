@@ -5,16 +5,16 @@ import { afterAll, expect, test } from 'vitest';
 import { ExitCode } from '../../../src/base/errors.js';
 import { run } from '../../../src/cli/program.js';
 import { FakeTerminal } from '../../cli/fake-terminal.js';
-import { put } from '../../core/machine/words.js';
+import { put } from '../../core/machine/builders.js';
 import { Directories } from '../../storage/directories.js';
-import { Solo } from './solo.js';
+import { SingleMember } from './single-member.js';
 
 const directories = new Directories();
 afterAll(() => directories.remove());
 
 async function filled(): Promise<string> {
   const directory = await directories.make();
-  const solo = await Solo.open(directory);
+  const solo = await SingleMember.open(directory);
   for (const key of ['a', 'b', 'c']) await solo.apply(put(key, '1'));
   await solo.close();
   return directory;

@@ -13,25 +13,25 @@ import { type Rescued, rescue, SKIPPED_REVISIONS } from '../../../src/member/rep
 import { loadSettings } from '../../../src/member/settings/settings.js';
 import { loadMachine } from '../../../src/replica/snapshots/installer.js';
 import { stateKey } from '../../../src/storage/schema.js';
-import { del, document, grant, publish, put } from '../../core/machine/words.js';
+import { del, document, grant, publish, put } from '../../core/machine/builders.js';
 import { Directories, flipByte, largestFile, levelStore, withRaw } from '../../storage/directories.js';
-import { Solo, type State, stateOf } from './solo.js';
+import { SingleMember, type State, stateOf } from './single-member.js';
 
 const directories = new Directories();
 /** A directory with two generations of tables and a write-ahead log, whose Raft log was never trimmed. */
-let young: string;
+let untrimmed: string;
 /** The same data with a trimmed Raft log. */
 let old: string;
 let acknowledged: State;
 let lastRevision: number;
 /** The acknowledged state at each size of the latest write-ahead log. */
-const moments: { readonly bytes: number; readonly state: State }[] = [];
+const checkpoints: { readonly bytes: number; readonly state: State }[] = [];
 
 const ENTRIES = 40;
 
-async function fill(directory: string, trimmed: boolean): Promise<Solo> {
+async function fill(directory: string, trimmed: boolean): Promise<SingleMember> {
   for (let life = 0; life < 3; life++) {
-    const solo = await Solo.open(directory);
+    const solo = await SingleMember.open(directory);
     await solo.apply(grant(`a${life}`, 60_000));
     for (let i = 0; i < ENTRIES; i++) {
       const name = `${life}/${i}`;
@@ -42,7 +42,7 @@ async function fill(directory: string, trimmed: boolean): Promise<Solo> {
       );
       if (i % 10 === 0)
         await solo.apply(put(`leased/${name}`, name, { lease: `a${life}` as never }), del(`key/${life}/${i - 5}`));
-      if (life === 2 && trimmed) moments.push({ bytes: await solo.logBytes(), state: stateOf(solo.machine) });
+      if (life === 2 && trimmed) checkpoints.push({ bytes: await solo.logBytes(), state: stateOf(solo.machine) });
     }
     if (life === 2) return solo;
     if (trimmed) await solo.trim();
@@ -52,8 +52,8 @@ async function fill(directory: string, trimmed: boolean): Promise<Solo> {
 }
 
 beforeAll(async () => {
-  [young, old] = [await directories.make(), await directories.make()];
-  for (const directory of [young, old]) {
+  [untrimmed, old] = [await directories.make(), await directories.make()];
+  for (const directory of [untrimmed, old]) {
     const solo = await fill(directory, directory === old);
     acknowledged = stateOf(solo.machine);
     lastRevision = solo.machine.revision;
@@ -125,7 +125,7 @@ describe('rescue loses nothing', () => {
     ['without manifest', async (directory) => rm(await only(directory, /^MANIFEST/))],
   ];
   test.each(cases)('%s', async (_, damage) => {
-    for (const original of [young, old]) {
+    for (const original of [untrimmed, old]) {
       const directory = await copyOf(original);
       await damage(directory);
       const { state, machine, rescued } = await restored(directory);
@@ -146,7 +146,7 @@ describe('rescue loses nothing', () => {
   });
 
   test('if the corrupt data can be rebuilt from the Raft log', async () => {
-    const directory = await copyOf(young);
+    const directory = await copyOf(untrimmed);
     const { file, size } = await largestFile(directory, '.ldb');
     await flipByte(file, size >> 1);
     const { state, machine, rescued } = await restored(directory);
@@ -156,7 +156,7 @@ describe('rescue loses nothing', () => {
   });
 
   test("without the state machine's metadata record", async () => {
-    for (const original of [young, old]) {
+    for (const original of [untrimmed, old]) {
       const directory = await copyOf(original);
       await withRaw(directory, (db) => db.del(stateKey(1)));
       const { state } = await restored(directory);
@@ -209,7 +209,7 @@ describe('rescue saves the remaining data', () => {
     const bytes = Math.round((await stat(file)).size * part);
     await truncate(file, bytes);
     const { state, rescued } = await restored(directory);
-    const last = moments.findLast((moment) => moment.bytes <= bytes);
+    const last = checkpoints.findLast((moment) => moment.bytes <= bytes);
     expect(last).toBeDefined();
     expect(rescued.isComplete).toBe(false);
     expect(values(state)).toEqual(values(last?.state ?? new Map()));
@@ -250,7 +250,7 @@ test('rejects a path that is not a data directory, and creates no file', async (
 
 test('rejects the directory of a running member', async () => {
   const directory = await directories.make();
-  const solo = await Solo.open(directory);
+  const solo = await SingleMember.open(directory);
   await solo.apply(put('a', '1'));
   const file = path.join(path.dirname(directory), 'rescued.snapshot');
   await expect(rescue(directory, file, '0')).rejects.toThrow(/in use by a running member/);

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ExitCode, FatalError } from '../../../src/base/errors.js';
 import { clusterIdOf, memberIdOf } from '../../../src/member/settings/identity.js';
 import { loadSettings, parseSettings } from '../../../src/member/settings/settings.js';
-import { certain, savedAs } from '../../support/saved-as.js';
+import { savedAs, unambiguousEncodings } from '../../support/saved-as.js';
 
 const shipped = path.resolve(import.meta.dirname, '../../../cluster.yml');
 const minimal = `cluster: quorate
@@ -16,7 +16,7 @@ members:
 `;
 
 /** Returns the message of the settings error that `run` throws. */
-function complaint(run: () => unknown): string {
+function settingsError(run: () => unknown): string {
   try {
     run();
   } catch (error) {
@@ -27,7 +27,7 @@ function complaint(run: () => unknown): string {
   }
   throw new Error('was not refused');
 }
-const refusal = (text: string) => complaint(() => parseSettings(text, 'c.yml'));
+const parseError = (text: string) => settingsError(() => parseSettings(text, 'c.yml'));
 
 describe('the shipped cluster.yml', () => {
   it('describes three members on loopback addresses with data beside the file', () => {
@@ -65,7 +65,7 @@ describe('checks', () => {
     ['ports: [0]', 'must be a port'],
     ['ports: [9-8]', 'must be a port'],
   ])('rejects %s', (field, message) => {
-    expect(refusal(`${minimal}checks: { ${field} }\n`)).toContain(message);
+    expect(parseError(`${minimal}checks: { ${field} }\n`)).toContain(message);
   });
 });
 
@@ -111,7 +111,7 @@ describe('values', () => {
     ['connectionsPerAddress: 0', 'limits.connectionsPerAddress must be'],
     ['consulRecord: 1MiB', 'limits.consulRecord must be between 4KiB and 512KiB'],
   ])('rejects the limit %s', (field, message) => {
-    expect(refusal(`${minimal}limits: { ${field} }\n`)).toContain(message);
+    expect(parseError(`${minimal}limits: { ${field} }\n`)).toContain(message);
   });
 
   it('reads the etcd settings', () => {
@@ -177,7 +177,7 @@ describe('DNS', () => {
     [`${minimal}dns: { ttl: 500ms }\n`, 'dns.ttl must be whole seconds'],
     [`${minimal}dns: { namespace: a/b }\n`, 'dns.namespace must start with an ASCII letter or digit and contain only'],
   ])('settings are validated', (text, expected) => {
-    expect(refusal(text)).toContain(expected);
+    expect(parseError(text)).toContain(expected);
   });
 });
 
@@ -304,26 +304,26 @@ describe('errors name the file, line, column and field', () => {
     ['an alias without an anchor', 'cluster: *x\n', /^c\.yml:1:10: not valid YAML/],
     ['two documents', `${minimal}---\n${minimal}`, /^c\.yml:6:1: not valid YAML/],
   ])('%s', (_what, text, expected) => {
-    expect(refusal(text)).toMatch(expected);
+    expect(parseError(text)).toMatch(expected);
   });
 
   it.each(['0', '-1MiB', '512', '1KiB', 'much', '[]'])('a quota of %s', (quota) => {
-    expect(refusal(`${minimal}quota: ${quota}\n`)).toMatch(
+    expect(parseError(`${minimal}quota: ${quota}\n`)).toMatch(
       /^c\.yml:6:8: quota must be auto or a size between 1MiB and/,
     );
   });
 
   it('reports the first error in the file', () => {
-    expect(refusal(`${minimal.replace('7202', 'x')}tls: {}\n`)).toMatch(/^c\.yml:4:/);
+    expect(parseError(`${minimal.replace('7202', 'x')}tls: {}\n`)).toMatch(/^c\.yml:4:/);
   });
 
-  it.each(['client', 'peer'])('a %s address that other hosts can reach', (door) => {
-    const text = minimal.replace(`${door}: 127.0.0.1`, `${door}: 10.0.0.7`);
-    const sentence = refusal(text);
-    expect(sentence).toMatch(
-      new RegExp(`^c\\.yml:3:\\d+: members\\[0\\]\\.${door} is 10\\.0\\.0\\.7:7\\d01, which other hosts can reach`),
+  it.each(['client', 'peer'])('a %s address that other hosts can reach', (port) => {
+    const text = minimal.replace(`${port}: 127.0.0.1`, `${port}: 10.0.0.7`);
+    const message = parseError(text);
+    expect(message).toMatch(
+      new RegExp(`^c\\.yml:3:\\d+: members\\[0\\]\\.${port} is 10\\.0\\.0\\.7:7\\d01, which other hosts can reach`),
     );
-    expect(sentence).toContain('insecure: true');
+    expect(message).toContain('insecure: true');
   });
 });
 
@@ -342,7 +342,7 @@ describe('the settings file', () => {
 
   it('is named in the error if it does not exist', () => {
     const file = path.join(directory, 'none.yml');
-    expect(complaint(() => loadSettings(file))).toBe(
+    expect(settingsError(() => loadSettings(file))).toBe(
       `${file}: this settings file does not exist; specify another one with --settings`,
     );
   });
@@ -355,7 +355,7 @@ describe('the settings file', () => {
       return loadSettings(file);
     };
 
-    it.each(certain)('parses the same in %s, with either line ending', (encoding) => {
+    it.each(unambiguousEncodings)('parses the same in %s, with either line ending', (encoding) => {
       const plain = load(savedAs('UTF-8', sample));
       expect(load(savedAs(encoding, sample))).toEqual(plain);
       expect(load(savedAs(encoding, sample.replaceAll('\n', '\r\n')))).toEqual(plain);
@@ -374,7 +374,7 @@ describe('the settings file', () => {
       ],
       ['UTF-16LE', minimal, 'cluster.yml:1:1: the file is not UTF-8 but seems to be UTF-16LE: save it as UTF-8'],
     ] as const)('is rejected in %s without a byte order mark', (encoding, text, expected) => {
-      expect(complaint(() => load(savedAs(encoding, text)))).toContain(expected);
+      expect(settingsError(() => load(savedAs(encoding, text)))).toContain(expected);
     });
   });
 
@@ -391,7 +391,7 @@ describe('the settings file', () => {
       ["'%APPDATA%/quorate'", '%APPDATA% is not expanded'],
       ['~ann/quorate', 'only ~/ (your home directory) is expanded'],
     ])('rejects %s', (data, expected) => {
-      expect(complaint(() => load(data))).toContain(expected);
+      expect(settingsError(() => load(data))).toContain(expected);
     });
 
     it.each(['~/quorate', '$HOME/quorate'])(
@@ -413,6 +413,6 @@ describe('the settings file', () => {
   });
 
   it('fails to load if it is a directory', () => {
-    expect(complaint(() => loadSettings(directory))).toContain('cannot be read (EISDIR)');
+    expect(settingsError(() => loadSettings(directory))).toContain('cannot be read (EISDIR)');
   });
 });

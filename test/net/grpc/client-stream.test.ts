@@ -30,7 +30,7 @@ async function call(
 ) {
   const socket = connect({ port, host: '127.0.0.1' });
   await once(socket, 'connect');
-  const told = { accepted: [] as string[], sent: 0, ends: [] as CallEnd[], bugs: [] as unknown[] };
+  const observed = { accepted: [] as string[], sent: 0, ends: [] as CallEnd[], bugs: [] as unknown[] };
   const stream = new ClientStream(
     socket,
     {
@@ -41,22 +41,22 @@ async function call(
       keepaliveTimeMs: 30_000,
       keepaliveTimeoutMs: 10_000,
       slowPeerMs: 0,
-      onBug: (thrown) => told.bugs.push(thrown),
+      onBug: (thrown) => observed.bugs.push(thrown),
       ...options,
     },
     {
-      onAccepted: (metadata) => void told.accepted.push(String(metadata.get('an-answer')[0])),
-      onSent: () => void told.sent++,
-      onEnded: (end) => void told.ends.push(end),
+      onAccepted: (metadata) => void observed.accepted.push(String(metadata.get('an-answer')[0])),
+      onSent: () => void observed.sent++,
+      onEnded: (end) => void observed.ends.push(end),
       ...events,
     },
   );
   cleanups.push(() => {
     stream.cancel();
-    expect(told.bugs).toEqual([]);
+    expect(observed.bugs).toEqual([]);
   });
-  const ended = () => until('the call has ended', () => told.ends[0]);
-  return { socket, stream, told, ended };
+  const ended = () => until('the call has ended', () => observed.ends[0]);
+  return { socket, stream, told: observed, ended };
 }
 
 /** Starts a call to a raw server that sends only the frames that the test provides. */

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { ErrorCode, Flag, FrameType, preface, Setting } from '../../../src/net/grpc/frames.js';
 import { TestGrpcServer } from '../../support/grpc-server.js';
 import { until } from '../../support/until.js';
-import { indexed, kept, plain } from './hpack-encoder.js';
+import { incremental, indexed, plain } from './hpack-encoder.js';
 import { TestMethods } from './methods.js';
 import { data, frame, headers, message, RawClient, request, requestBlock, settings, word } from './raw-client.js';
 
@@ -133,7 +133,7 @@ describe('streams (§5.1)', () => {
     client.send(request(1, '/test/Wait', hello), frame(FrameType.WINDOW_UPDATE, 0, 1, word(1)));
     client.send(frame(FrameType.PRIORITY, 0, 1, Buffer.alloc(5)), frame(FrameType.RST_STREAM, 0, 1, word(8)));
     await serves();
-    expect(methods.over).toBe(1);
+    expect(methods.closed).toBe(1);
   });
 
   test('that are closed ignore late frames', async () => {
@@ -236,7 +236,7 @@ describe('HEADERS (§6.2)', () => {
     ends(
       ErrorCode.ENHANCE_YOUR_CALM,
       headers(1, '/test/Echo', { a: 'x'.repeat(4_000) }),
-      ...many(kept('a', 'x'.repeat(4_000))),
+      ...many(incremental('a', 'x'.repeat(4_000))),
     ));
 
   function many(first: Buffer): Buffer[] {
@@ -272,7 +272,7 @@ describe('PRIORITY, RST_STREAM, PUSH_PROMISE, PING, GOAWAY (§6.3 to §6.8)', ()
     await until('the call has arrived', () => methods.waiting.length === 1);
     methods.waiting[0]?.call.respond(null, Buffer.from('late'));
     expect(await client.trailers(1)).toMatchObject({ status: '0' });
-    expect(methods.over).toBe(0);
+    expect(methods.closed).toBe(0);
   });
 });
 
@@ -379,10 +379,10 @@ describe('cached header blocks', () => {
       client.send(frame(FrameType.HEADERS, Flag.END_HEADERS, stream, block));
       client.send(data(stream, message(hello), Flag.END_STREAM));
     };
-    begin(1, Buffer.concat([kept(':path', '/test/Echo'), ...fields]));
+    begin(1, Buffer.concat([incremental(':path', '/test/Echo'), ...fields]));
     begin(3, by62);
     begin(5, by62);
-    begin(7, Buffer.concat([kept(':path', '/test/Fail'), ...fields]));
+    begin(7, Buffer.concat([incremental(':path', '/test/Fail'), ...fields]));
     begin(9, by62);
     expect(await client.trailers(9)).toMatchObject({ status: '9', message: 'hello' });
     for (const stream of [1, 3, 5]) expect(await client.trailers(stream)).toMatchObject({ status: '0' });
@@ -391,10 +391,12 @@ describe('cached header blocks', () => {
   test('are invalidated when trailers change the dynamic table', async () => {
     const fields = [plain(':method', 'POST'), plain(':scheme', 'http'), plain('content-type', 'application/grpc')];
     const by62 = Buffer.concat([indexed(62), ...fields]);
-    client.send(frame(FrameType.HEADERS, Flag.END_HEADERS, 1, Buffer.concat([kept(':path', '/test/Echo'), ...fields])));
+    client.send(
+      frame(FrameType.HEADERS, Flag.END_HEADERS, 1, Buffer.concat([incremental(':path', '/test/Echo'), ...fields])),
+    );
     client.send(data(1, message(hello)));
     client.send(frame(FrameType.HEADERS, Flag.END_HEADERS, 3, by62), data(3, message(hello), Flag.END_STREAM));
-    client.send(frame(FrameType.HEADERS, Flag.END_HEADERS | Flag.END_STREAM, 1, kept('a', 'b')));
+    client.send(frame(FrameType.HEADERS, Flag.END_HEADERS | Flag.END_STREAM, 1, incremental('a', 'b')));
     // Index 62 is now `a: b`, so this request is malformed.
     client.send(frame(FrameType.HEADERS, Flag.END_HEADERS, 5, by62), data(5, message(hello), Flag.END_STREAM));
     expect(await client.reset(5)).toBe(ErrorCode.PROTOCOL_ERROR);

@@ -33,12 +33,13 @@ const bytesOf = (stream: number): number =>
 const open = async (initialWindow: number): Promise<void> => {
   client = await RawClient.open(server.port, Buffer.concat([preface, window(initialWindow)]));
 };
-const asks = (stream: number, bytes: number): Buffer => request(stream, '/test/Bytes', Buffer.from(String(bytes)));
+const requestBytes = (stream: number, bytes: number): Buffer =>
+  request(stream, '/test/Bytes', Buffer.from(String(bytes)));
 
 describe('responses', () => {
   test('respect the stream window to the byte', async () => {
     await open(1);
-    client.send(asks(1, 3));
+    client.send(requestBytes(1, 3));
     await client.settled();
     expect(bytesOf(1)).toBe(1);
     for (let n = 2; n <= 8; n++) {
@@ -52,7 +53,7 @@ describe('responses', () => {
 
   test('follow changes to the initial window size, including a negative window (§6.9.2)', async () => {
     await open(100);
-    client.send(asks(1, 500));
+    client.send(requestBytes(1, 500));
     await client.settled();
     expect(bytesOf(1)).toBe(100);
     // 100 bytes were sent and the window size is now 40, so the window is -60.
@@ -80,7 +81,7 @@ describe('responses', () => {
   test('of several streams take turns on a connection with the default window', async () => {
     await open(8 << 20);
     const streams = [1, 3, 5, 7];
-    client.send(...streams.map((stream) => asks(stream, 4 << 20)));
+    client.send(...streams.map((stream) => requestBytes(stream, 4 << 20)));
     await client.settled();
     // The first 65,535 bytes may all belong to the first stream, which had no competition yet.
     const before = new Map(streams.map((stream) => [stream, bytesOf(stream)]));
@@ -100,7 +101,7 @@ describe('responses', () => {
 
   test('on a blocked stream do not delay other streams', async () => {
     await open(0);
-    client.send(asks(1, 1 << 20), asks(3, 1_000), update(3, 2_000));
+    client.send(requestBytes(1, 1 << 20), requestBytes(3, 1_000), update(3, 2_000));
     expect(await client.trailers(3)).toMatchObject({ status: '0' });
     expect(bytesOf(1)).toBe(0);
   });
@@ -137,7 +138,12 @@ describe('responses', () => {
 
   test('that are canceled while queued do not block other streams', async () => {
     await open(1 << 20);
-    client.send(asks(1, 300_000), asks(3, 300_000), frame(FrameType.RST_STREAM, 0, 1, word(8)), update(0, 1 << 20));
+    client.send(
+      requestBytes(1, 300_000),
+      requestBytes(3, 300_000),
+      frame(FrameType.RST_STREAM, 0, 1, word(8)),
+      update(0, 1 << 20),
+    );
     expect(await client.trailers(3)).toMatchObject({ status: '0' });
     expect(client.of(1, FrameType.HEADERS)).toHaveLength(1);
   });
@@ -165,10 +171,10 @@ describe('a peer that does not read', () => {
     client.send(update(0, 1 << 30));
     await client.settled();
     client.socket.pause();
-    client.send(...Array.from({ length: 40 }, (_, n) => asks(2 * n + 1, 2 << 20)));
+    client.send(...Array.from({ length: 40 }, (_, n) => requestBytes(2 * n + 1, 2 << 20)));
     await until('answers wait', () => waitingIn(server) > 0);
     // Apart from kernel buffers, each connection may buffer at most 256 KiB plus one frame.
-    await until('it stands still', stands());
+    await until('it stands still', hasStalled());
     expect(writable(server)).toBeLessThan(400 * 1024);
     client.socket.resume();
     for (let n = 0; n < 40; n++) expect(await client.trailers(2 * n + 1)).toMatchObject({ status: '0' });
@@ -204,7 +210,7 @@ function waitingIn(of: TestGrpcServer): number {
 }
 
 /** Returns a condition that holds once the buffered bytes stop changing. */
-function stands(): () => boolean {
+function hasStalled(): () => boolean {
   let last = -1;
   let same = 0;
   return () => {
@@ -255,7 +261,7 @@ describe('requests', () => {
         .map((bytes) => retarget(bytes, 1)),
     );
     expect(await client.reset(1)).toBe(ErrorCode.FLOW_CONTROL_ERROR);
-    expect(methods.over).toBe(1);
+    expect(methods.closed).toBe(1);
   });
 
   test('that are incomplete share one memory limit across connections, while complete ones succeed', async () => {
@@ -306,10 +312,10 @@ describe('requests', () => {
       );
     client.send(request(101, '/test/Echo', Buffer.from('x')));
     expect(await client.trailers(101)).toMatchObject({ status: '0' });
-    expect(methods.heard).toEqual([]);
+    expect(methods.received).toEqual([]);
     expect(client.of(1, FrameType.WINDOW_UPDATE)).toEqual([]);
     for (const call of methods.streams) call.resume();
-    expect(methods.heard).toHaveLength(20);
+    expect(methods.received).toHaveLength(20);
     await client.settled();
     expect(client.of(1, FrameType.WINDOW_UPDATE)).toHaveLength(1);
   });

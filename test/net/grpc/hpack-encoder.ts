@@ -20,7 +20,7 @@ export function plain(name: string, value: string): Buffer {
 }
 
 /** Encodes a literal field with incremental indexing. */
-export function kept(name: string, value: string): Buffer {
+export function incremental(name: string, value: string): Buffer {
   return Buffer.concat([Buffer.of(0x40), text(name), text(value)]);
 }
 

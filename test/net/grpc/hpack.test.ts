@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { ConnectionError, ErrorCode } from '../../../src/net/grpc/frames.js';
 import { HeaderDecoder } from '../../../src/net/grpc/hpack.js';
-import { block, indexed, integer, kept, plain, tableSize, text } from './hpack-encoder.js';
+import { block, incremental, indexed, integer, plain, tableSize, text } from './hpack-encoder.js';
 
 const hex = (digits: string): Buffer => Buffer.from(digits.replaceAll(' ', ''), 'hex');
 const decoder = (listBytes = 65_536): HeaderDecoder => new HeaderDecoder(listBytes);
@@ -89,30 +89,30 @@ describe('the examples of RFC 7541', () => {
 describe('the dynamic table', () => {
   test('evicts the oldest entries when it shrinks', () => {
     const one = decoder();
-    one.decode(Buffer.concat([kept('a', '1'), kept('b', '2'), kept('c', '3')]));
+    one.decode(Buffer.concat([incremental('a', '1'), incremental('b', '2'), incremental('c', '3')]));
     expect(one.decode(Buffer.concat([indexed(62), indexed(64)]))).toEqual(['c', '3', 'a', '1']);
     // Each entry takes 34 bytes (§4.1).
     expect(one.decode(Buffer.concat([tableSize(2 * 34), indexed(62), indexed(63)]))).toEqual(['c', '3', 'b', '2']);
     expect(failure(() => one.decode(indexed(64)))).toBe(ErrorCode.COMPRESSION_ERROR);
     const other = decoder();
-    other.decode(Buffer.concat([tableSize(0), tableSize(4_096), kept('a', '1')]));
+    other.decode(Buffer.concat([tableSize(0), tableSize(4_096), incremental('a', '1')]));
     expect(other.decode(indexed(62))).toEqual(['a', '1']);
   });
 
   test('is emptied by a field larger than its capacity (§4.4)', () => {
     const one = decoder();
-    one.decode(kept('a', '1'));
-    expect(one.decode(kept('big', 'x'.repeat(5_000)))).toEqual(['big', 'x'.repeat(5_000)]);
+    one.decode(incremental('a', '1'));
+    expect(one.decode(incremental('big', 'x'.repeat(5_000)))).toEqual(['big', 'x'.repeat(5_000)]);
     expect(failure(() => one.decode(indexed(62)))).toBe(ErrorCode.COMPRESSION_ERROR);
   });
 
   test('increments its change counter only when it changes', () => {
     const one = decoder();
-    one.decode(Buffer.concat([kept('a', '1'), kept('b', '2')]));
+    one.decode(Buffer.concat([incremental('a', '1'), incremental('b', '2')]));
     const { changes } = one;
     one.decode(Buffer.concat([indexed(62), plain('c', '3'), Buffer.of(0x10), text('d'), text('4')]));
     expect(one.changes).toBe(changes);
-    one.decode(kept('e', '5'));
+    one.decode(incremental('e', '5'));
     expect(one.changes).toBeGreaterThan(changes);
     const before = one.changes;
     one.decode(tableSize(40));
@@ -139,7 +139,11 @@ describe('a malformed block', () => {
   });
 
   test('that is truncated yields a shorter list or a COMPRESSION_ERROR', () => {
-    const whole = Buffer.concat([indexed(3), kept('some-name', 'some value'), plain('x'.repeat(200), 'y'.repeat(300))]);
+    const whole = Buffer.concat([
+      indexed(3),
+      incremental('some-name', 'some value'),
+      plain('x'.repeat(200), 'y'.repeat(300)),
+    ]);
     for (let length = 0; length < whole.length; length++) {
       const code = failure(() => decoder().decode(whole.subarray(0, length)));
       expect([undefined, ErrorCode.COMPRESSION_ERROR]).toContain(code);
@@ -169,7 +173,7 @@ test('accepts an integer with redundant zero bytes', () => {
 
 test('rejects an oversized header list while decoding, because a few bytes can expand to many', () => {
   const one = decoder(10_000);
-  one.decode(kept('a', 'x'.repeat(4_000)));
+  one.decode(incremental('a', 'x'.repeat(4_000)));
   expect(failure(() => one.decode(Buffer.alloc(3, 0xbe)))).toBe(ErrorCode.ENHANCE_YOUR_CALM);
   expect(failure(() => decoder(10_000).decode(block({ a: 'x'.repeat(10_000) })))).toBe(ErrorCode.ENHANCE_YOUR_CALM);
 });

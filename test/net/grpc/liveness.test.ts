@@ -16,7 +16,7 @@ const member = { keepaliveTimeMs: 5_000, keepaliveTimeoutMs: 5_000, slowPeerMs: 
  * Returns the second at which the peer is declared dead, or undefined if that takes over a day. `at` gives the written
  * and buffered bytes for each second.
  */
-function givenUp(
+function secondsUntilDead(
   liveness: Liveness,
   at: (second: number) => readonly [written: number, waiting: number],
 ): number | undefined {
@@ -27,19 +27,19 @@ function givenUp(
 
 describe('a dead peer is detected', () => {
   test('after one ping if the connection is idle', () => {
-    expect(givenUp(new Liveness(client), () => [100, 0])).toBe(40);
-    expect(givenUp(new Liveness(member), () => [100, 0])).toBe(10);
+    expect(secondsUntilDead(new Liveness(client), () => [100, 0])).toBe(40);
+    expect(secondsUntilDead(new Liveness(member), () => [100, 0])).toBe(10);
   });
 
   test('even if the kernel keeps accepting small writes, as for a watch', () => {
-    expect(givenUp(new Liveness(client), (second) => [second * 50, 0])).toBe(40);
-    expect(givenUp(new Liveness(member), (second) => [second * 5_000, 0])).toBe(10);
+    expect(secondsUntilDead(new Liveness(client), (second) => [second * 50, 0])).toBe(40);
+    expect(secondsUntilDead(new Liveness(member), (second) => [second * 5_000, 0])).toBe(10);
   });
 
   test('later, but within a limit, if a lot of data is in flight', () => {
-    expect(givenUp(new Liveness(client), () => [3 * MiB, MiB])).toBe(136);
-    expect(givenUp(new Liveness(client), () => [5_000 * MiB, MiB])).toBe(340);
-    expect(givenUp(new Liveness(member), () => [5_000 * MiB, MiB])).toBe(10);
+    expect(secondsUntilDead(new Liveness(client), () => [3 * MiB, MiB])).toBe(136);
+    expect(secondsUntilDead(new Liveness(client), () => [5_000 * MiB, MiB])).toBe(340);
+    expect(secondsUntilDead(new Liveness(member), () => [5_000 * MiB, MiB])).toBe(10);
   });
 
   test('at the normal timeout once earlier data is known to have arrived', () => {
@@ -47,7 +47,7 @@ describe('a dead peer is detected', () => {
     expect(liveness.check(0, 5_000 * MiB, 0)).toBe('ask');
     liveness.onData();
     liveness.onPingAck();
-    expect(givenUp(liveness, () => [5_000 * MiB, 0])).toBe(40);
+    expect(secondsUntilDead(liveness, () => [5_000 * MiB, 0])).toBe(40);
   });
 
   test('after the connection has ended, even if it keeps sending', () => {
@@ -62,17 +62,19 @@ describe('a dead peer is detected', () => {
 });
 
 test('a peer that slowly drains a full buffer counts as alive', () => {
-  expect(givenUp(new Liveness(client), (second) => [20_000 * MiB, (20_000 - Math.floor(second / 25)) * MiB])).toBe(
-    undefined,
-  );
-  expect(givenUp(new Liveness(member), (second) => [30_000 * MiB, (30_000 - Math.floor(second / 4)) * MiB])).toBe(
-    undefined,
-  );
+  expect(
+    secondsUntilDead(new Liveness(client), (second) => [20_000 * MiB, (20_000 - Math.floor(second / 25)) * MiB]),
+  ).toBe(undefined);
+  expect(
+    secondsUntilDead(new Liveness(member), (second) => [30_000 * MiB, (30_000 - Math.floor(second / 4)) * MiB]),
+  ).toBe(undefined);
 });
 
 describe('over a real connection', () => {
   /** Opens a connection with a pending response of the given size. The client advertises very large windows. */
-  async function answering(bytes: number): Promise<{ connection: Connection; server: Socket; reader: Socket }> {
+  async function withPendingResponse(
+    bytes: number,
+  ): Promise<{ connection: Connection; server: Socket; reader: Socket }> {
     const listener = createServer();
     listener.listen(0, '127.0.0.1');
     await once(listener, 'listening');
@@ -99,7 +101,7 @@ describe('over a real connection', () => {
 
   test('a 60 MB response that takes two minutes reaches a client that only responds to pings', async () => {
     const total = 60_000_000;
-    const { connection, server, reader } = await answering(total);
+    const { connection, server, reader } = await withPendingResponse(total);
     let read = 0;
     let allowed = 0;
     let rest: Buffer = Buffer.alloc(0);
@@ -125,7 +127,7 @@ describe('over a real connection', () => {
   });
 
   test('a client that stops reading is dropped within six minutes', async () => {
-    const { connection, server, reader } = await answering(60_000_000);
+    const { connection, server, reader } = await withPendingResponse(60_000_000);
     let second = 0;
     while (!server.destroyed && second < 1_000) connection.checkAlive(++second * 1_000);
     expect(second).toBeGreaterThan(40);

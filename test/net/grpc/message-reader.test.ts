@@ -56,9 +56,9 @@ describe('messages', () => {
 
   test('parse the same in pieces of random sizes', () => {
     let state = 7;
-    const random = (most: number): number => {
+    const random = (max: number): number => {
       state = (Math.imul(state, 1_103_515_245) + 12_345) & 0x7fff_ffff;
-      return (state >> 8) % most;
+      return (state >> 8) % max;
     };
     for (let round = 0; round < 100; round++) {
       const messages = Array.from({ length: 1 + random(20) }, (_, n) =>

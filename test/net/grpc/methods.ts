@@ -9,9 +9,9 @@ export class TestMethods {
   /** Calls of /test/Open and /test/Stream, which the test drives. */
   readonly streams: StreamCall[] = [];
   /** The messages that /test/Stream received, in order. */
-  readonly heard: string[] = [];
+  readonly received: string[] = [];
   /** The number of onClose notifications. */
-  over = 0;
+  closed = 0;
 
   constructor(server: GrpcServer) {
     // Echoes the request.
@@ -51,8 +51,8 @@ export class TestMethods {
         call.onClose(this);
         this.streams.push(call);
         return {
-          onMessage: (message) => void this.heard.push(message.toString()),
-          onEnd: () => void this.heard.push('end'),
+          onMessage: (message) => void this.received.push(message.toString()),
+          onEnd: () => void this.received.push('end'),
         };
       },
     });
@@ -67,6 +67,6 @@ export class TestMethods {
   }
 
   onClose(): void {
-    this.over++;
+    this.closed++;
   }
 }

@@ -18,11 +18,11 @@ afterEach(() => {
   server.stop();
 });
 
-function randomOf(seed: number): (most: number) => number {
+function randomOf(seed: number): (max: number) => number {
   let state = seed * 7_919 + 1;
-  return (most) => {
+  return (max) => {
     state = (Math.imul(state, 1_103_515_245) + 12_345) & 0x7fff_ffff;
-    return (state >> 8) % most;
+    return (state >> 8) % max;
   };
 }
 

@@ -6,13 +6,13 @@ import { StreamTable } from '../../../src/net/grpc/stream-table.js';
 test('finds exactly the open streams for any order of opening and closing', () => {
   const random = seededRandom(1);
   const below = (bound: number) => Math.floor(random() * bound);
-  for (const most of [1, 5, 300]) {
+  for (const max of [1, 5, 300]) {
     const table = new StreamTable<{ readonly id: number }>();
     const known = new Map<number, { readonly id: number }>();
     const ids: number[] = [];
     for (let id = 1; id < 3_000; id += 2) {
       // The first stream stays open throughout, like a watch.
-      while (known.size > most) {
+      while (known.size > max) {
         const [ended = 0] = ids.splice(1 + below(ids.length - 1), 1);
         expect(table.delete(ended)).toBe(known.get(ended));
         known.delete(ended);

@@ -120,7 +120,7 @@ it('deregister a service and its checks after it has been critical too long', as
 
 it('checks keep running with authentication enabled, and an alias then copies no output', async () => {
   const users = new Users(consul.api.replica).enable();
-  consul = consul.showing({ 'x-consul-token': users.with('service register default').secret });
+  consul = consul.withHeaders({ 'x-consul-token': users.with('service register default').secret });
   await add('db', { TTL: '10s', Status: 'passing' });
   consul.api.replica.advance(10_001);
   await becomes('db', 'critical');

@@ -16,10 +16,10 @@ const settle = async () => {
 describe('a blocking query', () => {
   it('wakes only for a change to its key', async () => {
     await consul.put('kv/mine', '1');
-    const { answer, isOver } = await consul.waiting(`kv/mine?index=${await indexOf('kv/mine')}&wait=60s`);
+    const { answer, isDone } = await consul.blockingQuery(`kv/mine?index=${await indexOf('kv/mine')}&wait=60s`);
     await consul.put('kv/other', '2');
     await settle();
-    expect(isOver()).toBe(false);
+    expect(isDone()).toBe(false);
     await consul.put('kv/mine', '2');
     const { json, headers } = await answer;
     expect(Buffer.from(json[0].Value, 'base64').toString()).toBe('2');
@@ -27,24 +27,24 @@ describe('a blocking query', () => {
   });
 
   it('wakes when a missing key is created and when a key is deleted', async () => {
-    const first = await consul.waiting(`kv/k?index=${await indexOf('kv/k')}&wait=60s`);
+    const first = await consul.blockingQuery(`kv/k?index=${await indexOf('kv/k')}&wait=60s`);
     await consul.put('kv/other', '1');
     await consul.put('kv/k', '1');
     expect((await first.answer).status).toBe(200);
-    const second = await consul.waiting(`kv/k?index=${await indexOf('kv/k')}&wait=60s`);
+    const second = await consul.blockingQuery(`kv/k?index=${await indexOf('kv/k')}&wait=60s`);
     await consul.delete('kv/k');
     expect((await second.answer).status).toBe(404);
   });
 
   it('on a prefix wakes for changes and deletions under it', async () => {
     await consul.put('kv/a/1', '1');
-    const change = await consul.waiting(`kv/a/?recurse&index=${await indexOf('kv/a/?recurse')}`);
+    const change = await consul.blockingQuery(`kv/a/?recurse&index=${await indexOf('kv/a/?recurse')}`);
     await consul.put('kv/b/1', '1');
     await settle();
-    expect(change.isOver()).toBe(false);
+    expect(change.isDone()).toBe(false);
     await consul.put('kv/a/2', '1');
     expect((await change.answer).json).toHaveLength(2);
-    const deletion = await consul.waiting(`kv/a/?keys&index=${await indexOf('kv/a/?recurse')}`);
+    const deletion = await consul.blockingQuery(`kv/a/?keys&index=${await indexOf('kv/a/?recurse')}`);
     await consul.delete('kv/a/1');
     expect((await deletion.answer).json).toEqual(['a/2']);
   });
@@ -70,11 +70,11 @@ describe('a blocking query', () => {
   it("on a service wakes only for that service's instances and checks", async () => {
     await consul.put('agent/service/register', { Name: 'web', Check: { TTL: '10s' } });
     const wait = async () =>
-      consul.waiting(`health/service/web?passing&index=${await indexOf('health/service/web?passing')}&wait=60s`);
+      consul.blockingQuery(`health/service/web?passing&index=${await indexOf('health/service/web?passing')}&wait=60s`);
     const first = await wait();
     await consul.put('agent/service/register', { Name: 'other', Check: { TTL: '10s', Status: 'passing' } });
     await settle();
-    expect(first.isOver()).toBe(false);
+    expect(first.isDone()).toBe(false);
     await consul.put('agent/check/pass/service:web');
     expect((await first.answer).json).toHaveLength(1);
     const second = await wait();
@@ -83,14 +83,14 @@ describe('a blocking query', () => {
   });
 
   it('on an unknown service wakes for its first instance', async () => {
-    const { answer } = await consul.waiting(`catalog/service/new?index=${await indexOf('catalog/service/new')}`);
+    const { answer } = await consul.blockingQuery(`catalog/service/new?index=${await indexOf('catalog/service/new')}`);
     await consul.put('agent/service/register', { Name: 'new', Port: 1 });
     expect((await answer).json).toMatchObject([{ ServiceName: 'new', ServicePort: 1 }]);
   });
 
   it('ends when the member stops', async () => {
     await consul.put('kv/k', '1');
-    const { answer } = await consul.waiting(`kv/k?index=${await indexOf('kv/k')}`);
+    const { answer } = await consul.blockingQuery(`kv/k?index=${await indexOf('kv/k')}`);
     void consul.api.server.stop(0);
     expect((await answer).status).toBe(500);
   });

@@ -7,7 +7,7 @@ import { until } from '../../support/until.js';
 const restMs = 10;
 
 export class Callers {
-  answered = 0;
+  succeeded = 0;
   readonly failures: string[] = [];
   private running = true;
   private readonly all: readonly Promise<void>[];
@@ -21,8 +21,8 @@ export class Callers {
 
   /** Resolves after `count` more calls have completed. */
   async more(count: number): Promise<void> {
-    const enough = this.answered + this.failures.length + count;
-    await until(`${count} more calls have ended`, () => this.answered + this.failures.length >= enough);
+    const enough = this.succeeded + this.failures.length + count;
+    await until(`${count} more calls have ended`, () => this.succeeded + this.failures.length >= enough);
   }
 
   async stop(): Promise<void> {
@@ -35,7 +35,7 @@ export class Callers {
       try {
         const { result } = await this.consumer.compute(x, y);
         if (result !== x * y) throw new Error(`${x} times ${y} gave ${result}`);
-        this.answered++;
+        this.succeeded++;
       } catch (error) {
         this.failures.push(String(error));
       }

@@ -56,7 +56,7 @@ beforeEach(async () => {
     { HTTP: `http://me:s3cret@127.0.0.1:${port}/404`, Header, Body: 's3cret', Interval: '1h' },
     { HTTP: `http://127.0.0.1:${port}/`, Header: { Authorization: ['Bearer s3cret'] }, Interval: '1h' },
   ];
-  await consul.showing({ 'x-consul-token': owner }).put('agent/service/register', { Name: 'web', Checks });
+  await consul.withHeaders({ 'x-consul-token': owner }).put('agent/service/register', { Name: 'web', Checks });
   const instance = { namespace: 'default', service: 'api', id: 'a', address: '127.0.0.1', port, checks: [{ http }] };
   await client.call(registryService.register, { instance, ttlMs: 60_000 }, {}, as(owner));
   const settings = { namespace: 'default', name: 'api', checks: [{ http }] };

@@ -64,7 +64,7 @@ PUT /v1/kv/a?cas=999999 four
 `);
 
 async function compare(servers: readonly [Server, Server]): Promise<readonly string[]> {
-  const comparer = await Comparer.of(servers, { variables: {}, tell: () => undefined });
+  const comparer = await Comparer.of(servers, { variables: {}, print: () => undefined });
   try {
     await comparer.run('keys', script);
     return comparer.result.differences;
@@ -86,7 +86,7 @@ test('reports the call to which the servers respond differently', async () => {
 
 test('a round ends at the write that the servers disagree on, and is cleaned up', async () => {
   const servers = [await startKeys('one', 1), await startKeys('careless', 500, { cas: false })] as const;
-  const comparer = await Comparer.of(servers, { variables: {}, tell: () => undefined });
+  const comparer = await Comparer.of(servers, { variables: {}, print: () => undefined });
   try {
     const calls = parseScript('PUT /v1/kv/a?cas=7 one\nGET /v1/kv/a');
     await comparer.runRound('round', { seed: 1, calls, cleanup: parseScript('PUT /v1/kv/a clean') });

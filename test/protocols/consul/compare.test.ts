@@ -2,18 +2,18 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { canonical } from './compare/canonical.js';
 import { differences, explanation } from './compare/differences.js';
-import type { Answer } from './compare/http.js';
-import { Memory } from './compare/memory.js';
+import type { HttpResponse } from './compare/http.js';
+import { ResponseMemory } from './compare/memory.js';
 import { randomRounds } from './compare/random/rounds.js';
 import { parseCall, parseScript } from './compare/script.js';
 
-function json(value: string, headers = {}): Answer {
+function json(value: string, headers = {}): HttpResponse {
   return { status: 200, headers: { 'content-type': 'application/json', ...headers }, body: value, tookMs: 1 };
 }
 
 /** Canonicalizes the responses in order and returns the lines of the last one. */
-function lines(path: string, ...answers: Answer[]) {
-  const memory = new Memory([]);
+function lines(path: string, ...answers: HttpResponse[]) {
+  const memory = new ResponseMemory([]);
   const all = answers.map((answer, i) => {
     memory.begin(i);
     return canonical(answer, path, memory);
@@ -57,7 +57,7 @@ describe('responses of two servers', () => {
   });
 
   test('differ in error texts that clients match on, but not in other wording', () => {
-    const refused = (body: string): Answer => ({ status: 500, headers: {}, body, tookMs: 1 });
+    const refused = (body: string): HttpResponse => ({ status: 500, headers: {}, body, tookMs: 1 });
     const differ = (one: string, other: string) =>
       differences(lines('/v1/kv/a', refused(one)), lines('/v1/kv/a', refused(other))).length > 0;
     expect(differ('raft apply failed: invalid session "x"', 'invalid session "x"')).toBe(false);

@@ -5,7 +5,7 @@ import type { Log } from '../../../src/base/log.js';
 import { type Api, startApi } from '../../server/api-client.js';
 import { until } from '../../support/until.js';
 
-export interface Answer {
+export interface ConsulResponse {
   readonly status: number;
   readonly headers: Headers;
   readonly text: string;
@@ -27,7 +27,7 @@ export class ConsulApi {
   }
 
   /** Returns a client for the same member that sends these headers. */
-  showing(headers: Record<string, string>): ConsulApi {
+  withHeaders(headers: Record<string, string>): ConsulApi {
     return new ConsulApi(this.api, headers);
   }
 
@@ -35,7 +35,7 @@ export class ConsulApi {
     return `http://127.0.0.1:${this.api.server.port}/v1`;
   }
 
-  async ask(method: string, path: string, body?: unknown): Promise<Answer> {
+  async request(method: string, path: string, body?: unknown): Promise<ConsulResponse> {
     const sent =
       body === undefined || typeof body === 'string' || body instanceof Uint8Array ? body : JSON.stringify(body);
     const response = await fetch(`${this.url}/${path}`, {
@@ -49,27 +49,29 @@ export class ConsulApi {
     return { status: response.status, headers: response.headers, text, json: isJson ? JSON.parse(text) : undefined };
   }
 
-  get(path: string): Promise<Answer> {
-    return this.ask('GET', path);
+  get(path: string): Promise<ConsulResponse> {
+    return this.request('GET', path);
   }
 
-  put(path: string, body?: unknown): Promise<Answer> {
-    return this.ask('PUT', path, body);
+  put(path: string, body?: unknown): Promise<ConsulResponse> {
+    return this.request('PUT', path, body);
   }
 
-  delete(path: string): Promise<Answer> {
-    return this.ask('DELETE', path);
+  delete(path: string): Promise<ConsulResponse> {
+    return this.request('DELETE', path);
   }
 
   /** Starts a blocking query and resolves once its watch is registered. */
-  async waiting(path: string): Promise<{ readonly answer: Promise<Answer>; readonly isOver: () => boolean }> {
+  async blockingQuery(
+    path: string,
+  ): Promise<{ readonly answer: Promise<ConsulResponse>; readonly isDone: () => boolean }> {
     const before = this.api.replica.hub.size;
     let over = false;
     const answer = this.get(path).finally(() => {
       over = true;
     });
     await until('the query blocks', () => this.api.replica.hub.size > before);
-    return { answer, isOver: () => over };
+    return { answer, isDone: () => over };
   }
 
   async session(body: object = { TTL: '10s', LockDelay: '5s' }): Promise<string> {

@@ -59,7 +59,7 @@ describe.skipIf(python === undefined)('examples/compute', () => {
     try {
       const behindPort = () =>
         until('a member listens on the port of Consul', () =>
-          cluster.members.find(({ name }) => cluster.runs(name) && listenerOn(consul, [cluster.pid(name)])),
+          cluster.members.find(({ name }) => cluster.isRunning(name) && listenerOn(consul, [cluster.pid(name)])),
         );
       const consumer = await services.consumer(consumerPort);
       const knows = (expected: readonly number[]) =>

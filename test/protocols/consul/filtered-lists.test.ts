@@ -1,7 +1,7 @@
 /** Reads with authentication enabled. Statuses and bodies are those of Consul 1.14.11 with a default policy of deny. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Users } from '../../support/users.js';
-import { type Answer, ConsulApi } from './consul-api.js';
+import { ConsulApi, type ConsulResponse } from './consul-api.js';
 
 let anonymous: ConsulApi;
 let root: ConsulApi;
@@ -9,8 +9,8 @@ let root: ConsulApi;
 let user: ConsulApi;
 let users: Users;
 
-const by = (secret: string) => anonymous.showing({ 'x-consul-token': secret });
-const summary = ({ status, text, headers }: Answer) => ({
+const by = (secret: string) => anonymous.withHeaders({ 'x-consul-token': secret });
+const summary = ({ status, text, headers }: ConsulResponse) => ({
   status,
   text,
   index: headers.get('x-consul-index'),
@@ -88,7 +88,7 @@ it('a filtered request without a token still counts as an anonymous call', async
 
 describe('a blocking query without permission', () => {
   it('ignores hidden changes and returns when the permission is granted', async () => {
-    const { answer } = await user.waiting('health/service/web?index=1');
+    const { answer } = await user.blockingQuery('health/service/web?index=1');
     await fill();
     users.grant('user1', 'service read default/web');
     expect((await answer).json).toMatchObject([{ Service: { ID: 'web' } }]);
@@ -101,7 +101,7 @@ describe('a blocking query without permission', () => {
   });
 
   it('is rejected when its token becomes invalid', async () => {
-    const { answer } = await user.waiting('catalog/services?index=1');
+    const { answer } = await user.blockingQuery('catalog/services?index=1');
     users.change({ action: 'deleteUser', user: 'user1' });
     expect(await answer).toMatchObject({ status: 403, text: 'ACL not found' });
   });

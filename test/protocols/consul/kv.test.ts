@@ -171,7 +171,7 @@ describe('invalid requests', () => {
     ['POST', 'kv/k', 405, 'not allowed'],
     ['GET', 'nothing/here', 404, ''],
   ])('%s %s returns %i', async (method, path, status, text) => {
-    const answer = await consul.ask(method, path, method === 'GET' || method === 'DELETE' ? undefined : 'v');
+    const answer = await consul.request(method, path, method === 'GET' || method === 'DELETE' ? undefined : 'v');
     expect(answer.status).toBe(status);
     expect(answer.text).toContain(text);
   });

@@ -127,7 +127,7 @@ it('responds to the other queries when one client has disconnected unnoticed', a
 
 it('rejects a query whose token expires after the first response', async () => {
   const users = new Users(consul.api.replica).enable();
-  const root = consul.showing({ 'x-consul-token': users.session('root') });
+  const root = consul.withHeaders({ 'x-consul-token': users.session('root') });
   const token = users.token(users.with('key read k').name, 't', [], 600_000);
   const [first, second] = [await waiting(showing(token)), await waiting(showing(token))];
   const later = Date.now() + 1_200_000;

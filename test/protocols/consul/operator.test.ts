@@ -49,5 +49,5 @@ it.each([
   ['GET', 'snapshots', 404, 'not a recognized HTTP API endpoint'],
   ['PUT', 'acl/bootstrap', 401, 'ACL support disabled: use "quorate auth"'],
 ])('%s %s returns %i and mentions %s', async (method, path, status, text) => {
-  expect(await consul.ask(method, path)).toMatchObject({ status, text: expect.stringContaining(text) });
+  expect(await consul.request(method, path)).toMatchObject({ status, text: expect.stringContaining(text) });
 });

@@ -72,7 +72,7 @@ describe('a lock', () => {
     const [a, b] = [await consul.session({ TTL: '10s', LockDelay: '5s' }), await consul.session({ TTL: '3600s' })];
     await consul.put(`kv/lock?acquire=${a}&flags=9`, 'a');
     const { ModifyIndex: index } = await item();
-    const { answer } = await consul.waiting(`kv/lock?index=${index}&wait=60s`);
+    const { answer } = await consul.blockingQuery(`kv/lock?index=${index}&wait=60s`);
     pass(20);
     const [freed] = (await answer).json;
     expect(freed).not.toHaveProperty('Session');

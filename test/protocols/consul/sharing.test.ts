@@ -122,8 +122,8 @@ describe('a query that takes several event loop turns', () => {
     const runQuery = vi.fn<Query>();
     const ask = () => {
       const call = { over: false, wait: vi.fn<(waiting: Waiting) => void>(), fail: vi.fn() };
-      const wake = (): void => answers.find(asker, consul.api.replica.machine);
-      const asker = {
+      const wake = (): void => answers.find(requester, consul.api.replica.machine);
+      const requester = {
         call,
         rights: Rights.all,
         queryKey: 'k',
@@ -132,15 +132,15 @@ describe('a query that takes several event loop turns', () => {
         wake,
       };
       wake();
-      return asker;
+      return requester;
     };
-    const askers = [ask(), ask(), ask()] as const;
+    const requesters = [ask(), ask(), ask()] as const;
     /** Completes the latest query and returns how many responses each requester has received. */
     const end = () => {
       runQuery.mock.lastCall?.[1]({ index: 1, body: '[]' });
-      return askers.map(({ onResponse }) => onResponse.mock.calls.length);
+      return requesters.map(({ onResponse }) => onResponse.mock.calls.length);
     };
-    return { runQuery, askers, end };
+    return { runQuery, askers: requesters, end };
   }
 
   it('runs once for all remaining requesters', () => {
@@ -171,14 +171,14 @@ it('cached responses are evicted when too many distinct queries run at one revis
   const answers = new SharedResponses();
   const body = 'x'.repeat(maxCachedBytes / 4);
   const runQuery = vi.fn<Query>((_machine, found) => found({ index: 1, body }));
-  const askers = Array.from({ length: 20 }, (_, n): Requester => {
+  const requesters = Array.from({ length: 20 }, (_, n): Requester => {
     const call = { over: false, wait() {}, fail() {} };
     return { call, rights: Rights.all, queryKey: `k?${n}`, runQuery, onResponse() {}, wake() {} };
   });
-  for (const asker of askers) answers.find(asker, consul.api.replica.machine);
+  for (const requester of requesters) answers.find(requester, consul.api.replica.machine);
   const looksFor = (n: number) => {
     runQuery.mockClear();
-    answers.find(askers[n] as Requester, consul.api.replica.machine);
+    answers.find(requesters[n] as Requester, consul.api.replica.machine);
     return runQuery.mock.calls.length;
   };
   expect([looksFor(19), looksFor(15)]).toEqual([0, 1]);

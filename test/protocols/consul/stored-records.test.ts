@@ -170,7 +170,7 @@ describe('the records of a poisoned cluster', () => {
   it('let a check with an invalid ID be deregistered, but only by its owner', async () => {
     const users = new Users(replica).enable();
     const callerOf = (service: string) =>
-      consul.showing({ 'x-consul-token': users.with(`service register default/${service}`).secret });
+      consul.withHeaders({ 'x-consul-token': users.with(`service register default/${service}`).secret });
     expect((await callerOf('other').put('agent/check/deregister/x')).status).toBe(403);
     expect((await callerOf('array-check-id').put('agent/check/deregister/x')).status).toBe(200);
     expect(isUsable(instanceFromVersion(instanceOf('array-check-id')))).toBe(true);

@@ -117,7 +117,7 @@ it('each operation needs the permission that it would need alone', async () => {
   await setAll();
   await run(node('set', { Node: 'other' }), service('set', { ID: 'd1', Service: 'db' }));
   const users = new Users(consul.api.replica).enable();
-  consul = consul.showing({
+  consul = consul.withHeaders({
     'x-consul-token': users.with('service register default/web', 'service read default/web').secret,
   });
   const allowed = [node('get'), service('get'), service('set', { ID: 'w2' }), check('set'), check('delete')];

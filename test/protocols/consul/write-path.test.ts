@@ -307,7 +307,7 @@ describe.each([since.znodes, KNOWN_LEVEL])('at feature level %i', (level) => {
 
     it('for a permission that is revoked meanwhile', async () => {
       const users = new Users(replica).enable();
-      consul = consul.showing({ 'x-consul-token': users.with('service register default/web', 'session').secret });
+      consul = consul.withHeaders({ 'x-consul-token': users.with('service register default/web', 'session').secret });
       const response = await inFlight(register, () => users.revoke('user1', 'service register default/web'));
       expect(response.status).toBe(403);
       await expectLeases();

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { Key, LeaseId, Revision } from '../../../src/base/ids.js';
 import { ConsulDirectory } from '../../../src/protocols/dns/consul/directory.js';
-import { ask, dataOf, knowledgeOf, unfiltered } from './knowledge.js';
+import { ask, dataOf, unfiltered, zoneOf } from './zones.js';
 
-function knowing(...instances: readonly object[]) {
+function zoneWith(...instances: readonly object[]) {
   const directory = new ConsulDirectory('default');
   for (const [at, each] of instances.entries()) {
     const json = { namespace: 'default', service: 'web', id: `i${at}`, port: 80, health: 'PASSING', ...each };
@@ -20,13 +20,13 @@ function knowing(...instances: readonly object[]) {
   }
   const nodes = new Map([['n1', { name: 'n1', address: '10.0.0.1', meta: { zone: 'a' } }]]);
   return {
-    ...knowledgeOf(),
+    ...zoneOf(),
     consul: { directory, datacenter: 'dc1', nodeOf: (name: string) => nodes.get(name), members: () => [] },
   };
 }
 
 const agent = (more: object = {}) => ({ agent: { node: 'n1', id: 'web', name: 'web', ...more } });
-const known = knowing(
+const known = zoneWith(
   { address: '10.0.0.1', ...agent({ tags: ['V1.2', 'blue'], weights: { passing: 5, warning: 2 } }) },
   { address: '10.0.0.5', port: 81, ...agent({ address: '10.0.0.5' }) },
   { address: '10.0.0.6', health: 'FAILING', ...agent({ address: '10.0.0.6' }) },
@@ -80,7 +80,7 @@ describe('names in the consul zone', () => {
   });
 
   test('disappear with their instances', () => {
-    const { directory } = knowing({ address: '10.0.0.1', ...agent() }).consul;
+    const { directory } = zoneWith({ address: '10.0.0.1', ...agent() }).consul;
     directory.delete('k0' as Key);
     expect([directory.find('web', undefined, unfiltered), directory.servicesAt('10.0.0.1', unfiltered)]).toEqual([
       [],
@@ -91,7 +91,7 @@ describe('names in the consul zone', () => {
 
 describe('an address that is a name in the zone', () => {
   const at = (service: string, address: string) => ({ service, address, ...agent({ name: service, address }) });
-  const aliased = knowing(
+  const aliased = zoneWith(
     at('db', '10.0.0.8'),
     at('db', 'fd00::8'),
     at('alias', 'DB.service.consul.'),

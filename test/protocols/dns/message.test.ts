@@ -2,11 +2,11 @@ import type { Answer, Packet } from 'dns-packet';
 import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../../src/base/random.js';
 import { respondTo } from '../../../src/protocols/dns/message.js';
-import { ask, dataOf, knowledgeOf, queryFor, read } from './knowledge.js';
+import { ask, dataOf, queryFor, read, zoneOf } from './zones.js';
 
 const name = 'compute.service.quorate';
-const hundred = knowledgeOf(...Array.from({ length: 100 }, (_, i) => ({ address: `10.0.0.${i}` })));
-const thousands = knowledgeOf(...Array.from({ length: 5_000 }, (_, i) => ({ address: `10.0.${i >> 8}.${i & 255}` })));
+const hundred = zoneOf(...Array.from({ length: 100 }, (_, i) => ({ address: `10.0.0.${i}` })));
+const thousands = zoneOf(...Array.from({ length: 5_000 }, (_, i) => ({ address: `10.0.${i >> 8}.${i & 255}` })));
 
 function edns(udpPayloadSize: number, ednsVersion = 0, flags = 0): Packet {
   const options: Answer = {
@@ -44,7 +44,7 @@ describe('a long answer', () => {
   });
 
   test('over TCP is complete for 1,500 instances, including SRV records', () => {
-    const many = knowledgeOf(...Array.from({ length: 1_500 }, (_, i) => ({ address: `10.0.${i >> 8}.${i & 255}` })));
+    const many = zoneOf(...Array.from({ length: 1_500 }, (_, i) => ({ address: `10.0.${i >> 8}.${i & 255}` })));
     for (const type of ['A', 'SRV']) {
       const answer = ask(many, name, type, 'tcp');
       expect(answer).toMatchObject({ flag_tc: false });
@@ -61,13 +61,13 @@ describe('a long answer', () => {
   });
 
   test('sets TC even if the omitted SRV records might be duplicates', () => {
-    const same = knowledgeOf(...Array.from({ length: 5_000 }, () => ({ address: '10.0.0.1' })));
+    const same = zoneOf(...Array.from({ length: 5_000 }, () => ({ address: '10.0.0.1' })));
     expect(ask(same, name, 'SRV', 'tcp')).toMatchObject({ flag_tc: true });
     expect(ask(same, name, 'A', 'tcp')).toMatchObject({ flag_tc: false });
   });
 
   test('drops additional addresses before it drops SRV targets', () => {
-    const few = knowledgeOf(...Array.from({ length: 10 }, (_, i) => ({ address: `10.0.0.${i}` })));
+    const few = zoneOf(...Array.from({ length: 10 }, (_, i) => ({ address: `10.0.0.${i}` })));
     const answer = ask(few, name, 'SRV');
     expect(answer).toMatchObject({ flag_tc: false });
     expect(answer.answers).toHaveLength(10);
@@ -126,7 +126,7 @@ describe('EDNS (RFC 6891)', () => {
 });
 
 describe('a malformed query', () => {
-  const known = knowledgeOf({ address: '10.0.0.1' });
+  const known = zoneOf({ address: '10.0.0.1' });
   const question = { name, type: 'A' } as const;
 
   test('is ignored if it is a response or shorter than a header', () => {
@@ -199,7 +199,7 @@ describe('a malformed query', () => {
 });
 
 describe('classes (RFC 1035 §3.2.4)', () => {
-  const known = knowledgeOf({ address: '10.0.0.1' });
+  const known = zoneOf({ address: '10.0.0.1' });
   const asked = (type: number): Buffer => {
     const query = queryFor(name, 'A', edns(1_232));
     query.writeUInt16BE(type, query.length - 13);

@@ -1,7 +1,7 @@
 import type { Packet } from 'dns-packet';
 import { describe, expect, test } from 'vitest';
 import type { InstanceIn } from '../../../src/wire/proto/gen/quorate.js';
-import { ask, dataOf, knowledgeOf } from './knowledge.js';
+import { ask, dataOf, zoneOf } from './zones.js';
 
 const four = { address: '10.0.0.1' };
 const six = { address: '2001:db8::1' };
@@ -13,7 +13,7 @@ const nothing = { ...empty, rcode: 'NXDOMAIN' };
 
 describe('address records', () => {
   test('list each usable instance once', () => {
-    const known = knowledgeOf(
+    const known = zoneOf(
       four,
       { ...four, port: 81 },
       six,
@@ -32,7 +32,7 @@ describe('address records', () => {
   });
 
   test('are shuffled', () => {
-    const known = knowledgeOf(four, { address: '10.0.0.2' }, { address: '10.0.0.3' });
+    const known = zoneOf(four, { address: '10.0.0.2' }, { address: '10.0.0.3' });
     const firsts = new Set<string>();
     for (let n = 0; n < 200; n++) {
       const [first] = ask(known, name, 'A').answers ?? [];
@@ -42,29 +42,29 @@ describe('address records', () => {
   });
 
   test('of one IP family are not returned for the other', () => {
-    expect(ask(knowledgeOf(four), name, 'AAAA')).toMatchObject(empty);
-    expect(ask(knowledgeOf(six), name, 'A')).toMatchObject(empty);
+    expect(ask(zoneOf(four), name, 'AAAA')).toMatchObject(empty);
+    expect(ask(zoneOf(six), name, 'A')).toMatchObject(empty);
   });
 
   test('become an uncached CNAME for a host name', () => {
-    const { answers } = ask(knowledgeOf({ address: 'n1.internal' }), name, 'A');
+    const { answers } = ask(zoneOf({ address: 'n1.internal' }), name, 'A');
     expect(answers).toMatchObject([{ type: 'CNAME', data: 'n1.internal', ttl: 0 }]);
   });
 
   test('omit invalid host names and link-local addresses', () => {
-    expect(ask(knowledgeOf({ address: 'a..b' }, { address: 'fe80::1%eth0' }), name, 'A')).toMatchObject(empty);
-    expect(ask(knowledgeOf({ address: 'a..b' }, { address: 'fe80::1%eth0' }), name, 'SRV')).toMatchObject(empty);
+    expect(ask(zoneOf({ address: 'a..b' }, { address: 'fe80::1%eth0' }), name, 'A')).toMatchObject(empty);
+    expect(ask(zoneOf({ address: 'a..b' }, { address: 'fe80::1%eth0' }), name, 'SRV')).toMatchObject(empty);
   });
 
   test('are returned for an ANY query', () => {
-    expect(dataOf(ask(knowledgeOf(four, six), name, 'ANY').answers)).toEqual(['A 10.0.0.1']);
-    expect(dataOf(ask(knowledgeOf(six), name, 'ANY').answers)).toEqual(['AAAA 2001:db8::1']);
+    expect(dataOf(ask(zoneOf(four, six), name, 'ANY').answers)).toEqual(['A 10.0.0.1']);
+    expect(dataOf(ask(zoneOf(six), name, 'ANY').answers)).toEqual(['AAAA 2001:db8::1']);
   });
 });
 
 describe('SRV', () => {
   test('has the port and weight, with the target addresses as additional records', () => {
-    const known = knowledgeOf({ ...four, weight: 7 }, { ...six, port: 81 }, { address: 'n1.internal', port: 82 });
+    const known = zoneOf({ ...four, weight: 7 }, { ...six, port: 81 }, { address: 'n1.internal', port: 82 });
     const { answers, additionals } = ask(known, name, 'SRV');
     expect(dataOf(answers)).toEqual([
       'SRV 100 81 20010db8000000000000000000000001.addr.quorate',
@@ -87,18 +87,18 @@ describe('SRV', () => {
   });
 
   test('lists each address and port once, even if instances share it (RFC 2181 §5)', () => {
-    const { answers, additionals } = ask(knowledgeOf(four, four, { ...four, port: 81 }), name, 'SRV');
+    const { answers, additionals } = ask(zoneOf(four, four, { ...four, port: 81 }), name, 'SRV');
     expect(dataOf(answers)).toEqual(['SRV 100 80 0a000001.addr.quorate', 'SRV 100 81 0a000001.addr.quorate']);
     expect(additionals).toHaveLength(1);
   });
 
   test('omits unusable instances and those without a port', () => {
-    const known = knowledgeOf({ ...four, port: 0 }, { address: '10.0.0.2', status: 2 });
+    const known = zoneOf({ ...four, port: 0 }, { address: '10.0.0.2', status: 2 });
     expect(ask(known, name, 'SRV')).toMatchObject(empty);
   });
 
   test('is available for named ports', () => {
-    const known = knowledgeOf({ ...four, ports: { metrics: 9_100 } }, { address: '10.0.0.2' });
+    const known = zoneOf({ ...four, ports: { metrics: 9_100 } }, { address: '10.0.0.2' });
     for (const type of ['SRV', 'ANY'])
       expect(dataOf(ask(known, `_metrics._tcp.${name}`, type).answers)).toEqual(['SRV 100 9100 0a000001.addr.quorate']);
     expect(ask(known, `_metrics._tcp.${name}`, 'A')).toMatchObject(empty);
@@ -108,8 +108,8 @@ describe('SRV', () => {
 });
 
 describe('SRV by the name of the service (RFC 2782)', () => {
-  const told = (ports: InstanceIn, ask_ = `_compute._tcp.${name}`): string[] =>
-    dataOf(ask(knowledgeOf({ ...four, ...ports }), ask_, 'SRV').answers).map((text) => text.split(' ')[2] ?? '');
+  const srvPorts = (ports: InstanceIn, ask_ = `_compute._tcp.${name}`): string[] =>
+    dataOf(ask(zoneOf({ ...four, ...ports }), ask_, 'SRV').answers).map((text) => text.split(' ')[2] ?? '');
 
   test.each([
     ['its only port', { port: 80 }, ['80']],
@@ -118,13 +118,13 @@ describe('SRV by the name of the service (RFC 2782)', () => {
     ['its only port, whatever its name', { port: 0, ports: { grpc: 50_051 } }, ['50051']],
     ['no port if several are equally likely', { port: 0, ports: { grpc: 50_051, metrics: 9_100 } }, []],
   ])('returns %s', (_, ports, expected) => {
-    expect(told(ports)).toEqual(expected);
-    expect(told(ports, `_COMPUTE._Tcp.Compute.Default.service.quorate`)).toEqual(expected);
-    expect(told(ports, `_compute._udp.compute.default.1.quorate`)).toEqual(expected);
+    expect(srvPorts(ports)).toEqual(expected);
+    expect(srvPorts(ports, `_COMPUTE._Tcp.Compute.Default.service.quorate`)).toEqual(expected);
+    expect(srvPorts(ports, `_compute._udp.compute.default.1.quorate`)).toEqual(expected);
   });
 
   test('exists only for that name, and is empty for other record types', () => {
-    const known = knowledgeOf(four, { ...four, service: 'db.main', port: 5_432 });
+    const known = zoneOf(four, { ...four, service: 'db.main', port: 5_432 });
     expect(ask(known, `_http._tcp.${name}`, 'SRV')).toMatchObject(nothing);
     expect(ask(known, `_compute._tcp.${name}`, 'A')).toMatchObject(empty);
     expect(ask(known, `_x._tcp.x.service.quorate`, 'SRV')).toMatchObject(nothing);
@@ -132,13 +132,13 @@ describe('SRV by the name of the service (RFC 2782)', () => {
   });
 
   test('picks the same port without the _service._tcp prefix', () => {
-    expect(told({ port: 0, ports: { grpc: 50_051 } }, name)).toEqual(['50051']);
-    expect(told({ port: 0, ports: { grpc: 50_051, metrics: 9_100 } }, name)).toEqual([]);
+    expect(srvPorts({ port: 0, ports: { grpc: 50_051 } }, name)).toEqual(['50051']);
+    expect(srvPorts({ port: 0, ports: { grpc: 50_051, metrics: 9_100 } }, name)).toEqual([]);
   });
 });
 
 describe('negative responses', () => {
-  const known = knowledgeOf(
+  const known = zoneOf(
     { ...four, status: 3 },
     { namespace: 'prod', service: 'a.b', address: '10.0.0.9' },
     { namespace: 'Prod', service: 'Web', address: '10.0.0.8' },
@@ -184,28 +184,28 @@ describe('the zone', () => {
   const soa = { type: 'SOA', name: 'quorate', data: { mname: '0a000101.addr.quorate', serial: 7, minimum: 2 } };
 
   test('has an SOA record', () => {
-    expect(ask(knowledgeOf(), 'quorate', 'SOA')).toMatchObject({ rcode: 'NOERROR', answers: [soa] });
-    expect(ask(knowledgeOf(), 'quorate', 'A')).toMatchObject({ ...empty, authorities: [soa] });
+    expect(ask(zoneOf(), 'quorate', 'SOA')).toMatchObject({ rcode: 'NOERROR', answers: [soa] });
+    expect(ask(zoneOf(), 'quorate', 'A')).toMatchObject({ ...empty, authorities: [soa] });
   });
 
   test('lists its name servers with glue records', () => {
-    const answer = ask(knowledgeOf(), 'quorate', 'NS');
+    const answer = ask(zoneOf(), 'quorate', 'NS');
     expect(answer).toMatchObject({ rcode: 'NOERROR', flag_aa: true, authorities: [] });
     expect(dataOf(answer.answers)).toEqual(['NS 0a000101.addr.quorate', 'NS n2.internal']);
     expect(answer.additionals).toMatchObject([{ type: 'A', name: '0a000101.addr.quorate', data: '10.0.1.1' }]);
-    expect(ask(knowledgeOf(), 'service.quorate', 'NS')).toMatchObject({ ...empty, authorities: [soa] });
-    expect(ask(knowledgeOf(), 'quorate', 'ANY').answers).toHaveLength(3);
+    expect(ask(zoneOf(), 'service.quorate', 'NS')).toMatchObject({ ...empty, authorities: [soa] });
+    expect(ask(zoneOf(), 'quorate', 'ANY').answers).toHaveLength(3);
   });
 });
 
 test('refuses other zones, other classes and zone transfers', () => {
   const refused = { rcode: 'REFUSED', flag_aa: false, answers: [], authorities: [] };
-  expect(ask(knowledgeOf(four), 'example.com', 'A')).toMatchObject(refused);
-  expect(ask(knowledgeOf(four), 'quorate', 'AXFR')).toMatchObject(refused);
+  expect(ask(zoneOf(four), 'example.com', 'A')).toMatchObject(refused);
+  expect(ask(zoneOf(four), 'quorate', 'AXFR')).toMatchObject(refused);
   const chaos: Packet = { questions: [{ name: 'version.quorate', type: 'TXT', class: 'CH' }] };
-  expect(ask(knowledgeOf(four), 'quorate', 'TXT', 'udp', chaos)).toMatchObject(refused);
+  expect(ask(zoneOf(four), 'quorate', 'TXT', 'udp', chaos)).toMatchObject(refused);
 });
 
 test('a member that has not caught up returns SERVFAIL', () => {
-  expect(ask({ ...knowledgeOf(four), directory: undefined }, name, 'A')).toMatchObject({ rcode: 'SERVFAIL' });
+  expect(ask({ ...zoneOf(four), directory: undefined }, name, 'A')).toMatchObject({ rcode: 'SERVFAIL' });
 });

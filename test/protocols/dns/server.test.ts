@@ -9,7 +9,7 @@ import { FakeReplica } from '../../support/fake-replica.js';
 import { freePort } from '../../support/ports.js';
 import { deregister, register } from '../../support/registered.js';
 import { until } from '../../support/until.js';
-import { queryFor, read } from './knowledge.js';
+import { queryFor, read } from './zones.js';
 
 const name = 'compute.prod.service.quorate';
 let replica: FakeReplica;
@@ -44,11 +44,11 @@ afterEach(() => {
 });
 
 /** Returns the records or the error code. */
-const tell = <T>(records: Promise<T>): Promise<T | string> =>
+const outcomeOf = <T>(records: Promise<T>): Promise<T | string> =>
   records.catch((error: unknown) => (error as NodeJS.ErrnoException).code ?? String(error));
 
 test('a resolver follows the instances', async () => {
-  await until('the member is up to date', async () => (await tell(resolver.resolve4(name))) === 'ENOTFOUND');
+  await until('the member is up to date', async () => (await outcomeOf(resolver.resolve4(name))) === 'ENOTFOUND');
   register(replica);
   register(replica, { id: 'i2', address: '::1', port: 5_002, weight: 30, ports: { metrics: 9_100 } });
   expect(await resolver.resolve4(name)).toEqual(['10.0.0.1']);
@@ -62,17 +62,17 @@ test('a resolver follows the instances', async () => {
 
   const name1 = { namespace: 'prod', service: 'compute', instance: 'i1' };
   replica.apply({ kind: 'setStatus', ...name1, status: 'DRAINING', reason: '', atMs: 1 });
-  expect(await tell(resolver.resolve4(name))).toBe('ENODATA');
+  expect(await outcomeOf(resolver.resolve4(name))).toBe('ENODATA');
   deregister(replica, 'i1');
   deregister(replica, 'i2');
-  expect(await tell(resolver.resolve4(name))).toBe('ENOTFOUND');
+  expect(await outcomeOf(resolver.resolve4(name))).toBe('ENOTFOUND');
 });
 
 test('an instance disappears when its lease expires', async () => {
   register(replica);
-  await until('it is reported', async () => Array.isArray(await tell(resolver.resolve4(name))));
+  await until('it is reported', async () => Array.isArray(await outcomeOf(resolver.resolve4(name))));
   replica.advance(60_001);
-  expect(await tell(resolver.resolve4(name))).toBe('ENOTFOUND');
+  expect(await outcomeOf(resolver.resolve4(name))).toBe('ENOTFOUND');
 });
 
 test('all instances registered before startup are served', async () => {
@@ -83,7 +83,7 @@ test('all instances registered before startup are served', async () => {
     resolver.setServers([`127.0.0.1:${late.port}`]);
     // The answer is too large for UDP, so the resolver retries over TCP.
     const all = await until('all instances resolve', async () => {
-      const found = await tell(resolver.resolve4(name));
+      const found = await outcomeOf(resolver.resolve4(name));
       return Array.isArray(found) ? found : undefined;
     });
     expect(new Set(all).size).toBe(450);
@@ -101,7 +101,7 @@ test('changes during the initial load are not lost, even if they are compacted',
     replica.apply({ kind: 'compact', revision: replica.machine.revision });
     resolver.setServers([`127.0.0.1:${late.port}`]);
     await until('only the last instance resolves', async () => {
-      const found = await tell(resolver.resolve4(name));
+      const found = await outcomeOf(resolver.resolve4(name));
       return Array.isArray(found) && found.join() === '10.0.1.193';
     });
   } finally {
@@ -115,15 +115,15 @@ test('a member that cannot confirm that it is up to date returns SERVFAIL', asyn
   try {
     await late.start();
     resolver.setServers([`127.0.0.1:${late.port}`]);
-    expect(await tell(resolver.resolve4(name))).toBe('ESERVFAIL');
+    expect(await outcomeOf(resolver.resolve4(name))).toBe('ESERVFAIL');
     replica.quorum = true;
-    await until('it is up to date', async () => (await tell(resolver.resolve4(name))) === 'ENOTFOUND');
+    await until('it is up to date', async () => (await outcomeOf(resolver.resolve4(name))) === 'ENOTFOUND');
     // Once it has caught up, the member keeps serving its local state without a quorum.
     register(replica);
     replica.quorum = false;
     expect(await resolver.resolve4(name)).toEqual(['10.0.0.1']);
     replica.differsFromMajority = true;
-    expect(await tell(resolver.resolve4(name))).toBe('ESERVFAIL');
+    expect(await outcomeOf(resolver.resolve4(name))).toBe('ESERVFAIL');
   } finally {
     late.stop();
   }

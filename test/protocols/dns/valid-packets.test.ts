@@ -7,7 +7,7 @@ import { ConsulDirectory } from '../../../src/protocols/dns/consul/directory.js'
 import { respondTo } from '../../../src/protocols/dns/message.js';
 import type { ZoneContext } from '../../../src/protocols/dns/reply.js';
 import { MessageWriter, type Resource } from '../../../src/protocols/dns/writer.js';
-import { ask, dataOf, knowledgeOf, queryFor } from './knowledge.js';
+import { ask, dataOf, queryFor, zoneOf } from './zones.js';
 
 interface Registered {
   readonly node?: string;
@@ -19,7 +19,7 @@ interface Registered {
 }
 
 /** Builds both zones with a single instance. */
-function knowing(registered: Registered): ZoneContext {
+function zoneWith(registered: Registered): ZoneContext {
   const { node = 'n1', name = 'web', address = '10.0.0.1', port = 80, weight = 1, meta = {} } = registered;
   const agent = { node, id: 'web', name, weights: { passing: weight, warning: 1 } };
   const stored = { namespace: 'default', service: 'web', id: 'web', address, port, health: 'PASSING', agent };
@@ -36,7 +36,7 @@ function knowing(registered: Registered): ZoneContext {
   });
   const nodeOf = (asked: string) => (asked === node ? { name: node, address, meta } : undefined);
   const consul = { directory, members: () => [], datacenter: 'dc1', nodeOf };
-  return { ...knowledgeOf({ service: 'web', address, port, weight }), consul };
+  return { ...zoneOf({ service: 'web', address, port, weight }), consul };
 }
 
 const label63 = 'a'.repeat(63);
@@ -53,7 +53,7 @@ const invalidNames = [
 
 describe('an SRV record in the consul zone', () => {
   test.each(invalidNames)('names the address instead of a node called %s', (node) => {
-    const known = knowing({ node });
+    const known = zoneWith({ node });
     const { answers, additionals } = ask(known, 'web.service.consul', 'SRV');
     expect(dataOf(answers)).toEqual(['SRV 1 80 0a000001.addr.dc1.consul']);
     expect(additionals).toMatchObject([{ name: '0a000001.addr.dc1.consul', data: '10.0.0.1' }]);
@@ -61,25 +61,25 @@ describe('an SRV record in the consul zone', () => {
   });
 
   test.each(['db.example.com', 'DB-1', label63])('names a node called %s, and that name resolves', (node) => {
-    const known = knowing({ node });
+    const known = zoneWith({ node });
     expect(dataOf(ask(known, 'web.service.consul', 'SRV').answers)).toEqual([`SRV 1 80 ${node}.node.dc1.consul`]);
     expect(dataOf(ask(known, `${node}.node.dc1.consul`, 'A').answers)).toEqual(['A 10.0.0.1']);
   });
 });
 
 test.each(invalidNames)('a reverse lookup omits a service called %s', (name) => {
-  expect(ask(knowing({ name }), '1.0.0.10.in-addr.arpa', 'PTR')).toMatchObject({ rcode: 'NOERROR', answers: [] });
+  expect(ask(zoneWith({ name }), '1.0.0.10.in-addr.arpa', 'PTR')).toMatchObject({ rcode: 'NOERROR', answers: [] });
 });
 
 test('a long TXT record is split into strings of 255 bytes', () => {
-  const [record] = ask(knowing({ meta: { k: 'v'.repeat(512) } }), 'n1.node.consul', 'TXT', 'tcp').answers ?? [];
+  const [record] = ask(zoneWith({ meta: { k: 'v'.repeat(512) } }), 'n1.node.consul', 'TXT', 'tcp').answers ?? [];
   expect(record).toMatchObject({ data: [{ length: 255 }, { length: 255 }, { length: 4 }] });
 });
 
 test('a weight out of range is clamped, and a port out of range has no SRV record', () => {
-  const heavy = ask(knowing({ weight: 70_000 }), 'web.service.quorate', 'SRV');
+  const heavy = ask(zoneWith({ weight: 70_000 }), 'web.service.quorate', 'SRV');
   expect(dataOf(heavy.answers)).toEqual(['SRV 65535 80 0a000001.addr.quorate']);
-  expect(ask(knowing({ port: 70_000 }), 'web.service.quorate', 'SRV').answers).toEqual([]);
+  expect(ask(zoneWith({ port: 70_000 }), 'web.service.quorate', 'SRV').answers).toEqual([]);
 });
 
 describe.each(['web.service.quorate', 'web.service.consul'])('%s', (name) => {
@@ -90,7 +90,7 @@ describe.each(['web.service.quorate', 'web.service.consul'])('%s', (name) => {
     ['a'.repeat(70), []],
     ['/var/run/db.sock', []],
   ])('with the address %s', (address, expected) => {
-    expect(dataOf(ask(knowing({ address }), name, 'A').answers)).toEqual(expected);
+    expect(dataOf(ask(zoneWith({ address }), name, 'A').answers)).toEqual(expected);
   });
 });
 
@@ -123,7 +123,7 @@ test('every response parses to its last byte, for any names, addresses and numbe
   const names = ['web.service.quorate', 'web.service.consul', 'n1.node.consul', '1.0.0.10.in-addr.arpa'];
   const queries = names.flatMap((name) => ['A', 'AAAA', 'SRV', 'TXT', 'ANY'].map((type) => queryFor(name, type)));
   const property = fc.property(instances, fc.constantFrom('udp', 'tcp'), (instance, way) => {
-    const known = knowing(instance);
+    const known = zoneWith(instance);
     for (const query of queries) {
       const response = respondTo(query, way, known) ?? Buffer.alloc(0);
       decode(response);

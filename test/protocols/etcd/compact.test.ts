@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
 import { type CompactionRequestIn, kvService } from '../../../src/wire/proto/gen/etcd.js';
 import { type Api, startApi } from '../../server/api-client.js';
-import { b, fill } from './etcd-words.js';
+import { b, fill } from './shorthands.js';
 
 let api: Api;
 beforeEach(async () => {

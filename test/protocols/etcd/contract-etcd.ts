@@ -59,7 +59,7 @@ export class EtcdClient {
   }
 
   /** Tries every kind of etcd write on a key and returns the outcomes. */
-  async refusals(key: string): Promise<(Failure | 'done')[]> {
+  async tryWrites(key: string): Promise<(Failure | 'done')[]> {
     const put = { key: bytes(key), value: bytes('x') };
     const remove = { key: bytes(key) };
     const answers = [

@@ -42,7 +42,7 @@ function version(): KeyVersion {
 }
 
 /** Decodes a response so that explicit zeros and omitted fields compare equal. */
-function saidBy(bytes: Buffer): unknown {
+function decoded(bytes: Buffer): unknown {
   const { header, kvs, more, count } = kvService.range.response.decode(bytes);
   const { cluster_id, member_id, revision, raft_term } = header ?? {};
   return {
@@ -69,12 +69,16 @@ test("a put response decodes to the same value as protobufjs's encoding", () => 
       putResponseOf({ kind: 'put', previous: undefined }, etcdHeader(replica, revision)),
     );
     // The header has the same field number in every response.
-    expect(saidBy(encodePutResponse(replica, revision))).toEqual(saidBy(theirs));
+    expect(decoded(encodePutResponse(replica, revision))).toEqual(decoded(theirs));
   }
 });
 
 /** Encodes a range response and returns its bytes and the number of steps taken. */
-function answered(result: RangeResult, replica: FakeReplica, revision: Revision): { bytes: Buffer; steps: number } {
+function encodeInSteps(
+  result: RangeResult,
+  replica: FakeReplica,
+  revision: Revision,
+): { bytes: Buffer; steps: number } {
   const answer = new RangeResponseEncoder(result, replica, revision);
   for (let steps = 1; ; steps++) {
     const bytes = answer.next();
@@ -93,7 +97,7 @@ test("a range response decodes to the same value as protobufjs's encoding", () =
       header: etcdHeader(replica, revision),
       kvs: items.map(keyValueOf),
     });
-    expect(saidBy(answered(result, replica, revision).bytes)).toEqual(saidBy(theirs));
+    expect(decoded(encodeInSteps(result, replica, revision).bytes)).toEqual(decoded(theirs));
   }
 });
 
@@ -102,7 +106,7 @@ test('a long range response is encoded in steps', () => {
   const item = { ...version(), value: Buffer.alloc(100) };
   const items = Array.from({ length: 25_000 }, () => item);
   const result: RangeResult = { kind: 'range', items, more: false, count: items.length };
-  const { bytes, steps } = answered(result, replica, 1 as Revision);
+  const { bytes, steps } = encodeInSteps(result, replica, 1 as Revision);
   expect(kvService.range.response.decode(bytes).kvs).toHaveLength(25_000);
   expect(steps).toBeGreaterThan(10);
 });

@@ -7,7 +7,7 @@ import {
   type PutRequestIn,
 } from '../../../src/wire/proto/gen/etcd.js';
 import { type Api, startApi } from '../../server/api-client.js';
-import { b, fill, shown, stored } from './etcd-words.js';
+import { b, fill, shown, stored } from './shorthands.js';
 
 let api: Api;
 beforeEach(async () => {

@@ -5,7 +5,7 @@ import { kvService, type LeaseTimeToLiveRequestIn, leaseService } from '../../..
 import { type Api, collect, startApi } from '../../server/api-client.js';
 import { post } from '../../server/http/http-client.js';
 import { until } from '../../support/until.js';
-import { b, stored } from './etcd-words.js';
+import { b, stored } from './shorthands.js';
 
 let api: Api;
 beforeEach(async () => {
@@ -169,7 +169,7 @@ describe.each([
 });
 
 describe("hasleader metadata (the Go client's WithRequireLeader)", () => {
-  const asking = (): Metadata => {
+  const requireLeader = (): Metadata => {
     const metadata = new Metadata();
     metadata.set('hasleader', 'true');
     return metadata;
@@ -178,15 +178,17 @@ describe("hasleader metadata (the Go client's WithRequireLeader)", () => {
   test('makes a member reject calls and streams after a long time without a leader', async () => {
     api.replica.loseLeader();
     const noLeader = { code: 14, text: 'etcdserver: no leader' };
-    const read = api.client.call(kvService.range, { key: b('a') }, {}, asking());
+    const read = api.client.call(kvService.range, { key: b('a') }, {}, requireLeader());
     await expect(read).rejects.toMatchObject(noLeader);
-    expect((await collect(api.client.bidi(leaseService.leaseKeepAlive, asking()))).error).toMatchObject(noLeader);
+    expect((await collect(api.client.bidi(leaseService.leaseKeepAlive, requireLeader()))).error).toMatchObject(
+      noLeader,
+    );
   });
 
   test('does not affect other calls, or a member with a leader', async () => {
     api.replica.loseLeader();
     await api.client.call(kvService.range, { key: b('a'), serializable: true });
     api.replica.leader = api.replica.memberId;
-    await api.client.call(kvService.range, { key: b('a') }, {}, asking());
+    await api.client.call(kvService.range, { key: b('a') }, {}, requireLeader());
   });
 });

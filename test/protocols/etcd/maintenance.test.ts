@@ -131,7 +131,7 @@ describe('a snapshot', () => {
     ['exactly long enough to need no padding', [Buffer.alloc(496, 'a')]],
     ['longer than what is on disk', [Buffer.alloc(4_000, 'a'), Buffer.alloc(4_000, 'b')]],
   ])('that is %s has the file format that etcdctl accepts', async (_what, chunks) => {
-    api.replica.imageChunks = chunks;
+    api.replica.snapshotChunks = chunks;
     const { messages, error } = await collect(api.client.serverStream(maintenanceService.snapshot, {}));
     expect(error).toBeUndefined();
     const file = Buffer.concat(messages.map(({ blob }) => blob));
@@ -146,16 +146,16 @@ describe('a snapshot', () => {
     const remaining = messages.map(({ remaining_bytes }) => Number(remaining_bytes));
     expect(remaining.pop()).toBe(0);
     expect(Math.min(...remaining)).toBeGreaterThan(0);
-    expect(api.replica.openImages).toBe(0);
+    expect(api.replica.openSnapshots).toBe(0);
   });
 
   test('applies backpressure to a slow reader and is released on cancel', async () => {
-    api.replica.imageChunks = Array.from({ length: 200 }, () => Buffer.alloc(256 * 1024));
+    api.replica.snapshotChunks = Array.from({ length: 200 }, () => Buffer.alloc(256 * 1024));
     const stream = api.client.serverStream(maintenanceService.snapshot, {});
     stream.on('error', () => {});
-    await until('the snapshot is open', () => api.replica.openImages === 1);
+    await until('the snapshot is open', () => api.replica.openSnapshots === 1);
     stream.cancel();
-    await until('the snapshot is closed', () => api.replica.openImages === 0);
+    await until('the snapshot is closed', () => api.replica.openSnapshots === 0);
   });
 });
 

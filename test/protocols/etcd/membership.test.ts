@@ -25,7 +25,7 @@ describe.skipIf(missing !== undefined)('with etcdctl', () => {
     (await etcdctl('member', 'list')).split('\n').find((line) => line.startsWith(id));
 
   async function add(name: string, ...words: string[]): Promise<{ id: string; peer: string; client: string }> {
-    const { peer, client } = await cluster.newcomer(name);
+    const { peer, client } = await cluster.prepareJoiner(name);
     const output = await etcdctl('member', 'add', name, `--peer-urls=http://${peer}`, ...words);
     const [, id = ''] = /^Member +([0-9a-f]+) added to cluster +[0-9a-f]+\n/.exec(output) ?? [];
     expect(output).toContain(`ETCD_NAME="${name}"`);

@@ -4,7 +4,7 @@ import { kvService, watchService } from '../../../src/wire/proto/gen/etcd.js';
 import { type Api, startApi } from '../../server/api-client.js';
 import { get, HttpStream, post } from '../../server/http/http-client.js';
 import { until } from '../../support/until.js';
-import { fill } from './etcd-words.js';
+import { fill } from './shorthands.js';
 
 let api: Api;
 beforeEach(async () => {

@@ -108,13 +108,13 @@ test.each<[string, Partial<RangeQuery>]>([
 ])('an oversized response is rejected while it is being read: %s', (_name, options) => {
   const replica = new FakeReplica();
   const value = Buffer.alloc(limits.pageBytes);
-  const most = limits.etcdResponseBytes / value.length;
-  for (let i = 0; i < most + 10; i++) put(replica, keyAt(i), value);
+  const maxItems = limits.etcdResponseBytes / value.length;
+  for (let i = 0; i < maxItems + 10; i++) put(replica, keyAt(i), value);
   let pages = 1;
   expect(() => read(replica, { ...everything, ...options }, () => pages++)).toThrow(
     expect.objectContaining({ reason: 'ANSWER_TOO_LARGE' }),
   );
-  expect(pages).toBe(most);
+  expect(pages).toBe(maxItems);
 });
 
 test('with a limit, only the top candidates are kept and sorted for each page', () => {

@@ -11,7 +11,7 @@ import { FakeReplica } from '../../support/fake-replica.js';
 import { streamingCall } from '../../support/streaming-call.js';
 import { until } from '../../support/until.js';
 import { Users } from '../../support/users.js';
-import { b, shown } from './etcd-words.js';
+import { b, shown } from './shorthands.js';
 import { compact } from './watch-fixture.js';
 
 const keys = Array.from({ length: 2.5 * limits.pageItems }, (_, i) => `k${String(i).padStart(5, '0')}`);

@@ -6,7 +6,7 @@ import {
   _etcdserverpb_RangeRequest_SortTarget as Target,
 } from '../../../src/wire/proto/gen/etcdserverpb/RangeRequest.js';
 import { type Api, startApi } from '../../server/api-client.js';
-import { b, fill, shown } from './etcd-words.js';
+import { b, fill, shown } from './shorthands.js';
 
 let api: Api;
 beforeEach(async () => {
@@ -100,30 +100,30 @@ describe('options', () => {
 });
 
 describe('a range is rejected for', () => {
-  const refusal = async (request: RangeRequestIn) => {
+  const errorOf = async (request: RangeRequestIn) => {
     const { code, text } = await api.client.failure(kvService.range, request);
     return `${code} ${text}`;
   };
 
   test('an empty key, before any other error', async () => {
-    expect(await refusal({ range_end: b('z'), revision: 99 })).toBe('3 etcdserver: key is not provided');
+    expect(await errorOf({ range_end: b('z'), revision: 99 })).toBe('3 etcdserver: key is not provided');
   });
 
   test('an unknown sort option (as in etcd 3.5; 3.4 ignores a bad order and crashes on a bad target)', async () => {
-    expect(await refusal({ key: b('a'), sort_order: 7 as 0 })).toBe('3 etcdserver: invalid sort option');
-    expect(await refusal({ key: b('a'), sort_target: 7 as 0 })).toBe('3 etcdserver: invalid sort option');
+    expect(await errorOf({ key: b('a'), sort_order: 7 as 0 })).toBe('3 etcdserver: invalid sort option');
+    expect(await errorOf({ key: b('a'), sort_target: 7 as 0 })).toBe('3 etcdserver: invalid sort option');
   });
 
   test('any future revision', async () => {
     const future = '11 etcdserver: mvcc: required revision is a future revision';
-    expect(await refusal({ key: b('a'), revision: 2 })).toBe(future);
-    expect(await refusal({ key: b('a'), revision: '9223372036854775807' })).toBe(future);
+    expect(await errorOf({ key: b('a'), revision: 2 })).toBe(future);
+    expect(await errorOf({ key: b('a'), revision: '9223372036854775807' })).toBe(future);
   });
 
   test('a revision below the compacted revision', async () => {
     await fill(api, 'a=1', 'a=2', 'a=3');
     await api.client.call(kvService.compact, { revision: 3 });
-    expect(await refusal({ key: b('a'), revision: 2 })).toBe(
+    expect(await errorOf({ key: b('a'), revision: 2 })).toBe(
       '11 etcdserver: mvcc: required revision has been compacted',
     );
     expect(shown((await api.client.call(kvService.range, { key: b('a'), revision: 3 })).kvs)).toEqual(['a=2']);

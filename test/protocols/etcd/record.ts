@@ -6,14 +6,14 @@ import { buildEtcdctl } from '../../support/etcd-programs.js';
 import { compareCommands, recordingOf } from './commands/compare.js';
 import { missingEtcd, startPinnedEtcd } from './etcd-cluster.js';
 import { fuzz, recordedRun } from './fuzz/run.js';
-import { gatewayAnswers } from './gateway-answers.js';
+import { gatewayResponses } from './gateway-responses.js';
+import { invalidRequestResponses } from './invalid-requests.js';
 import { startQuorate } from './quorate-cluster.js';
 import { record } from './recorded.js';
-import { refusalAnswers } from './refusals.js';
 import { type Store, withStore } from './store.js';
 
-record('gateway', await withStore(startPinnedEtcd(1), gatewayAnswers));
-record('refusals', await withStore(startPinnedEtcd(1), refusalAnswers));
+record('gateway', await withStore(startPinnedEtcd(1), gatewayResponses));
+record('refusals', await withStore(startPinnedEtcd(1), invalidRequestResponses));
 await besideOurs(async (etcd, ours) => (await fuzz(etcd, ours, { ...recordedRun, recording: true })).problems);
 // Output differs between etcdctl versions, and the tests use the installed one.
 for (const etcdctl of [buildEtcdctl(), ...(missingEtcd() ? [] : ['etcdctl'])])

@@ -19,8 +19,8 @@ export function recorded<Answer>(name: string): Transcript<Answer> {
 }
 
 /** @throws if a different request was recorded at that position */
-export function answerAt<Answer>(transcript: Transcript<Answer>, at: number, question: string): Answer {
+export function responseAt<Answer>(transcript: Transcript<Answer>, at: number, request: string): Answer {
   const line = transcript[at];
-  if (line?.[0] !== question) throw new Error(`"${question}" was not recorded here: run npm run verify -- etcd-record`);
+  if (line?.[0] !== request) throw new Error(`"${request}" was not recorded here: run npm run verify -- etcd-record`);
   return line[1];
 }

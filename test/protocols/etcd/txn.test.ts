@@ -6,7 +6,7 @@ import {
   _etcdserverpb_Compare_CompareTarget as Target,
 } from '../../../src/wire/proto/gen/etcdserverpb/Compare.js';
 import { type Api, startApi } from '../../server/api-client.js';
-import { b, deleteOp, fill, putOp, rangeOp, refusedTxn, shown, stored, txn } from './etcd-words.js';
+import { b, deleteOp, fill, putOp, rangeOp, rejectedTxn, shown, stored, txn } from './shorthands.js';
 
 let api: Api;
 beforeEach(async () => {
@@ -141,11 +141,11 @@ describe('validation of a whole txn', () => {
   test('rejects a range at a future or compacted revision, before or after a put, also when nested', async () => {
     await fill(api, 'a=1', 'a=2', 'a=3');
     await api.client.call(kvService.compact, { revision: 3 });
-    expect(await refusedTxn(api, [putOp('b'), rangeOp('a', { revision: 99 })])).toEqual(future);
-    expect(await refusedTxn(api, [rangeOp('a', { revision: 5 }), putOp('b')])).toEqual(future);
-    expect(await refusedTxn(api, [putOp('b'), rangeOp('a', { revision: 2 })])).toEqual(compacted);
-    expect(await refusedTxn(api, [putOp('b'), nested([rangeOp('a', { revision: 99 })])])).toEqual(future);
-    expect(await refusedTxn(api, [putOp('b'), rangeOp('a', { revision: -5 })])).toEqual(compacted);
+    expect(await rejectedTxn(api, [putOp('b'), rangeOp('a', { revision: 99 })])).toEqual(future);
+    expect(await rejectedTxn(api, [rangeOp('a', { revision: 5 }), putOp('b')])).toEqual(future);
+    expect(await rejectedTxn(api, [putOp('b'), rangeOp('a', { revision: 2 })])).toEqual(compacted);
+    expect(await rejectedTxn(api, [putOp('b'), nested([rangeOp('a', { revision: 99 })])])).toEqual(future);
+    expect(await rejectedTxn(api, [putOp('b'), rangeOp('a', { revision: -5 })])).toEqual(compacted);
   });
 
   test('ignores the revisions in the branch that is not taken', async () => {
@@ -153,61 +153,61 @@ describe('validation of a whole txn', () => {
   });
 
   test('applies to read-only txns too', async () => {
-    expect(await refusedTxn(api, [rangeOp('a', { revision: 99 })])).toEqual(future);
-    expect(await refusedTxn(api, [rangeOp('a', { revision: -5 })])).toEqual(compacted);
+    expect(await rejectedTxn(api, [rangeOp('a', { revision: 99 })])).toEqual(future);
+    expect(await rejectedTxn(api, [rangeOp('a', { revision: -5 })])).toEqual(compacted);
   });
 
   test('rejects the same puts as a standalone Put', async () => {
-    expect(await refusedTxn(api, [putOp('b'), putOp('a', '', { lease: 77 })])).toEqual(noLease);
-    expect(await refusedTxn(api, [putOp('a', '', { ignore_value: true })])).toEqual(keyNotFound);
-    expect(await refusedTxn(api, [putOp('a', 'x', { ignore_value: true })])).toMatchObject({
+    expect(await rejectedTxn(api, [putOp('b'), putOp('a', '', { lease: 77 })])).toEqual(noLease);
+    expect(await rejectedTxn(api, [putOp('a', '', { ignore_value: true })])).toEqual(keyNotFound);
+    expect(await rejectedTxn(api, [putOp('a', 'x', { ignore_value: true })])).toMatchObject({
       text: 'etcdserver: value is provided',
     });
   });
 
   test('checks the key before the lease, and all puts before all ranges', async () => {
-    expect(await refusedTxn(api, [putOp('a', '', { ignore_value: true, lease: 99 })])).toEqual(keyNotFound);
-    expect(await refusedTxn(api, [rangeOp('a', { revision: 99 }), putOp('a', '', { lease: 77 })])).toEqual(noLease);
+    expect(await rejectedTxn(api, [putOp('a', '', { ignore_value: true, lease: 99 })])).toEqual(keyNotFound);
+    expect(await rejectedTxn(api, [rangeOp('a', { revision: 99 }), putOp('a', '', { lease: 77 })])).toEqual(noLease);
     const inner = nested([rangeOp('a', { revision: 99 })]);
-    expect(await refusedTxn(api, [inner, nested([putOp('a', '', { lease: 77 })])])).toEqual(noLease);
+    expect(await rejectedTxn(api, [inner, nested([putOp('a', '', { lease: 77 })])])).toEqual(noLease);
   });
 
   test('rejects an empty key anywhere, and an empty operation', async () => {
     for (const operation of [putOp(''), rangeOp(''), deleteOp('', 'z'), nested([putOp('')])])
-      expect(await refusedTxn(api, [operation])).toEqual(noKey);
-    expect(await refusedTxn(api, [], [{ target: Target.VERSION }])).toEqual(noKey);
-    expect(await refusedTxn(api, [{}])).toEqual(keyNotFound);
+      expect(await rejectedTxn(api, [operation])).toEqual(noKey);
+    expect(await rejectedTxn(api, [], [{ target: Target.VERSION }])).toEqual(noKey);
+    expect(await rejectedTxn(api, [{}])).toEqual(keyNotFound);
   });
 
   test("rejects more than 128 operations, where a nested txn gets what its parent's longest list leaves", async () => {
     expect((await txn(api, many(128, putOp))).responses).toHaveLength(128);
-    expect(await refusedTxn(api, many(129, putOp))).toEqual(tooMany);
-    expect(await refusedTxn(api, many(129, rangeOp))).toEqual(tooMany);
+    expect(await rejectedTxn(api, many(129, putOp))).toEqual(tooMany);
+    expect(await rejectedTxn(api, many(129, rangeOp))).toEqual(tooMany);
     const compares = many(129, putOp).map((): CompareIn => ({ key: b('a'), target: Target.VERSION, version: 0 }));
-    expect(await refusedTxn(api, [], compares)).toEqual(tooMany);
+    expect(await rejectedTxn(api, [], compares)).toEqual(tooMany);
     expect((await txn(api, [...many(126, putOp), nested([putOp('z')])])).responses).toHaveLength(127);
-    expect(await refusedTxn(api, [...many(127, putOp), nested([putOp('z')])])).toEqual(tooMany);
+    expect(await rejectedTxn(api, [...many(127, putOp), nested([putOp('z')])])).toEqual(tooMany);
     expect((await txn(api, [...many(127, rangeOp), nested([])])).responses).toHaveLength(128);
   });
 
   test('rejects duplicate keys', async () => {
-    expect(await refusedTxn(api, [putOp('a'), putOp('a')])).toEqual(duplicate);
-    expect(await refusedTxn(api, [putOp('b'), deleteOp('a', 'c')])).toEqual(duplicate);
-    expect(await refusedTxn(api, [putOp('a'), nested([], [], [putOp('a')])])).toEqual(duplicate);
+    expect(await rejectedTxn(api, [putOp('a'), putOp('a')])).toEqual(duplicate);
+    expect(await rejectedTxn(api, [putOp('b'), deleteOp('a', 'c')])).toEqual(duplicate);
+    expect(await rejectedTxn(api, [putOp('a'), nested([], [], [putOp('a')])])).toEqual(duplicate);
     expect((await txn(api, [deleteOp('a', 'c'), deleteOp('b')])).succeeded).toBe(true);
     expect((await txn(api, [putOp('a')], [], [putOp('a')])).succeeded).toBe(true);
   });
 
   test('rejects more than 1.5 MiB in total', async () => {
     const half = 'x'.repeat(800_000);
-    expect(await refusedTxn(api, [putOp('a', half), putOp('b', half)])).toEqual({
+    expect(await rejectedTxn(api, [putOp('a', half), putOp('b', half)])).toEqual({
       code: 3,
       text: 'etcdserver: request is too large',
     });
   });
 
   test('rejects a write to native keys in any branch', async () => {
-    const failure = await refusedTxn(api, [nested([], [], [putOp('/quorate/x')])]);
+    const failure = await rejectedTxn(api, [nested([], [], [putOp('/quorate/x')])]);
     expect(failure).toMatchObject({ code: 3, text: expect.stringMatching(/^etcdserver: /) });
   });
 });

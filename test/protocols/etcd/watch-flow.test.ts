@@ -8,7 +8,7 @@ import { kvService, WatchRequest, type WatchRequestIn, WatchResponse } from '../
 import { FakeReplica } from '../../support/fake-replica.js';
 import { streamingCall } from '../../support/streaming-call.js';
 import { until } from '../../support/until.js';
-import { holdClock, TestStream, turns } from '../quorate/watch-fixture.js';
+import { freezeClock, TestStream, turns } from '../quorate/watch-fixture.js';
 import { compact, EtcdPort, short } from './watch-fixture.js';
 
 describe('over the wire', () => {
@@ -21,7 +21,7 @@ describe('over the wire', () => {
   afterEach(() => etcd.stop());
 
   /** Writes about `bytes` bytes in a single revision. */
-  function putMuch(bytes: number, prefix = 'k', value = Buffer.alloc(1 << 16, '.')): void {
+  function putLargeRevision(bytes: number, prefix = 'k', value = Buffer.alloc(1 << 16, '.')): void {
     const success: Operation[] = [];
     for (let i = 0; i * value.length < bytes; i++) {
       const key = keyOfText(`${prefix}${String(i).padStart(3, '0')}`);
@@ -33,7 +33,7 @@ describe('over the wire', () => {
   it('a revision is sent in one message, however large', async () => {
     const watch = etcd.watch();
     await watch.created('k*');
-    putMuch(5 << 20);
+    putLargeRevision(5 << 20);
     const [message] = await watch.take(1);
     expect(message?.events.map(({ kv }) => `${kv?.key}`)).toEqual(
       Array.from({ length: 80 }, (_, i) => `k${String(i).padStart(3, '0')}`),
@@ -44,7 +44,7 @@ describe('over the wire', () => {
   it('a revision is fragmented on request, with the fragment flag on all but the last message', async () => {
     const watch = etcd.watch();
     await watch.created('k*', { fragment: true });
-    putMuch(5 << 20);
+    putLargeRevision(5 << 20);
     const messages = await watch.take(3);
     expect(messages.map(({ fragment }) => fragment)).toEqual([true, true, false]);
     expect(messages.map(({ header }) => header?.revision)).toEqual(['2', '2', '2']);
@@ -134,7 +134,7 @@ describe('over the wire', () => {
   });
 
   it('a large range deletion arrives in one message, with previous values', async () => {
-    for (let i = 0; i < 30; i++) putMuch(700, `${i}-`, Buffer.from('before!'));
+    for (let i = 0; i < 30; i++) putLargeRevision(700, `${i}-`, Buffer.from('before!'));
     const watch = etcd.watch();
     await watch.created('..', { prev_kv: true });
     await watch.created('..');
@@ -161,19 +161,19 @@ describe('a stream with a slow client', () => {
   let replica: FakeReplica;
   let stream: TestStream;
   let watches: EtcdWatchStream;
-  let heldUp: boolean;
+  let isPaused: boolean;
   const failures: unknown[] = [];
 
   beforeEach(() => {
     replica = new FakeReplica({ recentBytes: 4_000 });
     stream = new TestStream();
-    heldUp = false;
+    isPaused = false;
     const input = {
       pause: () => {
-        heldUp = true;
+        isPaused = true;
       },
       resume: () => {
-        heldUp = false;
+        isPaused = false;
       },
     };
     const leader = { cancel() {} };
@@ -201,7 +201,7 @@ describe('a stream with a slow client', () => {
     replica.apply({ kind: 'put', key: keyOfText(key), value: Buffer.from(value), lease, ...no });
   }
 
-  const heard = (): string[] => stream.messages.splice(0).map((message) => short(WatchResponse.decode(message)));
+  const received = (): string[] => stream.messages.splice(0).map((message) => short(WatchResponse.decode(message)));
 
   it('buffers no more than its queue limit plus the data in flight', async () => {
     stream.capacity = 10_000;
@@ -213,7 +213,7 @@ describe('a stream with a slow client', () => {
       put('b', value);
       if (i % 10 === 0) await turns(3);
     }
-    expect(heldUp).toBe(true);
+    expect(isPaused).toBe(true);
     expect(stream.peak).toBeLessThan(12_000);
     const revisions = { 0: [] as number[], 1: [] as number[] };
     for (let i = 0; i < 200; i++) {
@@ -228,7 +228,7 @@ describe('a stream with a slow client', () => {
     expect(stream.peak).toBeLessThan(10_000 + limits.watchHeldBytes);
     expect(revisions[0]).toEqual(Array.from({ length: 200 }, (_, i) => 2 * i + 2));
     expect(revisions[1]).toEqual(Array.from({ length: 200 }, (_, i) => 2 * i + 3));
-    expect(heldUp).toBe(false);
+    expect(isPaused).toBe(false);
   });
 
   it('learns of a compaction that overtook it when it resumes reading', async () => {
@@ -238,10 +238,10 @@ describe('a stream with a slow client', () => {
     put('a', '.'.repeat(5_000));
     compact(replica, 3);
     await turns();
-    expect(heard()).toEqual(['0@1 created']);
+    expect(received()).toEqual(['0@1 created']);
     stream.drain();
     await turns();
-    expect(heard()).toEqual(['0@0 canceled compacted 3']);
+    expect(received()).toEqual(['0@0 canceled compacted 3']);
   });
 
   it('gets a progress notification only after it has read all events', async () => {
@@ -250,14 +250,14 @@ describe('a stream with a slow client', () => {
     stream.capacity = 1;
     put('a', '2');
     put('a', '3');
-    expect(heard()).toEqual(['0@1 created', '0@2 a=1', '0@3 a=2']);
+    expect(received()).toEqual(['0@1 created', '0@2 a=1', '0@3 a=2']);
     send({ progress_request: {} });
     await turns();
-    expect(heard()).toEqual([]);
+    expect(received()).toEqual([]);
     stream.capacity = Number.POSITIVE_INFINITY;
     stream.drain();
     await turns();
-    expect(heard()).toEqual(['0@4 a=3', '-1@4']);
+    expect(received()).toEqual(['0@4 a=3', '-1@4']);
   });
 
   it('gets responses in order to requests sent during backpressure', async () => {
@@ -266,18 +266,18 @@ describe('a stream with a slow client', () => {
     create('b');
     send({ progress_request: {} });
     put('b', '1');
-    expect(heard()).toEqual(['0@1 created']);
-    const told: string[] = [];
+    expect(received()).toEqual(['0@1 created']);
+    const messages: string[] = [];
     for (let i = 0; i < 4; i++) {
       stream.drain();
       await turns();
-      told.push(...heard());
+      messages.push(...received());
     }
-    expect(told).toEqual(['1@1 created', '1@2 b=1', '-1@2']);
+    expect(messages).toEqual(['1@1 created', '1@2 b=1', '-1@2']);
   });
 
   it('still gets its buffered events when a compaction ends the watch', async () => {
-    holdClock();
+    freezeClock();
     for (const value of ['1', '2', '3']) put('a', value.repeat(5_000));
     const { history } = replica.hub;
     const read = history.read.bind(history);
@@ -297,14 +297,14 @@ describe('a stream with a slow client', () => {
     release();
     await turns();
     expect(slow).toHaveBeenCalledTimes(2);
-    expect(heard()).toEqual(['0@4 created', `0@2 a=${'1'.repeat(5_000)}`, '0@0 canceled compacted 4']);
+    expect(received()).toEqual(['0@4 created', `0@2 a=${'1'.repeat(5_000)}`, '0@0 canceled compacted 4']);
   });
 
   it('gets a large revision before the next one, although it is encoded over several turns', async () => {
     for (let i = 0; i < 700; i++) put(`a${String(i).padStart(3, '0')}`, 'before');
     create('a', { range_end: Buffer.from('b'), prev_kv: true });
     create('a', { range_end: Buffer.from('b') });
-    heard();
+    received();
     let now = performance.now();
     const clock = vi.spyOn(performance, 'now').mockImplementation(() => {
       now += 1;
@@ -357,12 +357,12 @@ describe('a stream with a slow client', () => {
       stream.drain();
     }
     for (let i = 0; i < 20; i++) for (const key of ['a', 'b', 'c']) put(key, String(i));
-    heard();
+    received();
     const first = new Set<string>();
     for (let i = 0; i < 8; i++) {
       stream.drain();
       await turns(5);
-      for (const text of heard()) first.add(text.split('@')[0] ?? '');
+      for (const text of received()) first.add(text.split('@')[0] ?? '');
     }
     expect([...first].sort()).toEqual(['0', '1', '2']);
   });

@@ -16,7 +16,7 @@ import { TestStream, turns } from '../quorate/watch-fixture.js';
 import { compact } from './watch-fixture.js';
 
 /** An event in the form shared by the model and the messages. */
-interface Told {
+interface ModelEvent {
   readonly revision: number;
   readonly text: string;
 }
@@ -29,7 +29,7 @@ interface Model {
   readonly puts: boolean;
   readonly deletes: boolean;
   readonly previous: boolean;
-  readonly told: Told[];
+  readonly told: ModelEvent[];
   /** The revision up to which all events must have been delivered. */
   bookmark: number;
   over: 'cancelled' | 'compacted' | undefined;
@@ -42,7 +42,7 @@ const keys = ['a', 'b', 'c', 'd'];
 class World {
   readonly replica = new FakeReplica({ recentBytes: 1_500 });
   readonly stream = new TestStream();
-  readonly history: (Told & {
+  readonly history: (ModelEvent & {
     readonly key: string;
     readonly deleted: boolean;
     readonly before: string | undefined;
@@ -203,8 +203,8 @@ class World {
         inRange(key as Key, watch.key as Key, watch.end as Key | undefined) &&
         (deleted ? watch.deletes : watch.puts),
     );
-    const told = watch.told.filter(({ revision }) => revision <= upTo);
-    expect(told).toEqual(due.map(({ revision, text }) => ({ revision, text })));
+    const delivered = watch.told.filter(({ revision }) => revision <= upTo);
+    expect(delivered).toEqual(due.map(({ revision, text }) => ({ revision, text })));
   }
 
   async finish(): Promise<void> {

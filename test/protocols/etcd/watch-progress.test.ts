@@ -7,7 +7,7 @@ import { WatchRequest, WatchResponse } from '../../../src/wire/proto/gen/etcd.js
 import { FakeReplica } from '../../support/fake-replica.js';
 import { streamingCall } from '../../support/streaming-call.js';
 import { until } from '../../support/until.js';
-import { holdClock, TestStream } from '../quorate/watch-fixture.js';
+import { freezeClock, TestStream } from '../quorate/watch-fixture.js';
 import { compact, EtcdPort, short } from './watch-fixture.js';
 
 let etcd: EtcdPort;
@@ -122,7 +122,7 @@ describe('progress_notify', () => {
   });
 
   it('is skipped in an interval with an event', async () => {
-    holdClock();
+    freezeClock();
     etcd = await EtcdPort.start();
     const { replica } = etcd;
     const stream = new TestStream();

@@ -11,7 +11,7 @@ export interface Failure {
   readonly code: number;
   readonly text: string;
 }
-export type Answer<Res> = { readonly response: Res } | Failure;
+export type CallResult<Res> = { readonly response: Res } | Failure;
 
 export class Wire {
   /** Metadata sent with every call. */
@@ -33,7 +33,7 @@ export class Wire {
   unary<Req extends object, ReqOut extends object, Res extends object, ResOut extends object>(
     { path, request, response }: Method<Req, ReqOut, Res, ResOut>,
     message: Req,
-  ): Promise<Answer<ResOut>> {
+  ): Promise<CallResult<ResOut>> {
     return new Promise((resolve, reject) => {
       const options = { deadline: Date.now() + callMs };
       const bytes = request.encode(message);

@@ -1,9 +1,9 @@
 import type { ChildProcess } from 'node:child_process';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts } from '../../support/ports.js';
+import { db, type EurekaFixture, startFixture } from './fixture.js';
 import { type Java, leaseSeconds, missingJava } from './java.js';
 import { Rest } from './rest.js';
-import { db, type Stage, setStage } from './stage.js';
 
 const [port = 0] = await freePorts(1);
 const greeter = new Rest(`http://127.0.0.1:${port}/`);
@@ -11,14 +11,14 @@ const names = [`GREETER/h1:greeter:${port}`, 'NETFLIX/n'];
 const both = names.map((name) => `${name} UP`);
 
 describe.skipIf(missingJava)("Spring Cloud's and Netflix's clients, with a password in the service URL", () => {
-  let stage: Stage;
+  let stage: EurekaFixture;
   let spring: ChildProcess;
   let netflix: Awaited<ReturnType<Java['netflix']>>;
   const springFinds = async (service: string) => JSON.parse(await greeter.must(`GET instances/${service}`));
   const netflixKnows = () => netflix.polls().at(-1);
 
   beforeAll(async () => {
-    stage = await setStage([
+    stage = await startFixture([
       'service read default/*',
       'service register default/greeter',
       'service register default/netflix',

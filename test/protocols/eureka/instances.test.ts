@@ -13,7 +13,7 @@ describe('a registration', () => {
       asgName: null,
       unheardOf: 1,
     });
-    expect(await rest.ask('POST v2/apps/Web/', { instance: sent })).toMatchObject({ status: 204, text: '' });
+    expect(await rest.request('POST v2/apps/Web/', { instance: sent })).toMatchObject({ status: 204, text: '' });
     for (const path of ['apps/WEB/h1:web:8080', 'v2/apps/web/h1%3Aweb%3A8080/', '/instances/h1:web:8080'])
       expect(await rest.instance(path)).toEqual({
         ...instance('WEB', 'h1:web:8080'),
@@ -105,7 +105,7 @@ describe('a registration', () => {
       [wrong({ metadata: { a: 'x'.repeat(20_000) } }), '400 instance.metadata is 20001 bytes'],
       [large, '413 the body must have at most'],
     ] as const) {
-      const { status, text } = await rest.ask('POST apps/WEB', body);
+      const { status, text } = await rest.request('POST apps/WEB', body);
       expect(`${status} ${text}`).toContain(answer);
     }
     const zipped = rest.with({ 'content-encoding': 'gzip' });
@@ -123,7 +123,7 @@ describe('a heartbeat', () => {
     const { rest, replica } = await startMember();
     await rest.register('WEB', 'a', { leaseInfo: { durationInSecs: 10 } });
     replica.advance(9_000);
-    expect(await rest.ask('PUT apps/WEB/a?status=DOWN&lastDirtyTimestamp=1000', {})).toMatchObject({
+    expect(await rest.request('PUT apps/WEB/a?status=DOWN&lastDirtyTimestamp=1000', {})).toMatchObject({
       status: 200,
       text: '',
     });
@@ -148,7 +148,7 @@ describe('a heartbeat', () => {
       'GET instances/b',
     ];
     for (const route of [...heartbeats, ...others]) {
-      const { status, headers } = await rest.ask(route);
+      const { status, headers } = await rest.request(route);
       expect([status, headers.get('content-length')], route).toEqual([404, '0']);
     }
   });
@@ -171,7 +171,7 @@ describe('a heartbeat', () => {
     replica.quorum = false;
     for (const route of ['PUT apps/WEB/a', 'PUT apps/WEB/b', 'DELETE apps/WEB/b', 'GET apps/delta'])
       expect(await rest.status(route), route).toBe(503);
-    expect((await rest.ask('PUT apps/WEB/a')).text).toBe('');
+    expect((await rest.request('PUT apps/WEB/a')).text).toBe('');
   });
 
   it('revives an instance that self-preservation has kept', async () => {

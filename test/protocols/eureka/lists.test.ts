@@ -18,7 +18,7 @@ it('lists are arrays even when empty, default to XML, and are compressed on requ
     ['identity', null],
     ['br, gzip;q=0', null],
   ] as const) {
-    const { headers, text } = await rest.with({ accept: '*/*', 'accept-encoding': asked }).ask('GET apps');
+    const { headers, text } = await rest.with({ accept: '*/*', 'accept-encoding': asked }).request('GET apps');
     expect([headers.get('content-type'), headers.get('content-encoding')]).toEqual(['application/xml', got]);
     expect(parseXml(text).root?.text).toMatch(/^1UP_1_DBd.*\uFFFD]]>/);
   }

@@ -2,9 +2,9 @@ import type { ChildProcess } from 'node:child_process';
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { freePorts } from '../../support/ports.js';
+import { db, type EurekaFixture, startFixture } from './fixture.js';
 import { leaseSeconds, missingJava } from './java.js';
 import { Rest } from './rest.js';
-import { db, type Stage, setStage } from './stage.js';
 
 const [port = 0, greeterPort = 0] = await freePorts(2);
 const eureka = new Rest(`http://127.0.0.1:${port}/eureka/`);
@@ -22,7 +22,7 @@ async function contents(rest: Rest) {
 }
 
 describe.skipIf(missingJava)('a real Eureka peer lists the same instances', () => {
-  let stage: Stage;
+  let stage: EurekaFixture;
   let server: ChildProcess;
 
   /** Waits until both servers list these instances for the VIP address and agree on everything else. */
@@ -35,7 +35,7 @@ describe.skipIf(missingJava)('a real Eureka peer lists the same instances', () =
   }
 
   beforeAll(async () => {
-    stage = await setStage(['service manage default/*'], `eureka: { peers: ["${eureka.url}"] }`);
+    stage = await startFixture(['service manage default/*'], `eureka: { peers: ["${eureka.url}"] }`);
   });
   afterEach(({ task }) => {
     stage.java.output += stage.cluster.started.map((name) => stage.cluster.output(name)).join('');

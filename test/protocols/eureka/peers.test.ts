@@ -9,7 +9,7 @@ import { limits } from '../../../src/base/limits.js';
 import { silentLog } from '../../../src/base/log.js';
 import { parseSettings } from '../../../src/member/settings/settings.js';
 import type { Task } from '../../../src/protocols/eureka/peers/batch.js';
-import { Audited } from '../../server/audit/fixture.js';
+import { AuditFixture } from '../../server/audit/fixture.js';
 import { until } from '../../support/until.js';
 import { limit, ref, startMember } from './member.js';
 import { instance, type Rest } from './rest.js';
@@ -35,7 +35,7 @@ async function start(listed: readonly object[] = []) {
   const lines: string[] = [];
   const note = (...said: unknown[]) => void lines.push(JSON.stringify(said));
   const logged = (what: string) => until(what, () => lines.find((line) => line.includes(what)));
-  const audited = new Audited({ mode: 'always' });
+  const audited = new AuditFixture({ mode: 'always' });
   const peers = [`http://ann:SECRET%40@127.0.0.1:${(server.address() as AddressInfo).port}/eureka`];
   const log = { ...silentLog, info: note, warn: note };
   const member = await startMember(
@@ -45,13 +45,13 @@ async function start(listed: readonly object[] = []) {
   await logged('replicating with');
   let fences = 0;
   /** Returns the tasks that the peer has received since the previous call. */
-  const heard = async () => {
+  const received = async () => {
     const id = `fence${++fences}`;
     await member.native('fence', id);
     await until('the peer has received everything', () => peer.tasks.includes(`Register ${id}`));
     return peer.tasks.splice(0).filter((task) => !task.includes('fence'));
   };
-  return { ...member, peer, heard, logged, audited };
+  return { ...member, peer, heard: received, logged, audited };
 }
 
 const task = (action: string, id: string, more: object = {}) => ({
@@ -113,7 +113,7 @@ it("reads the peer's list once and cancels the peer's stale copies", async () =>
   expect(await heard()).toEqual(['Cancel gone']);
   expect(peer).toMatchObject({ reads: 1, authorization: `Basic ${btoa('ann:SECRET@')}` });
   expect(await logged('skipping an invalid instance')).toContain('BAD');
-  expect(await audited.told()).toContain('member: service register default/web a ok');
+  expect(await audited.summaries()).toContain('member: service register default/web a ok');
 });
 
 it("never forwards changes from a peer, or the local expiry of a peer's instance", async () => {
@@ -168,9 +168,9 @@ it('sends the current state to a peer that was down, and logs no password', asyn
   peer.status = 503;
   for (const status of ['STARTING', 'UP']) await rest.register('WEB', 'new', { status });
   await rest.must('DELETE apps/WEB/cancelled');
-  const complaint = await logged('failed to replicate');
-  expect(complaint).toContain('status 503');
-  expect(complaint).not.toContain('SECRET');
+  const warning = await logged('failed to replicate');
+  expect(warning).toContain('status 503');
+  expect(warning).not.toContain('SECRET');
   peer.status = 200;
   expect((await heard()).sort()).toEqual(['Cancel cancelled', 'Register new', 'Register old']);
 });

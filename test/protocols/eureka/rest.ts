@@ -33,7 +33,7 @@ export class Rest {
   }
 
   /** @param route `METHOD path` */
-  async ask(route: string, content?: object | string) {
+  async request(route: string, content?: object | string) {
     const [method, path] = route.split(' ');
     const headers = { accept: 'application/json', 'content-type': 'application/json', ...this.headers };
     const body = typeof content === 'string' || content instanceof Buffer ? content : JSON.stringify(content);
@@ -42,12 +42,12 @@ export class Rest {
   }
 
   async status(route: string, content?: object | string): Promise<number> {
-    return (await this.ask(route, content)).status;
+    return (await this.request(route, content)).status;
   }
 
   /** @throws if the response is not a success */
   async must(route: string, content?: object | string): Promise<string> {
-    const { status, text } = await this.ask(route, content);
+    const { status, text } = await this.request(route, content);
     if (status >= 300) throw new Error(`${route}: ${status} ${text}`);
     return text;
   }

@@ -22,7 +22,7 @@ describe("a registration under another team's service", () => {
     const caller = team('shop');
     const { revision } = replica.machine;
     for (const vip of ['bills', 'BILLS', 'shop,bills', 'a.example, bills ,b', 'bills:8080', 'bıllſ']) {
-      const { status, text } = await caller.ask('POST apps/SHOP', shop({ [field]: vip }));
+      const { status, text } = await caller.request('POST apps/SHOP', shop({ [field]: vip }));
       expect(`${status} ${text}`, vip).toMatch(/^403 .*service register default\/bills/);
     }
     expect(replica.machine.revision).toBe(revision);

@@ -49,7 +49,7 @@ describe('status', () => {
     const { stateHash, stateHashIndex } = await api.client.call(status, { withStateHash: true });
     expect(stateHash).toBe(createHash('sha256').update('first second').digest('hex'));
     expect(stateHashIndex).toBe(api.replica.machine.appliedIndex);
-    expect(api.replica.openImages).toBe(0);
+    expect(api.replica.openSnapshots).toBe(0);
   });
 });
 
@@ -102,7 +102,7 @@ describe('an upgrade', () => {
   });
 
   test('that a member blocks is LEVEL_NOT_KNOWN', async () => {
-    api.replica.refusedLevel = new QuorateError('LEVEL_NOT_KNOWN', 'n3 cannot be reached');
+    api.replica.levelError = new QuorateError('LEVEL_NOT_KNOWN', 'n3 cannot be reached');
     expect(await api.client.failure(clusterService.upgrade, {})).toMatchObject({
       code: Code.FAILED_PRECONDITION,
       reason: 'LEVEL_NOT_KNOWN',
@@ -142,10 +142,14 @@ describe('snapshot', () => {
   test('streams the state followed by its hash', async () => {
     const { messages, error } = await collect(api.client.serverStream(snapshot, {}));
     expect(error).toBeUndefined();
-    const image = Buffer.concat(messages.map(({ chunk }) => chunk));
-    expect(image.toString()).toBe('first second');
-    expect(messages.map(({ sha256 }) => sha256)).toEqual(['', '', createHash('sha256').update(image).digest('hex')]);
-    expect(api.replica.openImages).toBe(0);
+    const snapshotBytes = Buffer.concat(messages.map(({ chunk }) => chunk));
+    expect(snapshotBytes.toString()).toBe('first second');
+    expect(messages.map(({ sha256 }) => sha256)).toEqual([
+      '',
+      '',
+      createHash('sha256').update(snapshotBytes).digest('hex'),
+    ]);
+    expect(api.replica.openSnapshots).toBe(0);
   });
 
   test('is taken only after the member has caught up', async () => {
@@ -166,7 +170,7 @@ describe('snapshot', () => {
         for (; taken < 200; taken++) yield chunk;
       },
     };
-    api.replica.imageChunks = [];
+    api.replica.snapshotChunks = [];
     const openSnapshot = api.replica.openSnapshot.bind(api.replica);
     api.replica.openSnapshot = async () => ({
       ...(await openSnapshot()),
@@ -188,7 +192,7 @@ describe('snapshot', () => {
     });
     expect(seen).toBeLessThan(50);
     stream.cancel();
-    await until('the snapshot is closed', () => api.replica.openImages === 0);
+    await until('the snapshot is closed', () => api.replica.openSnapshots === 0);
     expect(taken).toBeLessThan(200);
   });
 
@@ -203,6 +207,6 @@ describe('snapshot', () => {
     });
     const { error } = await collect(api.client.serverStream(snapshot, {}));
     expect(error).toMatchObject({ code: Code.INTERNAL, reason: 'BUG' });
-    expect(api.replica.openImages).toBe(0);
+    expect(api.replica.openSnapshots).toBe(0);
   });
 });

@@ -38,7 +38,7 @@ async function subscribed(subscriber: string, request: WatchRegistryRequestIn = 
   return messages;
 }
 
-const say = (subscriber: string, revision: number | undefined, more: object = {}) =>
+const acknowledgeAs = (subscriber: string, revision: number | undefined, more: object = {}) =>
   api.client.call(acknowledge, { subscriber, revision, ...more });
 
 describe('a drain', () => {
@@ -60,10 +60,10 @@ describe('a drain', () => {
     await until('both subscribers are notified', () => a.length === 2 && b.length === 2);
     const revision = a[1]?.header?.revision;
     expect(b[1]).toMatchObject({ header: { revision }, changes: { updated: [], removed: [{ id: 'c-1' }] } });
-    expect(await say('a', revision)).toMatchObject({ known: true });
+    expect(await acknowledgeAs('a', revision)).toMatchObject({ known: true });
     await registered('c-2');
     expect(answered).toBe(false);
-    await say('b', revision);
+    await acknowledgeAs('b', revision);
     expect(await answer).toMatchObject({ subscribers: 2, acknowledged: 2, missing: [] });
   });
 
@@ -71,7 +71,7 @@ describe('a drain', () => {
     await registered();
     const elsewhere = await subscribed('elsewhere', { selector: { zones: ['far'] } });
     await subscribed('other', { services: ['other'] });
-    await say('elsewhere', elsewhere[0]?.header?.revision);
+    await acknowledgeAs('elsewhere', elsewhere[0]?.header?.revision);
     expect(await api.client.call(drain, name)).toMatchObject({ subscribers: 1, acknowledged: 1 });
   });
 
@@ -93,7 +93,10 @@ describe('a drain', () => {
     await api.client.call(drain, { ...name, waitMs: 1 });
     const again = api.client.call(drain, name);
     // The last acknowledgment may still be in flight when the test ends.
-    const acknowledging = setInterval(() => void say('slow', messages.at(-1)?.header?.revision).catch(() => {}), 5);
+    const acknowledging = setInterval(
+      () => void acknowledgeAs('slow', messages.at(-1)?.header?.revision).catch(() => {}),
+      5,
+    );
     expect(await again).toMatchObject({ subscribers: 1, acknowledged: 1 });
     clearInterval(acknowledging);
   });
@@ -102,7 +105,7 @@ describe('a drain', () => {
     await registered();
     await subscribed('a');
     const answer = api.client.call(drain, name);
-    await say('a', 0, { leaving: true });
+    await acknowledgeAs('a', 0, { leaving: true });
     expect(await answer).toMatchObject({ subscribers: 0, missing: [] });
   });
 
@@ -117,7 +120,7 @@ describe('a drain', () => {
 });
 
 test('a subscriber without a watch is unknown', async () => {
-  expect(await say('nobody', 1)).toMatchObject({ known: false });
+  expect(await acknowledgeAs('nobody', 1)).toMatchObject({ known: false });
   for (const subscriber of ['', 'a b', 'x'.repeat(129)])
     expect(await api.client.failure(acknowledge, { subscriber, revision: 1 })).toMatchObject({
       reason: 'INVALID_FIELD',

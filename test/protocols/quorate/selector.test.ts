@@ -6,7 +6,7 @@ import {
   InstanceSelector,
   type InstanceSelectorIn,
 } from '../../../src/wire/proto/gen/quorate.js';
-import { refusal } from '../../support/refusal.js';
+import { thrownError } from '../../support/thrown-error.js';
 
 const up: InstanceIn = {
   id: 'a',
@@ -80,7 +80,7 @@ test.each<InstanceSelectorIn>([
   { expressions: ['!a=b'] },
   { expressions: [`a=${'b'.repeat(1_024)}`] },
 ])('%j is rejected', (selector) => {
-  expect(refusal(() => selects(selector, up)).reason).toBe('INVALID_FIELD');
+  expect(thrownError(() => selects(selector, up)).reason).toBe('INVALID_FIELD');
 });
 
 test('equivalent selectors have the same canonical text, and others do not', () => {

@@ -2,13 +2,22 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
 import type { WatchConfigResponse } from '../../../src/wire/proto/gen/quorate.js';
 import { FakeReplica } from '../../support/fake-replica.js';
-import { compact, failures, holdClock, type Opened, openConfig, publish, TestStream, turns } from './watch-fixture.js';
+import {
+  compact,
+  failures,
+  freezeClock,
+  type Opened,
+  openConfig,
+  publish,
+  TestStream,
+  turns,
+} from './watch-fixture.js';
 
 let replica: FakeReplica;
 let open: Opened<WatchConfigResponse>[];
 
 beforeEach(() => {
-  holdClock();
+  freezeClock();
   replica = new FakeReplica({ recentBytes: 4_000 });
   open = [];
 });

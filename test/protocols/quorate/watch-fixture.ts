@@ -98,7 +98,7 @@ export function openRegistry(replica: FakeReplica, request: WatchRegistryRequest
 }
 
 /** Freezes timers and the clock until the test advances them. Event loop turns keep running. */
-export function holdClock(): void {
+export function freezeClock(): void {
   vi.useFakeTimers({ toFake: ['performance', 'setInterval', 'clearInterval', 'setTimeout', 'clearTimeout'] });
 }
 

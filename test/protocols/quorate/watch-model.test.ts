@@ -13,7 +13,7 @@ import {
   compact,
   deregister,
   failures,
-  holdClock,
+  freezeClock,
   type Opened,
   openConfig,
   openRegistry,
@@ -28,9 +28,9 @@ const services = ['web', 'web2', 'db'];
 const statuses = [InstanceStatus.UP, InstanceStatus.DRAINING];
 
 /** A client's state: the revision of each item by name. */
-type Held = Map<string, number>;
+type ClientState = Map<string, number>;
 
-interface Told {
+interface ModelMessage {
   readonly revision: number;
   readonly kind: 'snapshot' | 'changes' | 'progress';
   readonly more: boolean;
@@ -49,7 +49,7 @@ interface Subject {
   /** Whether the watch has a selector, in which case only selected items may cause a message. */
   readonly selective: boolean;
   readonly summed: boolean;
-  open(afterRevision: number | undefined, stream: TestStream): Opened<Told>;
+  open(afterRevision: number | undefined, stream: TestStream): Opened<ModelMessage>;
   selects(name: string, item: Item): boolean;
 }
 
@@ -60,9 +60,9 @@ interface Item {
 }
 
 class Client {
-  private opened: Opened<Told>;
-  private held: Held = new Map();
-  private parts: Held | undefined;
+  private opened: Opened<ModelMessage>;
+  private held: ClientState = new Map();
+  private parts: ClientState | undefined;
   private partsRevision = 0;
   revision: number | undefined;
   conflated = 0;
@@ -76,7 +76,7 @@ class Client {
     this.opened = this.connect();
   }
 
-  private connect(): Opened<Told> {
+  private connect(): Opened<ModelMessage> {
     const stream = new TestStream();
     if (this.random() < 0.7) stream.capacity = 1 + Math.floor(this.random() * 3_000);
     this.parts = undefined;
@@ -103,7 +103,7 @@ class Client {
     this.opened.cancel();
   }
 
-  private apply(told: Told): void {
+  private apply(told: ModelMessage): void {
     const { revision, kind } = told;
     if (kind === 'snapshot') {
       if (!this.parts || revision !== this.partsRevision) this.parts = new Map();
@@ -145,8 +145,8 @@ class Client {
     );
   }
 
-  private expected(revision: number): Held {
-    const expected: Held = new Map();
+  private expected(revision: number): ClientState {
+    const expected: ClientState = new Map();
     for (const [name, item] of this.stateAt(revision))
       if (this.subject.selects(name, item)) expected.set(name, item.revision);
     return new Map([...expected].sort());
@@ -277,11 +277,14 @@ class World {
   }
 }
 
-function decoded<Response>(opened: Opened<Response>, tell: (response: Response) => Told): Opened<Told> {
-  return { stream: opened.stream, cancel: () => opened.cancel(), take: () => opened.take().map(tell) };
+function decoded<Response>(
+  opened: Opened<Response>,
+  convert: (response: Response) => ModelMessage,
+): Opened<ModelMessage> {
+  return { stream: opened.stream, cancel: () => opened.cancel(), take: () => opened.take().map(convert) };
 }
 
-function ofConfig({ header, snapshot, changes }: WatchConfigResponse): Told {
+function ofConfig({ header, snapshot, changes }: WatchConfigResponse): ModelMessage {
   const documents = (snapshot ?? changes)?.documents ?? [];
   return {
     revision: header?.revision ?? -1,
@@ -294,7 +297,7 @@ function ofConfig({ header, snapshot, changes }: WatchConfigResponse): Told {
   };
 }
 
-function ofRegistry({ header, snapshot, changes, checksum }: WatchRegistryResponse): Told {
+function ofRegistry({ header, snapshot, changes, checksum }: WatchRegistryResponse): ModelMessage {
   return {
     checksum,
     revision: header?.revision ?? -1,
@@ -312,7 +315,7 @@ function ofRegistry({ header, snapshot, changes, checksum }: WatchRegistryRespon
 const shares = new Map<string, bigint>();
 
 /** Computes the checksum as documented for ListInstancesResponse.checksum. */
-function checksumOf(held: Held): number {
+function checksumOf(held: ClientState): number {
   let sum = 0n;
   for (const [name, revision] of held) {
     const text = `ns/${name.replace('//', '/')}/${revision}`;
@@ -328,7 +331,7 @@ function checksumOf(held: Held): number {
 
 let world: World | undefined;
 
-beforeEach(holdClock);
+beforeEach(freezeClock);
 afterEach(() => {
   world?.close();
   vi.useRealTimers();

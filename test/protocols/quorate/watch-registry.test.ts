@@ -7,7 +7,7 @@ import {
   compact,
   deregister,
   failures,
-  holdClock,
+  freezeClock,
   type Opened,
   openRegistry,
   publish,
@@ -20,7 +20,7 @@ let replica: FakeReplica;
 let open: Opened<WatchRegistryResponse>[];
 
 beforeEach(() => {
-  holdClock();
+  freezeClock();
   replica = new FakeReplica({ recentBytes: 4_000 });
   open = [];
 });

@@ -33,7 +33,7 @@ export interface Call {
   readonly lists?: readonly (readonly string[])[];
 }
 
-export interface Answer {
+export interface Reply {
   readonly code: string;
   readonly path?: string;
   readonly data?: string | null;
@@ -41,11 +41,11 @@ export interface Answer {
   readonly acl?: Acl;
   readonly names?: readonly string[];
   readonly count?: number;
-  readonly parts?: readonly Answer[];
+  readonly parts?: readonly Reply[];
 }
 
 type Field = Exclude<keyof Call, 'op'>;
-type AnswerField = Exclude<keyof Answer, 'code'> | 'identities';
+type AnswerField = Exclude<keyof Reply, 'code'> | 'identities';
 
 const created: Field[] = ['path', 'data', 'acl', 'mode'];
 const layouts: Record<number, readonly [Field[], AnswerField[]]> = {};
@@ -96,7 +96,7 @@ const writers: Record<Field, (out: JuteWriter, call: Call) => unknown> = {
   },
 };
 
-const readers: Record<AnswerField, (input: JuteReader) => Partial<Answer>> = {
+const readers: Record<AnswerField, (input: JuteReader) => Partial<Reply>> = {
   path: (input) => ({ path: input.text() }),
   data: (input) => ({ data: input.bytes()?.toString() ?? null }),
   stat: (input) => ({ stat: readStat(input) }),
@@ -104,14 +104,14 @@ const readers: Record<AnswerField, (input: JuteReader) => Partial<Answer>> = {
   names: (input) => ({ names: input.list(() => input.text()).sort() }),
   identities: (input) => ({ names: input.list(() => `${input.text()}:${input.text()}`).sort() }),
   count: (input) => ({ count: input.int() }),
-  parts: (input) => ({ parts: readParts(input, (op) => readAnswer(input, op, op === Op.error ? input.int() : 0)) }),
+  parts: (input) => ({ parts: readParts(input, (op) => readReply(input, op, op === Op.error ? input.int() : 0)) }),
 };
 
 export function writeCall(out: JuteWriter, call: Call): void {
   for (const field of layouts[Op[call.op]]?.[0] ?? []) writers[field](out, call);
 }
 
-export function readAnswer(input: JuteReader, op: number, code: number): Answer {
+export function readReply(input: JuteReader, op: number, code: number): Reply {
   const answer = { code: Object.entries(ZnodeCode).find(([, known]) => known === code)?.[0] ?? String(code) };
   if (code === 0) for (const field of layouts[op]?.[1] ?? []) Object.assign(answer, readers[field](input));
   return answer;

@@ -5,7 +5,7 @@ import { keyBytes } from '../../../src/base/ids.js';
 import { JuteClient, type SessionParams } from '../../../src/cli/import/zookeeper/jute-client.js';
 import { Op } from '../../../src/protocols/zookeeper/jute/records.js';
 import { until } from '../../support/until.js';
-import { type Answer, type Call, readAnswer, writeCall } from './calls.js';
+import { type Call, type Reply, readReply, writeCall } from './calls.js';
 
 const eventNames = ['', 'created', 'deleted', 'changed', 'children'];
 
@@ -14,7 +14,7 @@ export function dial(address: string): Socket {
 }
 
 /** Sends a four-letter word and returns the response. */
-export function say(address: string, word: string): Promise<string> {
+export function sendFourLetterWord(address: string, word: string): Promise<string> {
   const socket = dial(address);
   socket.write(word);
   return text(socket);
@@ -46,7 +46,7 @@ export class Client {
   }
 
   /** Opens a session, retrying until the server is ready. */
-  static openPatiently(...given: Parameters<typeof Client.open>): Promise<Client> {
+  static openWithRetry(...given: Parameters<typeof Client.open>): Promise<Client> {
     return until('the server creates a session', () => Client.open(...given).catch(() => undefined), 60_000, 100);
   }
 
@@ -55,31 +55,31 @@ export class Client {
     return Client.open(address, this.terms, this.zxid);
   }
 
-  async send(call: Call): Promise<Answer> {
+  async send(call: Call): Promise<Reply> {
     const { zxid, code, body } = await this.wire.call(Op[call.op], (out) => writeCall(out, call));
     assert(zxid <= 0 || zxid >= this.zxid, `zxid ${zxid} comes after ${this.zxid}`);
     this.zxid = Math.max(zxid, this.zxid);
-    const answer = readAnswer(body, Op[call.op], code);
+    const answer = readReply(body, Op[call.op], code);
     assert(body.remaining === 0, `the reply to ${call.op} has ${body.remaining} bytes too many`);
     return answer;
   }
 
-  ask(op: Call['op'], path = '/', rest: Partial<Call> = {}): Promise<Answer> {
+  request(op: Call['op'], path = '/', rest: Partial<Call> = {}): Promise<Reply> {
     return this.send({ op, path, ...rest });
   }
 
-  async code(...call: Parameters<Client['ask']>): Promise<string> {
-    return (await this.ask(...call)).code;
+  async code(...call: Parameters<Client['request']>): Promise<string> {
+    return (await this.request(...call)).code;
   }
 
-  async must(...call: Parameters<Client['ask']>): Promise<Answer> {
-    const answer = await this.ask(...call);
+  async must(...call: Parameters<Client['request']>): Promise<Reply> {
+    const answer = await this.request(...call);
     assert(answer.code === 'ok', `${call[0]} ${call[1]}: ${answer.code}`);
     return answer;
   }
 
   /** Syncs, then returns the events received since the previous call. */
-  async news(): Promise<string[]> {
+  async takeEvents(): Promise<string[]> {
     await this.must('sync');
     this.eventsBefore.length = 0;
     return this.events.splice(0);

@@ -13,7 +13,7 @@ import { Client } from './client.js';
 import { lightJava, missingZooKeeper, RealZooKeeper } from './real-zookeeper.js';
 
 const project = path.join(import.meta.dirname, 'java');
-const patienceMs = 300_000;
+const timeoutMs = 300_000;
 const missing = missingZooKeeper ?? missingTool('mvn', 'maven');
 if (missing) console.warn(missing);
 
@@ -22,7 +22,7 @@ let cluster: TestCluster;
 let programs: Programs;
 
 async function once<T>(address: string, use: (client: Client) => Promise<T>): Promise<T> {
-  const client = await Client.openPatiently(address);
+  const client = await Client.openWithRetry(address);
   return use(client).finally(() => client.wire.close());
 }
 
@@ -39,7 +39,7 @@ async function startKafka(broker: string, endpoints: readonly string[]): Promise
   const kafka = programs.start('java', [...java, 'kafka.Kafka', file]);
   await once(endpoints[0] ?? '', (client) => {
     const isUp = async () => kafka.exitCode !== null || (await client.code('exists', '/kafka/controller')) === 'ok';
-    return until('Kafka has a controller', isUp, patienceMs, 200);
+    return until('Kafka has a controller', isUp, timeoutMs, 200);
   });
   expect(kafka.exitCode).toBeNull();
   return kafka;
@@ -93,11 +93,11 @@ describe.skipIf(missing)('Java', () => {
     await until(
       'the recipes are ready',
       () => recipes.exitCode !== null || /^ready$/m.test(programs.output),
-      patienceMs,
+      timeoutMs,
     );
     await cluster.kill(leader);
     await once(addresses[1] ?? '', (client) => client.must('create', '/killed'));
-    await until('the recipes have finished', () => recipes.exitCode !== null, patienceMs);
+    await until('the recipes have finished', () => recipes.exitCode !== null, timeoutMs);
     expect(recipes.exitCode).toBe(0);
   });
 

@@ -7,26 +7,28 @@ import { expect, onTestFinished, test } from 'vitest';
 import { TestCluster } from '../../support/cluster.js';
 import { runTool } from '../../support/tool.js';
 import { until } from '../../support/until.js';
-import { say } from './client.js';
+import { sendFourLetterWord } from './client.js';
 
 const tests = '/usr/lib/python3/dist-packages/kazoo/tests';
 const isMissing = !existsSync(tests);
 if (isMissing) console.warn('NOT TRIED WITH kazoo (Debian: python3-{kazoo,pytest,mock,objgraph,gevent})');
 
-async function obey(cluster: TestCluster, url = ''): Promise<void> {
+async function handleControlRequest(cluster: TestCluster, url = ''): Promise<void> {
   const [, what, address = ''] = url.split('/');
   const { name = '' } = cluster.members.find(({ client }) => client === address) ?? {};
   if (what === 'stop') await cluster.kill(name);
   else {
     cluster.boot(name);
-    await until('it is up', async () => (await say(address, 'ruok').catch(String)) === 'imok');
+    await until('it is up', async () => (await sendFourLetterWord(address, 'ruok').catch(String)) === 'imok');
   }
 }
 
 test.skipIf(isMissing)("kazoo's tests pass", async () => {
   const cluster = await TestCluster.start({ timers: 'default' });
   onTestFinished(() => cluster.stop());
-  const control = createServer(({ url }, response) => void obey(cluster, url).finally(() => response.end()));
+  const control = createServer(
+    ({ url }, response) => void handleControlRequest(cluster, url).finally(() => response.end()),
+  );
   onTestFinished(() => void control.close());
   await once(control.listen(0, '127.0.0.1'), 'listening');
   const options = '-m pytest -p no:cacheprovider -p kazoo_cluster -q -W ignore -rfEs --tb=short --show-capture=no';

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
 import { EMPTY_CONTAINER_MS } from '../../../src/core/machine/bounds.js';
-import { del, document, publish, put, range, text } from '../../core/machine/words.js';
+import { del, document, publish, put, range, text } from '../../core/machine/builders.js';
 import { Mode } from './calls.js';
 import { startMember } from './fixture.js';
 import { RandomRound, recordedRound } from './random-round.js';
@@ -40,7 +40,9 @@ test('keys appear as znodes, with implicit parents', async () => {
   expect(await client.code('create', '/quorate')).toBe('noAuth');
   await client.must('addWatch', '/', { mode: 1 });
   for (const command of [put('/x/y', '1'), put('/x', '2'), del('/x'), del('/x/y')]) replica.apply(command);
-  expect((await client.news()).join()).toBe('created /x,created /x/y,changed /x,changed /x,deleted /x/y,deleted /x');
+  expect((await client.takeEvents()).join()).toBe(
+    'created /x,created /x/y,changed /x,changed /x,deleted /x/y,deleted /x',
+  );
 
   await client.must('setData', '/old/a', { data: 'w', version: 0 });
   expect(replica.machine.range(range('/old/a')).items.map(({ value }) => text(value))).toEqual(['w']);

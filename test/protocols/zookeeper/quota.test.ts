@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { since } from '../../../src/base/levels.js';
-import { del, put } from '../../core/machine/words.js';
+import { del, put } from '../../core/machine/builders.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { startMember } from './fixture.js';
 
@@ -30,7 +30,7 @@ test('a multi over the quota is rejected entirely, and pipelined writes only onc
   replica.quotaBytes = 50_000;
   const paths = Array.from({ length: 200 }, (_, i) => `/n${i}`);
   const { usedBytes } = replica.space;
-  await client.ask('multi', '/', { parts: paths.map((path) => ({ op: 'create', path })) });
+  await client.request('multi', '/', { parts: paths.map((path) => ({ op: 'create', path })) });
   expect(replica.space.usedBytes).toBe(usedBytes);
 
   const codes = await Promise.all([...paths.map((path) => client.code('create', path)), client.code('delete', '/old')]);

@@ -45,8 +45,8 @@ export class RandomCalls {
       .item;
   }
 
-  some<T>(most: number, make: () => T): T[] {
-    return Array.from({ length: 1 + Math.floor(this.random() * most) }, make);
+  some<T>(max: number, make: () => T): T[] {
+    return Array.from({ length: 1 + Math.floor(this.random() * max) }, make);
   }
 
   path(): string {

@@ -92,7 +92,7 @@ export class RandomRound {
   }
 
   private async noteEvents(sorts: boolean): Promise<void> {
-    for (const [who, events] of (await Promise.all(this.clients.map((client) => client.news()))).entries())
+    for (const [who, events] of (await Promise.all(this.clients.map((client) => client.takeEvents()))).entries())
       if (events.length > 0) this.lines.push(`${who} hears ${(sorts ? events.sort() : events).join(', ')}`);
   }
 

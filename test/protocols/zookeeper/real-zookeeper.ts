@@ -6,7 +6,7 @@ import path from 'node:path';
 import { freePorts } from '../../support/ports.js';
 import { Programs } from '../../support/programs.js';
 import { until } from '../../support/until.js';
-import { say } from './client.js';
+import { sendFourLetterWord } from './client.js';
 
 export const zookeeperJar = '/usr/share/java/zookeeper.jar';
 export const missingZooKeeper = existsSync(zookeeperJar)
@@ -41,7 +41,7 @@ export class RealZooKeeper {
       for (const address of real.endpoints)
         await until(
           'ZooKeeper serves',
-          async () => (await say(address, 'srvr').catch(String)).includes('Mode: '),
+          async () => (await sendFourLetterWord(address, 'srvr').catch(String)).includes('Mode: '),
           180_000,
           200,
         );

@@ -12,15 +12,15 @@ let expected: unknown[];
 
 async function treeOf(client: Client, path = '/'): Promise<unknown[]> {
   const seen: unknown[] = await Promise.all(
-    (['exists', 'getData', 'getAcl'] as const).map((op) => client.ask(op, path)),
+    (['exists', 'getData', 'getAcl'] as const).map((op) => client.request(op, path)),
   );
-  for (const name of (await client.ask('getChildren', path)).names ?? [])
+  for (const name of (await client.request('getChildren', path)).names ?? [])
     seen.push(name, await treeOf(client, `${path === '/' ? '' : path}/${name}`));
   return seen;
 }
 
 async function expectAllAt(address = ''): Promise<void> {
-  const back = await Client.openPatiently(address, owner.terms, owner.zxid);
+  const back = await Client.openWithRetry(address, owner.terms, owner.zxid);
   expect(back.terms.id).toBe(owner.terms.id);
   expect(await treeOf(back)).toEqual(expected);
 }
@@ -36,7 +36,7 @@ async function expectAllIn(file: string): Promise<void> {
 beforeAll(async () => {
   cluster = await TestCluster.start({ timers: 'default', settings: 'retention: { log: 1MiB }' });
   const { client: address } = cluster.member('n1');
-  owner = await Client.openPatiently(address, { timeoutMs: 300_000 });
+  owner = await Client.openWithRetry(address, { timeoutMs: 300_000 });
   await cluster.kill('n3');
   await cluster.leader();
   const acl = [{ permissions: 15, scheme: 'ip', id: '127.0.0.0/8' }];

@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { present } from '../../../src/base/assert.js';
-import { put } from '../../core/machine/words.js';
+import { put } from '../../core/machine/builders.js';
 import { until } from '../../support/until.js';
 import { Mode } from './calls.js';
 import { startMember } from './fixture.js';
@@ -23,8 +23,8 @@ test('an expired session loses its ephemeral nodes and connection, and learns th
   replica.advance(4_000);
   expect((await other.must('exists', '/lock', { watch: true })).stat?.owner).toBe(brief.terms.id);
   replica.advance(1_000);
-  expect(await other.news()).toEqual(['deleted /lock']);
-  await expect(brief.ask('ping')).rejects.toThrow();
+  expect(await other.takeEvents()).toEqual(['deleted /lock']);
+  await expect(brief.request('ping')).rejects.toThrow();
   expect((await brief.moveTo(address)).terms).toEqual({ timeoutMs: 0, id: '', password: Buffer.alloc(16) });
 });
 
@@ -49,7 +49,7 @@ test('a moved session cannot write through its old connection, and keeps its per
   );
   const after = await before.moveTo(address);
   expect(replica.apply(late).result).toMatchObject({ reason: 'LEASE_NOT_FOUND' });
-  await expect(before.ask('getData')).rejects.toThrow();
+  await expect(before.request('getData')).rejects.toThrow();
   await after.send({ op: 'setWatches2', since: after.zxid, lists: [[], [], [], ['/'], ['/a']] });
   for (const path of ['/a', '/a/b']) await after.must('create', path);
   expect(after.events).toEqual(['created /a', 'children /', 'created /a/b']);
@@ -96,7 +96,7 @@ test('an event is not delayed before the next ping is due', async () => {
   const client = await open({ timeoutMs: 30_000 });
   const openedAt = performance.now();
   const clock = vi.spyOn(performance, 'now').mockReturnValue(openedAt + 900);
-  await client.ask('exists', '/a', { watch: true });
+  await client.request('exists', '/a', { watch: true });
   await until('it is renewed', () => replica.submitted.some(({ kind }) => kind === 'leaseKeepAlive'));
   await client.must('sync');
   clock.mockReturnValue(openedAt + 10_899);

@@ -2,11 +2,11 @@ import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { need } from '../../../src/core/model/grant.js';
 import { Op } from '../../../src/protocols/zookeeper/jute/records.js';
-import { del, put } from '../../core/machine/words.js';
-import { Audited } from '../../server/audit/fixture.js';
+import { del, put } from '../../core/machine/builders.js';
+import { AuditFixture } from '../../server/audit/fixture.js';
 import { until } from '../../support/until.js';
 import { type Call, Mode } from './calls.js';
-import { type Client, say } from './client.js';
+import { type Client, sendFourLetterWord } from './client.js';
 import { startMember } from './fixture.js';
 
 async function withUsers(...given: Parameters<typeof startMember>) {
@@ -65,10 +65,10 @@ test('child lists and events include only nodes that are currently readable', as
   for (const key of ['/other', path]) replica.apply(put(key, 'w'));
   users.revoke(name, 'key readwrite /app/*');
   replica.apply(put(path, 'x'));
-  expect(await client.news()).toEqual([`changed ${path}`]);
+  expect(await client.takeEvents()).toEqual([`changed ${path}`]);
   users.change({ action: 'deleteUser', user: name });
   await client.closed;
-  expect(await say(address, 'stat')).toContain('authentication is enabled');
+  expect(await sendFourLetterWord(address, 'stat')).toContain('authentication is enabled');
 });
 
 test('watches restored before the login get their missed events after it', async () => {
@@ -84,7 +84,7 @@ test('watches restored before the login get their missed events after it', async
   expect(after.events).toEqual([]);
   await after.must('auth', '', { scheme: 'token', data: secret });
   replica.apply(put('/app/c', ''));
-  expect(await after.news()).toEqual([`deleted ${path}`, 'created /app/b', 'created /app/c']);
+  expect(await after.takeEvents()).toEqual([`deleted ${path}`, 'created /app/b', 'created /app/c']);
 });
 
 test('a multiRead authorizes each child once, however often it names the parent', async () => {
@@ -102,7 +102,7 @@ test('a write is not applied if its grant is revoked in flight', async () => {
   const client = await showing(secret);
   await client.must('ping');
   replica.quorum = false;
-  const deleted = client.ask('delete', path);
+  const deleted = client.request('delete', path);
   await until('it waits', () => replica.submitted.some(({ kind }) => kind === 'znodeWrite'));
   users.revoke(name, 'key write *');
   replica.quorum = true;
@@ -111,7 +111,7 @@ test('a write is not applied if its grant is revoked in flight', async () => {
 });
 
 test("a digest logs a user in and stays out of the log, and the user's writes are audited", async () => {
-  const audited = new Audited();
+  const audited = new AuditFixture();
   const { open, having, showing, users, api, replica } = await withUsers({ audit: audited.audit }, audited.replica);
   const { name } = users.with('key readwrite *');
   const passwordHash = await api.server.calls.authenticator.hashNewPassword('right');

@@ -5,11 +5,11 @@ import { limits } from '../../../src/base/limits.js';
 import { ZnodeCode } from '../../../src/core/model/znode.js';
 import { Frames } from '../../../src/protocols/zookeeper/jute/frames.js';
 import { Op } from '../../../src/protocols/zookeeper/jute/records.js';
-import { put } from '../../core/machine/words.js';
+import { put } from '../../core/machine/builders.js';
 import { freePorts } from '../../support/ports.js';
 import { until } from '../../support/until.js';
 import { Mode } from './calls.js';
-import { Client, dial, say } from './client.js';
+import { Client, dial, sendFourLetterWord } from './client.js';
 import { startMember } from './fixture.js';
 
 const hex = (digits: string) => Buffer.from(digits.replaceAll(' ', ''), 'hex');
@@ -74,27 +74,27 @@ test('paths, multis and replies are limited', async () => {
 
 test('a client that does not read its replies is paused until it does', async () => {
   const { open, api } = await startMember();
-  const [deaf, other] = [await open(), await open()];
-  await deaf.must('setData', '/', { data: 'x'.repeat(500_000) });
-  deaf.wire.socket.pause();
-  const replies = Array.from({ length: 100 }, () => deaf.code('getData'));
+  const [nonReader, other] = [await open(), await open()];
+  await nonReader.must('setData', '/', { data: 'x'.repeat(500_000) });
+  nonReader.wire.socket.pause();
+  const replies = Array.from({ length: 100 }, () => nonReader.code('getData'));
   await until('it has begun', () => api.server.calls.reads > 0);
   for (let turn = 0; turn < 100; turn++) await other.must('ping');
   expect(api.server.calls.reads).toBeLessThan(50);
-  deaf.wire.socket.resume();
+  nonReader.wire.socket.resume();
   expect(new Set(await Promise.all(replies))).toEqual(new Set(['ok']));
 });
 
 test('a client that does not read its events, or has too many watches, is disconnected', async () => {
   const { open, replica, warnings, address } = await startMember({ limits: { watchMemoryBytes: 16 << 20 } });
-  const [deaf, greedy] = [await open(), await open()];
+  const [nonReader, greedy] = [await open(), await open()];
   const long = (at: number) => `/${at}`.padEnd(limits.znodePathBytes, 'a');
-  await deaf.must('addWatch', '/', { mode: 1 });
-  deaf.wire.socket.pause();
+  await nonReader.must('addWatch', '/', { mode: 1 });
+  nonReader.wire.socket.pause();
   const change = put(long(0), '');
   for (let at = 0; at < limits.zookeeperUnsentBytes / limits.znodePathBytes; at++) replica.apply(change);
   expect(warnings).toEqual([expect.stringContaining('is not reading its watch events')]);
-  deaf.wire.socket.destroy();
+  nonReader.wire.socket.destroy();
   const watchAll = async () => {
     for (let at = 1; at < 100; at++) {
       const paths = Array.from({ length: 50 }, (_, i) => long(50 * at + i));
@@ -102,7 +102,7 @@ test('a client that does not read its events, or has too many watches, is discon
     }
   };
   await expect(watchAll()).rejects.toThrow();
-  expect(await say(address, 'mntr')).toContain('zk_watch_count\t0\n');
+  expect(await sendFourLetterWord(address, 'mntr')).toContain('zk_watch_count\t0\n');
 });
 
 test("watches beyond a connection's share close only that connection", async () => {
@@ -110,7 +110,7 @@ test("watches beyond a connection's share close only that connection", async () 
   const [modest, greedy] = [await open(), await open()];
   await modest.must('addWatch', '/'.padEnd(4_000, 'a'));
   await greedy.must('addWatch', '/'.padEnd(8_000, 'a'));
-  await expect(greedy.ask('addWatch', '/'.padEnd(8_000, 'b'))).rejects.toThrow();
+  await expect(greedy.request('addWatch', '/'.padEnd(8_000, 'b'))).rejects.toThrow();
   expect(await modest.code('ping')).toBe('ok');
   expect(warnings).toEqual([expect.stringContaining('limits.watchMemory')]);
 });
@@ -130,9 +130,10 @@ test('four-letter words work on the dedicated port', async () => {
     conf: /^minSessionTimeout=4000$/m,
     dump: /not in the whitelist/,
   };
-  for (const [word, answer] of Object.entries(answers)) expect(await say(zookeeper, word)).toMatch(answer);
+  for (const [word, answer] of Object.entries(answers))
+    expect(await sendFourLetterWord(zookeeper, word)).toMatch(answer);
   expect((await client.wire.call(Op.restore)).code).toBe(ZnodeCode.unimplemented);
   await expect(fetch(`http://${zookeeper}/livez`)).rejects.toThrow();
   replica.loseLeader();
-  expect(await say(zookeeper, 'srvr')).toContain('not currently serving');
+  expect(await sendFourLetterWord(zookeeper, 'srvr')).toContain('not currently serving');
 });

@@ -4,7 +4,7 @@ import { decodeBulk, encodeBulk, packBulk, writesOf } from '../../../src/replica
 import { decodeCommand, encodeCommand } from '../../../src/replica/codec/command-codec.js';
 import { DecodeError } from '../../../src/wire/proto/decode-error.js';
 import * as wire from '../../../src/wire/proto/gen/internal.js';
-import { bulk, del, document, leaseId, publish, put } from '../../core/machine/words.js';
+import { bulk, del, document, leaseId, publish, put } from '../../core/machine/builders.js';
 
 const everything = bulk(
   'ström',
@@ -47,16 +47,16 @@ describe('a bulk command', () => {
 
   test('fails to decode when truncated', () => {
     const bytes = Buffer.from(encodeCommand(everything, ''));
-    let refused = 0;
+    let failures = 0;
     for (let end = 3; end < bytes.length; end++) {
       try {
         decodeBulk(bytes.subarray(0, end));
       } catch (error) {
         expect(error).toBeInstanceOf(DecodeError);
-        refused++;
+        failures++;
       }
     }
-    expect(refused).toBeGreaterThan(bytes.length * 0.8);
+    expect(failures).toBeGreaterThan(bytes.length * 0.8);
   });
 
   test('skips unknown fields', () => {

@@ -13,7 +13,7 @@ import type { ContentsMessage } from '../../../src/replica/transport/transport.j
 
 const tickMs = 100;
 
-class Trier {
+class FakeMember {
   contents: ConsistencyCheck;
   differences: readonly Difference[] = [];
   /** Chain hashes by log index. The last one belongs to the applied index. */
@@ -25,7 +25,7 @@ class Trier {
   disk: [string, string][] = ['a', 'b', 'c', 'd', 'e', 'f'].map((key) => [key, key]);
 
   constructor(
-    private readonly crew: Crew,
+    private readonly cluster: FakeCluster,
     readonly id: MemberId,
   ) {
     this.contents = this.create();
@@ -35,10 +35,10 @@ class Trier {
   restart(): void {
     this.differences = [];
     this.contents = this.create();
-    for (const { contents } of this.crew.members) contents.onConnected(this.id);
+    for (const { contents } of this.cluster.members) contents.onConnected(this.id);
   }
 
-  get named(): string {
+  get reported(): string {
     return this.differences
       .map(({ member, side }) => `${member}:${side}`)
       .sort()
@@ -54,24 +54,24 @@ class Trier {
   };
 
   private create(): ConsistencyCheck {
-    const { crew, id } = this;
+    const { cluster, id } = this;
     const options: Partial<ReplicaOptions> = {};
     const store = {
       chainAt: (at: Index) => this.chain[at],
       get chainIndex(): Index {
-        return (crew.member(id).chain.length - 1) as Index;
+        return (cluster.member(id).chain.length - 1) as Index;
       },
       openSnapshot: () =>
         Promise.resolve({ start: { index: this.chain.length - 1 }, hashSlice: this.hashSlice, close: async () => {} }),
     };
     Object.assign(options, {
       identity: { memberId: id },
-      bounds: { ...replicaBounds, compareBytes: 2, comparePauseMs: crew.pauseMs },
-      scheduler: { now: () => crew.now, wall: () => crew.now },
+      bounds: { ...replicaBounds, compareBytes: 2, comparePauseMs: cluster.pauseMs },
+      scheduler: { now: () => cluster.now, wall: () => cluster.now },
       store,
       transport: {
-        isConnected: (peer: MemberId) => this.connected && crew.member(peer).connected,
-        send: (message: ContentsMessage) => crew.carry(message),
+        isConnected: (peer: MemberId) => this.connected && cluster.member(peer).connected,
+        send: (message: ContentsMessage) => cluster.carry(message),
       },
     });
     const { identity, store: given, transport, scheduler, bounds } = options;
@@ -81,8 +81,8 @@ class Trier {
     };
     return new ConsistencyCheck(
       { identity, store: given, transport, scheduler, bounds, onFatal },
-      { list: crew.ids.map((member) => ({ id: member })) },
-      () => crew.status(id),
+      { list: cluster.ids.map((member) => ({ id: member })) },
+      () => cluster.status(id),
       { endAt: undefined },
       (differences) => {
         this.differences = differences;
@@ -93,13 +93,13 @@ class Trier {
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 
-class Crew {
+class FakeCluster {
   now = 0;
   sent = 0;
   leader = 1;
   term = 1;
   readonly ids: readonly MemberId[];
-  readonly members: Trier[];
+  readonly members: FakeMember[];
   /** Called for every message. Returns false to drop it. */
   passes: (message: ContentsMessage) => boolean = () => true;
 
@@ -110,10 +110,10 @@ class Crew {
   ) {
     this.ids = Array.from({ length: size }, (_, i) => (i + 1) as MemberId);
     this.members = [];
-    for (const id of this.ids) this.members.push(new Trier(this, id));
+    for (const id of this.ids) this.members.push(new FakeMember(this, id));
   }
 
-  member(id: number): Trier {
+  member(id: number): FakeMember {
     return present(this.members[id - 1], 'the member is there');
   }
 
@@ -159,8 +159,8 @@ class Crew {
     }
   }
 
-  get named(): string[] {
-    return this.members.map(({ named }) => named);
+  get reported(): string[] {
+    return this.members.map(({ reported }) => reported);
   }
 }
 
@@ -169,45 +169,45 @@ const soon = 3 * limits.compareMs;
 
 describe('members with identical data', () => {
   test('compare hashes once and then send nothing while idle', () => {
-    const crew = new Crew(3);
-    crew.apply();
-    crew.run(soon);
-    expect(crew.sent).toBe(4);
-    crew.run(60_000);
-    expect(crew.sent).toBe(4);
-    crew.apply();
-    crew.run(soon);
-    expect(crew.sent).toBe(8);
-    expect(crew.named).toEqual(['', '', '']);
+    const cluster = new FakeCluster(3);
+    cluster.apply();
+    cluster.run(soon);
+    expect(cluster.sent).toBe(4);
+    cluster.run(60_000);
+    expect(cluster.sent).toBe(4);
+    cluster.apply();
+    cluster.run(soon);
+    expect(cluster.sent).toBe(8);
+    expect(cluster.reported).toEqual(['', '', '']);
   });
 
   test('raise no alarm while a member is lagging, restarted, missing old hashes or disconnected', () => {
-    const crew = new Crew(3);
+    const cluster = new FakeCluster(3);
     for (let i = 0; i < 200; i++) {
-      const third = crew.member(3);
-      crew.apply();
+      const third = cluster.member(3);
+      cluster.apply();
       if (i % 10 === 0) third.connected = !third.connected;
       // The member catches up late on the entries that it missed.
-      if (third.connected && i % 10 === 5) third.chain = [...crew.member(1).chain];
+      if (third.connected && i % 10 === 5) third.chain = [...cluster.member(1).chain];
       if (i % 37 === 0) third.restart();
       if (i % 41 === 0) third.chain = third.chain.map((hash, at, all) => (at === all.length - 1 ? hash : undefined));
-      if (i % 50 === 0) crew.leader = 1 + ((crew.leader + 1) % 2);
-      if (i % 50 === 0) crew.term++;
-      if (third.connected && i % 10 < 5 && i % 10 > 0) third.chain = crew.member(1).chain.slice(0, -3);
-      crew.run(700);
-      expect(crew.named).toEqual(['', '', '']);
+      if (i % 50 === 0) cluster.leader = 1 + ((cluster.leader + 1) % 2);
+      if (i % 50 === 0) cluster.term++;
+      if (third.connected && i % 10 < 5 && i % 10 > 0) third.chain = cluster.member(1).chain.slice(0, -3);
+      cluster.run(700);
+      expect(cluster.reported).toEqual(['', '', '']);
     }
   });
 
   test('raise no alarm about members that never respond', () => {
-    const crew = new Crew(3);
-    crew.member(2).silent = true;
-    crew.member(3).silent = true;
+    const cluster = new FakeCluster(3);
+    cluster.member(2).silent = true;
+    cluster.member(3).silent = true;
     for (let i = 0; i < 50; i++) {
-      crew.apply();
-      crew.run(1_000);
+      cluster.apply();
+      cluster.run(1_000);
     }
-    expect(crew.named).toEqual(['', '', '']);
+    expect(cluster.reported).toEqual(['', '', '']);
   });
 });
 
@@ -216,59 +216,61 @@ describe('a diverged member', () => {
     [3, 3, '3:0'],
     [3, 1, '1:0'],
     [5, 4, '4:0'],
-  ])('is reported by all %i members when it is member %i', (size, odd, named) => {
-    const crew = new Crew(size);
-    crew.apply();
-    crew.run(soon);
-    crew.apply(odd);
-    crew.apply();
-    crew.run(soon);
-    expect(crew.named).toEqual(Array.from({ length: size }, () => named));
-    expect(crew.members.map(({ contents }) => contents.differsFromMajority)).toEqual(crew.ids.map((id) => id === odd));
-    expect(crew.member(2).differences).toMatchObject([{ agreedIndex: 1, index: 3 }]);
+  ])('is reported by all %i members when it is member %i', (size, odd, reported) => {
+    const cluster = new FakeCluster(size);
+    cluster.apply();
+    cluster.run(soon);
+    cluster.apply(odd);
+    cluster.apply();
+    cluster.run(soon);
+    expect(cluster.reported).toEqual(Array.from({ length: size }, () => reported));
+    expect(cluster.members.map(({ contents }) => contents.differsFromMajority)).toEqual(
+      cluster.ids.map((id) => id === odd),
+    );
+    expect(cluster.member(2).differences).toMatchObject([{ agreedIndex: 1, index: 3 }]);
   });
 
   test('stays reported across a leader change and while disconnected, until its data matches again', () => {
-    const crew = new Crew(3);
-    crew.apply(3);
-    crew.run(soon);
-    crew.leader = 2;
-    crew.term++;
-    crew.member(3).connected = false;
-    crew.apply();
-    crew.run(60_000);
-    expect(crew.named.slice(0, 2)).toEqual(['3:0', '3:0']);
-    const third = crew.member(3);
+    const cluster = new FakeCluster(3);
+    cluster.apply(3);
+    cluster.run(soon);
+    cluster.leader = 2;
+    cluster.term++;
+    cluster.member(3).connected = false;
+    cluster.apply();
+    cluster.run(60_000);
+    expect(cluster.reported.slice(0, 2)).toEqual(['3:0', '3:0']);
+    const third = cluster.member(3);
     third.restart();
     third.chain = ['0'];
     third.connected = true;
-    crew.run(soon);
-    expect(crew.member(1).named).toBe('3:0');
-    third.chain = [...crew.member(1).chain];
-    crew.run(limits.compareTimeoutMs + soon);
-    expect(crew.named).toEqual(['', '', '']);
+    cluster.run(soon);
+    expect(cluster.member(1).reported).toBe('3:0');
+    third.chain = [...cluster.member(1).chain];
+    cluster.run(limits.compareTimeoutMs + soon);
+    expect(cluster.reported).toEqual(['', '', '']);
   });
 
   test('is detected even if other members are down or do not support the check', () => {
-    const crew = new Crew(5);
-    crew.member(4).connected = false;
-    crew.member(5).silent = true;
-    crew.apply(2);
-    crew.run(limits.compareWaitMs + limits.compareTimeoutMs + soon);
-    expect(crew.member(1).named).toBe('1:1 2:2 3:1');
-    crew.member(4).chain = [...crew.member(1).chain];
-    crew.member(4).connected = true;
-    crew.run(limits.compareTimeoutMs + soon);
-    expect(crew.named).toEqual(['2:0', '2:0', '2:0', '2:0', '']);
+    const cluster = new FakeCluster(5);
+    cluster.member(4).connected = false;
+    cluster.member(5).silent = true;
+    cluster.apply(2);
+    cluster.run(limits.compareWaitMs + limits.compareTimeoutMs + soon);
+    expect(cluster.member(1).reported).toBe('1:1 2:2 3:1');
+    cluster.member(4).chain = [...cluster.member(1).chain];
+    cluster.member(4).connected = true;
+    cluster.run(limits.compareTimeoutMs + soon);
+    expect(cluster.reported).toEqual(['2:0', '2:0', '2:0', '2:0', '']);
   });
 
   test('is reported with all other groups if no group has a majority', () => {
-    const crew = new Crew(3);
-    crew.apply(2, 3);
-    crew.run(soon);
-    expect(crew.named).toEqual(Array.from({ length: 3 }, () => '1:1 2:2 3:3'));
-    expect(crew.members.some(({ contents }) => contents.differsFromMajority)).toBe(false);
-    const [alarm, ...others] = corruptAlarms(crew.member(1).differences, (id) => `n${id}`);
+    const cluster = new FakeCluster(3);
+    cluster.apply(2, 3);
+    cluster.run(soon);
+    expect(cluster.reported).toEqual(Array.from({ length: 3 }, () => '1:1 2:2 3:3'));
+    expect(cluster.members.some(({ contents }) => contents.differsFromMajority)).toBe(false);
+    const [alarm, ...others] = corruptAlarms(cluster.member(1).differences, (id) => `n${id}`);
     expect(alarm?.message).toMatch(/no group has a majority: n1 versus n2 versus n3; .*transfer-leader/);
     expect(others.every(({ message }) => message === alarm?.message)).toBe(true);
   });
@@ -278,16 +280,16 @@ describe('the disk comparison', () => {
   const pauseMs = 20_000;
 
   test('periodically covers all records and is idle in between', async () => {
-    const crew = new Crew(3, pauseMs);
-    crew.apply();
-    await crew.runWithDisks(pauseMs - 2 * limits.compareMs);
-    const sent = crew.sent;
-    await crew.runWithDisks(pauseMs / 2);
+    const cluster = new FakeCluster(3, pauseMs);
+    cluster.apply();
+    await cluster.runWithDisks(pauseMs - 2 * limits.compareMs);
+    const sent = cluster.sent;
+    await cluster.runWithDisks(pauseMs / 2);
     // Three slices of two records.
-    expect(crew.sent).toBe(sent + 3 * 4);
-    await crew.runWithDisks(pauseMs);
-    expect(crew.sent).toBe(sent + 6 * 4);
-    expect(crew.named).toEqual(['', '', '']);
+    expect(cluster.sent).toBe(sent + 3 * 4);
+    await cluster.runWithDisks(pauseMs);
+    expect(cluster.sent).toBe(sent + 6 * 4);
+    expect(cluster.reported).toEqual(['', '', '']);
   });
 
   test.each([
@@ -296,40 +298,40 @@ describe('the disk comparison', () => {
     ['is extra', 1, (disk: [string, string][]) => disk.splice(3, 0, ['cc', 'x'])],
     ['is missing at the end', 1, (disk: [string, string][]) => disk.splice(5, 1)],
   ])('reports a member on which a record %s, until it is repaired', async (_what, odd, damage) => {
-    const crew = new Crew(3, pauseMs);
-    crew.apply();
-    const { disk } = crew.member(odd);
+    const cluster = new FakeCluster(3, pauseMs);
+    cluster.apply();
+    const { disk } = cluster.member(odd);
     const right = [...disk];
     damage(disk);
-    await crew.runWithDisks(2 * pauseMs);
-    expect(crew.named).toEqual(Array.from({ length: 3 }, () => `${odd}:0`));
-    const [alarm, ...others] = corruptAlarms(crew.member(2).differences, (id) => `n${id}`);
+    await cluster.runWithDisks(2 * pauseMs);
+    expect(cluster.reported).toEqual(Array.from({ length: 3 }, () => `${odd}:0`));
+    const [alarm, ...others] = corruptAlarms(cluster.member(2).differences, (id) => `n${id}`);
     expect(alarm?.message).toMatch(/has data on disk that differs from the majority/);
     expect(others).toEqual([]);
     // The alarm survives a leader change, because the new leader checks the same records.
-    crew.leader = 1 + (odd % 3);
-    crew.term++;
-    await crew.runWithDisks(pauseMs);
-    expect(crew.named).toEqual(Array.from({ length: 3 }, () => `${odd}:0`));
-    crew.member(odd).disk = right;
-    await crew.runWithDisks(soon);
-    expect(crew.named).toEqual(['', '', '']);
+    cluster.leader = 1 + (odd % 3);
+    cluster.term++;
+    await cluster.runWithDisks(pauseMs);
+    expect(cluster.reported).toEqual(Array.from({ length: 3 }, () => `${odd}:0`));
+    cluster.member(odd).disk = right;
+    await cluster.runWithDisks(soon);
+    expect(cluster.reported).toEqual(['', '', '']);
   });
 });
 
 test('delayed and duplicate messages, and messages from an old leader, have no effect', () => {
-  const crew = new Crew(3);
+  const cluster = new FakeCluster(3);
   const late: ContentsMessage[] = [];
-  crew.passes = (message) => late.push(message) > 0;
-  crew.apply(3);
-  crew.run(soon);
-  expect(crew.named).toEqual(['3:0', '3:0', '3:0']);
-  const third = crew.member(3);
-  third.chain = [...crew.member(1).chain];
-  crew.apply();
-  crew.run(soon);
-  expect(crew.named).toEqual(['', '', '']);
-  for (const message of late.splice(0)) crew.member(message.to).contents.onMessage(message);
-  crew.run(60_000);
-  expect(crew.named).toEqual(['', '', '']);
+  cluster.passes = (message) => late.push(message) > 0;
+  cluster.apply(3);
+  cluster.run(soon);
+  expect(cluster.reported).toEqual(['3:0', '3:0', '3:0']);
+  const third = cluster.member(3);
+  third.chain = [...cluster.member(1).chain];
+  cluster.apply();
+  cluster.run(soon);
+  expect(cluster.reported).toEqual(['', '', '']);
+  for (const message of late.splice(0)) cluster.member(message.to).contents.onMessage(message);
+  cluster.run(60_000);
+  expect(cluster.reported).toEqual(['', '', '']);
 });

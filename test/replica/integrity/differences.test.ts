@@ -5,9 +5,9 @@ import { type Difference, findDifferences } from '../../../src/replica/integrity
 const ids = (...members: number[]): MemberId[] => members as MemberId[];
 
 /** Evaluates reported hashes written as `1a 2a 3b`, where each word is a member ID followed by its hash. */
-function found(index: number, said: string, known: readonly Difference[] = [], voters = 3): readonly Difference[] {
+function found(index: number, reported: string, known: readonly Difference[] = [], voters = 3): readonly Difference[] {
   const hashes = new Map(
-    said.split(' ').map((one) => [Number(one[0]) as MemberId, { hash: one.slice(1), agreedIndex: 7 as Index }]),
+    reported.split(' ').map((one) => [Number(one[0]) as MemberId, { hash: one.slice(1), agreedIndex: 7 as Index }]),
   );
   const membership = { voters: ids(1, 2, 3, 4, 5, 6, 7).slice(0, voters), outgoing: [] };
   return findDifferences({ index: index as Index, hashes, membership, wall: index * 100 }, known).differences;
@@ -21,7 +21,7 @@ const sides = (differences: readonly Difference[]): string =>
 
 describe('findDifferences', () => {
   test('finds nothing if all responding members agree, however few they are', () => {
-    for (const said of ['1a 2a 3a', '1a 2a', '2a']) expect(found(9, said)).toEqual([]);
+    for (const reported of ['1a 2a 3a', '1a 2a', '2a']) expect(found(9, reported)).toEqual([]);
   });
 
   test('reports the members that disagree with a majority of voters, with the log index', () => {

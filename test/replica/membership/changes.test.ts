@@ -3,14 +3,14 @@ import { type Index, index, type MemberId } from '../../../src/base/ids.js';
 import type { ChangeResponse } from '../../../src/replica/membership/change-request.js';
 import { Changes } from '../../../src/replica/membership/changes.js';
 
-const patienceMs = 1_000;
+const timeoutMs = 1_000;
 const id = 4 as MemberId;
 const promote = { kind: 'promote' as const, id };
 const notReady: ChangeResponse = { index: 0, refused: 'notCaughtUp', why: 'it lacks 5 entries' };
 const membership = { voters: [id], outgoing: [], learners: [] };
 
 function waiting() {
-  const changes = new Changes(patienceMs);
+  const changes = new Changes(timeoutMs);
   const promoted = changes.add(promote, () => id, 60_000, 0);
   /** Returns the token of the only request that is due at `now`. */
   const ask = (now: number): number => {
@@ -24,10 +24,10 @@ function waiting() {
 test('a rejection is final only after an election timeout and only for the latest attempt', async () => {
   const { changes, promoted, ask } = waiting();
   const first = ask(0);
-  expect(changes.due(patienceMs - 1)).toEqual([]);
-  const second = ask(patienceMs);
-  changes.onResponse(first, notReady, patienceMs + 1);
-  changes.onResponse(second, { index: 7 as Index, refused: undefined, why: '' }, patienceMs + 2);
+  expect(changes.due(timeoutMs - 1)).toEqual([]);
+  const second = ask(timeoutMs);
+  changes.onResponse(first, notReady, timeoutMs + 1);
+  changes.onResponse(second, { index: 7 as Index, refused: undefined, why: '' }, timeoutMs + 2);
   changes.onApplied({ index: index(7), membership, level: 1 });
   expect(await promoted).toBe(id);
 });
@@ -35,17 +35,17 @@ test('a rejection is final only after an election timeout and only for the lates
 test('an acceptance of any attempt counts', async () => {
   const { changes, promoted, ask } = waiting();
   const first = ask(0);
-  const second = ask(patienceMs);
-  changes.onResponse(first, { index: 7, refused: undefined, why: '' }, patienceMs + 1);
+  const second = ask(timeoutMs);
+  changes.onResponse(first, { index: 7, refused: undefined, why: '' }, timeoutMs + 1);
   changes.onApplied({ index: index(7), membership, level: 1 });
-  changes.onResponse(second, notReady, patienceMs + 2);
+  changes.onResponse(second, notReady, timeoutMs + 2);
   expect(await promoted).toBe(id);
 });
 
 test('retries a temporarily rejected change soon', async () => {
   const { changes, promoted, ask } = waiting();
   changes.onResponse(ask(0), notReady, 1);
-  expect(changes.due(patienceMs / 4 - 1)).toEqual([]);
-  changes.onResponse(ask(patienceMs / 4), notReady, patienceMs);
+  expect(changes.due(timeoutMs / 4 - 1)).toEqual([]);
+  changes.onResponse(ask(timeoutMs / 4), notReady, timeoutMs);
   await expect(promoted).rejects.toMatchObject({ reason: 'MEMBER_NOT_READY', message: notReady.why });
 });

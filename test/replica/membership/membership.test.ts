@@ -27,17 +27,17 @@ const bare = { ...newcomer, name: '', clientAddress: '' };
  * reason.
  */
 async function changed(member: TestMember, change: MemberChange): Promise<MemberId | Reason> {
-  let answer: MemberId | Reason | undefined;
+  let result: MemberId | Reason | undefined;
   member.running.changeMembership(change, cluster.now + 60_000).then(
     (id) => {
-      answer = id;
+      result = id;
     },
     (error: unknown) => {
-      answer = error instanceof QuorateError ? error.reason : 'BUG';
+      result = error instanceof QuorateError ? error.reason : 'BUG';
     },
   );
-  await cluster.until('the change is answered', () => answer !== undefined);
-  return answer ?? 'BUG';
+  await cluster.until('the change is answered', () => result !== undefined);
+  return result ?? 'BUG';
 }
 
 function infoAt({ running }: TestMember, member: MemberId | Reason): MemberInfo | undefined {
@@ -55,7 +55,7 @@ it('adding a member right after the first election keeps the initial members, wh
     answered = true;
   }, expect.unreachable);
   await cluster.until('the member is added', () => answered);
-  await cluster.even();
+  await cluster.converged();
   for (const member of cluster.members) expect(namesAt(member)).toEqual(['n1', 'n2', 'n3', 'n4']);
 });
 
@@ -63,7 +63,7 @@ it('a member added by peer address alone keeps its ID and gets its name when it 
   cluster = await TestCluster.start();
   const [asked] = cluster.followers as [TestMember];
   const id = await changed(asked, bare);
-  await cluster.even();
+  await cluster.converged();
   for (const member of cluster.members)
     expect(infoAt(member, id)).toEqual({
       id,
@@ -75,7 +75,7 @@ it('a member added by peer address alone keeps its ID and gets its name when it 
   const hash = asked.running.membersHash;
   // The member was added as a permanent learner, which the joining process does not know.
   expect(await changed(asked, { ...newcomer, promote: true })).toBe(id);
-  await cluster.even();
+  await cluster.converged();
   for (const member of cluster.members) {
     expect(namesAt(member)).toEqual(['n1', 'n2', 'n3', 'n4']);
     expect(infoAt(member, id)).toMatchObject({ clientAddress: '127.0.0.1:7104', learner: true });
@@ -112,7 +112,7 @@ it('updating a peer address takes effect on all members and changes nothing else
   const id = (await changed(asked, newcomer)) as MemberId;
   const describe = { kind: 'describe', id, peerAddress: '127.0.0.1:7999' } as const;
   expect(await changed(asked, describe)).toBe(id);
-  await cluster.even();
+  await cluster.converged();
   for (const member of cluster.members)
     expect(infoAt(member, id)).toMatchObject({
       name: 'n4',

@@ -23,31 +23,31 @@ async function update(member: TestMember, knownLevel = KNOWN_LEVEL): Promise<voi
   member.knownLevel = knownLevel;
   await member.start();
   await cluster.elected();
-  await cluster.even();
+  await cluster.converged();
 }
 
 async function raise(member: TestMember): Promise<number | string> {
-  let answer: number | string | undefined;
+  let result: number | string | undefined;
   member.running.raiseLevel(cluster.now + 20 * electionMs).then(
     (level) => {
-      answer = level;
+      result = level;
     },
     (error: unknown) => {
-      answer = String(error);
+      result = String(error);
     },
   );
-  await cluster.until('the request completes', () => answer !== undefined);
-  return answer ?? '';
+  await cluster.until('the request completes', () => result !== undefined);
+  return result ?? '';
 }
 
 async function write(): Promise<void> {
-  const answers = cluster.members.map((member) => member.put(`by ${member.id}`));
-  await cluster.until('all have written', () => answers.every(({ said }) => said === 'OK'));
+  const responses = cluster.members.map((member) => member.put(`by ${member.id}`));
+  await cluster.until('all have written', () => responses.every(({ status }) => status === 'OK'));
 }
 
 it('a new cluster starts at the highest feature level', async () => {
   cluster = await TestCluster.start();
-  await cluster.even();
+  await cluster.converged();
   expect(levels()).toEqual([KNOWN_LEVEL, KNOWN_LEVEL, KNOWN_LEVEL]);
   await cluster.member(2).crash();
   await cluster.member(2).start();
@@ -72,7 +72,7 @@ it('an upgraded cluster keeps its feature level and can be downgraded until the 
     [1, 1, 1],
   ]);
   expect(await raise(cluster.followers[0] ?? first)).toBe(KNOWN_LEVEL);
-  await cluster.even();
+  await cluster.converged();
   expect([levels(), formats()]).toEqual([
     [KNOWN_LEVEL, KNOWN_LEVEL, KNOWN_LEVEL],
     [KNOWN_LEVEL, KNOWN_LEVEL, KNOWN_LEVEL],
@@ -102,7 +102,7 @@ it('the feature level is raised automatically once all members have supported it
 
 it('an older version cannot rejoin, with its old data directory or an empty one', async () => {
   cluster = await TestCluster.start();
-  await cluster.even();
+  await cluster.converged();
   const [old] = cluster.followers as [TestMember];
   await old.stop();
   old.knownLevel = 1;

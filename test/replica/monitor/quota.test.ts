@@ -4,7 +4,7 @@
  */
 import { afterEach, expect, test } from 'vitest';
 import { type MemberId, NO_LEASE } from '../../../src/base/ids.js';
-import { del, text } from '../../core/machine/words.js';
+import { del, text } from '../../core/machine/builders.js';
 import { electionMs, type Options, TestCluster, type TestMember } from '../harness.js';
 
 const quota = 20_000;
@@ -21,19 +21,19 @@ async function start(options: Options): Promise<readonly [TestMember, TestMember
   return cluster.members as [TestMember, TestMember, TestMember];
 }
 
-async function said(answer: { readonly said: string | undefined }): Promise<string | undefined> {
-  await cluster.until('the request completes', () => answer.said !== undefined);
-  return answer.said;
+async function statusOf(response: { readonly status: string | undefined }): Promise<string | undefined> {
+  await cluster.until('the request completes', () => response.status !== undefined);
+  return response.status;
 }
 
 /** Puts new keys until one is rejected, and returns the number accepted. */
 async function fill(member: TestMember, prefix = 'key'): Promise<number> {
   for (let i = 0; ; i++) {
-    const answer = await said(member.put(`${prefix}${i}`));
-    if (answer === 'NO_SPACE') return i;
-    expect(answer).toBe('OK');
+    const response = await statusOf(member.put(`${prefix}${i}`));
+    if (response === 'NO_SPACE') return i;
+    expect(response).toBe('OK');
     // Wait for all members to apply this put, so that the next admission check includes it.
-    await cluster.even();
+    await cluster.converged();
   }
 }
 
@@ -46,14 +46,14 @@ test('the smallest quota of all members applies, and rejected writes do not ente
   expect(taken).toBeLessThan(quota / 300);
   const { lastIndex } = first.running.status();
   for (const member of cluster.members) {
-    expect(await said(member.put('more'))).toBe('NO_SPACE');
+    expect(await statusOf(member.put('more'))).toBe('NO_SPACE');
     expect(alarms(member)).toEqual(['nospace 3']);
     expect(member.running.space).toMatchObject({ quotaBytes: quota, member: 3 });
   }
   expect(first.running.status().lastIndex).toBe(lastIndex);
   // Existing keys can still be updated and read.
-  expect(await said(second.put('key0', 'other'))).toBe('OK');
-  expect(await said(third.read('key0'))).toBe('OK');
+  expect(await statusOf(second.put('key0', 'other'))).toBe('OK');
+  expect(await statusOf(third.read('key0'))).toBe('OK');
   expect(text(third.get('key0')?.value ?? Buffer.of())).toBe('other');
 });
 
@@ -61,12 +61,12 @@ test('accepts deletions and reuses the freed space immediately, repeatedly', asy
   const [first, second] = await start({ quotas: [quota, quota, quota] });
   const taken = await fill(first);
   for (const prefix of ['a', 'b', 'c', 'd']) {
-    expect(await said(second.submit(del('\0', '\0')))).toBe('OK');
+    expect(await statusOf(second.submit(del('\0', '\0')))).toBe('OK');
     await cluster.until('there is room again', () => cluster.members.every((member) => alarms(member).length === 0));
     // Some deleted keys may still be in memory. The leader compacts them when it needs the space.
     for (let i = 0; i < taken; i++)
-      await cluster.until('the put is accepted', () => first.put(`${prefix}${i}`).said !== 'NO_SPACE');
-    await cluster.even();
+      await cluster.until('the put is accepted', () => first.put(`${prefix}${i}`).status !== 'NO_SPACE');
+    await cluster.converged();
   }
   expect(first.running.machine.compactedRevision).toBeGreaterThan(0);
 });
@@ -74,30 +74,30 @@ test('accepts deletions and reuses the freed space immediately, repeatedly', asy
 test('without automatic compaction, old versions may exceed the quota by 25% before a compaction is required', async () => {
   const [first] = await start({ quotas: [quota, quota, quota], retentionMs: undefined });
   await fill(first);
-  let answer: string | undefined;
-  for (let i = 0; i < 200 && answer !== 'NO_SPACE'; i++) answer = await said(first.put('key0'));
-  expect(answer).toBe('NO_SPACE');
+  let response: string | undefined;
+  for (let i = 0; i < 200 && response !== 'NO_SPACE'; i++) response = await statusOf(first.put('key0'));
+  expect(response).toBe('NO_SPACE');
   const { machine } = first.running;
   expect(machine.memoryBytes).toBeLessThan(quota * 1.3);
   await cluster.tick(300);
-  expect(await said(first.put('key0'))).toBe('NO_SPACE');
-  expect(await said(first.submit({ kind: 'compact', revision: machine.revision }))).toBe('OK');
+  expect(await statusOf(first.put('key0'))).toBe('NO_SPACE');
+  expect(await statusOf(first.submit({ kind: 'compact', revision: machine.revision }))).toBe('OK');
   await cluster.until('there is room for versions', () => first.running.machine.historyBytes === 0);
-  expect(await said(first.put('key0'))).toBe('OK');
-  expect(await said(first.submit(del('key0')))).toBe('OK');
+  expect(await statusOf(first.put('key0'))).toBe('OK');
+  expect(await statusOf(first.submit(del('key0')))).toBe('OK');
 });
 
 test('a retry of an accepted request returns its original result on any member of a full cluster', async () => {
   const [first, second] = await start({ quotas: [quota, quota, quota] });
   const grant = { kind: 'leaseGrant', id: NO_LEASE, ttlMs: 3_600_000 } as const;
   const before = first.submit(grant, 60_000, 'r1');
-  expect(await said(before)).toBe('OK');
+  expect(await statusOf(before)).toBe('OK');
   await fill(first);
   for (const member of [first, second]) {
     const again = member.submit(grant, 60_000, 'r1');
-    expect(await said(again)).toBe('OK');
+    expect(await statusOf(again)).toBe('OK');
     expect(again.outcome).toEqual(before.outcome);
-    expect(await said(member.submit(grant, 60_000, 'r2'))).toBe('NO_SPACE');
+    expect(await statusOf(member.submit(grant, 60_000, 'r2'))).toBe('NO_SPACE');
   }
 });
 
@@ -111,7 +111,7 @@ test('the quota of an unreachable member applies until the member is removed', a
   await cluster.during(Promise.race([removed, cluster.tick(100)]));
   await removed;
   await cluster.until('it does not count', () => !first.running.isFull && !second.running.isFull);
-  expect(await said(first.put('more'))).toBe('OK');
+  expect(await statusOf(first.put('more'))).toBe('OK');
 });
 
 test('raising the smallest quota unblocks the cluster', async () => {
@@ -121,5 +121,5 @@ test('raising the smallest quota unblocks the cluster', async () => {
   third.quotaBytes = 2 * quota;
   await third.start();
   await cluster.elected();
-  expect(await said(second.put('more'))).toBe('OK');
+  expect(await statusOf(second.put('more'))).toBe('OK');
 });

@@ -18,9 +18,9 @@ async function start(): Promise<TestMember> {
  * Makes every synced write take three election timeouts, and completes up to `maxWrites` of them or until the condition
  * holds.
  */
-async function slowWrites(most: number, until: () => boolean = () => false): Promise<void> {
+async function slowWrites(maxWrites: number, until: () => boolean = () => false): Promise<void> {
   for (const member of cluster.running) member.stuckAt = (synced) => synced;
-  for (let writes = 0; writes < most && !until(); writes++) {
+  for (let writes = 0; writes < maxWrites && !until(); writes++) {
     await cluster.tick(3 * electionTicks);
     for (const member of cluster.running) await member.finishWrite();
   }
@@ -37,19 +37,19 @@ describe('a leader', () => {
     await cluster.until('the disk is stalled', () => leader.isStuck);
     await cluster.until('another one leads', () => cluster.leader !== leader, electionTicks + 3);
     const other = present(cluster.leader, 'a leader');
-    const answer = other.put('b');
-    await cluster.until('it answers', () => answer.said === 'OK', 3);
+    const response = other.put('b');
+    await cluster.until('it answers', () => response.status === 'OK', 3);
     await leader.unstick();
-    await cluster.even();
+    await cluster.converged();
   });
 
   it('keeps leadership and completes all writes when all disks are slow', async () => {
     const leader = await start();
     const { term } = leader.running.status();
     for (let round = 0; round < 4; round++) {
-      const answers = cluster.members.map((member) => member.put(`${round}/${member.id}`));
-      await slowWrites(3, () => answers.every(({ calls }) => calls > 0));
-      expect(answers.map(({ said }) => said)).toEqual(['OK', 'OK', 'OK']);
+      const responses = cluster.members.map((member) => member.put(`${round}/${member.id}`));
+      await slowWrites(3, () => responses.every(({ calls }) => calls > 0));
+      expect(responses.map(({ status }) => status)).toEqual(['OK', 'OK', 'OK']);
     }
     expect([cluster.leader, leader.running.status().term]).toEqual([leader, term]);
   });
@@ -61,8 +61,8 @@ describe('a leader', () => {
     await leader.crash();
     await slowWrites(6, () => cluster.leader !== undefined);
     expect(cluster.leader?.running.status().term).toBe(term + 1);
-    const answer = present(cluster.leader, 'a leader').put('a');
-    await slowWrites(4, () => answer.calls > 0);
-    expect(answer.said).toBe('OK');
+    const response = present(cluster.leader, 'a leader').put('a');
+    await slowWrites(4, () => response.calls > 0);
+    expect(response.status).toBe('OK');
   });
 });

@@ -12,7 +12,7 @@ import type { PeerMessage } from '../../../src/replica/transport/transport.js';
 import { freePorts } from '../../support/ports.js';
 import { until } from '../../support/until.js';
 import { A, B, C, chunksOf, heartbeat, meta, newcomer, Recorder, Warnings } from './fixture.js';
-import { type Cleanups, countingPeer, listener, rawStream, spawnPeer, threadedPeer, throwAt } from './raw-peer.js';
+import { type Cleanups, countingPeer, listener, rawStream, sendBytes, spawnPeer, threadedPeer } from './raw-peer.js';
 import { transportSuite } from './transport-suite.js';
 
 const clusterId = 77 as ClusterId;
@@ -123,8 +123,9 @@ describe('GrpcTransport', () => {
       const [a, b] = [create(A), create(B)];
       const [, heard] = await Promise.all([start(a), start(b)]);
       await until('A is connected', () => a.isConnected(B));
-      const sendImage = (to: MemberId) => a.sendSnapshot(to, term(3), meta, chunksOf(5_000, 2_000), async () => 'ab');
-      return { a, b, heard, sendImage, addressOf };
+      const sendSnapshot = (to: MemberId) =>
+        a.sendSnapshot(to, term(3), meta, chunksOf(5_000, 2_000), async () => 'ab');
+      return { a, b, heard, sendImage: sendSnapshot, addressOf };
     }
 
     it('count envelope and snapshot bytes equally at both ends', async () => {
@@ -236,8 +237,8 @@ describe('GrpcTransport', () => {
       });
       const log = new Warnings();
       await start(create(A, { log }));
-      const sentence = `b at ${addressOf(B)} rejected the connection: this is not a peer port; check that it is not the member's client address`;
-      await until('A complains', () => log.lines.includes(sentence));
+      const message = `b at ${addressOf(B)} rejected the connection: this is not a peer port; check that it is not the member's client address`;
+      await until('A complains', () => log.lines.includes(message));
     });
 
     it('lets a newer incarnation replace an older one, but not vice versa', async () => {
@@ -367,7 +368,7 @@ describe('GrpcTransport', () => {
         `${preface}${'\xff'.repeat(5_000)}`,
         preface,
       ]) {
-        await throwAt(addressOf(A), Buffer.from(bytes, 'latin1'));
+        await sendBytes(addressOf(A), Buffer.from(bytes, 'latin1'));
       }
       b.send(heartbeat(B, A, 1));
       await until('the message has arrived', () => recorder.rounds.length === 1);

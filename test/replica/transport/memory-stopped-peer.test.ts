@@ -16,8 +16,8 @@ test('sending a snapshot fails promptly if the peer has stopped but the disconne
     if (delivery.what !== 'disconnected') delivery.run();
   });
   const [a, b] = [1, 2] as MemberId[] as [MemberId, MemberId];
-  const sender = network.create({ self: a, peers: [b], standing: () => newcomer });
-  const receiver = network.create({ self: b, peers: [a], standing: () => newcomer });
+  const sender = network.create({ self: a, peers: [b], peerStatus: () => newcomer });
+  const receiver = network.create({ self: b, peers: [a], peerStatus: () => newcomer });
   await sender.start(handlers);
   await receiver.start(handlers);
   await receiver.stop();

@@ -8,7 +8,7 @@ const members = [A, B, C];
 transportSuite('memory', async () => {
   const network = new MemoryNetwork();
   return {
-    create: (self, standing) => network.create({ self, peers: members.filter((id) => id !== self), standing }),
+    create: (self, peerStatus) => network.create({ self, peers: members.filter((id) => id !== self), peerStatus }),
     addressOf: () => '',
     move: () => Promise.resolve(),
   };
@@ -19,8 +19,8 @@ describe('the memory network under a scheduler', () => {
     const pending: Delivery[] = [];
     const network = new MemoryNetwork((delivery) => pending.push(delivery));
     const [a, b] = [new Recorder(), new Recorder()];
-    const transportA = network.create({ self: A, peers: [B], standing: () => newcomer });
-    const transportB = network.create({ self: B, peers: [A], standing: () => newcomer });
+    const transportA = network.create({ self: A, peers: [B], peerStatus: () => newcomer });
+    const transportB = network.create({ self: B, peers: [A], peerStatus: () => newcomer });
     await transportA.start(a);
     await transportB.start(b);
     const runAll = () => {
@@ -58,7 +58,7 @@ describe('the memory network under a scheduler', () => {
     const [late] = pending.splice(0);
     await transportB.stop();
     const again = new Recorder();
-    await network.create({ self: B, peers: [A], standing: () => ({ ...newcomer, bootstrapped: true }) }).start(again);
+    await network.create({ self: B, peers: [A], peerStatus: () => ({ ...newcomer, bootstrapped: true }) }).start(again);
     runAll();
     late?.run();
     expect(again.messages).toEqual([]);
@@ -70,7 +70,7 @@ describe('the memory network under a scheduler', () => {
     runAll();
     await transportB.stop();
     const late = pending.splice(0);
-    await network.create({ self: B, peers: [A], standing: () => newcomer }).start(new Recorder());
+    await network.create({ self: B, peers: [A], peerStatus: () => newcomer }).start(new Recorder());
     runAll();
     for (const delivery of late) delivery.run();
     expect(a.events).toEqual(['connected b', 'disconnected b', 'connected b']);

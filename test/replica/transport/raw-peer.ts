@@ -146,7 +146,7 @@ export async function threadedPeer(address: string, cleanups: Cleanups): Promise
 }
 
 /** Sends bytes to a port, half-closes the connection and waits until it is closed. */
-export async function throwAt(address: string, bytes: Buffer): Promise<void> {
+export async function sendBytes(address: string, bytes: Buffer): Promise<void> {
   const socket = connect(portOf(address), '127.0.0.1');
   socket.on('error', () => undefined);
   socket.resume();

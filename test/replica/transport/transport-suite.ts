@@ -10,7 +10,7 @@ import { A, B, C, chunksOf, heartbeat, meta, newcomer, Recorder } from './fixtur
 
 /** Creates transports for the peers A, B and C. */
 export interface TransportFactory {
-  create(self: MemberId, standing: () => PeerStatus): Transport;
+  create(self: MemberId, peerStatus: () => PeerStatus): Transport;
   addressOf(id: MemberId): string;
   /** Assigns the member a new address. */
   move(id: MemberId): Promise<void>;
@@ -31,8 +31,8 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
       started = [];
     });
 
-    async function start(self: MemberId, said: Partial<PeerStatus> = {}) {
-      const transport = factory.create(self, () => ({ ...newcomer, ...said }));
+    async function start(self: MemberId, status: Partial<PeerStatus> = {}) {
+      const transport = factory.create(self, () => ({ ...newcomer, ...status }));
       const recorder = new Recorder();
       started.push(transport);
       await transport.start(recorder);

@@ -53,7 +53,7 @@ export class FakeHistory implements HistoryReader {
   }
 
   /** Completes the pending reads. */
-  answer(): void {
+  completeReads(): void {
     const { waiting } = this;
     this.waiting = [];
     for (const resolve of waiting) resolve();
@@ -70,7 +70,7 @@ export class Harness {
   readonly errors: string[] = [];
   revision = 1;
   /** The time that passes with each clock reading. */
-  msPerLook = 0;
+  msPerClockRead = 0;
   private clock = 0;
   private turns: (() => void)[] = [];
   private timers: (() => void)[] = [];
@@ -87,7 +87,7 @@ export class Harness {
       onSinkError: (error) => void this.errors.push(String(error)),
       sliceMs,
       now: () => {
-        this.clock += this.msPerLook;
+        this.clock += this.msPerClockRead;
         return this.clock;
       },
       defer: (callback) => void this.turns.push(callback),
@@ -101,7 +101,7 @@ export class Harness {
   }
 
   /** Fires all timers. */
-  runOut(): void {
+  fireTimers(): void {
     for (const timer of this.timers.splice(0)) timer();
   }
 
@@ -139,7 +139,7 @@ export class Harness {
       const { reads } = this.history;
       const busy = this.turns.length > 0;
       await this.turn();
-      this.history.answer();
+      this.history.completeReads();
       await this.turn();
       idle = busy || this.turns.length > 0 || reads !== this.history.reads ? 0 : idle + 1;
     }

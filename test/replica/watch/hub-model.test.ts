@@ -28,7 +28,7 @@ class Model {
   constructor(private readonly random: Random) {
     const recentBytes = [1, 3_000, 1_000_000][this.below(3)] ?? 1;
     this.harness = new Harness({ recentBytes, sliceMs: 3 });
-    this.harness.msPerLook = this.below(2);
+    this.harness.msPerClockRead = this.below(2);
   }
 
   async run(steps: number): Promise<void> {
@@ -54,7 +54,7 @@ class Model {
     if (dice < 35) harness.publish(this.someRevisions(), this.below(3) > 0);
     else if (dice < 45) this.join();
     else if (dice < 60) await harness.turn();
-    else if (dice < 75) harness.history.answer();
+    else if (dice < 75) harness.history.completeReads();
     else if (dice < 90 && subject) {
       subject.sink.room = this.below(4) > 0;
       if (this.below(5) === 0) subject.watcher.pause();

@@ -122,7 +122,7 @@ describe('catching up', () => {
     const { hub, put, turn, settle } = bound(harness);
     for (let i = 0; i < 50; i++) put('a');
     const sinks = Array.from({ length: 10 }, () => watch(hub, one('a'), 1));
-    harness.msPerLook = 1;
+    harness.msPerClockRead = 1;
     await turn();
     const given = sinks.reduce((sum, { got }) => sum + got.length, 0);
     expect(given).toBeGreaterThan(0);
@@ -132,19 +132,19 @@ describe('catching up', () => {
   });
 
   it('logs and retries a failed history read', async () => {
-    const { hub, put, turn, settle, runOut, history, errors } = bound(new Harness({ recentBytes: 1 }));
+    const { hub, put, turn, settle, fireTimers, history, errors } = bound(new Harness({ recentBytes: 1 }));
     put('a');
     put('a');
     history.failing = new Error('no such file');
     const sink = new RecordingSink();
     const watcher = hub.watch(one('a'), at(1), sink);
     await turn();
-    history.answer();
+    history.completeReads();
     await turn();
     expect(errors).toEqual(['failed to read the change history for watches; retrying']);
     expect(watcher.live).toBe(false);
     history.failing = undefined;
-    runOut();
+    fireTimers();
     await settle();
     expect(sink.revisions).toEqual([2, 3]);
     expect(watcher.live).toBe(true);
@@ -156,7 +156,7 @@ describe('a hub under load', () => {
     const harness = new Harness({ sliceMs: 5 });
     const { hub, put, settle } = bound(harness);
     const sinks = Array.from({ length: 100 }, () => watch(hub, one('a')));
-    harness.msPerLook = 1;
+    harness.msPerClockRead = 1;
     put('a');
     const given = sinks.filter(({ got }) => got.length > 0).length;
     expect(given).toBeLessThan(10);
@@ -330,7 +330,7 @@ describe('reset during a read of history', () => {
     await turn();
     hub.reset(at(4), at(0));
     history.instead = [];
-    history.answer();
+    history.completeReads();
     await Promise.resolve();
     history.instead = undefined;
     await settle();
@@ -347,7 +347,7 @@ describe('reset during a read of history', () => {
     const { reads } = history;
     // In the new state, revisions before 4 are compacted, but the hub does not know that yet.
     history.instead = [];
-    history.answer();
+    history.completeReads();
     const late = watch(hub, one('a'), 2);
     await settle();
     expect([early.revisions, late.revisions, history.reads]).toEqual([[], [], reads]);
@@ -447,6 +447,6 @@ function bound(harness: Harness) {
     compact: harness.compact.bind(harness),
     turn: harness.turn.bind(harness),
     settle: harness.settle.bind(harness),
-    runOut: harness.runOut.bind(harness),
+    fireTimers: harness.fireTimers.bind(harness),
   };
 }

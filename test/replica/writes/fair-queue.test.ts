@@ -30,9 +30,9 @@ class Queue {
     for (let i = 0; i < count; i++) {
       const number = (this.numbers.get(queue) ?? 0) + 1;
       const text = Buffer.from(`${name}${number}`.padEnd(size));
-      const refusal = this.queue.checkAdmission(queue, text.length);
-      if (refusal) {
-        this.errors.push(refusal);
+      const rejection = this.queue.checkAdmission(queue, text.length);
+      if (rejection) {
+        this.errors.push(rejection);
         continue;
       }
       this.numbers.set(queue, number);

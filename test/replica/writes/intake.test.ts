@@ -3,7 +3,7 @@ import type { MemberId } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
 import { encodeCommand } from '../../../src/replica/codec/command-codec.js';
 import { Intake } from '../../../src/replica/writes/intake.js';
-import { bulk, put } from '../../core/machine/words.js';
+import { bulk, put } from '../../core/machine/builders.js';
 
 const member = 1 as MemberId;
 const run = (incarnation: number, firstSequence: number, ...texts: string[]) => ({

@@ -1,8 +1,18 @@
 /** Tests quota admission with in-flight commands, large commands and large records. */
 import { afterEach, describe, expect, test } from 'vitest';
 import type { Command } from '../../../src/core/machine/commands/all.js';
-import { bulk, del, deregister, document, keepAlive, publish, put, register, txn } from '../../core/machine/words.js';
-import { type Answer, TestCluster, type TestMember } from '../harness.js';
+import {
+  bulk,
+  del,
+  deregister,
+  document,
+  keepAlive,
+  publish,
+  put,
+  register,
+  txn,
+} from '../../core/machine/builders.js';
+import { type RecordedResponse, TestCluster, type TestMember } from '../harness.js';
 
 const quota = 400_000;
 
@@ -23,11 +33,11 @@ const times = <T>(length: number, make: (i: number) => T): T[] => Array.from({ l
 const instance = (id: string, bytes: number) => register(id, { metadata: { text: 'x'.repeat(bytes) } }, '', 3_600_000);
 const share = (member: TestMember): number => member.running.space.usedBytes / quota;
 
-async function outcomesOf(answers: readonly Answer[]): Promise<(string | undefined)[]> {
-  await cluster.until('all callers are answered', () => answers.every(({ said }) => said !== undefined));
-  await cluster.even();
-  expect(answers.filter(({ calls }) => calls !== 1)).toEqual([]);
-  return answers.map(({ said }) => said);
+async function outcomesOf(responses: readonly RecordedResponse[]): Promise<(string | undefined)[]> {
+  await cluster.until('all callers are answered', () => responses.every(({ status }) => status !== undefined));
+  await cluster.converged();
+  expect(responses.filter(({ calls }) => calls !== 1)).toEqual([]);
+  return responses.map(({ status }) => status);
 }
 
 /** Submits all commands at once. */
@@ -67,9 +77,9 @@ describe.each(Object.entries(workloads))('pipelined %s stop near the quota', (_n
 test('a bulk packet is cut where the quota is reached, and its deletions are still applied', async () => {
   const member = await start();
   await pipeline(member, put('old', ''));
-  const answer = member.submit(bulk('s', 1, [...times(500, (i) => put(`${i}`.padEnd(1_000, 'k'), '')), del('old')]));
-  await outcomesOf([answer]);
-  expect(answer.outcome?.result).toMatchObject({
+  const response = member.submit(bulk('s', 1, [...times(500, (i) => put(`${i}`.padEnd(1_000, 'k'), '')), del('old')]));
+  await outcomesOf([response]);
+  expect(response.outcome?.result).toMatchObject({
     refusals: times(192, (i) => ({ position: 308 + i, error: { reason: 'NO_SPACE' } })),
   });
   expect(member.get('old')).toBeUndefined();
@@ -78,9 +88,9 @@ test('a bulk packet is cut where the quota is reached, and its deletions are sti
 test('pipelined writes that fit are all accepted, in order', async () => {
   const member = await start();
   const commands = times(1_200, (i) => [put(`k${i}`, ''), keepAlive('a')]).flat();
-  const answers = commands.map((command) => member.submit(command));
-  expect(new Set(await outcomesOf(answers))).toEqual(new Set(['OK']));
-  const revisions = answers.map(({ outcome }) => outcome?.revision ?? 0);
+  const responses = commands.map((command) => member.submit(command));
+  expect(new Set(await outcomesOf(responses))).toEqual(new Set(['OK']));
+  const revisions = responses.map(({ outcome }) => outcome?.revision ?? 0);
   expect(revisions).toEqual(revisions.toSorted((a, b) => a - b));
   expect(share(member)).toBeGreaterThan(0.9);
 });
@@ -112,7 +122,7 @@ test('a command that waits at the gate times out or is canceled without being ap
   await cluster.settle();
   expect(leader.running.load().writesInFlight).toBe(1);
   canceled.waiting?.cancel();
-  await cluster.until('it times out', () => late.said === 'NO_QUORUM');
+  await cluster.until('it times out', () => late.status === 'NO_QUORUM');
   cluster.heal();
   expect(await pipeline(leader, put('d', ''))).toEqual(['OK']);
   expect([canceled.calls, leader.running.machine.status().keys]).toEqual([0, 2]);

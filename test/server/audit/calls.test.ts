@@ -13,10 +13,10 @@ import { authority, clientTexts, credentialsOf, memberTexts } from '../../suppor
 import { freePorts } from '../../support/ports.js';
 import { until } from '../../support/until.js';
 import { collect, startApi } from '../api-client.js';
-import { Audited } from './fixture.js';
+import { AuditFixture } from './fixture.js';
 
 async function start(settings?: Partial<AuditSettings>) {
-  const member = new Audited(settings);
+  const member = new AuditFixture(settings);
   const { replica, users } = member;
   const api = await startApi(silentLog, { audit: member.audit }, replica);
   onTestFinished(() => api.stop());
@@ -62,7 +62,7 @@ it('records user management from enable to disable, without secrets', async () =
   await auth.setPassword('SECRET3');
   await as((await as().auth.login('root', 'SECRET3')).session).auth.disable();
   await as().config.put('prod/later', '1');
-  expect(await member.told()).toEqual([
+  expect(await member.summaries()).toEqual([
     'anonymous: auth enable root ok',
     'invalid: login LOGIN_FAILED',
     'root: login LOGIN_FAILED',
@@ -105,7 +105,7 @@ it('records a denial once, counts repeats, and records nothing if catching up br
   });
   await etcd('kv/put', secret, put('c'));
   expect(barriers).toHaveBeenCalled();
-  expect(await member.told()).toEqual([
+  expect(await member.summaries()).toEqual([
     'anonymous: key put a"%0A\\%FF LOGIN_REQUIRED',
     'user1: key read b PERMISSION_DENIED',
     'user1: key put c ok',
@@ -121,11 +121,11 @@ it('records a write whose client disconnects, and a write that is denied when ap
   const calls = [refused(etcd('kv/put', secret, put('gone'), caller.signal)), etcd('kv/put', secret, put('late'))];
   await until('both are proposed', () => replica.waiting === 2);
   caller.abort();
-  await until('it is reported', async () => (await member.told()).length > 0);
+  await until('it is reported', async () => (await member.summaries()).length > 0);
   users.revoke(name, 'key write *');
   replica.quorum = true;
   await Promise.all(calls);
-  expect(await member.told()).toEqual(['user1: key put gone unknown', 'user1: key put late PERMISSION_DENIED']);
+  expect(await member.summaries()).toEqual(['user1: key put gone unknown', 'user1: key put late PERMISSION_DENIED']);
 });
 
 it('records the branch that a txn took, and each bulk operation with its revision', async () => {
@@ -157,7 +157,7 @@ it('records keep-alives only when they are denied', async () => {
     stream.end({ lease: 'a' });
     await collect(stream);
   }
-  expect(await member.told()).toEqual([
+  expect(await member.summaries()).toEqual([
     'user1: lease grant a ok',
     'user1: key put a ok',
     'user2: lease renew a PERMISSION_DENIED',
@@ -173,7 +173,7 @@ it('records membership changes, leadership transfers, upgrades, backups and Cons
   await etcd('maintenance/snapshot', root, {});
   await http('/v1/agent/service/register', root, { method: 'PUT', body: '{"Name":"web","Port":80}' });
   for (const method of ['PUT', 'DELETE']) await http('/v1/kv/a', root, { method });
-  expect(await member.told()).toEqual([
+  expect(await member.summaries()).toEqual([
     'root: member remove n3 ok',
     'root: leader transfer n2 ok',
     expect.stringMatching(/^root: cluster upgrade to level \d+ ok$/),
@@ -191,7 +191,7 @@ it.each([false, true])('records reads, including misses, only if enabled: %s', a
   await config.get('prod/a');
   await config.get('prod/b').catch(() => {});
   const read = reads ? ['root: config read prod/a ok', 'root: config read prod/b CONFIG_NOT_FOUND'] : [];
-  expect(await member.told()).toEqual(['root: config put prod/a ok', ...read]);
+  expect(await member.summaries()).toEqual(['root: config put prod/a ok', ...read]);
 });
 
 it('the CLI merges records by time, reports unreachable members and fails on a finding', async () => {
@@ -246,7 +246,7 @@ it('records a write that was in flight when authentication was enabled, but no e
   users.enable();
   replica.quorum = true;
   await Promise.all(calls);
-  expect(await member.told()).toEqual(['user1: key put after ok']);
+  expect(await member.summaries()).toEqual(['user1: key put after ok']);
 });
 
 it('records every etcd watch that is denied or loses its permission', async () => {
@@ -257,11 +257,14 @@ it('records every etcd watch that is denied or loses its permission', async () =
   for (const key of ['b', 'a']) stream.write({ create_request: { key: Buffer.from(key) } });
   await until('one is watched', () => api.replica.hub.size === 1);
   users.revoke(name, 'key read a');
-  expect(await member.told()).toEqual(['user1: key read b PERMISSION_DENIED', 'user1: key read a PERMISSION_DENIED']);
+  expect(await member.summaries()).toEqual([
+    'user1: key read b PERMISSION_DENIED',
+    'user1: key read a PERMISSION_DENIED',
+  ]);
 });
 
 it('identifies a caller by its certificate if the certificate names a user', async () => {
-  const [member, ca] = [new Audited(), await authority()];
+  const [member, ca] = [new AuditFixture(), await authority()];
   const credentials = credentialsOf(await memberTexts(ca, 'n1'));
   const tls = { credentials, minVersion: 'TLSv1.2', certificates: 'required', allowsPlaintext: () => false } as const;
   const api = await startApi(silentLog, { audit: member.audit, tls }, member.replica);

@@ -12,16 +12,16 @@ import { DeniedRequests } from '../../../src/server/audit/denied-requests.js';
 import { Actor, entryText, TimeField } from '../../../src/server/audit/entry.js';
 import { LineBuffer } from '../../../src/server/audit/line-buffer.js';
 import { until } from '../../support/until.js';
-import { Audited, everything } from './fixture.js';
+import { AuditFixture, everything } from './fixture.js';
 
 const ann = { user: 'ann', via: 'password' } as const;
 
-function block({ audit }: Audited, ...names: string[]): Promise<void> {
+function block({ audit }: AuditFixture, ...names: string[]): Promise<void> {
   for (const name of names) audit.note(ann, { action: 'key put', name }, 'ok', 7);
   return audit.lines.flush();
 }
 
-async function findings({ audit }: Audited, sinceMs = 0): Promise<string[]> {
+async function findings({ audit }: AuditFixture, sinceMs = 0): Promise<string[]> {
   const found: string[] = [];
   for (let at = await audit.verifyNext('', sinceMs); at; at = await audit.verifyNext(at.file, sinceMs))
     found.push(...at.findings.map(({ kind, firstLine, lastLine }) => `${kind} ${firstLine}-${lastLine}`));
@@ -29,8 +29,8 @@ async function findings({ audit }: Audited, sinceMs = 0): Promise<string[]> {
 }
 
 /** Writes three blocks, each with two lines and a seal, and commits the chain head. */
-async function written(): Promise<[Audited, string]> {
-  const member = new Audited({ mode: 'always' });
+async function written(): Promise<[AuditFixture, string]> {
+  const member = new AuditFixture({ mode: 'always' });
   for (const name of 'abc') await block(member, `${name}-1`, `${name}-2`);
   expect(await findings(member)).toEqual([]);
   return [member, present(member.files[0], 'it has written')];
@@ -95,7 +95,7 @@ it.each([
   appendFileSync(file, tail);
   member.restart();
   expect(await findings(member)).toEqual([]);
-  expect((await member.told()).at(-1)).toMatch(/audit recover .* 2 lines after line 9/);
+  expect((await member.summaries()).at(-1)).toMatch(/audit recover .* 2 lines after line 9/);
   edit(file, (lines) => lines.slice(0, 9));
   expect(await findings(member)).toEqual(['cut 10-11']);
 });
@@ -127,7 +127,7 @@ it('reads a seal across any chunk boundary', async () => {
 });
 
 it('rotates files, keeps them private, and does not let a planted file hide a removal', async () => {
-  const member = new Audited({ mode: 'always', fileBytes: 100 });
+  const member = new AuditFixture({ mode: 'always', fileBytes: 100 });
   for (const name of 'abcdef') await block(member, name);
   expect(await findings(member)).toEqual([]);
   expect((await member.entries()).map(({ name }) => name)).toEqual(['e', 'f']);
@@ -157,7 +157,7 @@ it('commits the chain head every minute if it changed, and drops heads from othe
 });
 
 it('accepts chain heads only from members', async () => {
-  const { replica } = new Audited();
+  const { replica } = new AuditFixture();
   const command = { kind: 'auditHeads', member: replica.memberId, heads: [], oldest: 'z', gone: [] } as const;
   const outcome = await new Promise((resolve) =>
     replica.submit(command, '', performance.now() + 9_000, (_error, it) => resolve(it)),
@@ -166,7 +166,7 @@ it('accepts chain heads only from members', async () => {
 });
 
 it('lists each line once across pages, chunks and files', async () => {
-  const member = new Audited({ mode: 'always', fileBytes: 200_000 });
+  const member = new AuditFixture({ mode: 'always', fileBytes: 200_000 });
   const names = Array.from({ length: 4_000 }, (_, at) => `key-${at}`);
   for (const at of [0, 2_500]) await block(member, ...names.slice(at, at + 2_500));
   const seen: string[] = [];
@@ -182,7 +182,7 @@ it('lists each line once across pages, chunks and files', async () => {
 });
 
 it('filters by name, including ranges that contain the name, and by time', async () => {
-  const member = new Audited({ mode: 'always' });
+  const member = new AuditFixture({ mode: 'always' });
   await block(member, 'a/1', 'a/*', 'a c', 'b/%C3%A4', 'ab');
   const named = async (what: string) => (await member.entries({ what })).map(({ name }) => name);
   expect(await named('a/*')).toEqual(['a/1', 'a/*', 'a c']);
@@ -192,13 +192,16 @@ it('filters by name, including ranges that contain the name, and by time', async
 });
 
 it('survives a disk error and records the gap', async () => {
-  const member = new Audited({ mode: 'always' });
+  const member = new AuditFixture({ mode: 'always' });
   writeFileSync(member.directory, 'in the way');
   await block(member, 'a', 'b');
   await expect(member.entries()).rejects.toMatchObject({ reason: 'AUDIT_UNREADABLE' });
   rmSync(member.directory);
   await block(member, 'c');
-  expect(await member.told()).toEqual(['ann: key put c ok', expect.stringContaining('audit gap 2 lines were lost')]);
+  expect(await member.summaries()).toEqual([
+    'ann: key put c ok',
+    expect.stringContaining('audit gap 2 lines were lost'),
+  ]);
   expect(await findings(member)).toEqual([]);
 });
 
@@ -216,17 +219,17 @@ it('bounds its buffer while the disk is stuck, and warns once', async () => {
 
 it('aggregates a flood of denials into a few counted lines, and still records named users', () => {
   const lines: { count?: number }[] = [];
-  const refusals = new DeniedRequests((text) => lines.push(JSON.parse(`{${text}`)));
+  const denials = new DeniedRequests((text) => lines.push(JSON.parse(`{${text}`)));
   const flood = (): void => {
     lines.length = 0;
     for (let at = 0; at < 3_000; at++)
-      refusals.add(
+      denials.add(
         new Actor('n1', { via: 'anonymous', from: `a${at % 99}` }),
         { action: 'key put', name: `k${at}` },
         'LOGIN_REQUIRED',
       );
-    refusals.add(new Actor('n1', ann), { action: 'key put', name: 'hers' }, 'PERMISSION_DENIED');
-    refusals.endMinute();
+    denials.add(new Actor('n1', ann), { action: 'key put', name: 'hers' }, 'PERMISSION_DENIED');
+    denials.endMinute();
     expect(lines.reduce((sum, { count = 1 }) => sum + count, 0)).toBe(3_001);
   };
   flood();

@@ -19,7 +19,7 @@ export const everything: ListAuditRequest = {
 };
 
 /** A member's audit log in a temporary directory that is removed after the test. */
-export class Audited {
+export class AuditFixture {
   readonly replica = new FakeReplica();
   readonly users = new Users(this.replica);
   readonly directory = path.join(mkdtempSync(path.join(tmpdir(), 'quorate-audit-')), 'audit');
@@ -57,7 +57,7 @@ export class Audited {
     return (await this.audit.list({ ...everything, ...filter })).entries.reverse();
   }
 
-  async told(): Promise<string[]> {
+  async summaries(): Promise<string[]> {
     return (await this.entries()).map(({ user, via, action, name, detail, outcome, count }) =>
       [`${user || via}:`, action, name, detail, outcome, count > 1 && `x${count}`].filter(Boolean).join(' '),
     );

@@ -2,7 +2,7 @@
 import { Metadata } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { configService } from '../../../src/wire/proto/gen/quorate.js';
-import { document, publish, put } from '../../core/machine/words.js';
+import { document, publish, put } from '../../core/machine/builders.js';
 import { HttpApi } from '../../support/http-api.js';
 import { Users } from '../../support/users.js';
 import { type Api, startApi } from '../api-client.js';

@@ -7,11 +7,11 @@ import { instanceKey } from '../../../src/core/model/registry-keys.js';
 import { NO_PLACE } from '../../../src/core/model/release.js';
 import { isDocumentSubscription } from '../../../src/replica/watch/subscriptions.js';
 import { rankOf } from '../../../src/server/config/canary/rank.js';
-import { move } from '../../core/machine/release-words.js';
-import { setHealth } from '../../core/machine/words.js';
+import { setHealth } from '../../core/machine/builders.js';
+import { move } from '../../core/machine/release-builders.js';
 import { HttpApi } from '../../support/http-api.js';
 import { until } from '../../support/until.js';
-import { guardedApi } from './guarded-api.js';
+import { startAnalysisApi } from './analysis-api.js';
 
 const name = 'prod/limit';
 const anonymous = { service: '', instance: '', zone: '', version: '', labels: {}, holds: [] };
@@ -19,7 +19,7 @@ const names = (count: number, first = 0) => Array.from({ length: count }, (_, i)
 
 /** Consumers of one document, whose stable value is 1. */
 async function fleet(level?: number) {
-  const api = await guardedApi(level);
+  const api = await startAnalysisApi(level);
   const { config } = api.client();
   await config.put(name, '1');
   const watches = () => [...api.replica.subscribers.all].filter(isDocumentSubscription);

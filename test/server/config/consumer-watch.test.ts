@@ -6,7 +6,7 @@ import { localAdoption } from '../../../src/server/config/adoption.js';
 import { localRanks, localWatches, mergeWatches } from '../../../src/server/config/canary/consumer-list.js';
 import { rankOf } from '../../../src/server/config/canary/rank.js';
 import { ReportRequest, type ReportRequestIn, type WatchConfigRequestIn } from '../../../src/wire/proto/gen/quorate.js';
-import { compact, failures, holdClock, openConfig, turns } from '../../protocols/quorate/watch-fixture.js';
+import { compact, failures, freezeClock, openConfig, turns } from '../../protocols/quorate/watch-fixture.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { east, zoneReleases } from './zone-releases.js';
 
@@ -15,7 +15,7 @@ const open: { cancel(): void }[] = [];
 const { put, release, go } = zoneReleases(() => replica);
 
 beforeEach(() => {
-  holdClock();
+  freezeClock();
   replica = new FakeReplica();
   put({ a: '1', b: '1' });
 });
@@ -34,13 +34,13 @@ async function watch(zone: string, request: WatchConfigRequestIn = {}) {
   const opened = openConfig(replica, { namespace: 'prod', consumer: { name: zone, zone }, ...request });
   open.push(opened);
   await turns();
-  const told = () =>
+  const summaries = () =>
     opened.take().flatMap(({ snapshot, changes, progress }) => {
       const documents = (snapshot ?? changes)?.documents ?? [];
       const texts = documents.map(({ key, value, deleted, since }) => `${key}${deleted ? '-' : `=${value}`}@${since}`);
       return progress ? [] : [...(snapshot?.resync ? ['resync'] : []), ...texts].join(' ');
     });
-  return { ...opened, first: told(), told };
+  return { ...opened, first: summaries(), told: summaries };
 }
 
 describe('a watch with consumer attributes', () => {

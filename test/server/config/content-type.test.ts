@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { ruledMember, said } from './ruled-member.js';
+import { configMember, outcomeText } from './config-member.js';
 
-const { quorate, client, api, address, overtakenBy, users } = ruledMember();
+const { quorate, client, api, address, overtakenBy, users } = configMember();
 const json = 'application/json';
 const typeOf = (key = 'a') => api().replica.machine.config('prod', key)?.contentType;
 const newestType = () => api().replica.machine.configHistory('prod', 'a', 0, 1)[0]?.contentType;
@@ -59,7 +59,7 @@ it('validates a value against its schema using the stored content type', async (
   const { config } = client();
   await config.schemas.put('prod/a', '{"type":"object"}');
   await config.put('prod/a', 'a: 1', { contentType: 'application/yaml' });
-  expect(await said(config.check([{ name: 'prod/a', put: 'a: 2' }]))).toBe('ok');
+  expect(await outcomeText(config.check([{ name: 'prod/a', put: 'a: 2' }]))).toBe('ok');
   await config.put('prod/a', 'a: 2');
   const bulk = client().bulk();
   await bulk.publish('prod/a', 'a: 3');

@@ -1,11 +1,11 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { ConfigClient } from '../../../src/client/index.js';
 import { save } from '../../cli/workplace.js';
-import { move } from '../../core/machine/release-words.js';
+import { move } from '../../core/machine/release-builders.js';
 import { HttpApi } from '../../support/http-api.js';
-import { ruledMember, said } from './ruled-member.js';
+import { configMember, outcomeText } from './config-member.js';
 
-const { api, address, client, overtakenBy, quorate, users } = ruledMember();
+const { api, address, client, overtakenBy, quorate, users } = configMember();
 let config: ConfigClient;
 const json = async (name: string) => (await config.get(name))?.json();
 
@@ -42,11 +42,11 @@ describe('a layer', () => {
 
   it('is rejected if a merged result would violate its schema', async () => {
     await config.schemas.put('prod/app', { required: ['base'] });
-    expect(await said(config.put('prod/base', {}))).toContain('prod/app: "base" is missing');
+    expect(await outcomeText(config.put('prod/base', {}))).toContain('prod/app: "base" is missing');
   });
 
   it('can be deleted only together with its dependents', async () => {
-    expect(await said(config.delete('prod/side'))).toContain('prod/side is a layer of prod/app');
+    expect(await outcomeText(config.delete('prod/side'))).toContain('prod/side is a layer of prod/app');
     await config.publish(['prod/side', 'prod/app'].map((name) => ({ name, delete: true })));
     expect((await config.source('prod/mid')).dependents).toEqual([]);
   });
@@ -63,7 +63,7 @@ describe('a layer', () => {
     await config.publish(
       Array.from({ length: 125 }, (_, i) => ({ name: `prod/d${i}`, put: {}, layers: ['prod/mid'] })),
     );
-    expect(await said(config.put('prod/more', {}, { layers: ['prod/d0'] }))).toContain(
+    expect(await outcomeText(config.put('prod/more', {}, { layers: ['prod/d0'] }))).toContain(
       'prod/base would be a layer of more than 127',
     );
     expect((await config.put('prod/base', {})).merged).toHaveLength(127);
@@ -72,23 +72,25 @@ describe('a layer', () => {
       put: {},
       layers: [i === 0 ? 'prod/side' : `prod/c${i - 1}`],
     }));
-    expect(await said(config.publish(chain))).toContain('more than 8 deep');
+    expect(await outcomeText(config.publish(chain))).toContain('more than 8 deep');
     await config.publish(chain.slice(0, 8));
   });
 
   it('requires read permission to use, and updates dependents that its writer cannot read', async () => {
     await config.schemas.put('prod/app', { maxProperties: 4 });
     const writer = client(users().token(users().enable().with('config write prod/side').name, 'ci')).config;
-    expect(await said(writer.put('prod/side', {}, { layers: ['prod/base'] }))).toMatch(/^PERMISSION_DENIED/);
-    expect(await said(writer.put('prod/app', {}))).toMatch(/^PERMISSION_DENIED/);
+    expect(await outcomeText(writer.put('prod/side', {}, { layers: ['prod/base'] }))).toMatch(/^PERMISSION_DENIED/);
+    expect(await outcomeText(writer.put('prod/app', {}))).toMatch(/^PERMISSION_DENIED/);
     expect(await writer.put('prod/side', { side: 2 })).not.toHaveProperty('merged');
-    expect(await said(writer.put('prod/side', { a: 1, b: 2 }))).toContain('prod/app would no longer match its schema');
+    expect(await outcomeText(writer.put('prod/side', { a: 1, b: 2 }))).toContain(
+      'prod/app would no longer match its schema',
+    );
   });
 });
 
 describe('a layered document', () => {
   it('is written as overrides or as a whole, and is rolled back onto the current layers', async () => {
-    expect(await said(config.put('prod/app', {}))).toMatch(/^PART_NEEDED/);
+    expect(await outcomeText(config.put('prod/app', {}))).toMatch(/^PART_NEEDED/);
     await config.put('prod/app', { alone: 1 }, { part: 'whole' });
     await config.put('prod/side', { side: 2 });
     expect(await json('prod/app')).toEqual({ alone: 1 });
@@ -115,7 +117,7 @@ describe('a layered document', () => {
     [['prod/new'], 'prod/new depends on prod/new'],
     [[], 'has no layers'],
   ])('cannot use the layers %j', async (layers, sentence) => {
-    expect(await said(config.put('prod/new', {}, { layers, part: 'own' }))).toContain(sentence);
+    expect(await outcomeText(config.put('prod/new', {}, { layers, part: 'own' }))).toContain(sentence);
   });
 });
 
@@ -123,8 +125,8 @@ describe('a release', () => {
   it('of a layer includes its dependents and blocks changes to their other layers', async () => {
     const { id } = await config.release('prod/base', { base: 2 });
     expect(await json('prod/app')).toMatchObject({ base: 1 });
-    expect(await said(config.put('prod/side', {}))).toMatch(/^RELEASE_RUNNING/);
-    expect(await said(config.put('prod/new', {}, { layers: ['prod/base'] }))).toMatch(/^RELEASE_RUNNING/);
+    expect(await outcomeText(config.put('prod/side', {}))).toMatch(/^RELEASE_RUNNING/);
+    expect(await outcomeText(config.put('prod/new', {}, { layers: ['prod/base'] }))).toMatch(/^RELEASE_RUNNING/);
     api().replica.apply(move(id, 'FINISH'));
     await config.put('prod/side', { side: 2 });
     expect(await json('prod/app')).toEqual({ base: 2, mid: 1, side: 2, own: 1 });
@@ -132,13 +134,13 @@ describe('a release', () => {
 
   it('of overrides leaves no trace when aborted, and cannot add layers', async () => {
     const { id } = await config.release('prod/mid', { mid: 2 }, { part: 'own' });
-    expect(await said(config.put('prod/base', {}, { replace: true }))).toContain(
+    expect(await outcomeText(config.put('prod/base', {}, { replace: true }))).toContain(
       'prod/mid uses this document as a layer',
     );
     api().replica.apply(move(id, 'BACK'));
     await config.put('prod/base', { base: 2 });
     expect(await json('prod/app')).toEqual({ base: 2, mid: 1, side: 1, own: 1 });
-    expect(await said(config.release('prod/side', {}, { layers: ['prod/base'] }))).toContain(
+    expect(await outcomeText(config.release('prod/side', {}, { layers: ['prod/base'] }))).toContain(
       'cannot give prod/side new layers',
     );
   });
@@ -167,7 +169,7 @@ describe('in a race', () => {
 
   it('two writers cannot make a cycle together', async () => {
     overtakenBy(() => config.put('prod/side', {}, { layers: ['prod/mid'] }));
-    expect(await said(config.put('prod/base', {}, { layers: ['prod/side'] }))).toBe(
+    expect(await outcomeText(config.put('prod/base', {}, { layers: ['prod/side'] }))).toBe(
       'LAYER_CYCLE: layer cycle: prod/base depends on prod/side, which depends on prod/mid, which depends on prod/base; remove one of these layers',
     );
   });

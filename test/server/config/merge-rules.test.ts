@@ -2,9 +2,9 @@ import { beforeEach, expect, it } from 'vitest';
 import type { ConfigClient } from '../../../src/client/index.js';
 import { save } from '../../cli/workplace.js';
 import { HttpApi } from '../../support/http-api.js';
-import { ruledMember, said } from './ruled-member.js';
+import { configMember, outcomeText } from './config-member.js';
 
-const { address, client, quorate } = ruledMember();
+const { address, client, quorate } = configMember();
 const [base, app] = ['base/all.properties', 'prod/app.properties'];
 const [patched, replaced] = ['hosts[0]=c\nhosts[1]=b\n', 'hosts[0]=c\n'];
 const warning = `warning: ${app}: Spring would read hosts[1] differently`;
@@ -77,9 +77,11 @@ it("a namespace's rules survive export and import", async () => {
 
 it('rejects rules that are unknown or have nothing to merge', async () => {
   // @ts-expect-error
-  expect(await said(config.put(app, '', { layers: [base], merge: 'deep' }))).toContain('must be patch or spring');
+  expect(await outcomeText(config.put(app, '', { layers: [base], merge: 'deep' }))).toContain(
+    'must be patch or spring',
+  );
   // @ts-expect-error
-  expect(await said(config.putNamespace('prod', { merge: '' }))).toContain('must be patch or spring');
-  expect(await said(config.put(app, '', { part: 'whole', merge: 'spring' }))).toMatch(/^INVALID_FIELD/);
-  expect(await said(config.put(app, '', { merge: 'spring' }))).toMatch(/^LAYERS_INVALID/);
+  expect(await outcomeText(config.putNamespace('prod', { merge: '' }))).toContain('must be patch or spring');
+  expect(await outcomeText(config.put(app, '', { part: 'whole', merge: 'spring' }))).toMatch(/^INVALID_FIELD/);
+  expect(await outcomeText(config.put(app, '', { merge: 'spring' }))).toMatch(/^LAYERS_INVALID/);
 });

@@ -7,7 +7,7 @@ import { type PollCall, Pollers } from '../../../src/server/config/polling/polle
 import { PeerQuerier } from '../../../src/server/peer-query/peer-querier.js';
 import { HttpApi } from '../../support/http-api.js';
 import { until } from '../../support/until.js';
-import { guardedApi } from './guarded-api.js';
+import { startAnalysisApi } from './analysis-api.js';
 import { HttpConsumer } from './http-consumer.js';
 
 const name = 'prod/limit';
@@ -16,7 +16,7 @@ const oneStep = { steps: [{ count: 1, forMs: 20_000 }] };
 
 /** Three consumers of one document, whose stable value is 1. */
 async function fleet(level?: number) {
-  const api = await guardedApi(level);
+  const api = await startAnalysisApi(level);
   const { config } = api.client();
   await config.put(name, '1');
   const clock = { ms: 0 };
@@ -212,7 +212,7 @@ it('does not let a link on another site act as a consumer', async () => {
 });
 
 it('limits invented identities, keeps serving the known ones, and makes room as they expire', async () => {
-  const { replica } = await guardedApi();
+  const { replica } = await startAnalysisApi();
   let nowMs = 0;
   const pollers = new Pollers(replica, () => nowMs);
   const poll = (name: string) => {

@@ -5,9 +5,9 @@ import type { ConfigClient, ProposeOptions } from '../../../src/client/index.js'
 import type { Alarm } from '../../../src/replica/monitor/alarms.js';
 import { ProposalSchedule } from '../../../src/server/config/proposal-schedule.js';
 import { password, startMember } from '../secrets/fixture.js';
-import { ruledMember, said } from './ruled-member.js';
+import { configMember, outcomeText } from './config-member.js';
 
-const { api, client, overtakenBy, quorate } = ruledMember();
+const { api, client, overtakenBy, quorate } = configMember();
 const [layer, app, other] = ['base/all', 'prod/app', 'prod/other'];
 const hourMs = 3_600_000;
 let config: ConfigClient;
@@ -92,7 +92,7 @@ describe('a temporary change of a layer', () => {
     await twoHoursPass();
     const why = expect.stringMatching(/overdue: prod\/app is in release \d+/);
     expect(await config.proposals.get(id)).toMatchObject({ state: 'TEMPORARY', why });
-    expect(await said(config.proposals.withdraw(id))).toMatch(/^UNDO_BLOCKED/);
+    expect(await outcomeText(config.proposals.withdraw(id))).toMatch(/^UNDO_BLOCKED/);
     const { revision } = api().replica.machine;
     await twoHoursPass();
     expect(api().replica.machine.revision).toBe(revision);
@@ -127,7 +127,7 @@ describe('a temporary change of a layer', () => {
     await config.proposals.propose(overrides, { until: '+3h' });
     await twoHoursPass();
     expect(await json()).toEqual({ a: 1, b: 9 });
-    expect(await said(config.proposals.propose(overrides, { until: '+9h' }))).toContain('has a temporary value');
+    expect(await outcomeText(config.proposals.propose(overrides, { until: '+9h' }))).toContain('has a temporary value');
     await twoHoursPass();
     expect(await json()).toEqual({ a: 1, b: 1 });
   });

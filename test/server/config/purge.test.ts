@@ -3,9 +3,9 @@ import { silentLog } from '../../../src/base/log.js';
 import type { ConfigClient } from '../../../src/client/index.js';
 import { parseSettings } from '../../../src/member/settings/settings.js';
 import { HistoryRetention } from '../../../src/server/config/history-retention.js';
-import { ruledMember, said } from './ruled-member.js';
+import { configMember, outcomeText } from './config-member.js';
 
-const { api, client, quorate } = ruledMember();
+const { api, client, quorate } = configMember();
 const deleted = ['prod/jobs/a', 'prod/jobs/b', 'prod/jobs2', 'dev/jobs/a'];
 const hourMs = 3_600_000;
 let config: ConfigClient;
@@ -29,7 +29,7 @@ it('the CLI purges a document, a prefix or a namespace', async () => {
   expect(await output('prod/jobs/')).toContain('of 1 deleted document');
   expect(await output('prod')).toContain('of 1 deleted document');
   expect(withHistory()).toEqual(['dev/jobs/a', 'prod/jobs/live']);
-  expect(await said(config.history('prod/jobs/a'))).toMatch(/^CONFIG_NOT_FOUND/);
+  expect(await outcomeText(config.history('prod/jobs/a'))).toMatch(/^CONFIG_NOT_FOUND/);
 });
 
 it('a document that is created again continues its numbering, also as a layer', async () => {

@@ -1,10 +1,10 @@
 /** Errors and records quote nothing that the caller may not read. */
 import { expect, it } from 'vitest';
-import { evidence } from '../../core/machine/release-words.js';
+import { evidence } from '../../core/machine/release-builders.js';
 import { password, startMember } from '../secrets/fixture.js';
-import { ruledMember } from './ruled-member.js';
+import { configMember } from './config-member.js';
 
-const member = ruledMember();
+const member = configMember();
 
 const [layer, dependent] = ['base/all.json', 'team/app.json'];
 

@@ -4,18 +4,18 @@ import type { ReleaseOptions } from '../../../src/client/index.js';
 import { instanceKey } from '../../../src/core/model/registry-keys.js';
 import { KEYED_HASH } from '../../../src/core/model/secret.js';
 import { EvidenceCollector } from '../../../src/server/config/canary/evidence.js';
-import { ReleaseDriver } from '../../core/machine/release-words.js';
-import { deregister, register, setHealth } from '../../core/machine/words.js';
+import { deregister, register, setHealth } from '../../core/machine/builders.js';
+import { ReleaseDriver } from '../../core/machine/release-builders.js';
 import { HttpApi } from '../../support/http-api.js';
 import { until } from '../../support/until.js';
 import { Users } from '../../support/users.js';
-import { guardedApi } from './guarded-api.js';
+import { startAnalysisApi } from './analysis-api.js';
 
 const name = 'prod/limits.json';
 
 /** Starts health-checked instances of prod/web, each of which watches the document. */
 async function fleet(size: number) {
-  const api = await guardedApi();
+  const api = await startAnalysisApi();
   const { config, registry } = api.client();
   await config.put(name, { limit: 1 });
   const say = (id: string, health: 'PASSING' | 'FAILING') =>
@@ -162,7 +162,7 @@ it('rejects invalid steps with an explanation', async () => {
 });
 
 it('the release API is idempotent, paginates, and enforces the permissions of the documents', async () => {
-  const { replica, endpoint } = await guardedApi();
+  const { replica, endpoint } = await startAnalysisApi();
   const users = new Users(replica).enable();
   const as = (grant: string) => new HttpApi(endpoint).as(users.with(grant).secret);
   const [ofAll, ofOne, ofOthers] = [as('config write prod/*'), as('config write prod/a'), as('config write prod/z')];
@@ -191,7 +191,7 @@ it('the release API is idempotent, paginates, and enforces the permissions of th
 });
 
 it('shows the text of a rejection only to callers who may read all documents of the release', async () => {
-  const { replica, client, judge } = await guardedApi();
+  const { replica, client, judge } = await startAnalysisApi();
   const users = new Users(replica).enable();
   const ofAll = client({ token: users.with('config write prod').secret, consumer: { name: 'w' } }).config;
   const ofOne = client({ token: users.with('config write prod/a').secret }).config;

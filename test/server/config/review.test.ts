@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
 import { looksEncrypted } from '../../../src/core/model/secret.js';
 import { password, startMember } from '../secrets/fixture.js';
-import { said } from './ruled-member.js';
+import { outcomeText } from './config-member.js';
 
 const name = 'prod/limit';
 const change = [{ name, put: '9' }];
@@ -18,7 +18,7 @@ async function reviewed(approvals = 1) {
 it('no write path bypasses review, even for an administrator', async () => {
   const { config, client } = (await reviewed()).root;
   for (const write of [() => config.put(name, '2'), () => config.delete(name), () => config.release(name, '2')])
-    expect(await said(write())).toBe('REVIEW_NEEDED: prod requires 1 approval: use "quorate config propose"');
+    expect(await outcomeText(write())).toBe('REVIEW_NEEDED: prod requires 1 approval: use "quorate config propose"');
   const refused: string[] = [];
   const bulk = client.bulk({ onRefused: ({ error }) => refused.push(error.reason) });
   await bulk.publish(name, '2');
@@ -33,7 +33,7 @@ it('no write path bypasses review, even for an administrator', async () => {
 it('the last approval publishes, and approvals by authors, tokens and second accounts do not count', async () => {
   const { root, ann, bob, cy } = await reviewed(2);
   const { id } = await ann.config.proposals.propose(change);
-  const approveAs = ({ config }: Pick<typeof ann, 'config'>) => said(config.proposals.approve(id));
+  const approveAs = ({ config }: Pick<typeof ann, 'config'>) => outcomeText(config.proposals.approve(id));
   expect(await approveAs(ann)).toContain('is an author');
   expect(await approveAs(root)).toContain('only people approve');
   expect(await approveAs(root.userWith('config write prod', 'config approve dev'))).toMatch(/^PERMISSION_DENIED/);
@@ -53,7 +53,8 @@ it('an amendment voids the approvals and keeps the authors', async () => {
   await cy.config.proposals.approve(first.id);
   const { id, approvers } = await bob.config.proposals.propose([{ name, put: '8' }], { replaces: first.id });
   expect(approvers).toEqual([]);
-  for (const author of [ann, bob]) expect(await said(author.config.proposals.approve(id))).toContain('is an author');
+  for (const author of [ann, bob])
+    expect(await outcomeText(author.config.proposals.approve(id))).toContain('is an author');
   const page = await cy.http.call('GET /proposals', { all: true, limit: 1 });
   const rest = await cy.http.call('GET /proposals', { all: true, pageToken: page.nextPageToken });
   expect([...page.proposals, ...rest.proposals].map(({ state }) => state)).toEqual(['WAITING', 'WITHDRAWN']);
@@ -64,37 +65,38 @@ it("a proposal is hidden from unauthorized users and does not outlive its author
   const { id } = await ann.config.proposals.propose(change);
   const { config, http } = root.userWith('config write prod/other');
   expect((await http.call('GET /proposals', {})).proposals).toEqual([]);
-  expect(await said(config.proposals.get(id))).toMatch(/^PERMISSION_DENIED/);
-  expect(await said(config.proposals.withdraw(id))).toMatch(/^PERMISSION_DENIED/);
+  expect(await outcomeText(config.proposals.get(id))).toMatch(/^PERMISSION_DENIED/);
+  expect(await outcomeText(config.proposals.withdraw(id))).toMatch(/^PERMISSION_DENIED/);
   root.users.revoke(ann.name, 'config write prod');
-  expect(await said(bob.config.proposals.approve(id))).toContain('may no longer publish it');
+  expect(await outcomeText(bob.config.proposals.approve(id))).toContain('may no longer publish it');
 });
 
 it('an override and a rollback within a day need no approval', async () => {
   const { root, ann } = await reviewed();
-  expect(await said(ann.config.proposals.propose(change, { override: 'fire' }))).toMatch(/^PERMISSION_DENIED/);
+  expect(await outcomeText(ann.config.proposals.propose(change, { override: 'fire' }))).toMatch(/^PERMISSION_DENIED/);
   await root.command(`config put ${name} 9 --override fire`);
   expect((await ann.config.get(name))?.comment).toContain('without review (fire)');
-  expect(await root.audited.told()).toContain('root: config override prod/limit fire ok');
-  expect(await said(ann.config.rollback(name, 1))).toBe('ok');
+  expect(await root.audited.summaries()).toContain('root: config override prod/limit fire ok');
+  expect(await outcomeText(ann.config.rollback(name, 1))).toBe('ok');
   root.replica.advance(limits.freeRollbackMs + 1);
-  expect(await said(ann.config.rollback(name, 1))).toMatch(/^REVIEW_NEEDED/);
+  expect(await outcomeText(ann.config.rollback(name, 1))).toMatch(/^REVIEW_NEEDED/);
 });
 
 it('a rollback cannot make a temporary change permanent', async () => {
   const { ann, bob } = await reviewed();
   const { id } = await ann.config.proposals.propose([...change, { name: 'prod/debug', put: 'on' }], { until: '+1h' });
   await bob.config.proposals.approve(id);
-  for (const version of [1, 2]) expect(await said(ann.config.rollback(name, version))).toContain(`withdraw ${id}`);
+  for (const version of [1, 2])
+    expect(await outcomeText(ann.config.rollback(name, version))).toContain(`withdraw ${id}`);
   expect(await ann.config.proposals.withdraw(id)).toMatchObject({ state: 'EXPIRED' });
-  expect(await said(ann.config.rollback(name, 2))).toMatch(/^REVIEW_NEEDED.*limited time/);
-  expect(await said(ann.config.rollback(name, 1))).toBe('ok');
+  expect(await outcomeText(ann.config.rollback(name, 2))).toMatch(/^REVIEW_NEEDED.*limited time/);
+  expect(await outcomeText(ann.config.rollback(name, 1))).toBe('ok');
 });
 
 it('a second temporary change is rejected, because its expiry would restore the first', async () => {
   const { proposals } = (await startMember()).config;
   const { id } = await proposals.propose(change, { until: '+1h' });
-  expect(await said(proposals.propose(change, { until: '+2h' }))).toContain(`withdraw ${id}`);
+  expect(await outcomeText(proposals.propose(change, { until: '+2h' }))).toContain(`withdraw ${id}`);
   await proposals.withdraw(id);
   expect(await proposals.propose(change, { until: '+2h' })).toMatchObject({ state: 'TEMPORARY' });
 });
@@ -104,11 +106,11 @@ it('a layer cannot bypass review', async () => {
   const { config } = root;
   await config.put('base/all', { a: 1 });
   const layered = [{ name: 'prod/app', put: {}, layers: ['base/all'] }];
-  expect(await said(config.proposals.propose(layered))).toContain('base must require as many');
+  expect(await outcomeText(config.proposals.propose(layered))).toContain('base must require as many');
   await config.putNamespace('base', { approvals: 1 });
   const { output } = await root.command('config layers prod/app base/all --propose --json');
   await bob.config.proposals.approve(JSON.parse(output).id);
-  expect(await said(config.putNamespace('base', { approvals: 0 }))).toContain('base must require as many');
+  expect(await outcomeText(config.putNamespace('base', { approvals: 0 }))).toContain('base must require as many');
 });
 
 it('a release of a secret with a schema stays encrypted through proposal, amendment and approval', async () => {

@@ -3,9 +3,9 @@ import { silentLog } from '../../../src/base/log.js';
 import type { ConfigClient, ProposeOptions } from '../../../src/client/index.js';
 import { ProposalSchedule } from '../../../src/server/config/proposal-schedule.js';
 import { save } from '../../cli/workplace.js';
-import { ruledMember, said } from './ruled-member.js';
+import { configMember, outcomeText } from './config-member.js';
 
-const { api, client, overtakenBy, quorate } = ruledMember();
+const { api, client, overtakenBy, quorate } = configMember();
 const name = 'prod/limit';
 const hourMs = 3_600_000;
 let config: ConfigClient;
@@ -19,7 +19,7 @@ const json = async (document = name) => (await config.get(document))?.json();
 const propose = (options: ProposeOptions, put = '9') => config.proposals.propose([{ name, put }], options);
 
 /** Runs the scheduler with the responding members' clocks this many hours ahead. The leader's offset comes first. */
-function clocksSay(...hours: number[]): Promise<void> {
+function runWithClockOffsets(...hours: number[]): Promise<void> {
   const { replica } = api();
   const clocks = new Map(hours.map((ahead, i) => [replica.members[i]?.name ?? '', Date.now() + ahead * hourMs]));
   return new ProposalSchedule({
@@ -35,29 +35,29 @@ describe('a scheduled change', () => {
     const { replica } = api();
     Object.assign(replica, { members: ['a', 'b', 'c'].map((each) => ({ ...replica.members[0], name: each })) });
     const { id } = await propose({ at: '+1h', comment: 'sale' });
-    for (const hours of [[2, 0, 0], [2, 0], [2]]) await clocksSay(...hours);
+    for (const hours of [[2, 0, 0], [2, 0], [2]]) await runWithClockOffsets(...hours);
     expect(await json()).toBe(1);
-    await Promise.all([clocksSay(0, 2, 2), clocksSay(0, 2, 2)]);
+    await Promise.all([runWithClockOffsets(0, 2, 2), runWithClockOffsets(0, 2, 2)]);
     expect(await config.get(name)).toMatchObject({ version: 2, comment: `proposal ${id}: sale` });
   });
 
   it('does not overwrite a newer version, and can be renewed', async () => {
     const { id } = await propose({ at: '+1h' });
     await config.put(name, '2');
-    await clocksSay(2);
+    await runWithClockOffsets(2);
     const why = 'prod/limit is now at version 2, but the proposal is based on version 1';
     expect(await config.proposals.get(id)).toMatchObject({ state: 'OUTDATED', why });
     expect((await quorate(`config propose --renew ${id}`)).output).toMatch(
       /-2\n.*\+9\n.*is waiting for its scheduled time/s,
     );
-    await clocksSay(2);
+    await runWithClockOffsets(2);
     expect(await json()).toBe(9);
   });
 
   it('can start a release, and does not interfere with a running one', async () => {
     await propose({ at: '+1h', rollout: { steps: [{ count: 1 }] } });
     const later = await propose({ at: '+2h' }, '8');
-    await clocksSay(3);
+    await runWithClockOffsets(3);
     const [release] = api().replica.machine.releases.open();
     expect([await json(), (await config.proposals.get(later.id)).why]).toEqual([
       1,
@@ -69,12 +69,12 @@ describe('a scheduled change', () => {
 
   it('is validated against a schema that is added later or concurrently', async () => {
     overtakenBy(() => propose({ at: '+1h' }));
-    expect(await said(config.schemas.put(name, { maximum: 5 }))).toMatch(
+    expect(await outcomeText(config.schemas.put(name, { maximum: 5 }))).toMatch(
       /prod\/limit in proposal \d+: 9 is greater than 5/,
     );
     await config.schemas.put(name, { maximum: 9 });
-    expect(await said(propose({ at: '+1h' }, '10'))).toMatch(/^SCHEMA_MISMATCH/);
-    await clocksSay(2);
+    expect(await outcomeText(propose({ at: '+1h' }, '10'))).toMatch(/^SCHEMA_MISMATCH/);
+    await runWithClockOffsets(2);
     expect(await json()).toBe(9);
   });
 
@@ -85,7 +85,7 @@ describe('a scheduled change', () => {
     expect(edited.output).toContain('is waiting for its scheduled time');
     await quorate(`config delete ${name} --at +1h`);
     expect([await json('dev/b'), await json()]).toEqual([undefined, 1]);
-    await clocksSay(2);
+    await runWithClockOffsets(2);
     expect([await json('dev/b'), await json()]).toEqual([5, undefined]);
   });
 
@@ -97,7 +97,7 @@ describe('a scheduled change', () => {
     [{ approvals: 11 }, '1 to 10'],
     [{}, 'reviews require authentication'],
   ])('is rejected with %j', async (options, sentence) => {
-    expect(await said(propose(options))).toContain(sentence);
+    expect(await outcomeText(propose(options))).toContain(sentence);
   });
 });
 
@@ -109,12 +109,12 @@ describe('a temporary change', () => {
     ]);
     const changes = ['base/all', 'base/new'].map((each) => ({ name: each, put: { a: 2 } }));
     await config.proposals.propose(changes, { at: '+1h', until: '+3h' });
-    await clocksSay(2);
+    await runWithClockOffsets(2);
     expect(await json('prod/app')).toEqual({ a: 2, b: 1 });
-    expect(await said(config.schemas.put('prod/app', { properties: { a: { const: 2 } } }))).toContain(
+    expect(await outcomeText(config.schemas.put('prod/app', { properties: { a: { const: 2 } } }))).toContain(
       'prod/app in proposal',
     );
-    await clocksSay(4);
+    await runWithClockOffsets(4);
     expect([await json('prod/app'), await json('base/new')]).toEqual([{ a: 1, b: 1 }, undefined]);
     expect((await config.get('prod/app'))?.layers).toMatchObject([{ version: 3 }]);
   });
@@ -124,13 +124,13 @@ describe('a temporary change', () => {
     expect(await json()).toBe(1);
     expect((await quorate(`config put ${name} 7 --until +1h`)).output).toContain('is published as version 4');
     await config.put(name, '2');
-    await clocksSay(2);
+    await runWithClockOffsets(2);
     expect(await json()).toBe(2);
   });
 
   it('is never published if its time window passes during an outage', async () => {
     const { id } = await propose({ at: '+1h', until: '+2h' });
-    await clocksSay(3);
+    await runWithClockOffsets(3);
     expect([(await config.proposals.get(id)).state, (await config.get(name))?.version]).toEqual(['OUTDATED', 1]);
   });
 });

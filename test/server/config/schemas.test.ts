@@ -4,12 +4,12 @@ import { contentWorker } from '../../../src/server/config/content-worker.js';
 import { kvService } from '../../../src/wire/proto/gen/etcd.js';
 import { configService } from '../../../src/wire/proto/gen/quorate.js';
 import { save } from '../../cli/workplace.js';
-import { begin } from '../../core/machine/release-words.js';
+import { begin } from '../../core/machine/release-builders.js';
 import { HttpApi } from '../../support/http-api.js';
-import { ruledMember, said } from './ruled-member.js';
+import { configMember, outcomeText } from './config-member.js';
 import { yamlBomb } from './worker/jobs.js';
 
-const { api, address, client, overtakenBy, quorate, users } = ruledMember();
+const { api, address, client, overtakenBy, quorate, users } = configMember();
 const small = { maximum: 5 };
 const tooLarge = 'SCHEMA_MISMATCH: prod/a: 9 is greater than 5 (schema prod/*)';
 
@@ -42,7 +42,7 @@ describe('a schema', () => {
         value: { text: '9' },
       }),
     ];
-    expect(await Promise.all(ways.map(said))).toEqual(ways.map(() => tooLarge));
+    expect(await Promise.all(ways.map(outcomeText))).toEqual(ways.map(() => tooLarge));
     expect(await inBulk(['1', '9', '2'])).toEqual([tooLarge]);
     await config.rollback('prod/a', 2);
     await config.schemas.delete('prod/*');
@@ -79,8 +79,8 @@ describe('a schema', () => {
     const { config } = client();
     await config.schemas.put('prod/*', small);
     await config.schemas.put('prod/a', { minimum: 3 });
-    expect(await said(config.put('prod/a', '1'))).toContain('less than 3 (schema prod/a)');
-    expect(await said(config.put('prod/a', '9'))).toBe(tooLarge);
+    expect(await outcomeText(config.put('prod/a', '1'))).toContain('less than 3 (schema prod/a)');
+    expect(await outcomeText(config.put('prod/a', '9'))).toBe(tooLarge);
     await config.put('prod/ab', '1');
     await config.put('prod2/a', '{broken', { contentType: 'application/json' });
     expect(api().replica.submitted.at(-1)).not.toHaveProperty('preparedAt');
@@ -96,11 +96,13 @@ describe('a schema', () => {
     await config.publish(
       Array.from({ length: 120 }, (_, i) => ({ name: `prod/d${100 + i}`, put: i < 98 ? '1' : '9' })),
     );
-    expect(await said(config.schemas.put('prod/*', small))).toMatch(
+    expect(await outcomeText(config.schemas.put('prod/*', small))).toMatch(
       /--skip-existing: prod\/d198: 9 is greater than 5; .*d202: 9 is greater than 5; and more$/,
     );
     api().replica.apply(begin({ d100: '9' }));
-    expect(await said(config.schemas.put('prod/d100', small))).toContain('prod/d100 in release 3: 9 is greater than 5');
+    expect(await outcomeText(config.schemas.put('prod/d100', small))).toContain(
+      'prod/d100 in release 3: 9 is greater than 5',
+    );
     await config.schemas.put('prod/d101', small, { dryRun: true });
     expect(await config.schemas.list('prod')).toEqual([]);
   });
@@ -131,7 +133,7 @@ describe('in a race', () => {
   ])('a put of %s is validated against a schema that commits first', async (value, answer) => {
     const { config } = client();
     overtakenBy(() => config.schemas.put('prod/*', small));
-    expect(await said(config.put('prod/a', value))).toBe(answer);
+    expect(await outcomeText(config.put('prod/a', value))).toBe(answer);
   });
 
   it.each([
@@ -140,7 +142,7 @@ describe('in a race', () => {
   ])('a schema is validated against a put of %s that commits first', async (value, answer) => {
     const { config } = client();
     overtakenBy(() => config.put('prod/a', value));
-    expect(await said(config.schemas.put('prod/*', small))).toMatch(answer);
+    expect(await outcomeText(config.schemas.put('prod/*', small))).toMatch(answer);
   });
 
   it('bulk writes are revalidated and keep their order', async () => {
@@ -157,9 +159,9 @@ describe('in a race', () => {
 it('a slow pattern and a YAML bomb are rejected without blocking other puts', async () => {
   const { config } = client();
   await config.schemas.put('prod/*', { pattern: '^(a+)+$' });
-  expect(await said(config.put('prod/a.yaml', yamlBomb))).toContain('when its aliases are expanded');
-  const slow = said(config.put('prod/a', `${'a'.repeat(60)}b`));
-  for (let i = 0; i < 10; i++) expect(await Promise.race([slow, said(config.put('other/a', '1'))])).toBe('ok');
+  expect(await outcomeText(config.put('prod/a.yaml', yamlBomb))).toContain('when its aliases are expanded');
+  const slow = outcomeText(config.put('prod/a', `${'a'.repeat(60)}b`));
+  for (let i = 0; i < 10; i++) expect(await Promise.race([slow, outcomeText(config.put('other/a', '1'))])).toBe('ok');
   expect(await slow).toContain('CHECK_TOO_COSTLY: validating prod/a against schema prod/* timed out after 2 s');
   await config.put('prod/a', 'aaa');
 });

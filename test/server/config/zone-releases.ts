@@ -3,8 +3,8 @@ import { expect } from 'vitest';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import { LAST_PLACE } from '../../../src/core/model/release.js';
-import { begin, changes, move, step } from '../../core/machine/release-words.js';
-import { publish } from '../../core/machine/words.js';
+import { publish } from '../../core/machine/builders.js';
+import { begin, changes, move, step } from '../../core/machine/release-builders.js';
 import type { FakeReplica } from '../../support/fake-replica.js';
 
 type Texts = Parameters<typeof changes>[0];

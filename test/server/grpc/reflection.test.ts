@@ -18,7 +18,7 @@ afterEach(async () => {
   await api.stop();
 });
 
-interface Answer {
+interface ReflectionResponse {
   readonly listServicesResponse?: { readonly service: readonly { readonly name: string }[] };
   readonly fileDescriptorResponse?: { readonly fileDescriptorProto: readonly Buffer[] };
   readonly allExtensionNumbersResponse?: object;
@@ -28,7 +28,7 @@ interface Answer {
 const folder = path.dirname(createRequire(import.meta.url).resolve('@grpc/reflection/package.json'));
 
 /** Sends a reflection request as a generic tool would, using only the standard reflection proto. */
-async function ask(version: string, request: object): Promise<Answer> {
+async function ask(version: string, request: object): Promise<ReflectionResponse> {
   const file = path.join(folder, `build/proto/grpc/reflection/${version}/reflection.proto`);
   const service = loadSync(file)[`grpc.reflection.${version}.ServerReflection`] as ServiceDefinition;
   const method = service.ServerReflectionInfo;
@@ -40,7 +40,7 @@ async function ask(version: string, request: object): Promise<Answer> {
     new Metadata(),
   );
   stream.write(request);
-  const [answer] = (await once(stream, 'data')) as [Answer];
+  const [answer] = (await once(stream, 'data')) as [ReflectionResponse];
   stream.end();
   return answer;
 }

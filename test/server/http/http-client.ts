@@ -3,14 +3,14 @@ import { type ClientRequest, request as httpRequest, type IncomingMessage } from
 import { connect } from 'node:net';
 import { until } from '../../support/until.js';
 
-export interface Answer {
+export interface HttpResponse {
   readonly status: number;
   readonly type: string | null;
   readonly text: string;
 }
 
-export async function get(port: number, path: string): Promise<Answer> {
-  return answerOf(await fetch(`http://127.0.0.1:${port}${path}`));
+export async function get(port: number, path: string): Promise<HttpResponse> {
+  return responseOf(await fetch(`http://127.0.0.1:${port}${path}`));
 }
 
 export async function post(
@@ -18,12 +18,12 @@ export async function post(
   path: string,
   body: string | object = '',
   headers: Record<string, string> = {},
-): Promise<Answer> {
+): Promise<HttpResponse> {
   const text = typeof body === 'string' ? body : JSON.stringify(body);
-  return answerOf(await fetch(`http://127.0.0.1:${port}${path}`, { method: 'POST', body: text, headers }));
+  return responseOf(await fetch(`http://127.0.0.1:${port}${path}`, { method: 'POST', body: text, headers }));
 }
 
-async function answerOf(response: Response): Promise<Answer> {
+async function responseOf(response: Response): Promise<HttpResponse> {
   return { status: response.status, type: response.headers.get('content-type'), text: await response.text() };
 }
 

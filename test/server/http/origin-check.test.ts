@@ -122,19 +122,19 @@ describe('the http.hosts setting', () => {
   const request = (headers: Record<string, string>) => ({ url: '/', method: 'POST', headers });
 
   test('allows additional hosts and their pages', () => {
-    const guard = new OriginCheck('n1.lan:7101', ['Quorate.example.com'], () => true);
-    expect(guard.rejectionOf(request({ host: 'quorate.example.com' }))).toBeUndefined();
-    expect(guard.rejectionOf(request({ host: 'n1.lan:7101' }))).toBeUndefined();
-    expect(guard.rejectionOf(request({ host: 'other.example.com' }))).toContain('http.hosts');
+    const originCheck = new OriginCheck('n1.lan:7101', ['Quorate.example.com'], () => true);
+    expect(originCheck.rejectionOf(request({ host: 'quorate.example.com' }))).toBeUndefined();
+    expect(originCheck.rejectionOf(request({ host: 'n1.lan:7101' }))).toBeUndefined();
+    expect(originCheck.rejectionOf(request({ host: 'other.example.com' }))).toContain('http.hosts');
     const page = { host: '127.0.0.1:7101', origin: 'https://quorate.example.com', 'sec-fetch-site': 'cross-site' };
-    expect(guard.rejectionOf(request(page))).toBeUndefined();
-    expect(guard.rejectionOf(request({ ...page, origin: 'https://n1.lan' }))).toContain('http.hosts');
+    expect(originCheck.rejectionOf(request(page))).toBeUndefined();
+    expect(originCheck.rejectionOf(request({ ...page, origin: 'https://n1.lan' }))).toContain('http.hosts');
   });
 
   test('is not needed for the Host header on a non-loopback address, where a member cannot know all its names', () => {
-    const guard = new OriginCheck('10.0.0.7:7101', [], () => false);
-    expect(guard.rejectionOf(request({ host: 'any.example' }))).toBeUndefined();
-    expect(guard.rejectionOf(request({ host: 'any.example', origin: 'http://any.example' }))).toBeUndefined();
-    expect(guard.rejectionOf(request({ host: 'any.example', origin: foreign }))).toContain(foreign);
+    const originCheck = new OriginCheck('10.0.0.7:7101', [], () => false);
+    expect(originCheck.rejectionOf(request({ host: 'any.example' }))).toBeUndefined();
+    expect(originCheck.rejectionOf(request({ host: 'any.example', origin: 'http://any.example' }))).toBeUndefined();
+    expect(originCheck.rejectionOf(request({ host: 'any.example', origin: foreign }))).toContain(foreign);
   });
 });

@@ -69,9 +69,9 @@ describe('unread responses', () => {
   test('block further large responses until they are evicted, while small ones pass', async () => {
     const { port, budgets, client } = await limitedMember({ responseBufferBytes: 3 * MiB });
     await client.call(kvService.put, { key, value: Buffer.alloc(MiB) });
-    const deaf = await rawGrpc(port);
-    deaf.send(...Array.from({ length: 20 }, (_, i) => request(2 * i + 1, kvService.range.path, range)));
-    expect(await deaf.trailers(39)).toMatchObject({
+    const nonReader = await rawGrpc(port);
+    nonReader.send(...Array.from({ length: 20 }, (_, i) => request(2 * i + 1, kvService.range.path, range)));
+    expect(await nonReader.trailers(39)).toMatchObject({
       status: '8',
       message: expect.stringContaining('limits.responseBuffers'),
     });
@@ -81,9 +81,9 @@ describe('unread responses', () => {
     const { text } = await client.failure(kvService.put, { key, value: Buffer.alloc(MiB), prev_kv: true });
     expect(text).toContain('the write was applied');
 
-    expect(await deaf.reset(1)).toBe(ErrorCode.ENHANCE_YOUR_CALM);
+    expect(await nonReader.reset(1)).toBe(ErrorCode.ENHANCE_YOUR_CALM);
     expect((await client.call(kvService.range, { key })).kvs).toHaveLength(1);
-    deaf.close();
+    nonReader.close();
     await until('the budget is free', () => budgets.responses.bytes === 0);
   });
 
@@ -110,13 +110,13 @@ describe('unread responses', () => {
 describe('unread watch messages', () => {
   async function stalledWatches(keyOf: (i: number) => Buffer) {
     const member = await limitedMember({ responseBufferBytes: 2 * MiB });
-    const deaf = await rawGrpc(member.port);
+    const nonReader = await rawGrpc(member.port);
     for (let i = 0; i < 20; i++) {
       const create = watchService.watch.request.encode({ create_request: { key: keyOf(i) } });
-      deaf.send(headers(2 * i + 1, watchService.watch.path), ...dataFrames(2 * i + 1, create));
+      nonReader.send(headers(2 * i + 1, watchService.watch.path), ...dataFrames(2 * i + 1, create));
     }
     await until('all are watching', () => member.replica.hub.size === 20);
-    return { ...member, deaf };
+    return { ...member, deaf: nonReader };
   }
 
   test('cause their streams to be reset at twice the limit', async () => {

@@ -11,10 +11,10 @@ import { until } from '../../support/until.js';
 class Follower implements InstanceSubscriber {
   readonly task = 'dns';
   readonly zones = new Map<Key, string>();
-  told = 0;
+  notifications = 0;
   complete = 0;
   onInstance(version: Parameters<InstanceSubscriber['onInstance']>[0]): void {
-    this.told++;
+    this.notifications++;
     this.zones.set(version.key, instanceFromVersion(version).zone);
   }
   onGone(key: Key): void {
@@ -79,7 +79,7 @@ it('stops watching when it has no subscribers', async () => {
   end();
   register(replica);
   await turns();
-  expect(follower.told).toBe(0);
+  expect(follower.notifications).toBe(0);
 });
 
 it('withdraws a record from the subscriber that throws on it, and offers it again', async () => {

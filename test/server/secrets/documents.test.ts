@@ -26,7 +26,7 @@ describe('a secret', () => {
     const open = { secret: true, value: Buffer.from('hunter2'), sha256: expect.stringMatching(/^[0-9a-f]{64}$/) };
     expect(await reads(reader)).toMatchObject([open, open, open, withheld]);
     expect(await reads(writer)).toMatchObject([withheld, withheld, withheld, withheld]);
-    const given = (await audited.told()).filter((line) => line.includes(': config secrets'));
+    const given = (await audited.summaries()).filter((line) => line.includes(': config secrets'));
     expect(given).toEqual(Array(3).fill(`${reader.name}: config secrets ${password} ok`));
 
     const json = 'GET /documents/{namespace}/{key...}';

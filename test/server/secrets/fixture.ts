@@ -8,14 +8,14 @@ import { withNewKey } from '../../../src/server/secrets/key-file.js';
 import { FakeTerminal } from '../../cli/fake-terminal.js';
 import { HttpApi } from '../../support/http-api.js';
 import { startApi } from '../api-client.js';
-import { Audited } from '../audit/fixture.js';
+import { AuditFixture } from '../audit/fixture.js';
 
 export const password = 'prod/db/password';
 export const secret = { secret: true };
 
 /** Starts a single member with authentication, read auditing, and the master key k1 in its key file. */
 export async function startMember({ inUse = true } = {}) {
-  const audited = new Audited({ reads: true });
+  const audited = new AuditFixture({ reads: true });
   const { replica, users, audit } = audited;
   Object.assign(replica, { members: replica.members.slice(0, 1) });
   const directory = path.dirname(audited.directory);

@@ -6,7 +6,7 @@ import type { MemberId } from '../../../src/base/ids.js';
 import type { Raft } from '../../../src/core/raft/raft.js';
 import type { PeerMessage } from '../../../src/replica/transport/transport.js';
 import type { World } from '../world.js';
-import { decides } from './majorities.js';
+import { isQuorum } from './majorities.js';
 
 export class Authority {
   private newestTerm = 0;
@@ -30,7 +30,7 @@ export class Authority {
     if (role !== 'leader') return;
     const heard = new Set([id]);
     for (const [member, { heardAt }] of progress) if (now - heardAt <= options.electionTicks) heard.add(member);
-    if (!decides(membership, heard))
+    if (!isQuorum(membership, heard))
       this.world.violated(
         'authority',
         `member ${id} is still leader of term ${term} after an election timeout without contact with a quorum`,

@@ -10,8 +10,8 @@ export class Committed {
   onApplied(known: AppliedEntry, now: AppliedEntry): void {
     const { index, member } = now;
     if (known.term !== now.term || known.batchHash !== now.batchHash) {
-      const sentence = `entry ${index} has term ${now.term} on member ${member}, but had term ${known.term} on member ${known.member}`;
-      this.world.violated('committed entries', sentence);
+      const message = `entry ${index} has term ${now.term} on member ${member}, but had term ${known.term} on member ${known.member}`;
+      this.world.violated('committed entries', message);
     } else if (known.writesHash !== now.writesHash)
       this.world.violated('state hash', `members ${member} and ${known.member} applied entry ${index} differently`);
   }

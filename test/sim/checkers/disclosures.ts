@@ -6,18 +6,18 @@
 import { limits } from '../../../src/base/limits.js';
 import { nobody, stranger } from '../users/policy.js';
 import type { Port } from '../users/port.js';
-import { needsOf, type Visit } from '../users/visit.js';
+import { needsOf, type TrackedCall } from '../users/tracked-call.js';
 import type { World } from '../world.js';
 
 /** A stream may outlive its token by one second: `polls` intervals of `pollMs`. */
-const lookMs = 250;
-const looks = 4;
+const pollMs = 250;
+const polls = 4;
 /** An upper bound on how far any leader's wall clock runs ahead. */
 const skewMs = 3_600_000;
 
 interface Streams {
   /** Streams that have received at least one message. */
-  readonly open: Set<Visit>;
+  readonly open: Set<TrackedCall>;
   /** The member's wall clock at the most recent polls. */
   walls: number[];
 }
@@ -25,7 +25,7 @@ interface Streams {
 export class Disclosures {
   /** Responses and stream messages sent while authentication was enabled. */
   shown = 0;
-  turnedAway = 0;
+  denied = 0;
   endedStreams = 0;
   private readonly streams = new Map<Port, Streams>();
 
@@ -35,20 +35,20 @@ export class Disclosures {
   ) {}
 
   /** @param contents the permissions required to read everything in the response */
-  onRead(visit: Visit, contents: readonly string[]): void {
+  onRead(visit: TrackedCall, contents: readonly string[]): void {
     this.onShown(visit, contents, visit.port.member.wallMs);
   }
 
-  onMessage(visit: Visit, contents: readonly string[]): void {
+  onMessage(visit: TrackedCall, contents: readonly string[]): void {
     const { open, walls } = this.streamsOf(visit.port);
     open.add(visit);
     this.onShown(visit, contents, Math.min(visit.port.member.wallMs, ...walls));
   }
 
-  onRefused(visit: Visit, isStream: boolean): void {
+  onRefused(visit: TrackedCall, isStream: boolean): void {
     const { port, policy } = visit;
     if (this.streamsOf(port).open.has(visit)) this.endedStreams++;
-    else this.turnedAway++;
+    else this.denied++;
     // An accepted stream may end while its member replays older permissions, so only unary calls are checked.
     if (!isStream) this.checkCaughtUp(visit);
     if (visit.refusedInLog) return;
@@ -63,7 +63,7 @@ export class Disclosures {
   /**
    * Permission changes acknowledged before the request must take effect, even on a member that had not applied them.
    */
-  private checkCaughtUp(visit: Visit): void {
+  private checkCaughtUp(visit: TrackedCall): void {
     const { port, credential, demand, floor, index, words } = visit;
     // A member that is recovering from data loss waits for at most an election timeout.
     if (port.member.clock.now() - visit.begunAt >= Math.min(limits.permissionsCatchUpMs, this.electionMs)) return;
@@ -80,17 +80,17 @@ export class Disclosures {
       );
   }
 
-  onOver(visit: Visit): void {
+  onOver(visit: TrackedCall): void {
     this.streamsOf(visit.port).open.delete(visit);
   }
 
-  private onShown(visit: Visit, contents: readonly string[], wallMs: number): void {
+  private onShown(visit: TrackedCall, contents: readonly string[], wallMs: number): void {
     if (visit.policy.enabled) this.shown++;
-    const lacking = lacks(visit, [...visit.demand.needs, ...new Set(contents)], wallMs);
-    if (lacking)
+    const missing = missingPermission(visit, [...visit.demand.needs, ...new Set(contents)], wallMs);
+    if (missing)
       this.world.violated(
         'disclosures',
-        `${visit.words} got a response at entry ${visit.index} without the permission ${lacking}`,
+        `${visit.words} got a response at entry ${visit.index} without the permission ${missing}`,
       );
   }
 
@@ -99,26 +99,30 @@ export class Disclosures {
     if (known) return known;
     const streams: Streams = { open: new Set(), walls: [0] };
     this.streams.set(port, streams);
-    this.look(port, streams);
+    this.poll(port, streams);
     return streams;
   }
 
-  private look(port: Port, streams: Streams): void {
+  private poll(port: Port, streams: Streams): void {
     if (!port.isOpen) return;
     const { member, scope } = port;
-    streams.walls = [member.wallMs, ...streams.walls].slice(0, looks);
+    streams.walls = [member.wallMs, ...streams.walls].slice(0, polls);
     for (const visit of streams.open) {
-      const lacking = lacks(visit, visit.demand.needs, Math.min(...streams.walls));
-      if (lacking)
+      const missing = missingPermission(visit, visit.demand.needs, Math.min(...streams.walls));
+      if (missing)
         this.world.violated(
           'streams',
-          `${visit.words} is still open at entry ${visit.index} without the permission ${lacking}`,
+          `${visit.words} is still open at entry ${visit.index} without the permission ${missing}`,
         );
     }
-    this.world.after(member.clock.worldTime(lookMs), scope, () => this.look(port, streams));
+    this.world.after(member.clock.worldTime(pollMs), scope, () => this.poll(port, streams));
   }
 }
 
-function lacks({ identities, policy }: Visit, needs: readonly string[], wallMs: number): string | undefined {
+function missingPermission(
+  { identities, policy }: TrackedCall,
+  needs: readonly string[],
+  wallMs: number,
+): string | undefined {
   return needs.find((need) => !identities.some((who) => policy.allows(who, [need], wallMs)));
 }

@@ -16,13 +16,13 @@ import {
 } from '../../../src/storage/records.js';
 import { generationKey, keys, logKey, Prefix, stateKey } from '../../../src/storage/schema.js';
 import * as wire from '../../../src/wire/proto/gen/internal.js';
-import type { Platter } from '../disk.js';
+import type { StorageMedium } from '../disk.js';
 import type { World } from '../world.js';
 
 type Get = (key: Buffer) => Buffer | undefined;
 
 /** The state that a restart would load. */
-class Cut {
+class DiskState {
   readonly hardState: HardState | undefined;
   readonly start: SnapshotMeta | undefined;
   private readonly generation: number;
@@ -57,15 +57,15 @@ export class Disks {
   constructor(
     private readonly world: World,
     /** Returns a member's disk and Raft core, or undefined if the member has lost its data. */
-    private readonly find: (member: MemberId) => { readonly platter: Platter; readonly raft: Raft } | undefined,
+    private readonly find: (member: MemberId) => { readonly platter: StorageMedium; readonly raft: Raft } | undefined,
   ) {}
 
   /** Called after each write, because a crash may leave exactly the current contents. */
-  onWritten({ name, inner }: Platter): void {
-    const cut = new Cut((key) => inner.get(key));
+  onWritten({ name, inner }: StorageMedium): void {
+    const cut = new DiskState((key) => inner.get(key));
     const { start, applied } = cut;
     if (!start) return;
-    const wrong = (sentence: string): void => this.world.violated('disks', `on the disk of ${name}, ${sentence}`);
+    const wrong = (message: string): void => this.world.violated('disks', `on the disk of ${name}, ${message}`);
     if (applied < start.index) wrong(`the applied index is ${applied}, but the log starts after ${start.index}`);
     if (applied > start.index && cut.termAt(applied) === undefined)
       wrong(`the applied index ${applied} is not in the log`);
@@ -102,10 +102,10 @@ export class Disks {
   }
 
   /** The state that is certain to survive a power loss. */
-  private synced(member: MemberId): { readonly cut: Cut; readonly raft: Raft } | undefined {
+  private synced(member: MemberId): { readonly cut: DiskState; readonly raft: Raft } | undefined {
     const found = this.find(member);
     if (!found) return undefined;
     const { inner } = found.platter;
-    return { cut: new Cut((key) => inner.synced(key)), raft: found.raft };
+    return { cut: new DiskState((key) => inner.synced(key)), raft: found.raft };
   }
 }

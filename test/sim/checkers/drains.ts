@@ -6,7 +6,7 @@ import type { Consumer } from '../consumers.js';
 import type { World } from '../world.js';
 
 /** A drain request that got a response. */
-export interface Answered {
+export interface FinishedDrain {
   readonly instance: string;
   readonly revision: Revision;
   /** Virtual time at which the drain began to wait. */
@@ -31,7 +31,7 @@ export class Drains {
     private readonly fastest: number | undefined,
   ) {}
 
-  onAnswered(drain: Answered, { subscribers, acknowledged, missing, silent }: SubscriberProgress): void {
+  onAnswered(drain: FinishedDrain, { subscribers, acknowledged, missing, silent }: SubscriberProgress): void {
     this.answered++;
     const { instance, revision, member, late } = drain;
     if (acknowledged !== subscribers || missing.length > 0) {
@@ -59,7 +59,7 @@ export class Drains {
    */
   private isExcused(
     { absences, member }: Consumer,
-    { askedAt, member: asked }: Answered,
+    { askedAt, member: asked }: FinishedDrain,
     silent: readonly MemberId[],
   ): boolean {
     const { now } = this.world;
@@ -73,7 +73,7 @@ export class Drains {
     return during.some(({ from, until }) => Math.min(until, now) - from >= longEnough);
   }
 
-  private wrong(member: MemberId, sentence: string): void {
-    this.world.violated('drains', `a drain on member ${member} ${sentence}`);
+  private wrong(member: MemberId, message: string): void {
+    this.world.violated('drains', `a drain on member ${member} ${message}`);
   }
 }

@@ -7,14 +7,14 @@ import type { Raft } from '../../../src/core/raft/raft.js';
 import type { PeerMessage } from '../../../src/replica/transport/transport.js';
 import type { World } from '../world.js';
 
-interface Reign {
+interface Leadership {
   readonly raft: Raft;
   readonly term: Term;
   readonly commit: Index;
 }
 
 export class Elections {
-  private readonly reigns = new Map<MemberId, Reign>();
+  private readonly leaderships = new Map<MemberId, Leadership>();
 
   constructor(
     private readonly world: World,
@@ -46,13 +46,13 @@ export class Elections {
   /** §5.4.2: a leader counts replicas only for entries of its own term. Earlier entries are committed indirectly. */
   onStep(raft: Raft): void {
     const { id, role, term, commit, log } = raft.state;
-    const known = this.reigns.get(id);
+    const known = this.leaderships.get(id);
     if (role !== 'leader') {
-      if (known) this.reigns.delete(id);
+      if (known) this.leaderships.delete(id);
       return;
     }
     if (known?.raft === raft && known.term === term && known.commit === commit) return;
-    this.reigns.set(id, { raft, term, commit });
+    this.leaderships.set(id, { raft, term, commit });
     if (known?.raft !== raft || known.term !== term || log.termAt(commit) === term) return;
     this.world.violated(
       'elections',

@@ -37,8 +37,8 @@ export class Leaders {
       if (entry.by >= term) break;
       const own = log.termAt(entry.index);
       if (entry.index <= log.last && (own === undefined || own === entry.term)) continue;
-      const sentence = `the leader of term ${term}, member ${id}, lacks the committed entry ${entry.index} of term ${entry.term}`;
-      this.world.violated('leader completeness', sentence);
+      const message = `the leader of term ${term}, member ${id}, lacks the committed entry ${entry.index} of term ${entry.term}`;
+      this.world.violated('leader completeness', message);
       return;
     }
   }

@@ -23,7 +23,7 @@ const ending = new Set(['leaseRevoke', 'deregister', 'register']);
 
 export class Leases {
   private readonly known = new Map<LeaseId, Known>();
-  private readonly hanging = new Map<Key, LeaseId>();
+  private readonly attached = new Map<Key, LeaseId>();
   private clock = 0;
   /** By lease: the virtual time at which its last acknowledged renewal was sent. */
   private readonly promised = new Map<LeaseId, number>();
@@ -52,7 +52,7 @@ export class Leases {
   onApplied(batch: Batch, { meta, writes, changes }: Applied): void {
     const { clock } = meta;
     if (batch.runs.length === 0) this.onExpiries(writes, changes, clock);
-    for (const each of changes) for (const { current } of each.changes) this.hang(current);
+    for (const each of changes) for (const { current } of each.changes) this.attach(current);
     if (clock < this.clock) this.world.violated('leases', `the cluster clock went back from ${this.clock} to ${clock}`);
     if (clock > this.clock + this.stepMs)
       this.world.violated('leases', `the cluster clock jumped from ${this.clock} to ${clock}`);
@@ -62,19 +62,19 @@ export class Leases {
       if (write.lease) this.onWritten(write.id, write.lease, clock);
       else this.onEnded(write.id, batch, clock);
     }
-    for (const [key, lease] of this.hanging)
+    for (const [key, lease] of this.attached)
       if (!this.known.has(lease)) this.world.violated('leases', `key ${key} outlives its lease ${lease}`);
     for (const [id, { deadline }] of this.known)
       if (deadline <= clock)
         this.world.violated('leases', `lease ${id} still exists at ${clock}, after its deadline ${deadline}`);
   }
 
-  private hang(version: KeyVersion): void {
+  private attach(version: KeyVersion): void {
     const { key, lease, deleted } = version;
     if (key.startsWith('/quorate/registry/') && lease === NO_LEASE && !deleted && !mayHaveAgent(version))
       this.world.violated('leases', `instance ${key} is not attached to a lease`);
-    if (lease === NO_LEASE) this.hanging.delete(key);
-    else this.hanging.set(key, lease);
+    if (lease === NO_LEASE) this.attached.delete(key);
+    else this.attached.set(key, lease);
   }
 
   /**
@@ -93,10 +93,10 @@ export class Leases {
     const placed = new Map<Key, LeaseId>();
     for (const { changes: ofRevision } of changes)
       for (const { current } of ofRevision) {
-        const lease = placed.get(current.key) ?? this.hanging.get(current.key);
+        const lease = placed.get(current.key) ?? this.attached.get(current.key);
         if (!current.deleted) placed.set(current.key, current.lease);
         const right = current.deleted
-          ? lease !== undefined && (ended.has(lease) || this.mayLetGo(current.key, lease, ofMachine, clock))
+          ? lease !== undefined && (ended.has(lease) || this.mayRelease(current.key, lease, ofMachine, clock))
           : ofMachine.has(current.lease) && isGuarded(current.key);
         if (!right)
           this.world.violated('leases', `key ${current.key} (lease ${lease ?? 'none'}) changed without a command`);
@@ -104,7 +104,7 @@ export class Leases {
   }
 
   /** An internal lease may drop a remembered instance at any time, and a held instance once its deadline has passed. */
-  private mayLetGo(key: Key, lease: LeaseId, ofMachine: ReadonlySet<LeaseId>, clock: number): boolean {
+  private mayRelease(key: Key, lease: LeaseId, ofMachine: ReadonlySet<LeaseId>, clock: number): boolean {
     if (!ofMachine.has(lease)) return false;
     return key.startsWith('/quorate/guard/') || (this.known.get(lease)?.deadline ?? 0) <= clock;
   }

@@ -39,7 +39,7 @@ export class Levels {
     for (const entry of log.tailAfter(looked?.term === term ? looked.last : raft.commit)) {
       if (entry.kind !== 'level' || entry.term !== term) continue;
       const { level } = Level.decode(entry.data);
-      const unaware = allMembers(membership).find((other) => other !== id && member.toldLevel(other) < level);
+      const unaware = allMembers(membership).find((other) => other !== id && member.reportedLevel(other) < level);
       if (unaware !== undefined)
         this.world.violated(
           'levels',

@@ -159,8 +159,8 @@ export class Memberships {
     samples.push({ tick: now, last: log.last, round: options.electionTicks + ticksForDisks(raft.state) });
   }
 
-  private wrong(sentence: string): void {
-    this.world.violated('membership', sentence);
+  private wrong(message: string): void {
+    this.world.violated('membership', message);
   }
 }
 

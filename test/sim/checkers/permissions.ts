@@ -12,12 +12,12 @@ import type { StateMachine } from '../../../src/core/machine/state-machine.js';
 import type { Result } from '../../../src/core/machine/types.js';
 import { grantText } from '../../../src/core/model/grant-text.js';
 import { nobody } from '../users/policy.js';
-import { type Demand, needsOf, type Policies, type Visit } from '../users/visit.js';
+import { needsOf, type Policies, type Requirement, type TrackedCall } from '../users/tracked-call.js';
 import type { World } from '../world.js';
 
 interface Write {
-  readonly visit: Visit;
-  readonly demand: Demand;
+  readonly visit: TrackedCall;
+  readonly demand: Requirement;
 }
 
 export class Permissions {
@@ -43,7 +43,7 @@ export class Permissions {
     private readonly policies: Policies,
   ) {}
 
-  onSent(label: string, visit: Visit, demand: Demand): void {
+  onSent(label: string, visit: TrackedCall, demand: Requirement): void {
     this.writes.set(label, { visit, demand });
   }
 

@@ -99,8 +99,8 @@ export class Proposals {
     }
   }
 
-  private wrong(sentence: string): void {
-    this.world.violated('proposals', sentence);
+  private wrong(message: string): void {
+    this.world.violated('proposals', message);
   }
 }
 

@@ -8,7 +8,7 @@ import type { Raft } from '../../../src/core/raft/raft.js';
 import type { Membership } from '../../../src/core/raft/types.js';
 import type { PeerMessage } from '../../../src/replica/transport/transport.js';
 import type { World } from '../world.js';
-import { decides } from './majorities.js';
+import { isQuorum } from './majorities.js';
 
 /** The votes and acknowledgments of one term. */
 interface Messages {
@@ -53,9 +53,9 @@ export class Quorums {
 
   private onElected({ state: { id, term, membership } }: Raft): void {
     const votes = new Set(this.of(term).votes.get(id)).add(id);
-    if (decides(membership, votes)) return;
-    const sentence = `member ${id} became leader in term ${term} with the votes of ${list(votes)}; the voters are ${words(membership)}`;
-    this.world.violated('quorums', sentence);
+    if (isQuorum(membership, votes)) return;
+    const message = `member ${id} became leader in term ${term} with the votes of ${list(votes)}; the voters are ${words(membership)}`;
+    this.world.violated('quorums', message);
   }
 
   /**
@@ -66,9 +66,9 @@ export class Quorums {
     for (const [member, index] of this.of(term).acknowledged) if (index >= commit) holders.add(member);
     holders.delete(id);
     if (log.persisted >= commit) holders.add(id);
-    if (decides(before, holders) || decides(membership, holders)) return;
-    const sentence = `member ${id} commits entry ${commit} in term ${term}, which only ${list(holders)} have; the voters are ${words(membership)}`;
-    this.world.violated('quorums', sentence);
+    if (isQuorum(before, holders) || isQuorum(membership, holders)) return;
+    const message = `member ${id} commits entry ${commit} in term ${term}, which only ${list(holders)} have; the voters are ${words(membership)}`;
+    this.world.violated('quorums', message);
   }
 
   private of(term: Term): Messages {

@@ -15,7 +15,7 @@ export interface Selected {
 }
 
 /** Revisions of instances by id. */
-export type Holding = ReadonlyMap<string, number>;
+export type InstanceRevisions = ReadonlyMap<string, number>;
 
 const root = '/quorate/registry/app/s/';
 const range = { key: root as Key, end: '/quorate/registry/app/s0' as Key };
@@ -35,7 +35,7 @@ export class SelectionChecker {
     private readonly name: string,
   ) {}
 
-  get held(): Holding {
+  get held(): InstanceRevisions {
     return this.holding;
   }
   get revision(): Revision | undefined {
@@ -82,7 +82,7 @@ export class SelectionChecker {
     this.wrong(member, `holds ${words(this.holding)} ${when} revision ${revision}, expected ${words(expected)}`);
   }
 
-  private expected(revision: Revision): Holding {
+  private expected(revision: Revision): InstanceRevisions {
     const found = new Map<string, number>();
     for (const { key, value, modRevision } of this.history.range(range, revision)) {
       const text = Buffer.from(value).toString();
@@ -94,8 +94,8 @@ export class SelectionChecker {
     return found;
   }
 
-  private wrong(member: MemberId, sentence: string): void {
-    this.world.violated('selections', `${this.name} on member ${member} ${sentence}`);
+  private wrong(member: MemberId, message: string): void {
+    this.world.violated('selections', `${this.name} on member ${member} ${message}`);
   }
 }
 
@@ -103,16 +103,16 @@ function among(names: readonly string[], name: string): boolean {
   return names.length === 0 || names.includes(name);
 }
 
-function same(a: Holding, b: Holding): boolean {
+function same(a: InstanceRevisions, b: InstanceRevisions): boolean {
   return a.size === b.size && [...a].every(([id, revision]) => b.get(id) === revision);
 }
 
-function words(holding: Holding): string {
+function words(holding: InstanceRevisions): string {
   return `{${[...holding].sort().map(([id, revision]) => `${id}@${revision}`)}}`;
 }
 
 /** Computes the checksum as registry.proto defines it. */
-function checksumOf(holding: Holding): number {
+function checksumOf(holding: InstanceRevisions): number {
   let sum = 0;
   for (const [id, revision] of holding) {
     const digest = createHash('sha256').update(`app/s/${id}/${revision}`).digest();

@@ -84,7 +84,7 @@ export class WatchChecker {
     return changes.filter(({ current }) => this.ranges.some((range) => covers(range, current.key)));
   }
 
-  private wrong(member: MemberId, sentence: string): void {
-    this.world.violated('watches', `${this.name} on member ${member} ${sentence}`);
+  private wrong(member: MemberId, message: string): void {
+    this.world.violated('watches', `${this.name} on member ${member} ${message}`);
   }
 }

@@ -1,6 +1,8 @@
 /** All mutants. */
+
+import { canaryAnalysisBugs } from './canary-analysis-bugs.js';
+import { consistencyBugs } from './consistency-bugs.js';
 import { consulBugs } from './consul-bugs.js';
-import { contentsBugs } from './contents-bugs.js';
 import { discoveryBugs } from './discovery-bugs.js';
 import { diskBugs } from './disk-bugs.js';
 import { electionBugs } from './election-bugs.js';
@@ -11,11 +13,10 @@ import { lossBugs } from './loss-bugs.js';
 import { machineBugs } from './machine-bugs.js';
 import { membershipBugs } from './membership-bugs.js';
 import type { Mutant } from './mutant.js';
+import { permissionBugs } from './permission-bugs.js';
 import { proposalBugs } from './proposal-bugs.js';
 import { readBugs } from './read-bugs.js';
 import { readerBugs } from './reader-bugs.js';
-import { releaseGuardBugs } from './release-guard-bugs.js';
-import { rightsBugs } from './rights-bugs.js';
 import { watchBugs } from './watch-bugs.js';
 
 export const mutants: readonly Mutant[] = [
@@ -29,11 +30,11 @@ export const mutants: readonly Mutant[] = [
   ...watchBugs,
   ...readerBugs,
   ...discoveryBugs,
-  ...contentsBugs,
+  ...consistencyBugs,
   ...levelBugs,
-  ...releaseGuardBugs,
+  ...canaryAnalysisBugs,
   ...proposalBugs,
   ...lockBugs,
   ...consulBugs,
-  ...rightsBugs,
+  ...permissionBugs,
 ];

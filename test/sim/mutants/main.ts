@@ -28,9 +28,9 @@ const { values } = parseArgs({
   },
 });
 const from = Number(values.from);
-const most = values.seeds === undefined ? Number.POSITIVE_INFINITY : Number(values.seeds);
+const maxSeeds = values.seeds === undefined ? Number.POSITIVE_INFINITY : Number(values.seeds);
 const jobs = Math.max(1, Number(values.jobs ?? availableParallelism()));
-const chosen = choose(values.only).map((mutant) => ({ ...mutant, seeds: Math.min(mutant.seeds, most) }));
+const chosen = choose(values.only).map((mutant) => ({ ...mutant, seeds: Math.min(mutant.seeds, maxSeeds) }));
 const width = Math.max(...chosen.map(({ name }) => name.length)) + 2;
 let failures = 0;
 

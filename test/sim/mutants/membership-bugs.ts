@@ -260,7 +260,7 @@ export const membershipBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'test/support/memory-transport.ts',
-        find: 'return other.peers.has(this.self) || (this.options.standing().bootstrapped && !other.removed.has(this.self));',
+        find: 'return other.peers.has(this.self) || (this.options.peerStatus().bootstrapped && !other.removed.has(this.self));',
         replace: 'return other.peers.has(this.self);',
       },
     ],

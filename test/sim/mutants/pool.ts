@@ -1,25 +1,25 @@
 /** Runs tasks with limited concurrency and yields their results in input order. */
-export async function* inOrder<Piece, Result>(
-  pieces: readonly Piece[],
-  atOnce: number,
-  work: (piece: Piece) => Promise<Result>,
+export async function* inOrder<Task, Result>(
+  tasks: readonly Task[],
+  concurrency: number,
+  work: (task: Task) => Promise<Result>,
 ): AsyncGenerator<Result> {
   const results: Promise<Result>[] = [];
-  let under = 0;
+  let running = 0;
   let wake = (): void => {};
-  const begin = (piece: Piece): void => {
-    under++;
-    const result = work(piece);
+  const begin = (task: Task): void => {
+    running++;
+    const result = work(task);
     const ends = (): void => {
-      under--;
+      running--;
       wake();
     };
     result.then(ends, ends);
     results.push(result);
   };
   let given = 0;
-  while (given < pieces.length) {
-    while (results.length < pieces.length && under < atOnce) begin(pieces[results.length] as Piece);
+  while (given < tasks.length) {
+    while (results.length < tasks.length && running < concurrency) begin(tasks[results.length] as Task);
     const next = results[given] as Promise<Result>;
     // If a later task finishes first, start another without waiting for the oldest.
     const woken = new Promise<undefined>((resolve) => {

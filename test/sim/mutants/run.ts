@@ -33,10 +33,10 @@ export async function simulate(
   const args = [simulator, '--from', `${from}`, '--seeds', `${seeds}`, users ? '--users' : '--no-users'];
   const ended = await node(dirname(simulator), args, limitMs);
   if (ended.code === 0) return { kind: 'survived' };
-  const [, by, sentence, seed] = violation.exec(ended.output) ?? [];
-  if (by === undefined || sentence === undefined) return { kind: 'broken', sentence: lastWords(ended, limitMs) };
-  if (thrown.test(sentence)) return { kind: 'broken', sentence };
-  return { kind: 'found', by, sentence, seeds: Number(seed) - from + 1 };
+  const [, by, message, seed] = violation.exec(ended.output) ?? [];
+  if (by === undefined || message === undefined) return { kind: 'broken', sentence: failureSummary(ended, limitMs) };
+  if (thrown.test(message)) return { kind: 'broken', sentence: message };
+  return { kind: 'found', by, sentence: message, seeds: Number(seed) - from + 1 };
 }
 
 /** Runs the unit tests that are expected to fail. */
@@ -46,7 +46,7 @@ export async function runTests(copy: Copy, test: string, limitMs: number): Promi
   if (ended.code === 0) return { kind: 'survived' };
   const failed = /"numFailedTests":(\d+)/.exec(ended.output)?.[1];
   if (!failed || failed === '0' || thrown.test(ended.output))
-    return { kind: 'broken', sentence: lastWords(ended, limitMs) };
+    return { kind: 'broken', sentence: failureSummary(ended, limitMs) };
   return { kind: 'found', by: test, sentence: `${failed} tests fail`, seeds: 0 };
 }
 
@@ -64,7 +64,7 @@ export async function hunt(mutant: Mutant, from: number, limitMs: number): Promi
   }
 }
 
-function lastWords({ code, output, tookTooLong }: Ended, limitMs: number): string {
+function failureSummary({ code, output, tookTooLong }: Ended, limitMs: number): string {
   if (tookTooLong) return `timed out after ${Math.round(limitMs / 1000)} s`;
   const lines = output.trim().split('\n');
   const telling = lines.findLast((line) => thrown.test(line)) ?? lines.at(-1) ?? '';
@@ -75,20 +75,20 @@ function node(cwd: string, args: readonly string[], limitMs: number): Promise<En
   return new Promise((resolve, reject) => {
     const child = spawn(process.execPath, args, { cwd, stdio: ['ignore', 'pipe', 'pipe'] });
     let output = '';
-    let tookTooLong = false;
+    let timedOut = false;
     const keep = (text: string): void => {
       output = (output + text).slice(-200_000);
     };
     child.stdout.setEncoding('utf8').on('data', keep);
     child.stderr.setEncoding('utf8').on('data', keep);
     const timer = setTimeout(() => {
-      tookTooLong = true;
+      timedOut = true;
       child.kill('SIGKILL');
     }, limitMs);
     child.on('error', reject);
     child.on('close', (code) => {
       clearTimeout(timer);
-      resolve({ code, output, tookTooLong });
+      resolve({ code, output, tookTooLong: timedOut });
     });
   });
 }

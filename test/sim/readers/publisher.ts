@@ -5,14 +5,14 @@ import type { ConfigChange } from '../../../src/core/model/publication.js';
 import { LAST_PLACE, type Pins, type Step } from '../../../src/core/model/release.js';
 import { keys, namespace, openReleases, placeOf, zones } from '../checkers/readings.js';
 import type { History } from '../history.js';
-import type { Surroundings } from '../traffic.js';
+import type { WorkloadContext } from '../traffic.js';
 import { Dice } from '../users/dice.js';
 
 export class Publisher {
   private readonly dice: Dice;
 
   constructor(
-    private readonly around: Surroundings,
+    private readonly around: WorkloadContext,
     private readonly history: History,
   ) {
     this.dice = new Dice(around.world.random('publisher'));

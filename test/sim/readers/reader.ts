@@ -9,15 +9,15 @@ import type { Running } from '../../../src/server/call/message-stream.js';
 import { WatchConfigResponse } from '../../../src/wire/proto/gen/quorate.js';
 import { type Facts, keys, namespace, Readings, zones } from '../checkers/readings.js';
 import { ConsumerStream, mayFail } from '../consumers.js';
-import { openConfigWatch } from '../door.js';
 import type { History } from '../history.js';
 import type { SimMember } from '../members.js';
-import type { Surroundings } from '../traffic.js';
+import { openConfigWatch } from '../production-watches.js';
+import type { WorkloadContext } from '../traffic.js';
 import { Dice } from '../users/dice.js';
 import { Publisher } from './publisher.js';
 
 /** A quarter of the seeds get readers and a publisher. */
-export function drawReaders(around: Surroundings, history: History): Reader[] {
+export function drawReaders(around: WorkloadContext, history: History): Reader[] {
   if (around.world.random('readers')() >= 0.25) return [];
   new Publisher(around, history);
   return ['', '', '', '', 'a', 'a'].map((prefix, number) => new Reader(around, history, prefix, number));
@@ -43,7 +43,7 @@ export class Reader {
   private link: Link | undefined;
 
   constructor(
-    private readonly around: Surroundings,
+    private readonly around: WorkloadContext,
     private readonly history: History,
     private readonly prefix: string,
     number: number,

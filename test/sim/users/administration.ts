@@ -6,7 +6,7 @@ import { authService, type ChangeAuthRequestIn } from '../../../src/wire/proto/g
 import type { Caller } from './caller.js';
 import type { Dice } from './dice.js';
 import type { Credential } from './policy.js';
-import type { Policies } from './visit.js';
+import type { Policies } from './tracked-call.js';
 
 const users = ['ann', 'bob', 'cy'];
 const roles = ['dev', 'ops'];

@@ -8,9 +8,9 @@ import type { Permissions } from '../checkers/permissions.js';
 import type { World } from '../world.js';
 import type { Credential } from './policy.js';
 import type { Port } from './port.js';
-import { type Demand, type Policies, Visit } from './visit.js';
+import { type Policies, type Requirement, TrackedCall } from './tracked-call.js';
 
-export interface Judges {
+export interface Checkers {
   readonly world: World;
   readonly policies: Policies;
   readonly permissions: Permissions;
@@ -19,7 +19,7 @@ export interface Judges {
 
 export interface Stream<Req> {
   /** @param writes the permissions that each write in the request needs, by label (checkers/permissions.ts) */
-  send(request: Req, writes?: Readonly<Record<string, Demand>>): void;
+  send(request: Req, writes?: Readonly<Record<string, Requirement>>): void;
   /** Schedules a step, which is skipped if the call has ended by then. */
   after(ms: number, step: () => void): void;
   hangUp(): void;
@@ -35,7 +35,7 @@ type Rpc<Req extends object, Res extends object> = Method<Req, object, object, R
 export class Caller {
   /** @param tag unique among callers */
   constructor(
-    private readonly judges: Judges,
+    private readonly checkers: Checkers,
     readonly port: Port,
     private readonly credential: Credential,
     readonly tag: string,
@@ -44,7 +44,7 @@ export class Caller {
   write<Req extends object, Res extends object>(
     method: Rpc<Req, Res>,
     request: NoInfer<Req>,
-    demand: Demand & { readonly label?: string },
+    demand: Requirement & { readonly label?: string },
     done: (answer: Res) => void = () => {},
   ): void {
     this.open(method, demand, done).send(request, { [demand.label ?? this.tag]: demand });
@@ -56,7 +56,7 @@ export class Caller {
     need: string,
     contents: (answer: Res) => readonly string[] = () => [],
   ): void {
-    const { disclosures } = this.judges;
+    const { disclosures } = this.checkers;
     this.open(method, { needs: [need] }, (answer, visit) => disclosures.onRead(visit, contents(answer))).send(request);
   }
 
@@ -67,7 +67,7 @@ export class Caller {
     forMs: number,
     contents: Contents<Res> = () => [],
   ): Stream<Req> {
-    const { disclosures } = this.judges;
+    const { disclosures } = this.checkers;
     const stream = this.open(method, { needs: [need] }, (message, visit) => {
       const found = contents(message);
       if (found === 'refusal') disclosures.onRefused(visit, true);
@@ -81,12 +81,12 @@ export class Caller {
 
   private open<Req extends object, Res extends object>(
     method: Rpc<Req, Res>,
-    demand: Demand,
-    onMessage: (message: Res, visit: Visit) => void,
+    demand: Requirement,
+    onMessage: (message: Res, visit: TrackedCall) => void,
   ): Stream<Req> {
     const { port, credential, tag } = this;
-    const { world, policies, permissions, disclosures } = this.judges;
-    const visit = new Visit(policies, port, `${method.path.split('.').at(-1)} ${tag}`, credential, demand);
+    const { world, policies, permissions, disclosures } = this.checkers;
+    const visit = new TrackedCall(policies, port, `${method.path.split('.').at(-1)} ${tag}`, credential, demand);
     let over = false;
     world.trace.note('receives', port.member.id, `${visit.words}, entry ${visit.index}: ${demand.needs.join(', ')}`);
     const wire = port.open(method.path, credential, {

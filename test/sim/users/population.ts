@@ -5,22 +5,22 @@ import { Permissions } from '../checkers/permissions.js';
 import type { SimMember } from '../members.js';
 import type { World } from '../world.js';
 import { Administration, root } from './administration.js';
-import { Caller, type Judges } from './caller.js';
+import { Caller, type Checkers } from './caller.js';
 import { Dice } from './dice.js';
 import type { Credential } from './policy.js';
 import { Port } from './port.js';
 import { read, watch } from './reads.js';
-import { Policies } from './visit.js';
+import { Policies } from './tracked-call.js';
 import { Writes } from './writes.js';
 
 /** Counts of the decisions that the checkers have verified. */
 export type Judged = Pick<Permissions, 'allowed' | 'refused' | 'repeats'> &
-  Pick<Disclosures, 'shown' | 'turnedAway' | 'endedStreams'>;
+  Pick<Disclosures, 'shown' | 'denied' | 'endedStreams'>;
 
 const setUpMs = 80;
 const sharedLeaseMs = 400;
 
-export class Population implements Judges {
+export class Population implements Checkers {
   active = true;
   readonly policies = new Policies();
   readonly permissions: Permissions;
@@ -59,8 +59,8 @@ export class Population implements Judges {
 
   get judged(): Judged {
     const { allowed, refused, repeats } = this.permissions;
-    const { shown, turnedAway, endedStreams } = this.disclosures;
-    return { allowed, refused, repeats, shown, turnedAway, endedStreams };
+    const { shown, denied, endedStreams } = this.disclosures;
+    return { allowed, refused, repeats, shown, denied, endedStreams };
   }
 
   /**

@@ -14,7 +14,7 @@ import { Directories } from '../directories.js';
 
 const directories = new Directories();
 let directory: string;
-let note: SyncMarker;
+let marker: SyncMarker;
 
 const fileOf = (log: number) => path.join(directory, nameOf('log', log));
 const write = (log: number, bytes: number) => appendFile(fileOf(log), Buffer.alloc(bytes));
@@ -24,12 +24,12 @@ beforeEach(async () => {
   directory = await directories.make();
   await mkdir(directory);
   await write(3, 0);
-  note = await SyncMarker.open(directory, new HardLinks(directory));
+  marker = await SyncMarker.open(directory, new HardLinks(directory));
   await write(3, 500);
-  note.wrote(true);
+  marker.wrote(true);
 });
 afterEach(async () => {
-  await note.close();
+  await marker.close();
   vi.useRealTimers();
   vi.restoreAllMocks();
   await directories.remove();
@@ -37,9 +37,9 @@ afterEach(async () => {
 
 test.each([true, false])('never records the length of the old log for a new log (synced: %s)', async (synced) => {
   await write(7, 100);
-  const following = note.follow(synced);
-  while (note.current.number !== 7) await turn();
-  const { length } = note.current;
+  const following = marker.follow(synced);
+  while (marker.current.number !== 7) await turn();
+  const { length } = marker.current;
   vi.runAllTimers();
   const noted = await readMarker(directory);
   await following;
@@ -54,7 +54,7 @@ test('syncs a log that was rotated unnoticed before recording it', async () => {
   const handle = await open(fileOf(7));
   const datasync = vi.spyOn(Object.getPrototypeOf(handle), 'datasync');
   await handle.close();
-  await note.follow(false);
+  await marker.follow(false);
   vi.runAllTimers();
   expect(await readMarker(directory)).toEqual(new Map([[7, 100]]));
   expect(datasync).toHaveBeenCalledOnce();

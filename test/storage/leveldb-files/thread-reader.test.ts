@@ -79,15 +79,15 @@ test('reports corruption with the same message as the main thread', async () => 
   const damaged = await directories.copy(directory);
   const { file, size } = await largestFile(damaged, '.ldb');
   await flipByte(file, Math.floor(size / 2));
-  const sentence = (of: Promise<unknown>) =>
+  const messageOf = (of: Promise<unknown>) =>
     of.then(
       () => 'nothing',
       (error: Error) => error.message,
     );
   const words = /database file \d+\.ldb is corrupt \(checksum mismatch in the block at byte \d+\)/;
-  const [told] = words.exec(await sentence(byThreads(damaged))) ?? [];
+  const [told] = words.exec(await messageOf(byThreads(damaged))) ?? [];
   expect(told).toBeDefined();
-  expect(await sentence(contents(damaged))).toContain(told);
+  expect(await messageOf(contents(damaged))).toContain(told);
 
   // A record that was already corrupt when LevelDB stored it.
   await withRaw(directory, async (db) => {
@@ -97,8 +97,8 @@ test('reports corruption with the same message as the main thread', async () => 
     await db.put(key, value);
   });
   const copy = await directories.copy(directory);
-  expect(await sentence(byThreads(directory))).toMatch(/the version of revision 30 \(change 7\) is corrupt/);
-  expect(await sentence(contents(copy))).toMatch(/the version of revision 30 \(change 7\) is corrupt/);
+  expect(await messageOf(byThreads(directory))).toMatch(/the version of revision 30 \(change 7\) is corrupt/);
+  expect(await messageOf(contents(copy))).toMatch(/the version of revision 30 \(change 7\) is corrupt/);
 });
 
 test('reports the error code of an unreadable file', async () => {

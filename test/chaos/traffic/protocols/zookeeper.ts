@@ -1,6 +1,6 @@
 import { JuteClient } from '../../../../src/cli/import/zookeeper/jute-client.js';
 import { Op } from '../../../../src/protocols/zookeeper/jute/records.js';
-import { type Answer, type Call, Mode, readAnswer, writeCall } from '../../../protocols/zookeeper/calls.js';
+import { type Call, Mode, type Reply, readReply, writeCall } from '../../../protocols/zookeeper/calls.js';
 import type { Dialer } from './dialer.js';
 import type { Register, Workload } from './workload.js';
 
@@ -8,7 +8,7 @@ import type { Register, Workload } from './workload.js';
 const sessionMs = 4_000;
 
 /** Rejects unless the code is `ok` or `tolerated`. */
-type Ask = (call: Call, tolerated?: string) => Promise<Answer>;
+type Ask = (call: Call, tolerated?: string) => Promise<Reply>;
 
 export function zookeeperWorkload(dialer: Dialer): Workload {
   const inSession = async <T>(work: (ask: Ask) => Promise<T>): Promise<T> => {
@@ -17,7 +17,7 @@ export function zookeeperWorkload(dialer: Dialer): Workload {
       await wire.handshake({ timeoutMs: sessionMs });
       return await work(async (call, tolerated) => {
         const { code, body } = await wire.call(Op[call.op], (out) => writeCall(out, call));
-        const answer = readAnswer(body, Op[call.op], code);
+        const answer = readReply(body, Op[call.op], code);
         if (answer.code === 'ok' || answer.code === tolerated) return answer;
         throw new Error(`${call.op} ${call.path}: ${answer.code}`);
       });

@@ -12,7 +12,7 @@ beforeEach(async () => {
 it('does not trust the lists that a Quorate source shows to an anonymous caller', async () => {
   const source = await ConsulApi.start();
   onTestFinished(() => source.stop());
-  for (const key of ['app/public', 'app/private']) await source.ask('PUT', `kv/${key}`, '1');
+  for (const key of ['app/public', 'app/private']) await source.request('PUT', `kv/${key}`, '1');
   const users = new Users(source.api.replica).enable();
   users.grant('anonymous', 'key read app/public');
   const args = ['--from-consul', `127.0.0.1:${source.api.server.port}`, '--prefix', 'app/', '--state', test.stateFile];

@@ -188,7 +188,7 @@ describe.each(['host-a', 'ip-10-0-0-5'])('a program on the node %s that register
   it('needs the permission to register that service, and no other', async () => {
     await test.run();
     const users = new Users(test.cluster.api.replica).enable();
-    const as = (grant: string) => test.cluster.showing({ 'x-consul-token': users.with(grant).secret });
+    const as = (grant: string) => test.cluster.withHeaders({ 'x-consul-token': users.with(grant).secret });
     const reader = as('service read default/*');
     const listed = async () => (await reader.get('health/service/web')).text;
     const before = await listed();

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
-import { certain, savedAs } from '../../../support/saved-as.js';
+import { savedAs, unambiguousEncodings } from '../../../support/saved-as.js';
 import { FakeTerminal } from '../../fake-terminal.js';
 import { ImportFixture } from './fixture.js';
 
@@ -31,7 +31,7 @@ async function importFile(content: string | Buffer, ...args: string[]) {
   return test.command(['--from-consul-export', file, ...args]);
 }
 
-it.each([...certain, 'UTF-16LE'] as const)('reads a file in %s with CRLF', async (encoding) => {
+it.each([...unambiguousEncodings, 'UTF-16LE'] as const)('reads a file in %s with CRLF', async (encoding) => {
   const result = await importFile(savedAs(encoding, exported.replaceAll('\n', '\r\n')));
   expect(result).toEqual({ code: 0, text: expect.stringContaining('the same 2 keys under "app/"') });
   expect(await test.keys()).toEqual(['app/folder/', 'app/grüße']);

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { limits } from '../../../../src/base/limits.js';
+import { at, compact, del, key, put, range, shown } from '../builders.js';
 import { Driver } from '../driver.js';
-import { at, compact, del, key, put, range, shown } from '../words.js';
 
 test('keeps the newest version of a live key at or below the revision, and everything above it (etcd)', () => {
   const driver = new Driver(0);
   for (const value of ['1', '2', '3', '4']) driver.run(put('a', value));
   driver.run(put('b', 'only'));
   driver.run(compact(4));
-  expect([...driver.image.versions.keys()]).toEqual(['4.0', '5.0', '6.0']);
+  expect([...driver.storage.versions.keys()]).toEqual(['4.0', '5.0', '6.0']);
   expect(driver.machine.range(range('a', '\0', { revision: at(4) })).items.map(shown)).toEqual(['a=3']);
   expect(driver.machine.range(range('a', '\0')).items.map(shown)).toEqual(['a=4', 'b=only']);
 });
@@ -23,7 +23,7 @@ test('drops tombstones below the revision, and keys that have only a tombstone (
   driver.run(put('later', '1'));
   driver.run(del('later'));
   driver.run(compact(6));
-  expect([...driver.image.versions.keys()]).toEqual(['6.0', '7.0', '8.0']);
+  expect([...driver.storage.versions.keys()]).toEqual(['6.0', '7.0', '8.0']);
   driver.run(put('gone', '3'));
   expect(driver.machine.range(range('gone')).items[0]).toMatchObject({ version: 1, createRevision: 9 });
 });
@@ -34,7 +34,7 @@ test('keeps a tombstone above the revision and the version before it', () => {
   driver.run(put('b', '1'));
   driver.run(del('a'));
   driver.run(compact(3));
-  expect([...driver.image.versions.keys()]).toEqual(['2.0', '3.0', '4.0']);
+  expect([...driver.storage.versions.keys()]).toEqual(['2.0', '3.0', '4.0']);
   expect(driver.machine.range(range('a', undefined, { revision: at(3) })).items.map(shown)).toEqual(['a=1']);
 });
 
@@ -45,7 +45,7 @@ test('drops the last tombstone below the revision even if the key was recreated 
   driver.run(put('b', '1'));
   driver.run(put('a', '2'));
   driver.run(compact(4));
-  expect([...driver.image.versions.keys()]).toEqual(['4.0', '5.0']);
+  expect([...driver.storage.versions.keys()]).toEqual(['4.0', '5.0']);
 });
 
 test('keeps a tombstone at the revision until the next compaction, because a watch may start there (etcd #19179)', () => {
@@ -54,12 +54,12 @@ test('keeps a tombstone at the revision until the next compaction, because a wat
   driver.run(put('b', '1'));
   driver.run(del('a', '\0'));
   driver.run(compact(4));
-  expect([...driver.image.versions.keys()]).toEqual(['4.0', '4.1']);
+  expect([...driver.storage.versions.keys()]).toEqual(['4.0', '4.1']);
   expect(driver.machine.range(range('a', '\0', { revision: at(4) })).items).toEqual([]);
   driver.run(put('b', '2'));
   expect(driver.machine.range(range('b')).items[0]).toMatchObject({ version: 1, createRevision: 5 });
   driver.run(compact(5));
-  expect([...driver.image.versions.keys()]).toEqual(['5.0']);
+  expect([...driver.storage.versions.keys()]).toEqual(['5.0']);
 });
 
 test('keeps a tombstone at the revision even if the key was recreated later (etcd #18089)', () => {
@@ -68,9 +68,9 @@ test('keeps a tombstone at the revision even if the key was recreated later (etc
   driver.run(del('a'));
   driver.run(put('a', '2'));
   driver.run(compact(3));
-  expect([...driver.image.versions.keys()]).toEqual(['3.0', '4.0']);
+  expect([...driver.storage.versions.keys()]).toEqual(['3.0', '4.0']);
   driver.run(compact(4));
-  expect([...driver.image.versions.keys()]).toEqual(['4.0']);
+  expect([...driver.storage.versions.keys()]).toEqual(['4.0']);
 });
 
 test('does not advance the revision or emit changes', () => {
@@ -91,12 +91,12 @@ test('rejects a compacted or future revision (etcd)', () => {
   const driver = new Driver();
   for (const value of ['1', '2', '3']) driver.run(put('a', value));
   driver.run(compact(3));
-  expect(driver.refused(compact(3))).toMatchObject({
+  expect(driver.rejected(compact(3))).toMatchObject({
     reason: 'REVISION_COMPACTED',
     metadata: { revision: '3', compacted: '3' },
   });
-  expect(driver.refused(compact(2)).reason).toBe('REVISION_COMPACTED');
-  expect(driver.refused(compact(5))).toMatchObject({
+  expect(driver.rejected(compact(2)).reason).toBe('REVISION_COMPACTED');
+  expect(driver.rejected(compact(5))).toMatchObject({
     reason: 'REVISION_IN_FUTURE',
     metadata: { revision: '5', current: '4' },
   });
@@ -110,7 +110,7 @@ test('takes effect for readers immediately and scrubs a few keys per entry', () 
   expect(driver.machine.compactedRevision).toBe(11);
   const steps: unknown[] = [];
   for (;;) {
-    steps.push([driver.image.versions.size, driver.last?.meta.compactionCursor]);
+    steps.push([driver.storage.versions.size, driver.last?.meta.compactionCursor]);
     if (!driver.machine.status().backlog) break;
     driver.requests([]);
   }
@@ -125,10 +125,10 @@ test('scrubs a key with many versions incrementally', () => {
   const driver = new Driver(0, { ...limits, scrubsPerEntry: 3 });
   for (let i = 0; i < 8; i++) driver.run(put('hot', String(i)));
   driver.run(compact(0));
-  const steps = [driver.image.versions.size];
+  const steps = [driver.storage.versions.size];
   while (driver.machine.status().backlog) {
     driver.requests([]);
-    steps.push(driver.image.versions.size);
+    steps.push(driver.storage.versions.size);
   }
   expect(steps).toEqual([5, 2, 1]);
   expect(driver.machine.range(range('hot')).items.map(shown)).toEqual(['hot=7']);
@@ -141,7 +141,7 @@ test('a newer compaction restarts the scrub', () => {
   expect(driver.last?.meta.compactionCursor).toBe('c');
   driver.run(compact(7));
   while (driver.machine.status().backlog) driver.requests([]);
-  expect([...driver.image.versions.keys()]).toEqual(['5.0', '6.0', '7.0']);
+  expect([...driver.storage.versions.keys()]).toEqual(['5.0', '6.0', '7.0']);
 });
 
 test('finds the previous version of a historical event unless it is compacted', () => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Compare, CompareTarget } from '../../../../src/core/machine/types.js';
+import { bytes, compare, grant, leaseId, put, txn } from '../builders.js';
 import { Driver } from '../driver.js';
-import { bytes, compare, grant, leaseId, put, txn } from '../words.js';
 
 /** a: create 2, mod 3, version 2, value "m", lease 10; b: create 4, mod 4, version 1, value "n". */
 function filled(): Driver {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { del, grant, leaseId, put, range, shown } from '../builders.js';
 import { Driver } from '../driver.js';
-import { del, grant, leaseId, put, range, shown } from '../words.js';
 
 test('deletes all keys in the range in one revision, in key order', () => {
   const driver = new Driver();

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { index } from '../../../../src/base/ids.js';
 import { PendingVersions } from '../../../../src/core/machine/kv/pending-versions.js';
 import { StateMachine } from '../../../../src/core/machine/state-machine.js';
+import { at, key, leaseId, put, range, text } from '../builders.js';
 import { batchFor } from '../driver.js';
 import { MemoryReader } from '../memory-reader.js';
-import { at, key, leaseId, put, range, text } from '../words.js';
 
 function version(revision: number, sub: number) {
   const rest = { createRevision: at(1), version: 1, lease: leaseId(''), deleted: false, value: new Uint8Array(0) };
@@ -45,8 +45,8 @@ test('keeps a long queue ordered while versions are added and removed', () => {
 });
 
 test('never reads unpersisted versions from storage, even without a cache', () => {
-  const image = new MemoryReader();
-  const machine = new StateMachine({ reader: image, cacheBytes: 0 });
+  const storage = new MemoryReader();
+  const machine = new StateMachine({ reader: storage, cacheBytes: 0 });
   machine.finishLoad(undefined);
   const unwritten = ['1', '2', '3'].map((value) => {
     const batch = batchFor(machine, [{ command: put('a', value), requestId: '' }]);
@@ -57,9 +57,9 @@ test('never reads unpersisted versions from storage, even without a cache', () =
   expect(machine.range(range('a', undefined, { revision: at(3) })).items.map(({ value }) => text(value))).toEqual([
     '2',
   ]);
-  expect(image.reads).toBe(0);
-  for (const { writes } of unwritten) image.feed(writes);
+  expect(storage.reads).toBe(0);
+  for (const { writes } of unwritten) storage.feed(writes);
   machine.persisted(index(2));
   expect(values()).toEqual(['1', '2', '3']);
-  expect(image.reads).toBe(2);
+  expect(storage.reads).toBe(2);
 });

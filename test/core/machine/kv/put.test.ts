@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { del, grant, key, leaseId, put, range, shown } from '../builders.js';
 import { Driver } from '../driver.js';
-import { del, grant, key, leaseId, put, range, shown } from '../words.js';
 
 test('the first put creates revision 2, because an empty store has revision 1 (etcd)', () => {
   const driver = new Driver();
@@ -45,14 +45,14 @@ test('ignore_value and ignore_lease require an existing key (etcd: key not found
   driver.run(put('a', '1'));
   driver.run(del('a'));
   for (const options of [{ ignoreValue: true }, { ignoreLease: true }]) {
-    expect(driver.refused(put('a', '2', options)).reason).toBe('KEY_NOT_FOUND');
+    expect(driver.rejected(put('a', '2', options)).reason).toBe('KEY_NOT_FOUND');
   }
   expect(driver.machine.revision).toBe(3);
 });
 
 test('rejects a put with an unknown lease and changes nothing', () => {
   const driver = new Driver();
-  expect(driver.refused(put('a', '1', { lease: leaseId('99') }))).toMatchObject({
+  expect(driver.rejected(put('a', '1', { lease: leaseId('99') }))).toMatchObject({
     reason: 'LEASE_NOT_FOUND',
     metadata: { lease: '99' },
   });
@@ -102,5 +102,5 @@ test('a stored value does not pin the buffer of its request', () => {
 test('reports a missing lease before a missing key (etcd)', () => {
   const driver = new Driver();
   const command = put('missing', '', { ignoreValue: true, lease: leaseId('77') });
-  expect(driver.refused(command).reason).toBe('LEASE_NOT_FOUND');
+  expect(driver.rejected(command).reason).toBe('LEASE_NOT_FOUND');
 });

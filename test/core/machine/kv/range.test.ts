@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { QuorateError } from '../../../../src/base/errors.js';
 import type { RangeQuery } from '../../../../src/core/machine/types.js';
+import { at, compact, del, put, range, shown } from '../builders.js';
 import { Driver } from '../driver.js';
-import { at, compact, del, put, range, shown } from '../words.js';
 
 /** Revisions: a=2, b=3, c=4, a again=5, d=6, d deleted=7, b again=8. */
 function filled(cacheBytes = 1_000_000): Driver {
@@ -104,9 +104,9 @@ test('filters apply to the versions at the requested revision', () => {
 
 test('keys_only omits the values and does not load them', () => {
   const driver = filled(0);
-  const reads = driver.image.reads;
+  const reads = driver.storage.reads;
   expect(items(driver, range('a', '\0', { keysOnly: true }))).toEqual(['a=', 'b=', 'c=']);
-  expect(driver.image.reads).toBe(reads);
+  expect(driver.storage.reads).toBe(reads);
   expect(items(driver, range('a', '\0', { keysOnly: true, sortTarget: 'value' }))).toEqual(['a=', 'c=', 'b=']);
 });
 
@@ -135,12 +135,12 @@ test('values read from storage count toward the page size even with keys_only', 
 
 test('lists the keys of an old revision page by page without reading storage', () => {
   const driver = filled(0);
-  const { reads } = driver.image;
+  const { reads } = driver.storage;
   const keys = (name: string, limit: number) => driver.machine.keysAt(range(name, '\0', { revision: at(6), limit }));
   expect(keys('a', 3)).toEqual({ keys: ['a', 'b', 'c'], more: true });
   expect(keys('a', 4)).toEqual({ keys: ['a', 'b', 'c', 'd'], more: false });
   expect(keys('x', 1)).toEqual({ keys: [], more: false });
-  expect(driver.image.reads).toBe(reads);
+  expect(driver.storage.reads).toBe(reads);
   expect(reasonOf(() => driver.machine.keysAt(range('a', '\0', { revision: at(9), limit: 1 })))).toBe(
     'REVISION_IN_FUTURE',
   );

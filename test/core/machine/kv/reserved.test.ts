@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Command } from '../../../../src/core/machine/commands/all.js';
 import type { Operation } from '../../../../src/core/machine/types.js';
+import { del, document, grant, publish, put, range, register, revoke, txn } from '../builders.js';
 import { Driver } from '../driver.js';
-import { del, document, grant, publish, put, range, register, revoke, txn } from '../words.js';
 
 function withDocument(): Driver {
   const driver = new Driver();
@@ -31,7 +31,7 @@ test.each(inside.map((command) => [JSON.stringify(command), command] as const))(
   (_text, command) => {
     const driver = withDocument();
     const { revision } = driver.machine;
-    expect(driver.refused(command).reason).toBe('RESERVED_KEY');
+    expect(driver.rejected(command).reason).toBe('RESERVED_KEY');
     expect(driver.machine.revision).toBe(revision);
   },
 );
@@ -56,9 +56,9 @@ test('rejects a range delete only if the range contains an existing reserved key
   driver.run(put('/a', '1'));
   expect(driver.ok(del('/', '0'), 'deleteRange').deleted).toBe(1);
   driver.run(register('i1', {}, ''));
-  expect(driver.refused(del('/', '0')).reason).toBe('RESERVED_KEY');
+  expect(driver.rejected(del('/', '0')).reason).toBe('RESERVED_KEY');
   driver.advance(5_000);
-  expect(driver.refused(del('/', '0')).reason, 'self-preservation still has a record').toBe('RESERVED_KEY');
+  expect(driver.rejected(del('/', '0')).reason, 'self-preservation still has a record').toBe('RESERVED_KEY');
   driver.advance(60_000);
   expect(driver.ok(del('/', '0'), 'deleteRange').deleted).toBe(0);
 });
@@ -69,5 +69,5 @@ test('restricts only raw commands; typed commands and lease revocation may chang
   driver.run(register('i1', {}, '1'));
   expect(driver.run(revoke('1')).kind).toBe('leaseRevoke');
   expect(driver.run(publish([document('a/b', '1')])).kind).toBe('configPublish');
-  expect(driver.refused(put('/quorate/x', '1')).reason).toBe('RESERVED_KEY');
+  expect(driver.rejected(put('/quorate/x', '1')).reason).toBe('RESERVED_KEY');
 });

@@ -3,48 +3,48 @@ import { seededRandom } from '../../../../src/base/random.js';
 import { inRange } from '../../../../src/base/ranges.js';
 import { validateTxn } from '../../../../src/core/machine/commands/txn-validation.js';
 import type { DeleteRangeCommand, Operation, PutCommand, TxnCommand } from '../../../../src/core/machine/types.js';
+import { compare, del, put, range, txn } from '../builders.js';
 import { RandomCommands } from '../random-commands.js';
-import { compare, del, put, range, txn } from '../words.js';
 
-const refusal = (success: Operation[], failure: Operation[] = []) => validateTxn(txn([], success, failure))?.reason;
+const errorReason = (success: Operation[], failure: Operation[] = []) => validateTxn(txn([], success, failure))?.reason;
 const nested = (success: Operation[], failure: Operation[] = []) => txn([], success, failure);
 const puts = (count: number) => Array.from({ length: count }, (_, i) => put(`k${i}`, ''));
 
 test('rejects two puts of the same key (etcd: duplicate key given in txn request)', () => {
-  expect(refusal([put('a', '1'), put('a', '2')])).toBe('DUPLICATE_KEY');
-  expect(refusal([put('a', '1'), put('b', '2')])).toBeUndefined();
+  expect(errorReason([put('a', '1'), put('a', '2')])).toBe('DUPLICATE_KEY');
+  expect(errorReason([put('a', '1'), put('b', '2')])).toBeUndefined();
 });
 
 test('rejects a put and a delete of the same key, in either order', () => {
-  expect(refusal([put('b', '1'), del('b')])).toBe('DUPLICATE_KEY');
-  expect(refusal([del('a', 'c'), put('b', '1')])).toBe('DUPLICATE_KEY');
-  expect(refusal([put('b', '1'), del('a', '\0')])).toBe('DUPLICATE_KEY');
-  expect(refusal([put('c', '1'), del('a', 'c')])).toBeUndefined();
-  expect(refusal([put('b', '1'), del('c', 'a')])).toBeUndefined();
+  expect(errorReason([put('b', '1'), del('b')])).toBe('DUPLICATE_KEY');
+  expect(errorReason([del('a', 'c'), put('b', '1')])).toBe('DUPLICATE_KEY');
+  expect(errorReason([put('b', '1'), del('a', '\0')])).toBe('DUPLICATE_KEY');
+  expect(errorReason([put('c', '1'), del('a', 'c')])).toBeUndefined();
+  expect(errorReason([put('b', '1'), del('c', 'a')])).toBeUndefined();
 });
 
 test('allows overlapping deletes and any range reads (etcd)', () => {
-  expect(refusal([del('a', 'c'), del('b'), del('a', '\0')])).toBeUndefined();
-  expect(refusal([put('a', '1'), range('a'), range('a', '\0')])).toBeUndefined();
+  expect(errorReason([del('a', 'c'), del('b'), del('a', '\0')])).toBeUndefined();
+  expect(errorReason([put('a', '1'), range('a'), range('a', '\0')])).toBeUndefined();
 });
 
 test('allows the same key in the success and failure branches (etcd)', () => {
-  expect(refusal([put('a', '1')], [put('a', '2')])).toBeUndefined();
-  expect(refusal([put('a', '1')], [del('a')])).toBeUndefined();
-  expect(refusal([nested([put('a', '1')], [put('a', '2')])])).toBeUndefined();
-  expect(refusal([nested([put('a', '1')], [del('a')])])).toBeUndefined();
+  expect(errorReason([put('a', '1')], [put('a', '2')])).toBeUndefined();
+  expect(errorReason([put('a', '1')], [del('a')])).toBeUndefined();
+  expect(errorReason([nested([put('a', '1')], [put('a', '2')])])).toBeUndefined();
+  expect(errorReason([nested([put('a', '1')], [del('a')])])).toBeUndefined();
 });
 
 test('detects duplicate keys across nested txns (etcd)', () => {
-  expect(refusal([put('a', '1'), nested([], [put('a', '2')])])).toBe('DUPLICATE_KEY');
-  expect(refusal([nested([put('a', '1')]), nested([put('a', '2')])])).toBe('DUPLICATE_KEY');
-  expect(refusal([del('a', 'c'), nested([nested([put('b', '2')])])])).toBe('DUPLICATE_KEY');
-  expect(refusal([put('b', '1'), nested([del('a', 'c')])])).toBe('DUPLICATE_KEY');
-  expect(refusal([nested([del('b')]), nested([put('b', '1')])])).toBe('DUPLICATE_KEY');
-  expect(refusal([nested([put('b', '1')]), nested([del('b')])])).toBe('DUPLICATE_KEY');
-  expect(refusal([], [nested([put('a', '1'), put('a', '2')])])).toBe('DUPLICATE_KEY');
-  expect(refusal([del('a', 'd'), nested([del('b', 'z')], [put('c', '1')])])).toBe('DUPLICATE_KEY');
-  expect(refusal([nested([del('a', 'd')], [put('c', '1')]), del('b', 'c')])).toBeUndefined();
+  expect(errorReason([put('a', '1'), nested([], [put('a', '2')])])).toBe('DUPLICATE_KEY');
+  expect(errorReason([nested([put('a', '1')]), nested([put('a', '2')])])).toBe('DUPLICATE_KEY');
+  expect(errorReason([del('a', 'c'), nested([nested([put('b', '2')])])])).toBe('DUPLICATE_KEY');
+  expect(errorReason([put('b', '1'), nested([del('a', 'c')])])).toBe('DUPLICATE_KEY');
+  expect(errorReason([nested([del('b')]), nested([put('b', '1')])])).toBe('DUPLICATE_KEY');
+  expect(errorReason([nested([put('b', '1')]), nested([del('b')])])).toBe('DUPLICATE_KEY');
+  expect(errorReason([], [nested([put('a', '1'), put('a', '2')])])).toBe('DUPLICATE_KEY');
+  expect(errorReason([del('a', 'd'), nested([del('b', 'z')], [put('c', '1')])])).toBe('DUPLICATE_KEY');
+  expect(errorReason([nested([del('a', 'd')], [put('c', '1')]), del('b', 'c')])).toBeUndefined();
 });
 
 test('allows at most 128 elements per list (etcd: too many operations)', () => {
@@ -89,13 +89,13 @@ function paths(transaction: TxnCommand): (PutCommand | DeleteRangeCommand)[][] {
 
 test('agrees with a brute-force check of every execution path', () => {
   const commands = new RandomCommands(seededRandom(5));
-  let refused = 0;
+  let rejected = 0;
   for (let i = 0; i < 2_000; i++) {
     const transaction = commands.txn(5);
     const conflict = conflicts(transaction);
-    if (conflict) refused++;
+    if (conflict) rejected++;
     expect(validateTxn(transaction)?.reason, JSON.stringify(transaction)).toBe(conflict ? 'DUPLICATE_KEY' : undefined);
   }
-  expect(refused).toBeGreaterThan(300);
-  expect(refused).toBeLessThan(1_700);
+  expect(rejected).toBeGreaterThan(300);
+  expect(rejected).toBeLessThan(1_700);
 });

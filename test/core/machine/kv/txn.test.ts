@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { OperationResult } from '../../../../src/core/machine/types.js';
+import { at, bytes, compact, compare, del, grant, leaseId, put, range, shown, txn } from '../builders.js';
 import { batchFor, Driver } from '../driver.js';
-import { at, bytes, compact, compare, del, grant, leaseId, put, range, shown, txn } from '../words.js';
 
 const exists = (name: string) => compare(name, 'greater', { kind: 'version', value: 0 });
 
@@ -65,7 +65,7 @@ test('overlapping deletes count each key once (etcd)', () => {
 
 test('rejects the entire txn if it changes a key twice', () => {
   const driver = new Driver();
-  expect(driver.refused(txn([], [put('b', '1'), put('a', '1'), put('a', '2')])).reason).toBe('DUPLICATE_KEY');
+  expect(driver.rejected(txn([], [put('b', '1'), put('a', '1'), put('a', '2')])).reason).toBe('DUPLICATE_KEY');
   expect(driver.machine.revision).toBe(1);
 });
 
@@ -81,8 +81,8 @@ test('rejects the entire txn if an operation in the executed branch is invalid',
     [range('a', undefined, { revision: at(2) }), 'REVISION_COMPACTED'],
   ] as const;
   for (const [operation, reason] of bad) {
-    expect(driver.refused(txn([], [put('c', '1'), operation])).reason).toBe(reason);
-    expect(driver.refused(txn([], [put('c', '1'), txn([], [operation])])).reason).toBe(reason);
+    expect(driver.rejected(txn([], [put('c', '1'), operation])).reason).toBe(reason);
+    expect(driver.rejected(txn([], [put('c', '1'), txn([], [operation])])).reason).toBe(reason);
     expect(driver.ok(txn([], [put('c', '1')], [operation]), 'txn').succeeded, 'not on the path').toBe(true);
     driver.run(del('c'));
   }
@@ -144,16 +144,16 @@ test('reports put errors before range errors, and a missing key before a missing
   const driver = new Driver();
   const future = range('a', undefined, { revision: at(99) });
   const noLease = put('a', '1', { lease: leaseId('77') });
-  expect(driver.refused(txn([], [future, noLease])).reason).toBe('LEASE_NOT_FOUND');
-  expect(driver.refused(txn([], [txn([], [future]), txn([], [noLease])])).reason).toBe('LEASE_NOT_FOUND');
-  expect(driver.refused(txn([], [{ ...noLease, ignoreValue: true }])).reason).toBe('KEY_NOT_FOUND');
+  expect(driver.rejected(txn([], [future, noLease])).reason).toBe('LEASE_NOT_FOUND');
+  expect(driver.rejected(txn([], [txn([], [future]), txn([], [noLease])])).reason).toBe('LEASE_NOT_FOUND');
+  expect(driver.rejected(txn([], [{ ...noLease, ignoreValue: true }])).reason).toBe('KEY_NOT_FOUND');
   expect(driver.machine.revision).toBe(1);
 });
 
 test('treats a negative revision as compacted, although a standalone range ignores it (etcd)', () => {
   const driver = new Driver();
   driver.run(put('a', '1'));
-  expect(driver.refused(txn([], [range('a', undefined, { revision: at(-5) })])).reason).toBe('REVISION_COMPACTED');
+  expect(driver.rejected(txn([], [range('a', undefined, { revision: at(-5) })])).reason).toBe('REVISION_COMPACTED');
 });
 
 test('serves a read-only txn without a log entry and returns the same result', () => {

@@ -7,8 +7,8 @@ import { owned, ValueCache } from '../../../../src/core/machine/kv/values.js';
 import { LeaseTable } from '../../../../src/core/machine/leases/leases.js';
 import { ServiceTable } from '../../../../src/core/machine/registry/services.js';
 import type { KeyVersion } from '../../../../src/core/model/key-version.js';
+import { at, del, key, leaseId, put, range } from '../builders.js';
 import { Driver } from '../driver.js';
-import { at, del, key, leaseId, put, range } from '../words.js';
 
 function version(name: string, bytes: number, revision = 2): KeyVersion {
   return {
@@ -111,12 +111,12 @@ test('caches a value after reading it from storage', () => {
   const driver = new Driver();
   driver.run(put('a', 'x'));
   const roomy = driver.rebuilt(10_000);
-  expect(driver.image.reads).toBe(0);
+  expect(driver.storage.reads).toBe(0);
   for (let i = 0; i < 2; i++) expect(roomy.range(range('a')).items).toHaveLength(1);
-  expect(driver.image.reads).toBe(1);
+  expect(driver.storage.reads).toBe(1);
   const tight = driver.rebuilt(100);
   for (let i = 0; i < 2; i++) expect(tight.range(range('a')).items).toHaveLength(1);
-  expect(driver.image.reads).toBe(3);
+  expect(driver.storage.reads).toBe(3);
 });
 
 test('frees the cached value of a deleted key', () => {

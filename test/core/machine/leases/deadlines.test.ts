@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { clusterTime } from '../../../../src/base/ids.js';
 import { seededRandom } from '../../../../src/base/random.js';
 import { DeadlineHeap, type Timed } from '../../../../src/core/machine/leases/deadlines.js';
-import { leaseId } from '../words.js';
+import { leaseId } from '../builders.js';
 
 const timed = (id: string, deadline: number): Timed => ({ id: leaseId(id), deadline: clusterTime(deadline), slot: 0 });
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { clusterTime, index, type MemberId, term } from '../../../../src/base/ids.js';
 import { limits } from '../../../../src/base/limits.js';
+import { compact, del, grant, keepAlive, leaseId, put, range, revoke, txn } from '../builders.js';
 import { Driver } from '../driver.js';
-import { compact, del, grant, keepAlive, leaseId, put, range, revoke, txn } from '../words.js';
 
 test('creates a lease with a given ID', () => {
   const driver = new Driver();
@@ -18,7 +18,7 @@ test('creates a lease with a given ID', () => {
 test('rejects an existing ID (etcd: lease already exists)', () => {
   const driver = new Driver();
   driver.run(grant('ab', 5000));
-  expect(driver.refused(grant('ab', 9000))).toMatchObject({ reason: 'LEASE_EXISTS', metadata: { lease: 'ab' } });
+  expect(driver.rejected(grant('ab', 9000))).toMatchObject({ reason: 'LEASE_EXISTS', metadata: { lease: 'ab' } });
   expect(driver.machine.lease(leaseId('ab'))?.ttlMs).toBe(5000);
 });
 
@@ -50,7 +50,7 @@ test('does not generate an ID that is in use', () => {
 test('rejects an invalid TTL', () => {
   const driver = new Driver();
   for (const ttlMs of [0, -1, Number.NaN, 2 ** 60])
-    expect(driver.refused(grant('1', ttlMs)).reason).toBe('INVALID_TTL');
+    expect(driver.rejected(grant('1', ttlMs)).reason).toBe('INVALID_TTL');
 });
 
 test('revoke deletes all keys in one revision, sorted (etcd)', () => {
@@ -69,7 +69,7 @@ test('revoking a lease without keys does not advance the revision (etcd)', () =>
   const driver = new Driver();
   driver.run(grant('1', 5000));
   expect(driver.outcome(revoke('1')).revision).toBe(1);
-  expect(driver.refused(revoke('1')).reason).toBe('LEASE_NOT_FOUND');
+  expect(driver.rejected(revoke('1')).reason).toBe('LEASE_NOT_FOUND');
 });
 
 test('a lease lists only the keys currently attached to it', () => {

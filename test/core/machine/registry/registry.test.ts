@@ -6,7 +6,6 @@ import {
   parseInstanceKey,
   servicePrefix,
 } from '../../../../src/core/model/registry-keys.js';
-import { Driver } from '../driver.js';
 import {
   deregister,
   grant,
@@ -20,7 +19,8 @@ import {
   revoke,
   setStatus,
   text,
-} from '../words.js';
+} from '../builders.js';
+import { Driver } from '../driver.js';
 
 const I1 = '/quorate/registry/prod/web/i1';
 
@@ -54,7 +54,7 @@ test('a registration on an existing lease shares it and has its TTL', () => {
   expect(driver.ok(register('i1', {}, '7', 1000), 'register')).toEqual({ kind: 'register', lease: '7', ttlMs: 9000 });
   registered(driver, 'i2', '7');
   expect(driver.machine.lease(leaseId('7'))?.keys).toEqual([I1, '/quorate/registry/prod/web/i2']);
-  expect(driver.refused(register('i3', {}, '8'))).toMatchObject({
+  expect(driver.rejected(register('i3', {}, '8'))).toMatchObject({
     reason: 'LEASE_NOT_FOUND',
     metadata: { lease: '8' },
   });
@@ -83,8 +83,8 @@ test('persists whether a lease was created by a registration', () => {
   const driver = new Driver();
   driver.run(grant('7', 9000));
   const own = registered(driver, 'i1');
-  expect(driver.image.leases.get(own)?.ofRegistration).toBe(true);
-  expect(driver.image.leases.get(leaseId('7'))?.ofRegistration).toBe(false);
+  expect(driver.storage.leases.get(own)?.ofRegistration).toBe(true);
+  expect(driver.storage.leases.get(leaseId('7'))?.ofRegistration).toBe(false);
 });
 
 test('registering again on the same lease only replaces the instance', () => {
@@ -109,7 +109,7 @@ test('deregister with an old lease does not remove the newer registration', () =
   const driver = new Driver();
   const old = registered(driver, 'i1');
   const current = registered(driver, 'i1');
-  expect(driver.refused(deregister('i1', old))).toMatchObject({
+  expect(driver.rejected(deregister('i1', old))).toMatchObject({
     reason: 'LEASE_MISMATCH',
     metadata: { expected: old, actual: current },
   });
@@ -121,7 +121,7 @@ test('reports a missing instance', () => {
   const lease = registered(driver, 'i1');
   driver.run(revoke(lease));
   for (const command of [deregister('i1'), setStatus('i1', 'UP')]) {
-    expect(driver.refused(command)).toMatchObject({
+    expect(driver.rejected(command)).toMatchObject({
       reason: 'INSTANCE_NOT_FOUND',
       metadata: { namespace: 'prod', service: 'web', id: 'i1' },
     });
@@ -145,7 +145,7 @@ test('setStatus changes only the status and its timestamp, and keeps the lease',
 
 test('an invalid registration creates no lease and no key', () => {
   const driver = new Driver();
-  expect(driver.refused(register('i1', {}, '', 0)).reason).toBe('INVALID_TTL');
+  expect(driver.rejected(register('i1', {}, '', 0)).reason).toBe('INVALID_TTL');
   expect(driver.machine.status()).toMatchObject({ keys: 0, leases: 0 });
 });
 
@@ -189,12 +189,12 @@ describe('instance takeover', () => {
     const newest = registered(driver, 'i1');
     expect(driver.ok(keepAlive(old, middle, newest), 'leaseKeepAlive').ttlsMs).toEqual([5000, 5000, 5000]);
     for (const lease of [old, middle])
-      expect(driver.refused(register('i1', { id: 'i1', port: 7 }, lease))).toMatchObject({
+      expect(driver.rejected(register('i1', { id: 'i1', port: 7 }, lease))).toMatchObject({
         reason: 'LEASE_MISMATCH',
         metadata: { expected: lease, actual: newest },
       });
     registered(driver, 'i1', newest, { id: 'i1', port: 8 });
-    expect(driver.refused(register('i1', {}, old)).reason).toBe('LEASE_MISMATCH');
+    expect(driver.rejected(register('i1', {}, old)).reason).toBe('LEASE_MISMATCH');
     expect(holder(driver)).toBe(newest);
     expect(driver.rebuilt().leaseIds()).toEqual(driver.machine.leaseIds());
   });
@@ -245,7 +245,7 @@ describe('instance takeover', () => {
     registered(driver, 'i2', both);
     const newest = registered(driver, 'i1');
     registered(driver, 'i2', both, { id: 'i2', port: 9 });
-    expect(driver.refused(register('i1', {}, both)).reason).toBe('LEASE_MISMATCH');
+    expect(driver.rejected(register('i1', {}, both)).reason).toBe('LEASE_MISMATCH');
     expect(holder(driver)).toBe(newest);
   });
 });

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { since } from '../../../../src/base/levels.js';
 import { limits } from '../../../../src/base/limits.js';
-import { Driver, WALL } from '../driver.js';
 import {
   bytes,
   deregister,
@@ -15,7 +14,8 @@ import {
   setHealth,
   setStatus,
   text,
-} from '../words.js';
+} from '../builders.js';
+import { Driver, WALL } from '../driver.js';
 
 const TTL = 5_000;
 const ROOT = '/quorate/registry/prod/web/';
@@ -40,7 +40,7 @@ function keysUnder(driver: Driver, root: string): number {
 }
 
 /** Registers ten instances and lets six of them expire. Returns all ten leases. */
-function cut(driver: Driver): Record<string, string> {
+function expireMajority(driver: Driver): Record<string, string> {
   const leases = fleet(driver, 'a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i', 'j');
   driver.clock = 4_000;
   driver.run(keepAlive(...['g', 'h', 'i', 'j'].map((id) => leases[id] ?? '')));
@@ -74,7 +74,7 @@ test('an expired instance is unlisted, remembered for the window, and then forgo
 
 test('six of ten instances that expire at once stay listed as SUSPECT, with their lease, a reason and a time', () => {
   const driver = new Driver();
-  const leases = cut(driver);
+  const leases = expireMajority(driver);
   expect(listed(driver)).toEqual({
     ...Object.fromEntries(['a', 'b', 'c', 'd', 'e', 'f'].map((id) => [id, 'SUSPECT'])),
     ...Object.fromEntries(['g', 'h', 'i', 'j'].map((id) => [id, 'PASSING'])),
@@ -144,8 +144,8 @@ test('never preserves deregistered or revoked instances', () => {
 
 test('an owner can deregister a suspect instance with its expired lease, but not with another lease', () => {
   const driver = new Driver();
-  const leases = cut(driver);
-  expect(driver.refused(deregister('a', leases.b)).reason).toBe('LEASE_MISMATCH');
+  const leases = expireMajority(driver);
+  expect(driver.rejected(deregister('a', leases.b)).reason).toBe('LEASE_MISMATCH');
   driver.ok(deregister('a', leases.a), 'deregister');
   driver.ok(deregister('b'), 'deregister');
   expect(Object.keys(listed(driver))).not.toContain('a');
@@ -158,7 +158,7 @@ test('an owner can deregister an expired, unlisted instance so that it is never 
   driver.clock = 4_000;
   driver.run(keepAlive(leases.c ?? ''));
   driver.advance(TTL);
-  expect(driver.refused(deregister('a', leases.b)).reason).toBe('LEASE_MISMATCH');
+  expect(driver.rejected(deregister('a', leases.b)).reason).toBe('LEASE_MISMATCH');
   driver.ok(deregister('a', leases.a), 'deregister');
   driver.advance(9_000);
   expect(listed(driver)).toEqual({});
@@ -166,7 +166,7 @@ test('an owner can deregister an expired, unlisted instance so that it is never 
 
 test('registering again clears the suspect or expired state', () => {
   const driver = new Driver();
-  cut(driver);
+  expireMajority(driver);
   fleet(driver, 'a');
   expect(listed(driver)).toMatchObject({ a: 'PASSING', b: 'SUSPECT' });
   const other = new Driver();
@@ -178,7 +178,7 @@ test('registering again clears the suspect or expired state', () => {
 
 test('ends one window after enough instances recover, or immediately if all recover', () => {
   const driver = new Driver();
-  const leases = cut(driver);
+  const leases = expireMajority(driver);
   const alive = ['g', 'h', 'i', 'j'].map((id) => leases[id] ?? '');
   alive.push(...Object.values(fleet(driver, 'a')));
   const recovered = driver.clock;
@@ -191,7 +191,7 @@ test('ends one window after enough instances recover, or immediately if all reco
   driver.run(keepAlive(...alive));
   expect(Object.keys(listed(driver))).toEqual(['a', 'g', 'h', 'i', 'j']);
   const all = new Driver();
-  cut(all);
+  expireMajority(all);
   fleet(all, 'a', 'b', 'c', 'd', 'e', 'f');
   expect(all.machine.service('prod', 'web')).toMatchObject({ listed: 10, suspects: 0, ended: 0 });
   expect(all.machine.leaseIds()).toHaveLength(10);
@@ -199,7 +199,7 @@ test('ends one window after enough instances recover, or immediately if all reco
 
 test('while active, marks newly expired instances as suspect immediately', () => {
   const driver = new Driver();
-  cut(driver);
+  expireMajority(driver);
   driver.advance(driver.clock + TTL);
   expect(new Set(Object.values(listed(driver)))).toEqual(new Set(['SUSPECT']));
   expect(Object.keys(listed(driver))).toHaveLength(10);
@@ -207,7 +207,7 @@ test('while active, marks newly expired instances as suspect immediately', () =>
 
 test('removes suspect instances after the hold time', () => {
   const driver = new Driver();
-  cut(driver);
+  expireMajority(driver);
   driver.advance(TTL + 599_999);
   expect(Object.keys(listed(driver))).toHaveLength(10);
   driver.advance(TTL + 600_000);
@@ -238,7 +238,7 @@ test('disabling self-preservation drops suspect and remembered instances', () =>
   few.run(putService({ guard: { off: true } }));
   expect(few.machine.status()).toMatchObject({ keys: 1, leases: 0 });
   const driver = new Driver();
-  cut(driver);
+  expireMajority(driver);
   driver.run(putService({ guard: { off: true } }));
   expect(Object.keys(listed(driver))).toEqual(['g', 'h', 'i', 'j']);
 });
@@ -246,7 +246,7 @@ test('disabling self-preservation drops suspect and remembered instances', () =>
 test('a suspect instance accepts status changes but ignores health check results', () => {
   const driver = new Driver();
   driver.run(putService({ checks: [{ tcp: {} }] }));
-  const leases = cut(driver);
+  const leases = expireMajority(driver);
   const hold = driver.machine.range(range(`${ROOT}a`)).items[0]?.lease ?? '';
   for (const lease of [leases.a ?? '', hold]) driver.run(setHealth('a', 'PASSING', lease));
   driver.run(setStatus('a', 'DRAINING'));
@@ -276,11 +276,11 @@ test('a preserved instance that was failing stays FAILING until it registers aga
 
 test('clients cannot renew or use internal leases', () => {
   const driver = new Driver();
-  cut(driver);
+  expireMajority(driver);
   const hold = driver.machine.range(range(`${ROOT}a`)).items[0]?.lease ?? leaseId('');
   expect(driver.ok(keepAlive(hold), 'leaseKeepAlive').ttlsMs).toEqual([0]);
-  expect(driver.refused(put('mine', '1', { lease: hold })).reason).toBe('LEASE_NOT_FOUND');
-  expect(driver.refused(register('x', {}, hold)).reason).toBe('LEASE_NOT_FOUND');
+  expect(driver.rejected(put('mine', '1', { lease: hold })).reason).toBe('LEASE_NOT_FOUND');
+  expect(driver.rejected(register('x', {}, hold)).reason).toBe('LEASE_NOT_FOUND');
 });
 
 test('preserves many instances on one lease, in revisions small enough for a watch', () => {

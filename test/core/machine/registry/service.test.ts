@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { limits } from '../../../../src/base/limits.js';
+import { deregister, putService, range, register, revoke, setHealth, setStatus, text } from '../builders.js';
 import { Driver } from '../driver.js';
-import { deregister, putService, range, register, revoke, setHealth, setStatus, text } from '../words.js';
 
 const check = { tcp: {} };
 
@@ -20,7 +20,7 @@ test('stores versioned service settings and supports conditional updates', () =>
     result: { kind: 'putService', version: 1 },
     revision: 2,
   });
-  expect(driver.refused(putService({}, 0))).toMatchObject({
+  expect(driver.rejected(putService({}, 0))).toMatchObject({
     reason: 'VERSION_MISMATCH',
     metadata: { namespace: 'prod', name: 'web', expected: '0', actual: '1' },
   });
@@ -108,7 +108,7 @@ describe('removing the checks of a service with many instances', () => {
   const bounds = { ...limits, expiriesPerEntry: 20, instancesPerRevision: 20 };
 
   /** Returns a driver with many failing instances whose service checks were just removed. */
-  function losing(): Driver {
+  function afterChecksRemoved(): Driver {
     const driver = new Driver(1_000_000, bounds);
     driver.run(putService({ checks: [check] }));
     const lease = registered(driver, {});
@@ -126,7 +126,7 @@ describe('removing the checks of a service with many instances', () => {
   }
 
   test('makes them PASSING in revisions small enough for a watch, and survives restarts', () => {
-    const driver = losing();
+    const driver = afterChecksRemoved();
     let entries = 0;
     for (; driver.machine.status().backlog && entries < 50; entries++) {
       for (const { changes } of driver.last?.changes ?? []) expect(changes.length).toBeLessThanOrEqual(22);
@@ -140,7 +140,7 @@ describe('removing the checks of a service with many instances', () => {
   });
 
   test('stops if checks are added again', () => {
-    const driver = losing();
+    const driver = afterChecksRemoved();
     driver.run(putService({ checks: [check] }));
     expect(driver.machine.status().backlog).toBe(false);
     driver.requests([]);

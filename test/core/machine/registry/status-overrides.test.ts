@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { since } from '../../../../src/base/levels.js';
+import { deregister, keepAlive, leaseId, putService, range, register, revoke, setStatus, text } from '../builders.js';
 import { Driver } from '../driver.js';
-import { deregister, keepAlive, leaseId, putService, range, register, revoke, setStatus, text } from '../words.js';
 
 const DAY = 86_400_000;
 const TTL = 5_000;
 const I1 = '/quorate/registry/prod/web/i1';
 const operator = { operatorName: 'ann' };
 
-function marking(): Driver {
+function overrideDriver(): Driver {
   const driver = new Driver(0);
   driver.level = since.statusOverrides;
   return driver;
@@ -24,9 +24,9 @@ function join(driver: Driver, status = 'UP', lease = ''): string {
 }
 
 /** A status update and its source: the lease owner, an operator, an unidentified caller or a new registration. */
-type Say = readonly ['owner' | 'operator' | 'somebody' | 'registers', string];
+type StatusUpdate = readonly ['owner' | 'operator' | 'somebody' | 'registers', string];
 
-test.each<{ said: readonly Say[]; counts: string; mark?: string; own?: string }>([
+test.each<{ said: readonly StatusUpdate[]; counts: string; mark?: string; own?: string }>([
   { said: [['operator', 'DOWN']], counts: 'DOWN', mark: 'DOWN' },
   {
     said: [
@@ -156,7 +156,7 @@ test.each<{ said: readonly Say[]; counts: string; mark?: string; own?: string }>
     mark: 'DRAINING',
   },
 ])('$said results in $counts', ({ said, counts, mark, own }) => {
-  const driver = marking();
+  const driver = overrideDriver();
   let lease = leaseId(join(driver));
   for (const [who, status] of said) {
     if (who === 'registers') lease = leaseId(join(driver, status));
@@ -173,7 +173,7 @@ test.each<{ said: readonly Say[]; counts: string; mark?: string; own?: string }>
 });
 
 test('records the operator, reason and time of an override, and reports the reason of the effective status', () => {
-  const driver = marking();
+  const driver = overrideDriver();
   const lease = leaseId(join(driver));
   driver.run(setStatus('i1', 'DRAINING', operator, 'new kernel'));
   const mark = { status: 'DRAINING', reason: 'new kernel', operatorName: 'ann', setAtMs: '7' };
@@ -192,10 +192,10 @@ test('records the operator, reason and time of an override, and reports the reas
 });
 
 test("identifies the owner by the instance's lease, or by its expired lease during self-preservation", () => {
-  const driver = marking();
+  const driver = overrideDriver();
   driver.run(putService({ guard: { percent: 10, atLeast: 1 } }));
   const lease = leaseId(join(driver));
-  expect(driver.refused(setStatus('i1', 'DOWN', { lease: leaseId('abc') }))).toMatchObject({
+  expect(driver.rejected(setStatus('i1', 'DOWN', { lease: leaseId('abc') }))).toMatchObject({
     reason: 'LEASE_MISMATCH',
     metadata: { expected: 'abc', actual: lease },
   });
@@ -221,7 +221,7 @@ test.each([
     [DAY - 1, 'DOWN'],
     [DAY, 'UP'],
   ] as const) {
-    const driver = marking();
+    const driver = overrideDriver();
     const lease = join(driver);
     driver.run(setStatus('i1', 'DOWN', operator));
     // The override must not expire while the instance is listed, even after several days.
@@ -244,8 +244,8 @@ test.each([
 });
 
 test('can override a recently expired or already overridden instance, but not an unknown one', () => {
-  const driver = marking();
-  expect(driver.refused(setStatus('i1', 'DOWN', operator)).reason).toBe('INSTANCE_NOT_FOUND');
+  const driver = overrideDriver();
+  expect(driver.rejected(setStatus('i1', 'DOWN', operator)).reason).toBe('INSTANCE_NOT_FOUND');
   join(driver);
   driver.advance(TTL);
   driver.ok(setStatus('i1', 'DOWN', operator), 'setStatus');
@@ -257,7 +257,7 @@ test('can override a recently expired or already overridden instance, but not an
   driver.run(deregister('i1'));
   driver.ok(setStatus('i1', 'UP', operator), 'setStatus');
   expect(driver.machine.status()).toMatchObject({ keys: 0, leases: 0 });
-  expect(driver.refused(setStatus('i1', 'UP', operator)).reason).toBe('INSTANCE_NOT_FOUND');
+  expect(driver.rejected(setStatus('i1', 'UP', operator)).reason).toBe('INSTANCE_NOT_FOUND');
 });
 
 test('treats operators and owners like any caller below the required feature level', () => {

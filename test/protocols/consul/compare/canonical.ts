@@ -1,7 +1,7 @@
 /** Canonicalizes responses to one line per value, masking server-specific IDs, indexes, addresses and times. */
-import type { Answer } from './http.js';
+import type { HttpResponse } from './http.js';
 import { isList, isObject, type Json, LongNumber, parseJson } from './json.js';
-import type { Memory } from './memory.js';
+import type { ResponseMemory } from './memory.js';
 
 /** Maps a value's path, such as `status` or `body[0].Key`, to its text. */
 export type Canonical = ReadonlyMap<string, string>;
@@ -21,7 +21,7 @@ const present = ['x-consul-lastcontact', 'x-consul-contenthash'];
 const indexes = new Set(['CreateIndex', 'ModifyIndex']);
 
 /** @param path the request path */
-export function canonical(answer: Answer, path: string, memory: Memory): Canonical {
+export function canonical(answer: HttpResponse, path: string, memory: ResponseMemory): Canonical {
   const lines = new Map([['status', String(answer.status)]]);
   for (const name of headers) {
     const value = answer.headers[name];
@@ -35,7 +35,12 @@ export function canonical(answer: Answer, path: string, memory: Memory): Canonic
   return lines;
 }
 
-function addBody(lines: Map<string, string>, { headers, body }: Answer, path: string, memory: Memory): void {
+function addBody(
+  lines: Map<string, string>,
+  { headers, body }: HttpResponse,
+  path: string,
+  memory: ResponseMemory,
+): void {
   if (!String(headers['content-type']).startsWith('application/json')) {
     lines.set('body', memory.mask(body));
     return;
@@ -55,7 +60,7 @@ function addBody(lines: Map<string, string>, { headers, body }: Answer, path: st
 }
 
 /** Sorts the lists whose order in Consul is random, or follows from its internal indexes. */
-function inOrder(value: Json, kind: string, memory: Memory): Json {
+function inOrder(value: Json, kind: string, memory: ResponseMemory): Json {
   if (isObject(value))
     return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, inOrder(field, kind, memory)]));
   if (!isList(value)) return value;
@@ -92,7 +97,7 @@ class Lines {
     private readonly lines: Map<string, string>,
     /** The kind of request. Items with the same name are tracked separately for each kind. */
     private readonly kind: string,
-    private readonly memory: Memory,
+    private readonly memory: ResponseMemory,
   ) {}
 
   /** `null` and an empty object count as absent, unless they are the whole body. An empty list does not. */

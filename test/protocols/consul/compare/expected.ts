@@ -158,7 +158,7 @@ const fields: readonly Expected[] = [
   },
 ];
 
-const behaviour: readonly Expected[] = [
+const behavior: readonly Expected[] = [
   {
     call: /without-service-id/,
     difference: /^body\.Results\[0\]\.Check\.(Service(ID|Name)|\w+Index): /,
@@ -355,6 +355,6 @@ export const expected: readonly Expected[] = [
   ...servers,
   ...indexes,
   ...fields,
-  ...behaviour,
+  ...behavior,
   ...errors,
 ];

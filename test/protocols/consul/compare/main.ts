@@ -110,7 +110,7 @@ async function compare(kind: SetupKind, areas: readonly string[]): Promise<Compa
       : twoHosts({ members: Number(values.members), acl: kind.acl }, defer));
     const comparer = await Comparer.of(sides, {
       variables: { ...longTexts, ...variables },
-      tell: (line) => console.log(line),
+      print: (line) => console.log(line),
       all: values.all,
       trace: values.trace,
     });

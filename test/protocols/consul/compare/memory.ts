@@ -2,7 +2,7 @@
 
 const uuid = /\b[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}\b/g;
 
-export class Memory {
+export class ResponseMemory {
   private readonly ids = new Map<string, string>();
   private readonly indexes = new Map<string, number>();
   private call = 0;

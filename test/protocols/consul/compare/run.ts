@@ -4,17 +4,17 @@ import { differences, explanation } from './differences.js';
 import type { Expected } from './expected.js';
 import type { Round } from './random/rounds.js';
 import type { Call } from './script.js';
-import { type Heard, Side } from './side.js';
+import { type CallResult, Side } from './side.js';
 
 /** How many characters of a response body are printed. */
-const toldLength = 600;
+const maxBodyChars = 600;
 /** How many characters of a crashed server's output are printed. */
-const toldOutput = 4_000;
+const maxOutputChars = 4_000;
 
 export interface CompareOptions {
   /** Variables that calls can reference with `$`. */
   readonly variables: Readonly<Record<string, string>>;
-  readonly tell: (line: string) => void;
+  readonly print: (line: string) => void;
   /** Also reports intentional differences and differences in error wording. */
   readonly all?: boolean;
   /** Prints every call with the two status codes. */
@@ -40,7 +40,7 @@ export class Comparer {
   ) {}
 
   static async of(servers: readonly [Deployment, Deployment], options: CompareOptions): Promise<Comparer> {
-    const [first, second] = await Promise.all(servers.map((server) => Side.meet(server, options.variables)));
+    const [first, second] = await Promise.all(servers.map((server) => Side.connect(server, options.variables)));
     if (!first || !second) throw new Error('a comparison needs two servers');
     return new Comparer([first, second], options);
   }
@@ -60,7 +60,7 @@ export class Comparer {
   async runRound(area: string, { calls, cleanup }: Round): Promise<void> {
     for (const side of this.sides) side.forgetIndexes();
     for (const call of calls) if ((await this.compare(area, call)) === 'diverged') break;
-    for (const call of cleanup) await Promise.all(this.sides.map((side) => hear(side, call, this.calls)));
+    for (const call of cleanup) await Promise.all(this.sides.map((side) => tryCall(side, call, this.calls)));
   }
 
   close(): void {
@@ -69,30 +69,30 @@ export class Comparer {
 
   private async compare(area: string, call: Call): Promise<'in step' | 'diverged'> {
     const number = ++this.calls;
-    const heard = await Promise.all(this.sides.map((side) => hear(side, call, number)));
-    const [first, second] = heard;
+    const results = await Promise.all(this.sides.map((side) => tryCall(side, call, number)));
+    const [first, second] = results;
     if (!first || !second || first instanceof Error || second instanceof Error) {
-      this.report(area, call, heard, []);
+      this.report(area, call, results, []);
       return 'diverged';
     }
-    const { all = false, trace = false, tell } = this.options;
-    if (trace) tell(`${first.answer.status} ${second.answer.status} ${call.text}`);
+    const { all = false, trace = false, print } = this.options;
+    if (trace) print(`${first.answer.status} ${second.answer.status} ${call.text}`);
     const lines = differences(first.lines, second.lines, all);
     const bodies = { consul: first.answer.body, quorate: second.answer.body };
     const entries = lines.map((line) => explanation(call.text, line, bodies));
     for (const entry of new Set(entries)) if (entry) this.explained.push(entry);
     const unexpected = lines.filter((_, at) => !entries[at]);
     const shown = all ? lines : unexpected;
-    if (shown.length > 0) this.report(area, call, heard, shown);
+    if (shown.length > 0) this.report(area, call, results, shown);
     const wrote = [first, second].filter(({ answer }) => call.method !== 'GET' && answer.status === 200).length;
     return wrote === 1 || (wrote === 2 && unexpected.length > 0) ? 'diverged' : 'in step';
   }
 
-  private report(area: string, call: Call, heard: readonly (Heard | Error)[], lines: readonly string[]): void {
-    const answers = heard.map((one, i) => `  ${this.sides[i]?.server.name}: ${tellAnswer(one)}`);
+  private report(area: string, call: Call, results: readonly (CallResult | Error)[], lines: readonly string[]): void {
+    const answers = results.map((one, i) => `  ${this.sides[i]?.server.name}: ${formatResponse(one)}`);
     const text = [`${area}: ${call.text}`, ...answers, ...lines.map((line) => `    ${line}`)].join('\n');
     this.found.push(text);
-    this.options.tell(text);
+    this.options.print(text);
   }
 }
 
@@ -100,20 +100,20 @@ export class Comparer {
  * Returns the response or the error, because a server that fails one call may still handle the next.
  * @throws if the server is no longer listening
  */
-async function hear(side: Side, call: Call, number: number): Promise<Heard | Error> {
+async function tryCall(side: Side, call: Call, number: number): Promise<CallResult | Error> {
   try {
     return await side.run(call, number);
   } catch (error) {
     const { name, output } = side.server;
     if (error instanceof Error && 'code' in error && error.code === 'ECONNREFUSED')
-      throw new Error(`${name} is down; the call was ${call.text}\n${output.slice(-toldOutput)}`, { cause: error });
+      throw new Error(`${name} is down; the call was ${call.text}\n${output.slice(-maxOutputChars)}`, { cause: error });
     return error instanceof Error ? error : new Error(String(error));
   }
 }
 
-function tellAnswer(heard: Heard | Error): string {
-  if (heard instanceof Error) return heard.message;
-  const { status, headers, body } = heard.answer;
+function formatResponse(results: CallResult | Error): string {
+  if (results instanceof Error) return results.message;
+  const { status, headers, body } = results.answer;
   const text = body.trim().replaceAll(/\s*\n\s*/g, ' ');
-  return `${status} ${headers['content-type'] ?? ''} ${text.length > toldLength ? `${text.slice(0, toldLength)}…` : text}`;
+  return `${status} ${headers['content-type'] ?? ''} ${text.length > maxBodyChars ? `${text.slice(0, maxBodyChars)}…` : text}`;
 }

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { nodeOfAddress } from '../../../../src/protocols/consul/names.js';
 import { TestCluster } from '../../../support/cluster.js';
-import { Machines } from '../../../support/machines.js';
+import { Hosts } from '../../../support/hosts.js';
 import { freePorts } from '../../../support/ports.js';
 import { ConsulAgent } from '../judge/agent.js';
 import { serverOf } from '../quorate.js';
@@ -42,7 +42,7 @@ export async function oneHost(startOther: () => Promise<Server>, defer: Defer): 
  * namespace.
  */
 export async function twoHosts(options: { members: number; acl: boolean }, defer: Defer): Promise<Setup> {
-  const machines = Machines.make([addresses.a, addresses.b]);
+  const machines = Hosts.make([addresses.a, addresses.b]);
   defer(() => machines.remove());
   machines.enter(addresses.servers);
   const [http = 0, tls = 0, loopbackOnly = 0] = await freePorts(3);
@@ -61,7 +61,7 @@ export async function twoHosts(options: { members: number; acl: boolean }, defer
   return { sides: [consul, quorate], variables };
 }
 
-async function startConsul(machines: Machines, acl: boolean, defer: Defer): Promise<Deployment> {
+async function startConsul(machines: Hosts, acl: boolean, defer: Defer): Promise<Deployment> {
   const managementToken = acl ? randomUUID() : undefined;
   const server = await ConsulAgent.start({ address: addresses.servers, managementToken });
   defer(() => server.stop());
@@ -77,7 +77,7 @@ async function startConsul(machines: Machines, acl: boolean, defer: Defer): Prom
 }
 
 async function startMembers(
-  machines: Machines,
+  machines: Hosts,
   { http, tls, loopbackOnly }: CheckedPorts,
   { members, acl }: { members: number; acl: boolean },
   defer: Defer,

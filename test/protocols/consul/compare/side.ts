@@ -3,12 +3,12 @@ import { Agent } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Canonical, canonical } from './canonical.js';
 import type { Deployment, Endpoint } from './deployment.js';
-import { type Answer, send } from './http.js';
+import { type HttpResponse, send } from './http.js';
 import { findField, isList, isObject, type Json, LongNumber, parseJson } from './json.js';
-import { Memory } from './memory.js';
+import { ResponseMemory } from './memory.js';
 import type { Call } from './script.js';
 
-const patienceMs = 20_000;
+const timeoutMs = 20_000;
 /** The slowest call takes 90 s: it waits for a critical service to be deregistered. */
 const slowGraceMs = 120_000;
 const pauseMs = 100;
@@ -20,8 +20,8 @@ const blockedTries = 2;
 /** Placeholder for an ID that the server has not returned. */
 const unknownId = '00000000-1111-2222-3333-444444444444';
 
-export interface Heard {
-  readonly answer: Answer;
+export interface CallResult {
+  readonly answer: HttpResponse;
   readonly lines: Canonical;
 }
 
@@ -30,8 +30,8 @@ export class Side {
   private readonly variables: Map<string, string>;
   /** The last index seen, by key or by request path. */
   private readonly indexes = new Map<string, string>();
-  private readonly open = new Map<string, { readonly path: string; readonly answer: Promise<Answer> }>();
-  private readonly memory: Memory;
+  private readonly open = new Map<string, { readonly path: string; readonly answer: Promise<HttpResponse> }>();
+  private readonly memory: ResponseMemory;
 
   private constructor(
     readonly server: Deployment,
@@ -39,20 +39,20 @@ export class Side {
     ports: readonly string[],
   ) {
     this.variables = new Map(Object.entries(variables));
-    this.memory = new Memory([
+    this.memory = new ResponseMemory([
       [new RegExp(`\\b(${ports.join('|')})\\b`, 'g'), '<port>'],
       [new RegExp(`\\b${this.variable('node')}\\b`, 'g'), '<node>'],
     ]);
   }
 
   /** @param variables variables that calls can reference with `$` */
-  static async meet(server: Deployment, variables: Readonly<Record<string, string>>): Promise<Side> {
+  static async connect(server: Deployment, variables: Readonly<Record<string, string>>): Promise<Side> {
     const { node, ports } = await selfOf(server);
     return new Side(server, { ...variables, node }, ports);
   }
 
   /** @throws if the server does not respond */
-  async run(call: Call, number: number): Promise<Heard> {
+  async run(call: Call, number: number): Promise<CallResult> {
     this.memory.begin(number, call.caller);
     const { path, answer } = await this.answer(call);
     this.learn(call, path, answer);
@@ -73,7 +73,7 @@ export class Side {
     this.agent.destroy();
   }
 
-  private async answer(call: Call): Promise<{ path: string; answer: Answer }> {
+  private async answer(call: Call): Promise<{ path: string; answer: HttpResponse }> {
     const { mode } = call;
     if (mode.kind === 'answer') {
       const open = this.open.get(mode.name);
@@ -93,8 +93,8 @@ export class Side {
       return { path: '', answer: begun };
     }
     if (mode.kind === 'until' || mode.kind === 'while') {
-      const isEnough = ({ body }: Answer) => body.includes(mode.text) === (mode.kind === 'until');
-      return { path, answer: await repeat(once, isEnough, call.slow ? slowGraceMs : patienceMs) };
+      const isEnough = ({ body }: HttpResponse) => body.includes(mode.text) === (mode.kind === 'until');
+      return { path, answer: await repeat(once, isEnough, call.slow ? slowGraceMs : timeoutMs) };
     }
     const waitMs = blockedFor(path);
     let answer = await once();
@@ -120,7 +120,7 @@ export class Side {
     return this.variables.get(name) ?? unknownId;
   }
 
-  private learn({ captures }: Call, path: string, { headers, body }: Answer): void {
+  private learn({ captures }: Call, path: string, { headers, body }: HttpResponse): void {
     const index = headers['x-consul-index'];
     if (index !== undefined) this.indexes.set(path.replace(/[?&](index|wait)=.*/, ''), String(index));
     // An index from an earlier response may happen to be current on only one of the servers.
@@ -144,9 +144,13 @@ export class Side {
   }
 }
 
-const begun: Answer = { status: 0, headers: {}, body: '', tookMs: 0 };
+const begun: HttpResponse = { status: 0, headers: {}, body: '', tookMs: 0 };
 
-async function repeat(once: () => Promise<Answer>, isEnough: (answer: Answer) => boolean, ms: number): Promise<Answer> {
+async function repeat(
+  once: () => Promise<HttpResponse>,
+  isEnough: (answer: HttpResponse) => boolean,
+  ms: number,
+): Promise<HttpResponse> {
   const end = performance.now() + ms;
   for (;;) {
     const answer = await once();

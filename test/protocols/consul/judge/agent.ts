@@ -5,11 +5,11 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import path from 'node:path';
-import type { Machines } from '../../../support/machines.js';
+import type { Hosts } from '../../../support/hosts.js';
 import { freePorts } from '../../../support/ports.js';
 import { until } from '../../../support/until.js';
 import type { Server } from '../server.js';
-import { agrees } from './catalogue.js';
+import { agrees } from './catalog.js';
 
 const startMs = 60_000;
 const settleMs = 10_000;
@@ -30,7 +30,7 @@ export interface AgentOptions {
   readonly node?: string;
   readonly address?: string;
   /** Runs a client agent of `server` on the simulated host that has the agent's address. */
-  readonly client?: { readonly server: ConsulAgent; readonly machines: Machines };
+  readonly client?: { readonly server: ConsulAgent; readonly machines: Hosts };
   /** Enables ACLs, with the default policy `deny`. */
   readonly managementToken?: string | undefined;
 }

@@ -2,18 +2,18 @@
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { until } from '../../../support/until.js';
-import { isMissing, Stage, tool } from './stage.js';
+import { isMissing, ToolFixture, tool } from './fixture.js';
 
 const application = fileURLToPath(new URL('Application.java', import.meta.url));
 
 describe.skipIf(isMissing('consul-api-java'))("Spring's Java client", () => {
-  let stage: Stage;
+  let stage: ToolFixture;
 
   beforeAll(async () => {
-    stage = await Stage.set();
+    stage = await ToolFixture.start();
   });
   afterEach((context) => stage.programs.report(context));
-  afterAll(() => stage?.clear());
+  afterAll(() => stage?.stop());
 
   /** Waits until the application's latest line about `what` reports `news`. */
   const says = (what: string, news: string): Promise<unknown> =>

@@ -3,17 +3,17 @@ import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { until } from '../../../support/until.js';
 import { missingConsul, program } from '../judge/agent.js';
-import { Stage } from './stage.js';
+import { ToolFixture } from './fixture.js';
 
 const missing = missingConsul();
 if (missing) console.warn(missing);
 
 describe.skipIf(missing)("Consul's CLI", () => {
-  let stage: Stage;
+  let stage: ToolFixture;
   beforeAll(async () => {
-    stage = await Stage.set();
+    stage = await ToolFixture.start();
   });
-  afterAll(() => stage?.clear());
+  afterAll(() => stage?.stop());
 
   function consul(command: string): { code: number | null; output: string } {
     const options = { env: { CONSUL_HTTP_ADDR: stage.address }, encoding: 'utf8', timeout: 60_000 } as const;

@@ -3,20 +3,20 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, test } from 'vitest';
 import { until } from '../../../support/until.js';
-import { isMissing, Stage, tool } from './stage.js';
+import { isMissing, ToolFixture, tool } from './fixture.js';
 
 const template = `{{ range service "web" }}{{ .ID }}={{ .Address }}:{{ .Port }} {{ end }}
 limit {{ key "app/limit" }}
 {{ range ls "app/flags" }}{{ .Key }}={{ .Value }} {{ end }}`;
 
 describe.skipIf(isMissing('consul-template'))('consul-template', () => {
-  let stage: Stage;
+  let stage: ToolFixture;
 
   beforeAll(async () => {
-    stage = await Stage.set();
+    stage = await ToolFixture.start();
   });
   afterEach((context) => stage.programs.report(context));
-  afterAll(() => stage?.clear());
+  afterAll(() => stage?.stop());
 
   const writes = (...lines: string[]): Promise<unknown> =>
     until(`it writes ${lines.join(' / ')}`, async () => {

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { freePort } from '../../../support/ports.js';
 import { until } from '../../../support/until.js';
-import { isMissing, Stage, tool } from './stage.js';
+import { isMissing, ToolFixture, tool } from './fixture.js';
 
 /** Debian's directory of PostgreSQL versions. The newest one is used. */
 const releases = '/usr/lib/postgresql';
@@ -40,29 +40,29 @@ interface Report {
 }
 
 describe.skipIf(release === undefined || isMissing('patroni'))('Patroni', () => {
-  let stage: Stage;
+  let stage: ToolFixture;
   const running = new Map<Server, ChildProcess>();
 
   beforeAll(async () => {
-    stage = await Stage.set();
+    stage = await ToolFixture.start();
     await chmod(stage.directory, 0o711);
   });
   afterEach((context) => stage.programs.report(context));
   afterAll(async () => {
     await stage?.programs.endAll();
     for (const server of running.keys()) await killDatabase(server);
-    await stage?.clear();
+    await stage?.stop();
   });
 
   const prepare = async (name: string): Promise<Server> => {
     const folder = path.join(stage.directory, name);
     await mkdir(folder);
     if (nobody.uid !== undefined) await chown(folder, nobody.uid, nobody.gid);
-    const entry = `127.0.0.1:${await freePort()}`;
+    const apiAddress = `127.0.0.1:${await freePort()}`;
     const database = `127.0.0.1:${await freePort()}`;
     // JSON is valid YAML.
     const settings = {
-      ...{ scope: 'shop', name, restapi: { listen: entry, connect_address: entry } },
+      ...{ scope: 'shop', name, restapi: { listen: apiAddress, connect_address: apiAddress } },
       consul: { host: stage.address, register_service: true, service_check_interval: '1s' },
       bootstrap: {
         dcs: { ttl: ttlSeconds, loop_wait: 2, retry_timeout: 9 },
@@ -75,7 +75,7 @@ describe.skipIf(release === undefined || isMissing('patroni'))('Patroni', () => 
         parameters: { unix_socket_directories: folder, fsync: false },
       },
     };
-    return { name, folder, entry, settings: await stage.write(`${name}.yml`, JSON.stringify(settings)) };
+    return { name, folder, entry: apiAddress, settings: await stage.write(`${name}.yml`, JSON.stringify(settings)) };
   };
 
   const start = (server: Server): void => {
@@ -99,7 +99,7 @@ describe.skipIf(release === undefined || isMissing('patroni'))('Patroni', () => 
   };
 
   /** Waits until a server accepts writes, holds the lock, and is registered with the primary tag. */
-  const leads = (server: Server): Promise<unknown> =>
+  const untilPrimary = (server: Server): Promise<unknown> =>
     until(
       `${server.name} is the primary`,
       async () => {
@@ -128,7 +128,7 @@ describe.skipIf(release === undefined || isMissing('patroni'))('Patroni', () => 
   test("keeps its primary when the store's leader fails, and fails over if the primary stops or dies", async () => {
     const [first, second] = [await prepare('pg-1'), await prepare('pg-2')];
     start(first);
-    await leads(first);
+    await untilPrimary(first);
     start(second);
     await follows(second);
 
@@ -140,17 +140,17 @@ describe.skipIf(release === undefined || isMissing('patroni'))('Patroni', () => 
       60_000,
       100,
     );
-    await leads(first);
+    await untilPrimary(first);
     expect((await reportOf(first))?.timeline).toBe(1);
 
     const ending = running.get(first);
     if (ending) await stage.programs.end(ending);
-    await leads(second);
+    await untilPrimary(second);
 
     start(first);
     await follows(first);
     running.get(second)?.kill('SIGKILL');
     await killDatabase(second);
-    await leads(first);
+    await untilPrimary(first);
   }, 600_000);
 });

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, test } from 'vitest';
 import { freePort } from '../../../support/ports.js';
 import { until } from '../../../support/until.js';
-import { isMissing, Stage, tool } from './stage.js';
+import { isMissing, ToolFixture, tool } from './fixture.js';
 
 interface Targets {
   readonly data: {
@@ -14,13 +14,13 @@ interface Targets {
 }
 
 describe.skipIf(isMissing('prometheus'))('Prometheus', () => {
-  let stage: Stage;
-  let entry: number;
+  let stage: ToolFixture;
+  let prometheusPort: number;
   const servers: Server[] = [];
 
   beforeAll(async () => {
-    stage = await Stage.set();
-    entry = await freePort();
+    stage = await ToolFixture.start();
+    prometheusPort = await freePort();
     const file = await stage.write(
       'prometheus.yml',
       `scrape_configs:
@@ -39,12 +39,12 @@ describe.skipIf(isMissing('prometheus'))('Prometheus', () => {
     stage.programs.start(tool('prometheus'), [
       `--config.file=${file}`,
       data,
-      `--web.listen-address=127.0.0.1:${entry}`,
+      `--web.listen-address=127.0.0.1:${prometheusPort}`,
     ]);
   });
   afterEach((context) => stage.programs.report(context));
   afterAll(async () => {
-    await stage?.clear();
+    await stage?.stop();
     for (const server of servers) server.close();
   });
 
@@ -58,9 +58,11 @@ describe.skipIf(isMissing('prometheus'))('Prometheus', () => {
     await stage.register({ name: 'web', id, port: (server.address() as AddressInfo).port, tags });
   };
 
-  const measures = (...ids: string[]): Promise<unknown> =>
+  const untilScraped = (...ids: string[]): Promise<unknown> =>
     until(`Prometheus scrapes ${ids.join(' and ')}`, async () => {
-      const response = await fetch(`http://127.0.0.1:${entry}/api/v1/targets?state=active`).catch(() => undefined);
+      const response = await fetch(`http://127.0.0.1:${prometheusPort}/api/v1/targets?state=active`).catch(
+        () => undefined,
+      );
       if (!response?.ok) return false;
       const { data } = (await response.json()) as Targets;
       const found = data.activeTargets.map(({ labels, health }) => `${labels.id} ${health}`).sort();
@@ -70,15 +72,15 @@ describe.skipIf(isMissing('prometheus'))('Prometheus', () => {
   test('scrapes registered, tagged and passing services, even after a leader failure', async () => {
     await serve('web-1');
     await serve('other', ['internal']);
-    await measures('web-1');
+    await untilScraped('web-1');
     await serve('web-2');
-    await measures('web-1', 'web-2');
+    await untilScraped('web-1', 'web-2');
     await stage.report('web-1', 'fail');
-    await measures('web-2');
+    await untilScraped('web-2');
     await stage.loseLeader();
     await stage.report('web-1', 'pass');
-    await measures('web-1', 'web-2');
+    await untilScraped('web-1', 'web-2');
     await stage.call('PUT', 'agent/service/deregister/web-2');
-    await measures('web-1');
+    await untilScraped('web-1');
   });
 });

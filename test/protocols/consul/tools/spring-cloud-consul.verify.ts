@@ -6,7 +6,7 @@ import type { ChildProcess } from 'node:child_process';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { freePort } from '../../../support/ports.js';
 import { until } from '../../../support/until.js';
-import { isMissing, Stage, tool } from './stage.js';
+import { isMissing, ToolFixture, tool } from './fixture.js';
 
 const startMs = 240_000;
 const changeMs = 60_000;
@@ -18,7 +18,7 @@ interface Application {
 }
 
 describe.skipIf(isMissing('spring-cloud-consul'))('Spring Cloud Consul with authentication enabled', () => {
-  let stage: Stage;
+  let stage: ToolFixture;
   let provider: Application;
   let consumer: Application;
 
@@ -64,7 +64,7 @@ describe.skipIf(isMissing('spring-cloud-consul'))('Spring Cloud Consul with auth
     until(`the call returns ${greeting}`, async () => (await consumer.get('call')) === greeting, changeMs, 200);
 
   beforeAll(async () => {
-    stage = await Stage.set();
+    stage = await ToolFixture.start();
     await stage.enableAuthentication();
     await stage.call('PUT', 'kv/config/provider/greeting', 'hello');
     await stage.register({ name: 'hidden', id: 'hidden', port: 81 });
@@ -72,7 +72,7 @@ describe.skipIf(isMissing('spring-cloud-consul'))('Spring Cloud Consul with auth
     consumer = await start('consumer', 'service read default/provider');
   }, 2 * startMs);
   afterEach((context) => stage.programs.report(context));
-  afterAll(() => stage?.clear());
+  afterAll(() => stage?.stop());
 
   test('the health indicator is up, although it sends no token, and both services pass their checks', async () => {
     const health = JSON.parse((await provider.get('actuator/health')) ?? '{}');

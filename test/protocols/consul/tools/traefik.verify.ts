@@ -5,28 +5,28 @@ import type { AddressInfo } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, test } from 'vitest';
 import { freePort } from '../../../support/ports.js';
 import { until } from '../../../support/until.js';
-import { isMissing, Stage, tool } from './stage.js';
+import { isMissing, ToolFixture, tool } from './fixture.js';
 
 describe.skipIf(isMissing('traefik'))('Traefik', () => {
-  let stage: Stage;
+  let stage: ToolFixture;
   let entry: number;
   const servers: Server[] = [];
 
   beforeAll(async () => {
-    stage = await Stage.set();
+    stage = await ToolFixture.start();
     entry = await freePort();
-    const [catalogue, quiet] = ['--providers.consulcatalog', '--global'];
+    const [catalog, quiet] = ['--providers.consulcatalog', '--global'];
     stage.programs.start(tool('traefik'), [
       `--entrypoints.web.address=127.0.0.1:${entry}`,
-      `${catalogue}.endpoint.address=${stage.address}`,
-      ...[`${catalogue}.watch=true`, `${catalogue}.exposedbydefault=false`],
+      `${catalog}.endpoint.address=${stage.address}`,
+      ...[`${catalog}.watch=true`, `${catalog}.exposedbydefault=false`],
       // Keeps Traefik from contacting the internet.
       ...[`${quiet}.checknewversion=false`, `${quiet}.sendanonymoususage=false`],
     ]);
   });
   afterEach((context) => stage.programs.report(context));
   afterAll(async () => {
-    await stage?.clear();
+    await stage?.stop();
     for (const server of servers) server.close();
   });
 

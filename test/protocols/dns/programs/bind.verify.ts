@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { freePort } from '../../../support/ports.js';
 import { missingTool, runTool } from '../../../support/tool.js';
 import { until } from '../../../support/until.js';
-import { Stage } from './stage.js';
+import { DnsFixture } from './fixture.js';
 
 const missing = missingTool('named', 'bind9') ?? missingTool('dig', 'bind9-dnsutils');
 if (missing !== undefined) console.warn(missing);
@@ -11,15 +11,15 @@ if (missing !== undefined) console.warn(missing);
 /** The number of instances in a large service whose answer must be complete. */
 const many = 1_500;
 /** Each configuration runs its own BIND instance. */
-const ways = ['delegation', 'stub', 'forward'] as const;
-type Way = (typeof ways)[number];
+const modes = ['delegation', 'stub', 'forward'] as const;
+type Mode = (typeof modes)[number];
 
 describe.skipIf(missing !== undefined)('BIND', () => {
-  let stage: Stage;
-  const entries = new Map<Way, number>();
+  let stage: DnsFixture;
+  const entries = new Map<Mode, number>();
 
   beforeAll(async () => {
-    stage = await Stage.set();
+    stage = await DnsFixture.start();
     const { host, port } = stage.dns;
     const root = await stage.write(
       'root.zone',
@@ -31,17 +31,17 @@ quorate. NS n1.test.
 n1.test. A ${host}
 `,
     );
-    const zones: Record<Way, string> = {
+    const zones: Record<Mode, string> = {
       delegation: `zone "." { type primary; file "${root}"; };`,
       stub: `zone "quorate" { type stub; primaries port ${port} { ${host}; }; };`,
       forward: `zone "quorate" { type forward; forward only; forwarders { ${host} port ${port}; }; };`,
     };
-    for (const way of ways) {
+    for (const mode of modes) {
       const entry = await freePort();
-      entries.set(way, entry);
+      entries.set(mode, entry);
       // A delegation has no port, so BIND queries all name servers on its configured port.
       const file = await stage.write(
-        `${way}.conf`,
+        `${mode}.conf`,
         `options {
   directory "${stage.directory}";
   pid-file none;
@@ -55,7 +55,7 @@ n1.test. A ${host}
   allow-query { 127.0.0.0/8; };
 };
 controls {};
-${zones[way]}
+${zones[mode]}
 `,
       );
       stage.programs.start('named', ['-f', '-n', '1', '-c', file]);
@@ -76,15 +76,15 @@ ${zones[way]}
   test('learns the name servers of the zone from a member', async () => {
     const found = ['7f000001.addr.quorate.'];
     expect(await dig(stage.dns.port, 'quorate', 'NS')).toEqual(found);
-    for (const way of ways)
+    for (const mode of modes)
       await until(
-        `BIND with ${way} returns the name servers`,
-        async () => (await dig(entries.get(way), 'quorate', 'NS'))[0] === found[0],
+        `BIND with ${mode} returns the name servers`,
+        async () => (await dig(entries.get(mode), 'quorate', 'NS'))[0] === found[0],
       );
   });
 
-  test.each(ways)('resolves services by %s', async (way) => {
-    const entry = entries.get(way);
+  test.each(modes)('resolves services by %s', async (mode) => {
+    const entry = entries.get(mode);
     await stage.register({ namespace: 'prod', service: 'web', address: '10.1.0.1', port: 8_080 });
     const found = '0 100 8080 0a010001.addr.quorate.';
     const name = '_web._tcp.web.prod.service.quorate';

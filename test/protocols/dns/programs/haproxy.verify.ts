@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { freePort } from '../../../support/ports.js';
 import { missingTool } from '../../../support/tool.js';
 import { until } from '../../../support/until.js';
-import { answers, Stage } from './stage.js';
+import { answers, DnsFixture } from './fixture.js';
 
 const missing = missingTool('haproxy', 'haproxy');
 if (missing !== undefined) console.warn(missing);
@@ -20,13 +20,13 @@ const templates = {
 type Backend = keyof typeof templates;
 
 describe.skipIf(missing !== undefined)('HAProxy', () => {
-  let stage: Stage;
+  let stage: DnsFixture;
   let port: number;
   const entries = new Map<string, number>();
   const from = (backend: Backend): string => `http://127.0.0.1:${entries.get(backend)}/`;
 
   beforeAll(async () => {
-    stage = await Stage.set();
+    stage = await DnsFixture.start();
     port = await freePort();
     const lines = Object.entries(templates).map(([name, template]) => {
       const server = template.replace('PORT', String(port));
@@ -57,7 +57,7 @@ ${sections.join('')}`,
   afterEach((context) => stage.programs.report(context));
   afterAll(() => stage?.clear());
 
-  const told = (backend: Backend, expected: string): Promise<unknown> =>
+  const untilResponds = (backend: Backend, expected: string): Promise<unknown> =>
     until(`${backend} responds with ${expected}`, async () => (await answers(from(backend))) === expected);
 
   test('finds instances by named-port SRV, service SRV and A records', async () => {
@@ -66,16 +66,16 @@ ${sections.join('')}`,
     await stage.serve(first);
     await stage.serve(second);
     for (const backend of ['srv', 'service', 'plain'] as const)
-      await told(backend, 'web.prod at 127.0.0.11, web.prod at 127.0.0.12');
+      await untilResponds(backend, 'web.prod at 127.0.0.11, web.prod at 127.0.0.12');
     await stage.setStatus(first, 'DRAINING');
-    for (const backend of ['srv', 'service', 'plain'] as const) await told(backend, 'web.prod at 127.0.0.12');
+    for (const backend of ['srv', 'service', 'plain'] as const) await untilResponds(backend, 'web.prod at 127.0.0.12');
   });
 
   test('distinguishes two services with the same DNS name', async () => {
     await stage.serve({ namespace: 'shop', service: 'web.eu', address: '127.0.0.13', port });
     await stage.serve({ namespace: 'eu.shop', service: 'web', address: '127.0.0.14', port });
-    await told('shop', 'web.eu.shop at 127.0.0.13');
-    await told('euShop', 'web.eu.shop at 127.0.0.14');
+    await untilResponds('shop', 'web.eu.shop at 127.0.0.13');
+    await untilResponds('euShop', 'web.eu.shop at 127.0.0.14');
   });
 
   test('finds more instances over TCP than fit in a datagram', async () => {

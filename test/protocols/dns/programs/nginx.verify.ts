@@ -3,18 +3,18 @@ import { afterAll, afterEach, beforeAll, describe, test } from 'vitest';
 import { freePort } from '../../../support/ports.js';
 import { missingTool } from '../../../support/tool.js';
 import { until } from '../../../support/until.js';
-import { answers, Stage } from './stage.js';
+import { answers, DnsFixture } from './fixture.js';
 
 const missing = missingTool('nginx', 'nginx');
 if (missing !== undefined) console.warn(missing);
 
 describe.skipIf(missing !== undefined)('nginx', () => {
-  let stage: Stage;
+  let stage: DnsFixture;
   let port: number;
   let entry: number;
 
   beforeAll(async () => {
-    stage = await Stage.set();
+    stage = await DnsFixture.start();
     port = await freePort();
     entry = await freePort();
     const location = (place: string, name: string): string =>
@@ -41,7 +41,7 @@ ${location('web', 'web.prod.service.quorate')}${location('shop', 'web.eu.shop.2.
   afterEach((context) => stage.programs.report(context));
   afterAll(() => stage?.clear());
 
-  const told = (place: string, expected: string): Promise<unknown> =>
+  const untilResponds = (place: string, expected: string): Promise<unknown> =>
     until(
       `/${place} responds with ${expected}`,
       async () => (await answers(`http://127.0.0.1:${entry}/${place}`)) === expected,
@@ -51,16 +51,16 @@ ${location('web', 'web.prod.service.quorate')}${location('shop', 'web.eu.shop.2.
     const first = { namespace: 'prod', service: 'web', address: '127.0.0.21', port };
     const second = { ...first, address: '127.0.0.22' };
     await stage.serve(first);
-    await told('web', 'web.prod at 127.0.0.21');
+    await untilResponds('web', 'web.prod at 127.0.0.21');
     await stage.serve(second);
-    await told('web', 'web.prod at 127.0.0.21, web.prod at 127.0.0.22');
+    await untilResponds('web', 'web.prod at 127.0.0.21, web.prod at 127.0.0.22');
     await stage.setStatus(first, 'DOWN');
-    await told('web', 'web.prod at 127.0.0.22');
+    await untilResponds('web', 'web.prod at 127.0.0.22');
   });
 
   test('distinguishes two services with the same DNS name', async () => {
     await stage.serve({ namespace: 'shop', service: 'web.eu', address: '127.0.0.23', port });
     await stage.serve({ namespace: 'eu.shop', service: 'web', address: '127.0.0.24', port });
-    await told('shop', 'web.eu.shop at 127.0.0.24');
+    await untilResponds('shop', 'web.eu.shop at 127.0.0.24');
   });
 });

@@ -16,7 +16,7 @@ import { calls, failureText, pairOf, rangeOf } from './calls.js';
 /** An actor in a scenario, with the token of its last login and one watch stream. */
 export class Caller {
   private watches: WireStream<WatchRequestIn> | undefined;
-  private readonly told: string[] = [];
+  private readonly received: string[] = [];
 
   constructor(private readonly wire: Wire) {}
 
@@ -29,7 +29,7 @@ export class Caller {
         this.wire.metadata.set('token', first);
         return 'ok';
       case 'watch':
-        this.watches ??= this.wire.stream(watchService.watch, (message) => this.told.push(watchText(message)));
+        this.watches ??= this.wire.stream(watchService.watch, (message) => this.received.push(watchText(message)));
         this.watches.send({ create_request: { ...rangeOf(first), start_revision: second || '0' } });
         return this.next();
       case 'next':
@@ -60,7 +60,7 @@ export class Caller {
   private next(): Promise<string> {
     return until(
       'the watch stream sends a message',
-      () => this.told.shift() ?? (this.watches?.ended && failureText(this.watches.ended)),
+      () => this.received.shift() ?? (this.watches?.ended && failureText(this.watches.ended)),
     );
   }
 
@@ -69,11 +69,11 @@ export class Caller {
     request: Req,
     shown: (message: Res) => string,
   ): Promise<string> {
-    const told: string[] = [];
-    const stream = this.wire.stream(method, (message) => told.push(shown(message)));
+    const received: string[] = [];
+    const stream = this.wire.stream(method, (message) => received.push(shown(message)));
     stream.send(request);
     stream.halfClose();
-    const answer = await until('the stream responds', () => told[0] ?? (stream.ended && failureText(stream.ended)));
+    const answer = await until('the stream responds', () => received[0] ?? (stream.ended && failureText(stream.ended)));
     stream.cancel();
     return answer;
   }

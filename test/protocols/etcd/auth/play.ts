@@ -5,7 +5,7 @@ import { Wire } from '../wire.js';
 import { Caller } from './caller.js';
 import type { Scenario } from './script.js';
 
-export interface Stage {
+export interface ScenarioTarget {
   /** The plain-text address (host:port). `secure` is the TLS address. */
   readonly plain: string;
   readonly secure: string;
@@ -29,7 +29,7 @@ const setUp = [
 ];
 
 /** Runs the scenario and returns each step with its response. */
-export async function play({ steps }: Scenario, stage: Stage): Promise<string[]> {
+export async function play({ steps }: Scenario, stage: ScenarioTarget): Promise<string[]> {
   const callers = new Map<string, Caller>();
   const [unused] = await freePorts(1);
   const take = async (text: string): Promise<string> => {
@@ -59,7 +59,7 @@ export async function play({ steps }: Scenario, stage: Stage): Promise<string[]>
   }
 }
 
-async function wireOf(label: string, { plain, secure, ca }: Stage): Promise<Wire> {
+async function wireOf(label: string, { plain, secure, ca }: ScenarioTarget): Promise<Wire> {
   const name = /^CN=(.+):$/.exec(label)?.[1];
   return name === undefined ? new Wire(plain) : new Wire(secure, await clientTexts(ca, name));
 }

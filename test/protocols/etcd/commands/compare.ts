@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { answerAt, isRecorded, recorded, type Transcript } from '../recorded.js';
+import { isRecorded, recorded, responseAt, type Transcript } from '../recorded.js';
 import type { Store } from '../store.js';
 import { documented } from './documented.js';
 import { Etcdctl } from './etcdctl.js';
@@ -20,7 +20,7 @@ export interface CompareOptions {
   readonly etcdctl: string;
   /** Includes the slow commands. */
   readonly whole: boolean;
-  readonly tell?: (line: string) => void;
+  readonly print?: (line: string) => void;
 }
 
 export interface Comparison {
@@ -69,10 +69,10 @@ export async function compareCommands(
 
 function recordedSide(etcdctl: string): Side {
   const transcript = recorded<string[]>(recordingOf(etcdctl));
-  return async ({ words }, at) => answerAt(transcript, at, words.join(' '));
+  return async ({ words }, at) => responseAt(transcript, at, words.join(' '));
 }
 
-async function runScript(sides: readonly Side[], { whole, tell }: CompareOptions): Promise<Comparison> {
+async function runScript(sides: readonly Side[], { whole, print }: CompareOptions): Promise<Comparison> {
   const script = parseScript(await readFile(new URL('script.txt', import.meta.url), 'utf8'));
   const transcript: Transcript<string[]> = [];
   const differences: string[] = [];
@@ -82,7 +82,7 @@ async function runScript(sides: readonly Side[], { whole, tell }: CompareOptions
     if (isDeepStrictEqual(etcd, ours) || documented(command) !== undefined) continue;
     const difference = describe(command, etcd, ours);
     differences.push(difference);
-    tell?.(difference);
+    print?.(difference);
   }
   return { transcript, differences };
 }

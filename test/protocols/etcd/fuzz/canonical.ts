@@ -1,5 +1,5 @@
 /** Canonicalizes responses so that stores with the same behavior compare equal. */
-import type { Answer } from '../wire.js';
+import type { CallResult } from '../wire.js';
 import type { References } from './references.js';
 import { bytesText } from './steps.js';
 
@@ -12,7 +12,7 @@ const leaseIds = new Set(['lease', 'ID']);
 /** Fields without a comparable order. etcd takes lease keys from a Go map and sorts leases by expiry. */
 const unordered = new Set(['keys', 'leases']);
 
-export function canonicalAnswer(answer: Answer<object>, references: References): Canonical {
+export function canonicalAnswer(answer: CallResult<object>, references: References): Canonical {
   if ('response' in answer) return canonical(answer.response, references);
   return { code: answer.code, text: answer.text };
 }

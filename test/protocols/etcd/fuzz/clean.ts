@@ -1,7 +1,7 @@
 /** Resets a store to an empty state before a fuzz session. */
 import { kvService, leaseService } from '../../../../src/wire/proto/gen/etcd.js';
 import { until } from '../../../support/until.js';
-import type { Answer, Wire } from '../wire.js';
+import type { CallResult, Wire } from '../wire.js';
 
 const all = { key: Buffer.from('\0'), range_end: Buffer.from('\0') };
 
@@ -20,7 +20,7 @@ export async function clean(wire: Wire): Promise<number> {
   return revision;
 }
 
-function expectResponse<Res>(answer: Answer<Res>): Res {
+function expectResponse<Res>(answer: CallResult<Res>): Res {
   if ('response' in answer) return answer.response;
   throw new Error(`the store could not be emptied: ${answer.code} ${answer.text}`);
 }

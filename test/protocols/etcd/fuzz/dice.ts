@@ -30,7 +30,7 @@ export class Dice {
   }
 
   /** Returns a list of random length, from zero up to the given maximum. */
-  list<T>(most: number, make: () => T): T[] {
-    return Array.from({ length: this.below(most + 1) }, make);
+  list<T>(max: number, make: () => T): T[] {
+    return Array.from({ length: this.below(max + 1) }, make);
   }
 }

@@ -5,7 +5,7 @@ import { Dice } from './dice.js';
 import { KvRequests } from './kv-requests.js';
 import type { NextStep, SessionView } from './session.js';
 import type { Step } from './steps.js';
-import { anyEnd, anyKey, bytes, chosenId, nearRevision, oddNumber, smallNumber } from './words.js';
+import { anyEnd, anyKey, bytes, chosenId, nearRevision, oddNumber, smallNumber } from './values.js';
 
 const streams = 3;
 const members = 3;

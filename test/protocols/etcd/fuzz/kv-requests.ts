@@ -10,9 +10,9 @@ import type {
 } from '../../../../src/wire/proto/gen/etcd.js';
 import type { Dice } from './dice.js';
 import type { SessionView } from './session.js';
-import { anyEnd, anyKey, anyRevision, anyValue, bytes, nearRevision, oddNumber, smallNumber } from './words.js';
+import { anyEnd, anyKey, anyRevision, anyValue, bytes, nearRevision, oddNumber, smallNumber } from './values.js';
 
-const deepest = 3;
+const maxDepth = 3;
 /** Enum values that no release knows. */
 const unknown = 9 as number as 0;
 const sortTargets = [0, 1, 2, 3, 4] as const;
@@ -104,7 +104,7 @@ export class KvRequests {
       [4, () => ({ request_put: this.put() })],
       [3, () => ({ request_range: this.range(view) })],
       [2, () => ({ request_delete_range: this.deleteRange() })],
-      [depth < deepest ? 1 : 0, () => ({ request_txn: this.txnOfDepth(view, depth + 1) })],
+      [depth < maxDepth ? 1 : 0, () => ({ request_txn: this.txnOfDepth(view, depth + 1) })],
       [0.02, () => ({})],
     ])();
   }

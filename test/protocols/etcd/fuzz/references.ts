@@ -1,7 +1,7 @@
 /** Maps the symbolic revisions and leases in steps to one store's actual numbers. */
 
 /** Base of the unused IDs that stand in for leases whose creation was rejected. */
-const nobodysLease = 7_770_000;
+const unusedLeaseBase = 7_770_000;
 
 export class References {
   private readonly idOfLease = new Map<number, string>();
@@ -17,7 +17,7 @@ export class References {
   }
 
   leaseId(lease: number): string {
-    return this.idOfLease.get(lease) ?? String(nobodysLease + lease);
+    return this.idOfLease.get(lease) ?? String(unusedLeaseBase + lease);
   }
 
   /** Returns the symbolic name of a lease ID, or the ID itself if the session did not create it. */

@@ -11,16 +11,16 @@ import { type Step, show } from './steps.js';
 const sessionLength = 300;
 const shrinkMs = 60_000;
 /** How many consecutive sessions may be retried because the host stalled. */
-const mostStalls = 5;
+const maxStalls = 5;
 /** How many steps are printed before the one that differs. */
-const told = 15;
+const contextSteps = 15;
 
 export interface FuzzOptions {
   readonly requests: number;
   readonly seed: number;
   /** Runs only this session. */
   readonly session?: number;
-  readonly tell?: (line: string) => void;
+  readonly print?: (line: string) => void;
   readonly shrinking?: boolean;
   readonly recording?: boolean;
 }
@@ -53,7 +53,7 @@ export async function fuzz(etcd: Store | 'recorded', ours: Store, options: FuzzO
 }
 
 async function sessions(pairOf: (session: number) => Pair, options: FuzzOptions): Promise<FuzzResult> {
-  const { seed, tell = () => undefined } = options;
+  const { seed, print = () => undefined } = options;
   const only = options.session;
   let requests = 0;
   let stalls = 0;
@@ -65,8 +65,8 @@ async function sessions(pairOf: (session: number) => Pair, options: FuzzOptions)
       generate(sessionSeed(seed, session), length),
     );
     stalls = stalled ? stalls + 1 : 0;
-    if (stalled && only === undefined && stalls < mostStalls) {
-      tell(`retrying session ${session}: the host was too slow`);
+    if (stalled && only === undefined && stalls < maxStalls) {
+      print(`retrying session ${session}: the host was too slow`);
       session--;
       continue;
     }
@@ -79,14 +79,14 @@ async function sessions(pairOf: (session: number) => Pair, options: FuzzOptions)
       return { requests, problems: [`session ${session}; ${again}`, ...report(steps, difference), ...shortest] };
     }
     if (options.recording) record(recordingOf(session), transcript);
-    if (session % 10 === 9) tell(`${requests} requests, no difference`);
+    if (session % 10 === 9) print(`${requests} requests, no difference`);
     if (only !== undefined) break;
   }
   return { requests, problems: [] };
 }
 
 function report(steps: readonly Step[], { step, what, answers }: Difference): string[] {
-  const last = steps.slice(Math.max(0, step - told), step + 1);
+  const last = steps.slice(Math.max(0, step - contextSteps), step + 1);
   return [...last.map((shown, i) => `  ${step - last.length + 1 + i}: ${show(shown)}`), what, ...answers];
 }
 

@@ -4,7 +4,7 @@ import type { Wire } from '../wire.js';
 import { type Canonical, differences } from './canonical.js';
 import { clean } from './clean.js';
 import { allowed, avoided } from './differences.js';
-import { type Judge, recordedJudge } from './judge.js';
+import { type ReferenceStore, recordedReference } from './reference.js';
 import { References } from './references.js';
 import { type Step, show } from './steps.js';
 import { Target } from './target.js';
@@ -60,12 +60,15 @@ export class Session {
   private readonly transcript: Transcript<Canonical> = [];
 
   private constructor(
-    private readonly first: Judge,
+    private readonly first: ReferenceStore,
     private readonly second: Target,
   ) {}
 
   static async run([etcd, ours]: Pair, next: NextStep): Promise<SessionResult> {
-    const [first, second] = await Promise.all([Array.isArray(etcd) ? recordedJudge(etcd) : begin(etcd), begin(ours)]);
+    const [first, second] = await Promise.all([
+      Array.isArray(etcd) ? recordedReference(etcd) : begin(etcd),
+      begin(ours),
+    ]);
     const session = new Session(first, second);
     try {
       const difference = (await session.runSteps(next)) ?? (await session.runStep(settle));
@@ -95,7 +98,7 @@ export class Session {
     for (let step = next(view); step !== undefined; step = next(view)) {
       this.steps.push(step);
       this.begun.push(performance.now());
-      const difference = (needsRest(step) ? await this.runStep(settle) : undefined) ?? (await this.runStep(step));
+      const difference = (needsDrain(step) ? await this.runStep(settle) : undefined) ?? (await this.runStep(step));
       if (difference) return difference;
     }
     return undefined;
@@ -147,7 +150,7 @@ function isShortGrant(step: Step): boolean {
  * Whether events must be drained before this step. Cancellation, compaction and progress requests race with events in
  * flight.
  */
-function needsRest(step: Step): boolean {
+function needsDrain(step: Step): boolean {
   if (step.kind === 'watch') return !step.request.create_request;
   return step.kind === 'compact';
 }

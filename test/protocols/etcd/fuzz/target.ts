@@ -17,7 +17,7 @@ import type { References } from './references.js';
 import { type CallName, calls, type Step } from './steps.js';
 import { startsCompacted, type WatchRecord, WatchStream } from './watches.js';
 
-const answerMs = 10_000;
+const responseTimeoutMs = 10_000;
 const expiryMs = 20_000;
 const settleMs = 5_000;
 /**
@@ -76,7 +76,7 @@ export class Target {
         return this.watch(step.stream, step.request);
       case 'settle':
         await this.settle();
-        return this.news();
+        return this.newEvents();
       case 'rangeStream':
         return this.rangeStream(step.via, step.request);
       case 'expire':
@@ -112,7 +112,7 @@ export class Target {
   }
 
   /** Returns each watch's events since the previous comparison. */
-  private news(): Canonical {
+  private newEvents(): Canonical {
     return [...this.all.records, ...this.records].map((record) => {
       const events = record.events.slice(this.compared.get(record)).map(({ text }) => text);
       this.compared.set(record, record.events.length);
@@ -127,7 +127,7 @@ export class Target {
     const stream = this.wireOf(via).stream(kvService.rangeStream, ({ range_response }) => parts.push(range_response));
     stream.send(this.references.resolve(request));
     stream.halfClose();
-    const status = await until('a range has ended', () => stream.ended, answerMs, 1);
+    const status = await until('a range has ended', () => stream.ended, responseTimeoutMs, 1);
     const response = { ...parts.at(-1), kvs: parts.flatMap((part) => part?.kvs ?? []) };
     return canonicalAnswer(status.code === 0 ? { response } : status, this.references);
   }
@@ -168,7 +168,7 @@ export class Target {
     await until(
       'a keep-alive gets a response',
       () => this.keepAliveAnswers.length >= wanted || stream.ended !== undefined,
-      answerMs,
+      responseTimeoutMs,
     ).catch(() => undefined);
     if (stream.ended) this.keepAlives[index] = undefined;
     return this.keepAliveAnswers[wanted - 1] ?? (stream.ended ? { ...stream.ended } : 'no response');

@@ -39,7 +39,7 @@ export function startsCompacted({ start, compacted }: WatchRecord): boolean {
   return start < compacted;
 }
 
-const answerMs = 10_000;
+const responseTimeoutMs = 10_000;
 
 export class WatchStream {
   private readonly stream: WireStream<WatchRequestIn>;
@@ -101,8 +101,8 @@ export class WatchStream {
   }
 
   private async wait(what: string, probe: () => boolean): Promise<void> {
-    await until(what, () => probe() || this.stream.ended !== undefined, answerMs).catch(() => {
-      this.violations.push(`timed out after ${answerMs} ms waiting until ${what}`);
+    await until(what, () => probe() || this.stream.ended !== undefined, responseTimeoutMs).catch(() => {
+      this.violations.push(`timed out after ${responseTimeoutMs} ms waiting until ${what}`);
     });
     const { ended } = this.stream;
     if (ended) this.violations.push(`the stream ended with ${ended.code} ${ended.text}`);

@@ -7,7 +7,7 @@ import { type Api, startApi } from '../../../server/api-client.js';
 import { HttpStream } from '../../../server/http/http-client.js';
 import { until } from '../../../support/until.js';
 import { Users } from '../../../support/users.js';
-import { fill } from '../etcd-words.js';
+import { fill } from '../shorthands.js';
 
 const origin = 'https://admin.example.com';
 const watchOfA = { create_request: { key: 'YQ' } };

@@ -6,7 +6,7 @@ import { limits } from '../../../../src/base/limits.js';
 import { gatewayPaths } from '../../../../src/protocols/etcd/json/gateway-paths.js';
 import * as etcd from '../../../../src/wire/proto/gen/etcd.js';
 import { type Api, startApi } from '../../../server/api-client.js';
-import { type Answer, exchange, get, HttpStream, post } from '../../../server/http/http-client.js';
+import { exchange, get, type HttpResponse, HttpStream, post } from '../../../server/http/http-client.js';
 import { until } from '../../../support/until.js';
 
 let api: Api;
@@ -19,7 +19,7 @@ afterEach(async () => {
   await api.stop();
 });
 
-const call = (path: string, body: string | object = {}, headers: Record<string, string> = {}): Promise<Answer> =>
+const call = (path: string, body: string | object = {}, headers: Record<string, string> = {}): Promise<HttpResponse> =>
   post(api.server.port, path, body, headers);
 const open = (path: string, headers: Record<string, string> = {}): HttpStream => {
   const stream = new HttpStream(api.server.port, path, headers);
@@ -33,7 +33,7 @@ const header = (revision: number): object => ({
   raft_term: '3',
 });
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
-const put = (key: string, value: string): Promise<Answer> =>
+const put = (key: string, value: string): Promise<HttpResponse> =>
   call('/v3/kv/put', { key: base64(key), value: base64(value) });
 
 describe('a request', () => {

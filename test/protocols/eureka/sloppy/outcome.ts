@@ -41,7 +41,7 @@ export async function outcomeOf(rest: Rest, app: string, requests: Case): Promis
     await response.arrayBuffer();
     statuses.push(response.status);
   }
-  const { status, text } = await rest.ask(`GET apps/${app}`);
+  const { status, text } = await rest.request(`GET apps/${app}`);
   if (status === 404) return { statuses, listed: null };
   if (status !== 200) return { statuses, listed: { unreadable: status } };
   const info: InstanceInfo | undefined = JSON.parse(text.replaceAll(app.toLowerCase(), 'app')).application.instance[0];

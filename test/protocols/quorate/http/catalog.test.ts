@@ -17,11 +17,11 @@ async function open() {
     catalog.close();
     parsed.mockRestore();
   });
-  const heard = () => until('it has caught up', () => catalog.revision === replica.machine.revision);
+  const caughtUp = () => until('it has caught up', () => catalog.revision === replica.machine.revision);
   register(replica);
-  await heard();
+  await caughtUp();
   const ports = () => [...catalog.service(compute).instances.values()].map(({ own }) => own.port);
-  return { catalog, parsed, heard, ports };
+  return { catalog, parsed, heard: caughtUp, ports };
 }
 
 it('parses an instance once, however often it changed since the last read', async () => {

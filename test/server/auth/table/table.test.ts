@@ -64,7 +64,7 @@ function allBut(grant: string, { lists }: Row): string[] {
   return [...widest.filter((each) => !each.startsWith(kind)), weaker[`${kind} ${verb}`] ?? [], ...beside].flat();
 }
 
-async function expectRefused(what: string, outcome: () => Promise<string>): Promise<void> {
+async function expectDenied(what: string, outcome: () => Promise<string>): Promise<void> {
   const { machine, changes } = world.api.replica;
   const state = () => [machine.revision, machine.compactedRevision, machine.auth.revision, changes.length];
   const before = state();
@@ -106,27 +106,27 @@ it.each(rows.map((row) => [[row.route, row.variant].join(' ').trim(), String(row
     }
     const grants = row.needs === 'a name' ? [] : row.needs;
 
-    await expectRefused('without a name', () => outcomeOf(send(row, undefined)));
+    await expectDenied('without a name', () => outcomeOf(send(row, undefined)));
 
     for (const grant of grants) {
       const { secret } = users.with(...grants.filter((other) => other !== grant), ...allBut(grant, row));
-      await expectRefused(`without ${grant}`, () => outcomeOf(send(row, secret)));
+      await expectDenied(`without ${grant}`, () => outcomeOf(send(row, secret)));
     }
 
     // The request is admitted and then waits for a quorum, or its stream is open. Requests that need no quorum are sent
     // again.
     const revoked = users.with(...grants);
     api.replica.quorum = row.streams === true;
-    const underWay = send(row, revoked.secret);
-    await soon('it waits', () => underWay.outcome ?? (!row.streams && api.replica.waiting > 0));
-    const { outcome: first } = underWay;
+    const inFlight = send(row, revoked.secret);
+    await soon('it waits', () => inFlight.outcome ?? (!row.streams && api.replica.waiting > 0));
+    const { outcome: first } = inFlight;
     if (first !== undefined) expect(first, 'before the rights go').toMatch(allowed);
-    underWay.outcome = undefined;
+    inFlight.outcome = undefined;
     if (grants.length > 0) users.revoke(revoked.name, ...grants);
     else users.change({ action: 'deleteUser', user: revoked.name });
     api.replica.quorum = true;
-    await expectRefused('revoked meanwhile', () =>
-      outcomeOf(first === undefined || row.streams ? underWay : send(row, revoked.secret)),
+    await expectDenied('revoked meanwhile', () =>
+      outcomeOf(first === undefined || row.streams ? inFlight : send(row, revoked.secret)),
     );
 
     expect(await outcomeOf(send(row, users.with(...grants).secret)), 'with just enough').toMatch(allowed);

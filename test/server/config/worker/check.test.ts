@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Candidate } from '../../../../src/server/config/worker/jobs.js';
-import { certain, savedAs } from '../../../support/saved-as.js';
+import { savedAs, unambiguousEncodings } from '../../../support/saved-as.js';
 import { document, outcome, yamlBomb } from './jobs.js';
 
 const draft7 = { $schema: 'http://json-schema.org/draft-07/schema#' };
@@ -52,7 +52,7 @@ describe('a document', () => {
     ['d.properties', '# c\\\na\\ b : 1, \\\n  \\u00fc\nc\n', { 'a b': '1, ü', c: '' }],
     ['d.env', '# c\nexport A="1\n2"\nB=x#y # c\nC=\n', { A: '1\n2', B: 'x#y', C: '' }],
   ])('is parsed as %s in any supported encoding', (key, text, value) => {
-    for (const encoding of certain)
+    for (const encoding of unambiguousEncodings)
       expect(checked({ const: value }, key, savedAs(encoding, text.replaceAll('\n', '\r\n')))).toBe('ok');
   });
 

@@ -9,9 +9,9 @@ export function document(key: string, value: string | Uint8Array, more: Partial<
 
 /** Returns the text of the last merge result, `ok` if nothing is merged, or the error message. */
 export function outcome(input: readonly Candidate[], timeoutMs = 30_000): string {
-  const answered = runJob({ kind: 'publication', input }, timeoutMs);
-  if (!('output' in answered)) return answered.message;
-  return Buffer.from([...answered.output.values()].at(-1)?.value ?? 'ok').toString();
+  const result = runJob({ kind: 'publication', input }, timeoutMs);
+  if (!('output' in result)) return result.message;
+  return Buffer.from([...result.output.values()].at(-1)?.value ?? 'ok').toString();
 }
 
 /** Texts by key, lowest layer first. The last entry holds the overrides. */
@@ -30,8 +30,8 @@ export function merged(parts: Parts, rules?: MergeRules): string {
 
 /** Returns undefined if the parts are rejected. */
 export function mergeResult(parts: Parts, rules?: MergeRules): MergeResult | undefined {
-  const answered = runJob({ kind: 'publication', input: candidatesOf(parts, rules) }, 30_000);
-  return 'output' in answered ? [...answered.output.values()].at(-1) : undefined;
+  const result = runJob({ kind: 'publication', input: candidatesOf(parts, rules) }, 30_000);
+  return 'output' in result ? [...result.output.values()].at(-1) : undefined;
 }
 
 export function partsOf(ending: string, texts: readonly string[]): Parts {

@@ -13,8 +13,8 @@ async function follow(replica: FakeReplica) {
   const checked = new Set<Key>();
   const listener = { onChecked: (key: Key) => checked.add(key), onUnchecked: (key: Key) => checked.delete(key) };
   const mirror = new InstanceMirror(replica);
-  const catalogue = new CheckCatalog(mirror, listener);
-  catalogue.start();
+  const catalog = new CheckCatalog(mirror, listener);
+  catalog.start();
   await turns();
   return { ids: () => [...checked].map((key) => key.split('/').at(-1)).sort() };
 }

@@ -19,22 +19,22 @@ const check: Check = {
 };
 
 let clock: FakeClock;
-let gate: ProbeLimiter;
+let limiter: ProbeLimiter;
 let probes: FakeProbe[];
 /** The results reported to the cluster. */
-let told: string[];
+let reports: string[];
 let replica: FakeReplica;
 /** If true, reports never reach the cluster. */
-let deaf: boolean;
+let dropsReports: boolean;
 let unable: number;
 
 beforeEach(() => {
   clock = new FakeClock();
-  gate = new ProbeLimiter(10);
+  limiter = new ProbeLimiter(10);
   replica = new FakeReplica();
   probes = [];
-  told = [];
-  deaf = false;
+  reports = [];
+  dropsReports = false;
   unable = 0;
 });
 
@@ -50,7 +50,7 @@ function begin(known: Verdict, checks: readonly Check[] = [check]): CheckedInsta
     checks,
     known,
     clock,
-    limiter: gate,
+    limiter: limiter,
     boundary: replica.faults.boundary('health-checks'),
     key: 'web/a',
     openProbe: () => {
@@ -59,8 +59,8 @@ function begin(known: Verdict, checks: readonly Check[] = [check]): CheckedInsta
       return made;
     },
     report: (verdict, reason, done) => {
-      told.push(`${clock.now()} ${verdict}${reason && `: ${reason}`}`);
-      if (!deaf) instance.onKnown(verdict);
+      reports.push(`${clock.now()} ${verdict}${reason && `: ${reason}`}`);
+      if (!dropsReports) instance.onKnown(verdict);
       done();
     },
     onUnable: () => unable++,
@@ -73,35 +73,35 @@ describe('a health-checked instance', () => {
   it('with unknown health is probed immediately, and the first result decides', () => {
     begin('unknown');
     clock.advance(1);
-    expect(told).toEqual(['1 passing']);
+    expect(reports).toEqual(['1 passing']);
   });
 
   it('with unknown health fails on the first failed probe', () => {
     begin('unknown');
     probe().state = 'down';
     clock.advance(1);
-    expect(told).toEqual(['1 failing: tcp check on port 5000: connection refused']);
+    expect(reports).toEqual(['1 failing: tcp check on port 5000: connection refused']);
   });
 
   it('is not reported while it keeps passing', () => {
     begin('passing');
     clock.advance(60_000);
-    expect(probe().begun.length).toBeGreaterThanOrEqual(59);
-    expect(told).toEqual([]);
+    expect(probe().startTimes.length).toBeGreaterThanOrEqual(59);
+    expect(reports).toEqual([]);
   });
 
   it('that stops responding fails within fall × interval + timeout', () => {
     for (const offset of [0, 250, 500, 750, 999]) {
       clock = new FakeClock();
       probes = [];
-      told = [];
+      reports = [];
       begin('passing');
       clock.advance(5_000 + offset);
       probe().state = 'silent';
       clock.advance(20_000);
-      expect(told).toHaveLength(1);
-      expect(told[0]).toMatch(/failing: tcp check on port 5000: timed out after 400 ms$/);
-      expect(Number.parseInt(told[0] ?? '', 10) - 5_000 - offset).toBeLessThanOrEqual(3 * 1_000 + 400);
+      expect(reports).toHaveLength(1);
+      expect(reports[0]).toMatch(/failing: tcp check on port 5000: timed out after 400 ms$/);
+      expect(Number.parseInt(reports[0] ?? '', 10) - 5_000 - offset).toBeLessThanOrEqual(3 * 1_000 + 400);
     }
   });
 
@@ -109,15 +109,15 @@ describe('a health-checked instance', () => {
     begin('passing', [{ ...check, timeoutMs: 3_000 }]);
     probe().state = 'silent';
     clock.advance(10_000);
-    expect(probe().begun).toEqual([0, 3_000, 6_000, 9_000]);
+    expect(probe().startTimes).toEqual([0, 3_000, 6_000, 9_000]);
     expect(probe().running).toBe(1);
   });
 
   it('is probed with jitter, so that checks spread out', () => {
-    clock.chance = 0.5;
+    clock.randomValue = 0.5;
     begin('unknown');
     clock.advance(3_000);
-    expect(probe().begun).toEqual([0, 950, 1_900, 2_850]);
+    expect(probe().startTimes).toEqual([0, 950, 1_900, 2_850]);
   });
 
   it('does not change health when it flaps on every probe', () => {
@@ -126,28 +126,28 @@ describe('a health-checked instance', () => {
       probe().state = i % 2 === 0 ? 'down' : 'up';
       clock.advance(1_000);
     }
-    expect(told).toEqual([]);
+    expect(reports).toEqual([]);
   });
 
   it('with several checks fails if one fails and passes if all pass', () => {
     begin('unknown', [check, { ...check, port: 5_001 }]);
     clock.advance(1);
-    expect(told).toEqual(['1 passing']);
+    expect(reports).toEqual(['1 passing']);
     probe(1).state = 'down';
     clock.advance(3_000);
-    expect(told.slice(1)).toEqual(['3001 failing: tcp check on port 5001: connection refused']);
+    expect(reports.slice(1)).toEqual(['3001 failing: tcp check on port 5001: connection refused']);
     probe(1).state = 'up';
     clock.advance(2_000);
-    expect(told.slice(2)).toEqual(['5001 passing']);
+    expect(reports.slice(2)).toEqual(['5001 passing']);
   });
 
   it('is reported again with the next result if a report was lost', () => {
-    deaf = true;
+    dropsReports = true;
     begin('unknown');
     clock.advance(2_001);
-    deaf = false;
+    dropsReports = false;
     clock.advance(5_000);
-    expect(told).toEqual(['1 passing', '1001 passing', '2001 passing', '3001 passing']);
+    expect(reports).toEqual(['1 passing', '1001 passing', '2001 passing', '3001 passing']);
   });
 
   it('resets its counters when another member reports a result', () => {
@@ -155,9 +155,9 @@ describe('a health-checked instance', () => {
     clock.advance(500);
     instance.onKnown('failing');
     clock.advance(1_000);
-    expect(told).toEqual([]);
+    expect(reports).toEqual([]);
     clock.advance(1_000);
-    expect(told).toEqual(['2001 passing']);
+    expect(reports).toEqual(['2001 passing']);
   });
 
   it('keeps its counters when only other fields change', () => {
@@ -166,7 +166,7 @@ describe('a health-checked instance', () => {
     clock.advance(1_500);
     instance.onKnown('passing');
     clock.advance(1_000);
-    expect(told).toEqual(['2001 failing: tcp check on port 5000: connection refused']);
+    expect(reports).toEqual(['2001 failing: tcp check on port 5000: connection refused']);
   });
 
   it('is probed immediately when it registers again', () => {
@@ -174,33 +174,33 @@ describe('a health-checked instance', () => {
     clock.advance(500);
     instance.onKnown('unknown');
     clock.advance(1);
-    expect(told).toEqual(['501 passing']);
+    expect(reports).toEqual(['501 passing']);
   });
 
   it('is not marked as failing when the member is unable to probe', () => {
     begin('passing');
     probe().state = 'unable';
     clock.advance(10_000);
-    expect(told).toEqual([]);
+    expect(reports).toEqual([]);
     expect(unable).toBe(10);
   });
 
   it('is not timed out when its response is unread because the member stalled', () => {
     begin('passing', [{ ...check, fall: 1 }]);
     clock.advance(500);
-    probe().answerMs = 5_050;
+    probe().latencyMs = 5_050;
     clock.advance(500);
-    expect(probe().begun).toEqual([0, 1_000]);
+    expect(probe().startTimes).toEqual([0, 1_000]);
     expect(probe().running).toBe(1);
     clock.stall(4_980);
     probe().state = 'silent';
     clock.advance(70);
-    expect(probe().begun).toEqual([0, 1_000, 6_050]);
-    expect(told).toEqual([]);
+    expect(probe().startTimes).toEqual([0, 1_000, 6_050]);
+    expect(reports).toEqual([]);
     clock.stall(5_000);
-    expect(told).toEqual([]);
+    expect(reports).toEqual([]);
     clock.advance(200);
-    expect(told).toEqual(['11250 failing: tcp check on port 5000: timed out after 400 ms']);
+    expect(reports).toEqual(['11250 failing: tcp check on port 5000: timed out after 400 ms']);
   });
 
   it('releases its probe and timers when stopped in any state', () => {
@@ -212,24 +212,24 @@ describe('a health-checked instance', () => {
       instance.stop();
       expect(own).toMatchObject({ running: 0, closed: 1 });
       expect(clock.waiting).toBe(0);
-      expect(gate.busy).toBe(0);
+      expect(limiter.busy).toBe(0);
     }
     const instance = begin('passing');
     clock.advance(500);
     instance.stop();
     expect(clock.waiting).toBe(0);
-    expect(told).toEqual([]);
+    expect(reports).toEqual([]);
   });
 
   it('waits for a slot when the probe limit is reached', () => {
-    gate = new ProbeLimiter(1);
+    limiter = new ProbeLimiter(1);
     const first = begin('unknown');
     begin('unknown');
-    probe(0).answerMs = 300;
+    probe(0).latencyMs = 300;
     clock.advance(10);
-    expect(probe(1).begun).toEqual([]);
+    expect(probe(1).startTimes).toEqual([]);
     clock.advance(300);
-    expect(probe(1).begun).toEqual([300]);
+    expect(probe(1).startTimes).toEqual([300]);
     first.stop();
   });
 });
@@ -247,12 +247,12 @@ describe('a probe that throws', () => {
     begin('unknown');
     const broken = vi.spyOn(probe() as Probe, 'run').mockImplementation(run);
     clock.advance(1);
-    expect(told).toEqual([expect.stringContaining(crashed)]);
+    expect(reports).toEqual([expect.stringContaining(crashed)]);
     expect(replica.caught).toMatchObject([{ task: 'health-checks', subject: 'web/a, tcp check on port 5000' }]);
-    expect(gate.busy).toBe(0);
+    expect(limiter.busy).toBe(0);
     broken.mockRestore();
     clock.advance(3_000);
-    expect(told.at(-1)).toMatch(/passing$/);
+    expect(reports.at(-1)).toMatch(/passing$/);
     expect(replica.alarms).toEqual([]);
   });
 });

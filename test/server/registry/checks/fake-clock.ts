@@ -10,7 +10,7 @@ export class FakeClock implements Clock {
   private time = 0;
   private readonly timers = new Set<Timer>();
   /** The value that `random()` returns. */
-  chance = 0;
+  randomValue = 0;
 
   now(): number {
     return this.time;
@@ -27,7 +27,7 @@ export class FakeClock implements Clock {
   }
 
   random(): number {
-    return this.chance;
+    return this.randomValue;
   }
 
   /** The number of pending timers. */

@@ -6,9 +6,9 @@ export class FakeProbe implements Probe {
   /** The result of subsequent probes. 'silent' means that the target does not respond. */
   state: 'up' | 'down' | 'silent' | 'unable' = 'up';
   /** The response latency. */
-  answerMs = 1;
+  latencyMs = 1;
   /** The start time of each probe. */
-  readonly begun: number[] = [];
+  readonly startTimes: number[] = [];
   aborted = 0;
   closed = 0;
   running = 0;
@@ -16,14 +16,14 @@ export class FakeProbe implements Probe {
   constructor(private readonly clock: Clock) {}
 
   run(done: (result: ProbeResult) => void): () => void {
-    this.begun.push(this.clock.now());
+    this.startTimes.push(this.clock.now());
     this.running++;
     const { state } = this;
     const answer = () => {
       this.running--;
       done(resultIn(state));
     };
-    const cancel = state === 'silent' ? () => {} : this.clock.after(this.answerMs, answer);
+    const cancel = state === 'silent' ? () => {} : this.clock.after(this.latencyMs, answer);
     return () => {
       this.running--;
       this.aborted++;

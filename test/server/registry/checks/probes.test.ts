@@ -67,7 +67,7 @@ function listenHttp(onRequest: RequestListener): Promise<number> {
   return listen(server);
 }
 
-const nobody = async () => (await freePorts(1))[0] ?? 0;
+const unusedPort = async () => (await freePorts(1))[0] ?? 0;
 const passing = { kind: 'passed' };
 const failing = (why: string | RegExp) => ({
   kind: 'failed',
@@ -84,7 +84,7 @@ describe('a TCP check', () => {
   });
 
   it('fails when the connection is refused', async () => {
-    expect(await probe(tcp(await nobody()))).toEqual(failing('connection refused'));
+    expect(await probe(tcp(await unusedPort()))).toEqual(failing('connection refused'));
   });
 
   it.each(['unix:/tmp/socket', '/tmp/socket', 'dns://127.0.0.1/name', 'a b', '127.0.0.1:80', '127.0.0.256'])(
@@ -138,7 +138,7 @@ describe('an HTTP check', () => {
 
   it('ignores proxy environment variables', async () => {
     const before = process.env.http_proxy;
-    process.env.http_proxy = `http://127.0.0.1:${await nobody()}`;
+    process.env.http_proxy = `http://127.0.0.1:${await unusedPort()}`;
     cleanups.push(() => {
       if (before === undefined) delete process.env.http_proxy;
       else process.env.http_proxy = before;
@@ -201,12 +201,12 @@ describe('an HTTP check', () => {
   it('closes its connection and reports nothing when aborted', async () => {
     const ended: Promise<unknown>[] = [];
     const port = await listenRaw((socket) => ended.push(once(socket.resume(), 'close')));
-    let told = 0;
-    const abort = open(http(port)).run(() => told++);
+    let results = 0;
+    const abort = open(http(port)).run(() => results++);
     await until('it is connected', () => ended.length === 1);
     abort();
     await ended[0];
-    expect(told).toBe(0);
+    expect(results).toBe(0);
   });
 });
 
@@ -267,7 +267,7 @@ describe('a gRPC check', () => {
   });
 
   it('fails when the connection is refused, and passes once the server is up', async () => {
-    const port = await nobody();
+    const port = await unusedPort();
     const kept = open(grpc(port));
     expect(await run(kept)).toEqual(failing('connection refused'));
     const server = new GrpcServer();
@@ -329,11 +329,11 @@ describe('a gRPC check', () => {
   it('closes its connection and reports nothing when aborted', async () => {
     const ended: Promise<unknown>[] = [];
     const port = await listenRaw((socket) => ended.push(once(socket.resume(), 'close')));
-    let told = 0;
-    const abort = open(grpc(port)).run(() => told++);
+    let results = 0;
+    const abort = open(grpc(port)).run(() => results++);
     await until('it is connected', () => ended.length === 1);
     abort();
     await ended[0];
-    expect(told).toBe(0);
+    expect(results).toBe(0);
   });
 });

@@ -9,8 +9,8 @@ const thresholds = { rise: 2, fall: 3 };
 
 /** Returns the verdict after each probe. In `probes`, '+' is a pass and '-' is a failure. */
 function verdicts(start: Verdict, probes: string): string[] {
-  const tally = new ThresholdCounter(thresholds, start);
-  return [...probes].map((probe) => tally.add(probe === '+'));
+  const counter = new ThresholdCounter(thresholds, start);
+  return [...probes].map((probe) => counter.add(probe === '+'));
 }
 
 describe('a threshold counter', () => {
@@ -67,7 +67,7 @@ describe('the verdict of several checks', () => {
 });
 
 it('a counter with `warnAfter` warns before it fails, and counts a warning toward `rise`', () => {
-  const tally = new ThresholdCounter({ rise: 2, fall: 3, warnAfter: 2 }, 'passing');
+  const counter = new ThresholdCounter({ rise: 2, fall: 3, warnAfter: 2 }, 'passing');
   const results = [false, false, false, 'warning', 'warning', true] as const;
-  expect(results.map((each) => tally.add(each)).join(' ')).toBe('passing warning failing failing warning passing');
+  expect(results.map((each) => counter.add(each)).join(' ')).toBe('passing warning failing failing warning passing');
 });

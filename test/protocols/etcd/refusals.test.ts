@@ -1,9 +1,0 @@
-import { expect, test } from 'vitest';
-import { startQuorate } from './quorate-cluster.js';
-import { recorded } from './recorded.js';
-import { refusalAnswers } from './refusals.js';
-import { withStore } from './store.js';
-
-test('empty and invalid requests get the same responses as from etcd', async () => {
-  expect(await withStore(startQuorate(1), refusalAnswers)).toEqual(recorded('refusals'));
-});

@@ -1,0 +1,47 @@
+/** An in-process member whose canary analysis runs only when the test triggers it. */
+import { onTestFinished } from 'vitest';
+import { KNOWN_LEVEL } from '../../../src/base/levels.js';
+import { silentLog } from '../../../src/base/log.js';
+import { run } from '../../../src/cli/program.js';
+import { type ConnectOptions, connect } from '../../../src/client/index.js';
+import { CanaryAnalyzer } from '../../../src/server/config/canary/analyzer.js';
+import { noteMove } from '../../../src/server/config/canary/notice.js';
+import { clusterConsumers } from '../../../src/server/peer-query/cluster-consumers.js';
+import { FakeTerminal } from '../../cli/fake-terminal.js';
+import { startApi } from '../api-client.js';
+
+export async function startAnalysisApi(level: number = KNOWN_LEVEL) {
+  const api = await startApi();
+  onTestFinished(() => api.stop());
+  const replica = Object.assign(api.replica, { level, leadsSinceMs: 0 });
+  Object.assign(replica, { members: replica.members.filter(({ id }) => id === replica.memberId) });
+  replica.advance(0);
+  const endpoint = `127.0.0.1:${api.server.port}`;
+  const audited: string[] = [];
+  const guard = new CanaryAnalyzer({
+    replica,
+    consumers: clusterConsumers(replica),
+    clock: { now: () => performance.now(), wall: Date.now },
+    onMoved: (release) => noteMove(release, silentLog, { note: (_caller, { action }) => void audited.push(action) }),
+  });
+  return {
+    replica,
+    endpoint,
+    audited,
+    judge(afterMs = 5_000): Promise<void> {
+      replica.advance(afterMs);
+      return guard.round();
+    },
+    client(options: Partial<ConnectOptions> = {}) {
+      const client = connect({ endpoints: endpoint, ...options });
+      onTestFinished(() => client.close());
+      return client;
+    },
+    async quorate(...words: string[]) {
+      const terminal = new FakeTerminal();
+      terminal.environment.QUORATE_ENDPOINTS = endpoint;
+      const code = await run(words, terminal);
+      return { code, output: terminal.output + terminal.errors.join('\n') };
+    },
+  };
+}
